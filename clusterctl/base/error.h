@@ -48,6 +48,8 @@ struct [[nodiscard]] Error {
   std::string message;
   std::string hint;
   std::vector<Problem> problems;
+  // The JSON text of the plan, if the work could be planned and is refused for what it would do.
+  std::string plan = {};
 
   // Returns "message (hint)" on one line, for logs and terminals.
   std::string line() const;

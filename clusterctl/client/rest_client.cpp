@@ -77,6 +77,8 @@ Error error_from_answer(int status, std::string_view body) {
     error.message = one_line(text_of(*document, "detail"));
     if (error.message.empty()) error.message = one_line(text_of(*document, "title"));
     error.hint = one_line(text_of(*document, "hint"));
+    if (const auto plan = document->find("plan"); plan != document->end() && plan->is_object())
+      error.plan = dump_json(*plan);
     if (const auto list = document->find("problems"); list != document->end() && list->is_array()) {
       for (const Json& p : *list) {
         if (error.problems.size() == kMaxProblems) break;

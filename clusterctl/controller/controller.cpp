@@ -104,9 +104,9 @@ struct Controller::Parts {
   ClusterSettings cluster_settings{core};
   Plans plans{core};
   Adoptions adoptions{core};
-  Jobs jobs{core, adoptions};
   FullLooks full_looks{core};
   Looks looks{core, full_looks};
+  Jobs jobs{core, adoptions, [this] { return looks.looked(); }};
   Health health{core, looks};
   Steppers steppers{core, [this] { return health.outages(); },
                     [this] { return looks.looked()->overlay; }};

@@ -73,6 +73,10 @@ Json problem_json(const Error& error, int status) {
     if (!p.lifted_by.empty()) item["override"] = p.lifted_by;
     out["problems"].push_back(std::move(item));
   }
+  constexpr size_t kMaxPlanBytes = size_t{3} << 20;  // Clients read at most 4 MiB of an error.
+  if (!error.plan.empty() && error.plan.size() + dump_json(out).size() <= kMaxPlanBytes) {
+    if (auto plan = parse_json_object(error.plan, "the plan")) out["plan"] = std::move(*plan);
+  }
   return out;
 }
 

@@ -24,6 +24,7 @@ bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
   // A vital stage may have failed in the controller's own part, which names no node.
   const plan::StageType& type = type_of(stage.def);
   if (type.copies_data || (type.vital && stage.state == StageState::kFailed)) return false;
+  if (type.moves_data || type.ties_services) return false;  // Services may have changed since.
   if (asks_bmcs(stage.def)) return false;           // Somebody may have switched the machine since.
   if (type_of(stage.def).any_target) return false;  // It may not have needed this node.
   return contains(stage.nodes, node.node) && node.stage != stage.def.name;

@@ -27,9 +27,9 @@ std::string machine_name(const std::string& ran_on, const std::string& host) {
 // Names the machine that acted for the node only if the fault may be that machine's own.
 std::string with_place(const std::string& message, std::string_view code,
                        const ansible::Cause& cause) {
-  constexpr std::array<std::string_view, 6> kAboutTheCluster{"autolock",      "cannot_move",
-                                                             "drain_blocked", "etcd_cluster_id",
-                                                             "not_in_swarm",  "swarm_no_leader"};
+  constexpr std::array<std::string_view, 9> kAboutTheCluster{
+      "autolock",        "cannot_move", "drain_blocked", "etcd_cluster_id", "not_in_swarm",
+      "swarm_no_leader", "leaves_data", "mount_missing", "move_refused"};
   if (cause.delegate.empty()) return message;
   const std::string machine = machine_name(cause.delegate, cause.host);
   if (cause.evidence.unreachable) return fmt::format("{} cannot be reached: {}", machine, message);
@@ -241,7 +241,10 @@ class Evaluation {
     NodeChange change;
     change.id = id;
     // The run talked to a manager, so it does not show whether this host answers.
-    if (stage_.def.availability.count(id) || type_of(stage_.def).sends_labels) return change;
+    const plan::StageType& type = type_of(stage_.def);
+    if (stage_.def.availability.count(id) || type.sends_labels || type.ties_services ||
+        (type.moves_data && type.through_manager))
+      return change;
     const auto counts = result_.hosts().find(name);
     const auto cause = result_.cause(name);
     const auto answered = result_.answered(name);

@@ -24,7 +24,7 @@ Use use_of_target(const Job& job) {
   if (read_only(job)) return kLooks;
   const plan::Kind& kind = plan::kind_of(job.kind);
   if (kind.only_moves_tasks) return kHelps;
-  return kind.sets ? kSchedules : kChanges;
+  return kind.sets || kind.moves_one_service ? kSchedules : kChanges;
 }
 
 // Rolling work holds everything until its first batch, so that no later job gets ahead of it.

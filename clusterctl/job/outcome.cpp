@@ -9,6 +9,7 @@
 #include "job/gate.h"
 #include "job/hooks/moved_tasks.h"
 #include "job/hooks/power.h"
+#include "job/hooks/service_data.h"
 #include "job/rolling/rollback.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
@@ -17,6 +18,13 @@ namespace clusterctl::job {
 namespace {
 
 constexpr size_t kMostWarnings = 100;  // A job's record has a size limit.
+
+std::string hint_after_optional(const Job& job, const plan::Stage& stage) {
+  if (type_of(stage).moves_data)
+    return fmt::format(
+        "a service may still be stopped; `clusterctl job resume {}` settles its move", job.id);
+  return is_closing(stage) ? "`clusterctl workload rebalance` tries again" : "";
+}
 
 void warn_of_failures(Job& job, const StageStatus& stage, const StageOutcome& outcome) {
   const bool broke_off = outcome.state == StageState::kInterrupted && is_closing(stage.def);
@@ -33,8 +41,7 @@ void warn_of_failures(Job& job, const StageStatus& stage, const StageOutcome& ou
         {"stage_failed",
          fmt::format("the stage {}{} has failed, and the job went on: {}", stage.def.name,
                      n ? " on " + n->name : "", truncate_utf8(failure.message, 500)),
-         is_closing(stage.def) ? "`clusterctl workload rebalance` tries again" : "",
-         n ? n->name : ""});
+         hint_after_optional(job, stage.def), n ? n->name : ""});
   }
 }
 
@@ -77,7 +84,8 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
   }
   // An unreachable member is a result of an observation, not a failure of the job.
   if (counts_members(stage.def)) return;
-  if (stage.def.optional) return warn_of_failures(job, stage, outcome);
+  if (stage.def.optional && !failure_that_leaves_data(stage, outcome))
+    return warn_of_failures(job, stage, outcome);
   const bool undoing = stage.added_to_undo;
   if (undoing && stage.def.restores) return;  // Job::undo_steps holds its result.
   const bool cancelled = outcome.state == StageState::kCancelled;
@@ -125,6 +133,11 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
   if (is_scan(stage.def) && !outcome.error.empty()) {
     job.hint = outcome.hint;
     return stop(outcome.code.empty() ? "run_failed" : outcome.code, outcome.error);
+  }
+  if (const Failure* failure = failure_that_leaves_data(stage, outcome)) {
+    const NodeOutcome* n = job.outcome(failure->node);
+    job.hint = failure->hint;
+    return stop("node_failed", n && has_failed(*n) ? cause_line(*n) : failure->message);
   }
   if (type_of(stage.def).vital && !stage.undoes() && !stage.def.optional &&
       outcome.state == StageState::kFailed) {

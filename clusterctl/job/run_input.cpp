@@ -10,6 +10,7 @@
 #include "job/early_verify.h"
 #include "job/gate.h"
 #include "job/hooks/moved_tasks.h"
+#include "job/hooks/service_data.h"
 #include "job/run_hosts.h"
 #include "job/undo.h"
 #include "plan/backup/node_records.h"
@@ -120,6 +121,7 @@ class InputBuilder {
     in.stage_vars = drain_vars(job_, stage_.def);
     if (in.also_verify && tries_ports(stage_)) in.stage_vars["clusterctl_verify_ports"] = true;
     in.stage_vars.update(variables_of_moves(context_.environment, job_, stage_));
+    in.stage_vars.update(variables_of_data(job_, stage_));
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);
@@ -155,7 +157,7 @@ class InputBuilder {
       if (std::find(stage_.nodes.begin(), stage_.nodes.end(), id) != stage_.nodes.end()) continue;
       if (auto status = add_host(in, id, false); !status) return fail(status.error());
     }
-    if (moves_tasks(stage_.def)) add_untuned_hosts(in);
+    add_helping_hosts(in);
     auto request_vars = context_.environment.resolve(job_.request.vars);
     if (!request_vars) return fail(request_vars.error());
     in.request_vars = request_vars->vars;
@@ -178,17 +180,26 @@ class InputBuilder {
     return out;
   }
 
+  void add_helping_hosts(ansible::RunInput& in) {
+    if (moves_tasks(stage_.def))
+      add_hosts_as("clusterctl_untuned_ipvs",
+                   nodes_with_untuned_ipvs(context_.environment, job_, stage_), in);
+    if (type_of(stage_.def).asks_task_hosts)
+      add_hosts_as("clusterctl_task_hosts", task_hosts(job_, stage_, *fleet_), in);
+  }
+
   // A node whose variables cannot be resolved is left out, because it must not block a drain.
-  void add_untuned_hosts(ansible::RunInput& in) {
+  void add_hosts_as(const char* variable, const std::vector<std::string>& ids,
+                    ansible::RunInput& in) {
     std::set<std::string> listed;
     for (const ansible::Host& host : in.hosts) listed.insert(host.id);
     Json names = Json::array();
-    for (const std::string& id : nodes_with_untuned_ipvs(context_.environment, job_, stage_)) {
+    for (const std::string& id : ids) {
       const auto node = fleet_->nodes.find(id);
       if (node != fleet_->nodes.end() && (listed.contains(id) || add_host(in, id, false)))
         names.push_back(node->second.name);
     }
-    in.stage_vars["clusterctl_untuned_ipvs"] = std::move(names);
+    in.stage_vars[variable] = std::move(names);
   }
 
   Json known_nodes() const {

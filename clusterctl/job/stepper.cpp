@@ -13,6 +13,7 @@
 #include "job/hooks/moved_tasks.h"
 #include "job/hooks/own_reboot.h"
 #include "job/hooks/power.h"
+#include "job/hooks/service_data.h"
 #include "job/hooks/update.h"
 #include "job/locks.h"
 #include "job/outcome.h"
@@ -69,10 +70,15 @@ void Stepper::run_stages(std::stop_token stop) {
 bool Stepper::add_last_stages() {
   const auto fleet = c_.environment.fleet();
   std::vector<StageStatus> more;
-  if (auto undo = undo_stage(job_, *fleet, c_.catalog)) more.push_back(std::move(*undo));
+  auto undo = undo_of_broken_move(job_);
+  if (!undo) undo = undo_stage(job_, *fleet, c_.catalog);
+  if (undo) more.push_back(std::move(*undo));
   if (more.empty()) more = undo_stages_for_failed(job_, *fleet);
   if (more.empty()) {
-    if (auto closing = closing_stage(c_, job_)) more.push_back(std::move(*closing));
+    auto last = release_of_held_services(job_);
+    if (!last) last = release_after_recovery(c_, job_);
+    if (!last) last = closing_stage(c_, job_);
+    if (last) more.push_back(std::move(*last));
   }
   for (const StageStatus& stage : more) job_.stages.push_back(stage);
   return !more.empty();
@@ -167,6 +173,9 @@ bool Stepper::choose_work(StageStatus& stage) {
     job_.hint = stop->hint;
     return false;
   }
+  // A job keeps the playbooks that it began with, and those of an earlier release hold no services.
+  if (type_of(stage.def).ties_services && c_.runs.lacks_playbook(job_.id, stage.def.playbook))
+    stage.nodes.clear();
   if (stage.nodes.empty() && !is_scan(stage.def)) stage.state = StageState::kSkipped;
   return !is_final(stage.state);
 }

@@ -9,6 +9,7 @@
 #include "fleet/words.h"
 #include "job/gate.h"
 #include "job/hooks/maintenance.h"
+#include "job/hooks/service_data.h"
 #include "plan/kinds.h"
 #include "plan/rules/shut_down.h"
 
@@ -176,7 +177,8 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
   std::map<std::string, fleet::Availability> back;
   for (const UndoEntry& e : job.undo_steps) {
     const auto from = fleet::from_word<fleet::Availability>(e.from);
-    if (e.what == kAvailability && is_open(e.state) && from && needs_undo(job, e.node))
+    if (e.what == kAvailability && is_open(e.state) && from && needs_undo(job, e.node) &&
+        (*from != fleet::Availability::kActive || !lacks_a_mount(*job.outcome(e.node))))
       back[e.node] = *from;
   }
   const Tries before = tries(job, fleet, false);

@@ -312,7 +312,11 @@ void cut_at_canary(const Request& request, std::vector<NodeList>& batches, Plan&
 
 void leave_for_later(std::vector<NodeList>& batches, Plan& plan) {
   for (size_t i = kBatchesAtOnce; i < batches.size(); ++i) {
-    for (const Node* node : batches[i]) plan.work.later.push_back(node->id);
+    plan.later_batches.emplace_back();
+    for (const Node* node : batches[i]) {
+      plan.work.later.push_back(node->id);
+      plan.later_batches.back().push_back(node->id);
+    }
   }
   if (batches.size() > kBatchesAtOnce) batches.resize(kBatchesAtOnce);
 }

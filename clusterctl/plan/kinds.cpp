@@ -31,6 +31,7 @@ std::vector<Problem> recheck_patch(const Context& context, const Plan& plan);
 Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
 Result<Plan> plan_rebalance(const Context& context);
+Result<Plan> plan_workload_move(const Context& context);
 Result<Plan> plan_prune(const Context& context);
 Result<Plan> plan_adopt(const Context& context);
 Result<Plan> plan_restore(const Context& context);
@@ -49,12 +50,14 @@ using R = Request;
 constexpr Fields kChoice{&R::host_group, &R::all};
 // Fields that most kinds take.
 constexpr Fields kUsual{&R::host_group, &R::vars, &R::keep_on_failure};
-constexpr Fields kDraining{&R::deadline, &R::accept_downtime, &R::abrupt, &R::change_services};
-constexpr Fields kLeaving = kDraining | Fields{&R::vars,        &R::keep_on_failure, &R::level,
-                                               &R::powered_off, &R::cut_power,       &R::drain};
+constexpr Fields kDraining{&R::deadline, &R::accept_downtime, &R::abrupt, &R::change_services,
+                           &R::leave_data};
+constexpr Fields kLeaving =
+    kDraining | Fields{&R::vars,      &R::keep_on_failure, &R::level,     &R::powered_off,
+                       &R::cut_power, &R::drain,           &R::copy_binds};
 constexpr Fields kOutOfService = kChoice | kDraining | Fields{&R::max_unavailable, &R::owner};
 constexpr Fields kInUse{&R::keep_existing, &R::wipe};
-constexpr Fields kScheduling = kChoice | Fields{&R::keep_on_failure};
+constexpr Fields kScheduling = kChoice | Fields{&R::keep_on_failure, &R::leave_data};
 constexpr Fields kRolling = kDraining | Fields{&R::max_unavailable, &R::max_failures, &R::drain};
 
 // Nodes stay members, and are in Maintenance while their batch is worked on.
@@ -79,8 +82,9 @@ constexpr std::array kTable{
          .weight = Weight::kMembership},
     Kind{.name = kind_name::kDecommission,
          .make = plan_decommission,
-         .takes = kChoice | kLeaving | Fields{&R::wipe},
-         .from_apply = kDraining | Fields{&R::allow_outage, &R::level, &R::drain},
+         .takes = kChoice | kLeaving | Fields{&R::wipe, &R::move_data},
+         .from_apply = kDraining | Fields{&R::allow_outage, &R::level, &R::drain, &R::move_data,
+                                          &R::copy_binds},
          .events =
              NodeEvents{Event::kDecommission, Event::kDecommissioned, Event::kDecommissionFailed,
                         Event::kDecommissionUntouched, fleet::condition::kNotCleaned},
@@ -123,7 +127,7 @@ constexpr std::array kTable{
     Kind{.name = kind_name::kActivate,
          .make = plan_availability,
          .takes = kScheduling,
-         .from_apply = {&R::keep_on_failure},
+         .from_apply = {&R::keep_on_failure, &R::leave_data},
          .sets = Availability::kActive,
          .group_selects = true,
          .done = "activated",
@@ -152,8 +156,8 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kPromote,
          .make = plan_reassign,
-         .takes = kUsual | Fields{&R::capabilities},
-         .from_apply = {&R::allow_outage},
+         .takes = kUsual | Fields{&R::capabilities, &R::leave_data},
+         .from_apply = {&R::allow_outage, &R::leave_data},
          .events = kMaintained,
          .recheck = recheck_moves,
          .makes = fleet::Role::kManager,
@@ -161,8 +165,8 @@ constexpr std::array kTable{
          .weight = Weight::kMembership},
     Kind{.name = kind_name::kDemote,
          .make = plan_reassign,
-         .takes = kUsual | Fields{&R::capabilities},
-         .from_apply = {&R::allow_outage},
+         .takes = kUsual | Fields{&R::capabilities, &R::leave_data},
+         .from_apply = {&R::allow_outage, &R::leave_data},
          .events = kMaintained,
          .recheck = recheck_moves,
          .makes = fleet::Role::kWorker,
@@ -177,7 +181,7 @@ constexpr std::array kTable{
     Kind{.name = "restore",  // commissions, decommissions and updates: NodeWork::parts
          .make = plan_restore,
          .takes = kInUse | Fields{&R::from_backup, &R::powered_off, &R::host_group, &R::vars,
-                                  &R::controller_host},
+                                  &R::controller_host, &R::leave_data},
          .targets = Targets::kReplacements,
          .in_maintenance = true,
          .gives_up_managers = true,
@@ -195,7 +199,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "maintenance-exit",
          .make = plan_maintenance_exit,
-         .takes = kChoice,
+         .takes = kChoice | Fields{&R::leave_data},
          .events = NodeEvents{Event::kMaintain, Event::kMaintained, Event::kMaintenanceFailed,
                               Event::kMaintenanceFailed, "", true},
          .in_maintenance = true,
@@ -278,7 +282,8 @@ constexpr std::array kTable{
          .tolerates_unhealthy = true},
     Kind{.name = "recover",
          .make = plan_recover,
-         .takes = {&R::from, &R::powered_off, &R::cut_power, &R::skip_backup, &R::vars},
+         .takes = {&R::from, &R::powered_off, &R::cut_power, &R::skip_backup, &R::vars,
+                   &R::leave_data},
          .in_maintenance = true,
          .gives_up_managers = true,
          .needs_no_force = true,
@@ -347,7 +352,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "rebalance",
          .make = plan_rebalance,
-         .takes = {&R::workloads, &R::change_services, &R::deadline},
+         .takes = {&R::workloads, &R::change_services, &R::deadline, &R::leave_data},
          .targets = Targets::kManagers,
          .in_maintenance = true,
          .only_moves_tasks = true,
@@ -362,20 +367,27 @@ constexpr std::array kTable{
          .defaults_to_all = true},
     Kind{.name = "shutdown",
          .make = plan_shutdown,
-         .takes = {&R::deadline, &R::change_services},
+         .takes = {&R::deadline, &R::change_services, &R::leave_data},
          .in_maintenance = true,
          .keeps_named_nodes = true,
          .repeats_all_stages = true,
          .switches = true},
     Kind{.name = "start",
          .make = plan_start,
-         .takes = {&R::deadline},
+         .takes = {&R::deadline, &R::leave_data},
          .in_maintenance = true,
          .keeps_named_nodes = true,
          .repeats_all_stages = true,
          .switches = true,
          .ends_shutdown = true,
          .weight = Weight::kUpkeep},
+    Kind{.name = "workload-move",
+         .make = plan_workload_move,
+         .takes = {&R::workloads, &R::from, &R::to, &R::copy_binds},
+         .in_maintenance = true,
+         .keeps_named_nodes = true,
+         .repeats_all_stages = true,
+         .moves_one_service = true},
 };
 
 }  // namespace

@@ -59,7 +59,7 @@ class Fields {
   }
 
  private:
-  std::array<Field, 24> fields_{};  // A row of kinds.cpp with more fields does not compile.
+  std::array<Field, 28> fields_{};  // A row of kinds.cpp with more fields does not compile.
   size_t size_ = 0;
 };
 
@@ -216,6 +216,8 @@ struct Kind {
   bool holds_batches = false;
   // The job only moves tasks. Its target is the manager through which it does that.
   bool only_moves_tasks = false;
+  // The job moves one service between its nodes, which other jobs may still work through.
+  bool moves_one_service = false;
   Weight weight = Weight::kCluster;
 };
 

@@ -55,6 +55,10 @@ Json quorum_json(const QuorumView& q) {
   return out;
 }
 
+Json warning_json(const Problem& w) {
+  return {{"code", w.code}, {"message", w.message}, {"hint", w.hint}, {"node", w.node}};
+}
+
 Json cleanup_json(const Cleanup& cleanup) {
   Json nodes = Json::array();
   for (const auto& [name, contents] : cleanup.nodes) {
@@ -64,6 +68,7 @@ Json cleanup_json(const Cleanup& cleanup) {
                        {"container_count", contents->container_count},
                        {"volumes", contents->volumes},
                        {"volume_count", contents->volume_count}});
+      if (!contents->kept_volumes.empty()) node["kept_volumes"] = contents->kept_volumes;
     }
     nodes.push_back(std::move(node));
   }
@@ -80,9 +85,10 @@ Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
   Json stages = Json::array(), quorum = Json::object(), warnings = Json::array();
   for (const Stage& stage : plan.stages) stages.push_back(stage_json(stage, snapshot));
   for (const auto& [service, q] : plan.quorum) quorum[service] = quorum_json(q);
-  for (const Problem& w : plan.warnings) {
-    warnings.push_back(
-        {{"code", w.code}, {"message", w.message}, {"hint", w.hint}, {"node", w.node}});
+  for (const Problem& w : plan.warnings) warnings.push_back(warning_json(w));
+  for (const Problem& w : plan.warnings_in_services) {
+    warnings.push_back(warning_json(w));
+    warnings.back()["in_services"] = true;
   }
   Json out{{"kind", plan.kind},
            {"title", plan.title},
@@ -93,6 +99,7 @@ Json to_json(const Plan& plan, const fleet::Snapshot& snapshot) {
   if (plan.estimate) out["estimated_seconds"] = plan.estimate->count();
   if (!plan.notes.empty()) out["notes"] = plan.notes;
   if (plan.cleanup) out["cleanup"] = cleanup_json(*plan.cleanup);
+  if (!plan.services.empty()) out["services"] = fleet::outlooks_json(plan.services);
   return out;
 }
 

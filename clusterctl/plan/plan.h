@@ -18,6 +18,7 @@
 #include "catalog/catalog.h"
 #include "fleet/quorum.h"
 #include "fleet/run_vars.h"
+#include "fleet/service_outlook.h"
 #include "fleet/snapshot.h"
 #include "plan/stage_types.h"
 
@@ -71,7 +72,7 @@ struct Request {
   bool all = false;              // reboot, patch: all commissioned nodes are meant
   bool skip_dead = false;        // named nodes that do not answer are left out (long_jobs.h)
   bool with_services = false;    // patch: the packages of the cluster's services are updated too
-  std::vector<std::string> workloads;  // rebalance: only these services of the swarm
+  std::vector<std::string> workloads;  // rebalance, workload-move: services of the swarm
   bool look = false;                   // the nodes are surveyed first (losses.h); it is not stored
   std::optional<int> deadline;  // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
@@ -85,8 +86,13 @@ struct Request {
   bool skip_backup = false;           // service-upgrade: no backup is made first
   bool no_reboot = false;             // patch: a reboot that is due is only reported
   bool unasked = false;               // update: the daemon has started it by itself
-  std::string from;                   // recover: the surviving manager
+  std::string from;                   // recover: the survivor; workload-move: the source
   std::string from_backup;            // restore: the id of the backup
+  std::string to;                     // workload-move: the destination
+  // These services of the swarm may start without their data.
+  std::vector<std::string> leave_data;
+  bool move_data = false;   // decommission: the services take their volumes along
+  bool copy_binds = false;  // A move copies the folders of bind mounts too.
   // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
   std::string reason, owner;
   std::optional<Time> until;
@@ -228,6 +234,7 @@ struct NodeWork {
 struct Contents {
   std::vector<std::string> containers, volumes;
   size_t container_count = 0, volume_count = 0;
+  std::vector<std::string> kept_volumes = {};  // Services use these, so they are moved or kept.
 };
 struct Cleanup {
   std::string level;
@@ -249,6 +256,11 @@ struct Plan {
   std::vector<std::string> notes;
   std::optional<std::chrono::seconds> estimate;  // of work in several batches
   std::optional<Cleanup> cleanup;                // set by foresee (losses.h)
+  // foresee also says what happens to each of the swarm's services. No job stores that, nor the
+  // warnings that only repeat it.
+  std::vector<fleet::ServiceOutlook> services;
+  std::vector<Problem> warnings_in_services;
+  std::vector<std::vector<std::string>> later_batches;  // NodeWork::later, as it would be cut now
 };
 // Returns true if the plan's check compares the nodes, which may change the stages after it.
 bool compares_first(const Plan& plan);

@@ -226,22 +226,25 @@ void read_bmcs(fleet::Problems& problems, const Json& body, const RequestField&,
 }
 
 // These are the names that swarm allows for a service.
-void read_workloads(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
-  r.workloads = problems.take(get_strings(body, "workloads"));
-  std::ranges::sort(r.workloads);
-  r.workloads.erase(std::unique(r.workloads.begin(), r.workloads.end()), r.workloads.end());
+void read_workloads(fleet::Problems& problems, const Json& body, const RequestField& f,
+                    Request& r) {
+  auto& names = member_of<std::vector<std::string>>(r, f);
+  names = problems.take(get_strings(body, f.name));
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
   const auto is_name = [](const std::string& name) {
     return !name.empty() && name.size() <= 63 && std::ranges::all_of(name, [](unsigned char c) {
       return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
     });
   };
-  const auto bad = std::ranges::find_if_not(r.workloads, is_name);
-  const bool empty = r.workloads.empty() && body.value("workloads", Json()).is_array();
-  if (bad == r.workloads.end() && !empty && r.workloads.size() <= kMaxNodes) return;
+  const auto bad = std::ranges::find_if_not(names, is_name);
+  const bool empty =
+      !f.empty_code.empty() && names.empty() && body.value(f.name, Json()).is_array();
+  if (bad == names.end() && !empty && names.size() <= kMaxNodes) return;
   problems.add(Code::kInvalid,
                Problem{"bad_workload",
-                       bad == r.workloads.end()
-                           ? "\"workloads\" is an empty or overlong list"
+                       bad == names.end()
+                           ? fmt::format("\"{}\" is an empty or overlong list", f.name)
                            : fmt::format("{} is not the name of a service", fleet::shown(*bad)),
                        "`clusterctl workload ls` lists the services", ""});
 }
@@ -346,6 +349,12 @@ constexpr RequestField kRequestFields[] = {
     {.name = "all", .member = &Request::all},
     {.name = "skip_dead", .member = &Request::skip_dead},
     {.name = "with_services", .member = &Request::with_services},
+    {.name = "leave_data", .member = &Request::leave_data, .read = read_workloads,
+     .hint = "this kind of job moves no tasks"},
+    {.name = "move_data", .member = &Request::move_data,
+     .hint = "it belongs to decommission; replace always moves the data"},
+    {.name = "copy_binds", .member = &Request::copy_binds},
+    {.name = "to", .member = &Request::to},
 };
 // clang-format on
 

@@ -49,6 +49,8 @@ constexpr RequestRule kRules[] = {
     check_wipe_of_leaving,
     check_keep_or_wipe,
     check_cut_power,
+    check_data_of_leaving,
+    check_move_form,
     check_upgrade_form,
     check_all_or_choice,
     check_patch_of_services,

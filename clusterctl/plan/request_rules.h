@@ -20,6 +20,7 @@ Status not_together(std::string_view field, std::string_view other, std::string 
 // request_rules.cpp. It is called for the requests of all kinds.
 Status check_keep_or_wipe(const Request& request);          // membership/commission.cpp
 Status check_wipe_of_leaving(const Request& request);       // membership/decommission.cpp
+Status check_data_of_leaving(const Request& request);       // membership/decommission.cpp
 Status check_cut_power(const Request& request);             // membership/decommission.cpp
 Status check_powered_off(const Request& request);           // membership/decommission.cpp
 Status check_new_capabilities(const Request& request);      // membership/reassign.cpp
@@ -27,6 +28,7 @@ Status check_services_of_reassign(const Request& request);  // membership/reassi
 Status check_replace_form(const Request& request);          // membership/replace.cpp
 Status check_end_of_maintenance(const Request& request);    // maintenance/enter_exit.cpp
 Status check_patch_of_services(const Request& request);     // maintenance/patch.cpp
+Status check_move_form(const Request& request);             // maintenance/workload_move.cpp
 Status check_upgrade_form(const Request& request);          // update/service_upgrade.cpp
 
 }  // namespace clusterctl::plan

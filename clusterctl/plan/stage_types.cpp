@@ -27,7 +27,30 @@ constexpr StageType spreading(std::string_view name) {
           .playbook = "rebalance.yml",
           .effect = Effect::kMovesWork,
           .proof = Proof::kReport,
-          .spreads = true};
+          .spreads = true,
+          .asks_task_hosts = true};
+}
+
+// The undo of a move works through a manager, because the source may be dead.
+constexpr StageType moving_data(std::string_view name, bool undoes) {
+  return {.name = name,
+          .playbook = "move_data.yml",
+          .effect = Effect::kMovesWork,
+          .proof = Proof::kReport,
+          .through_manager = undoes,
+          .fences = !undoes,
+          .asks_task_hosts = true,
+          .moves_data = true};
+}
+
+constexpr StageType tying_services(std::string_view name) {
+  return {.name = name,
+          .playbook = "keep_data.yml",
+          .effect = Effect::kMovesWork,
+          .through_manager = true,
+          .fences = false,
+          .asks_task_hosts = true,
+          .ties_services = true};
 }
 
 constexpr StageType order_to_bmc(std::string_view name, std::string_view action, Effect effect,
@@ -82,15 +105,25 @@ constexpr std::array kStageTypes{
               .through_manager = true,
               .fences = false,  // It fences only the manager.
               .drains = true,
+              .asks_task_hosts = true,
               .seconds = 30},
     spreading("rebalance"),
     spreading(stage_name::kUndoChanges),
+    moving_data(stage_name::kMoveData, false),
+    moving_data(stage_name::kUndoMove, true),
+    tying_services(stage_name::kHoldServices),
+    tying_services(stage_name::kReleaseServices),
+    StageType{.name = "survey",
+              .playbook = "survey.yml",
+              .effect = Effect::kReads,
+              .asks_task_hosts = true},
     StageType{.name = kSetsAvailability,
               .playbook = "availability.yml",
               .effect = Effect::kMovesWork,
               .proof = Proof::kAvailability,
               .through_manager = true,
-              .fences = false},
+              .fences = false,
+              .asks_task_hosts = true},
     StageType{.name = kHandsOver, .playbook = "handover.yml", .effect = Effect::kMovesWork},
     StageType{.name = "engine", .playbook = "site.yml", .effect = Effect::kInstalls, .vital = true},
     StageType{.name = "redirect",

@@ -26,6 +26,10 @@ inline constexpr const char* kFetch = "fetch";
 inline constexpr const char* kRollback = "rollback";
 inline constexpr const char* kBoot = "boot";
 inline constexpr const char* kUndoChanges = "undo-changes";
+inline constexpr const char* kMoveData = "move-data";
+inline constexpr const char* kUndoMove = "undo-move";
+inline constexpr const char* kHoldServices = "hold-services";
+inline constexpr const char* kReleaseServices = "release-services";
 }  // namespace stage_name
 
 // Says what a stage does to its targets.
@@ -105,6 +109,12 @@ struct StageType {
   bool ends_logins = false;
   // The run tries the ports between the nodes.
   bool tries_ports = false;
+  // The run may ask other nodes whether they share a mount (job/hooks/service_data.h).
+  bool asks_task_hosts = false;
+  // The run takes the data of services off its targets, or refuses to leave it there.
+  bool moves_data = false;
+  // The run ties services to the targets that have their data, or ends that if the stage restores.
+  bool ties_services = false;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;
 };

@@ -65,6 +65,10 @@ class FileRuns final : public Runs {
   Status scrub(const std::string& id) override;
   Result<std::string> read_known_hosts(const std::string& id) const override;
   fs::path dir(const std::string& id) const override { return at(id).path; }
+  bool lacks_playbook(const std::string& job, const std::string& playbook) override {
+    return settings_.copies &&
+           settings_.copies->lacks(job, settings_.playbooks.filename() / playbook);
+  }
   void start_ahead(const std::string& job, const std::string& stage, const std::string& playbook,
                    Ids& ids) override;
   std::string id_ahead(const std::string& job, const std::string& stage,

@@ -32,6 +32,8 @@ class PlaybookCopies {
   Status refresh() EXCLUDES(mutex_);
   // Returns the copy that all runs of a job use. `run` is the folder of the calling run.
   Result<fs::path> for_job(const std::string& job, const fs::path& run) EXCLUDES(mutex_);
+  // Returns true if the job has a copy, and this file is not in it.
+  bool lacks(const std::string& job, const fs::path& file) const EXCLUDES(mutex_);
 
  private:
   Status refresh_locked() REQUIRES(mutex_);

@@ -85,6 +85,10 @@ class Runs {
   virtual void log_out(const std::string& /*job*/, const std::vector<std::string>& /*node_ids*/) {}
   // Ends what was started ahead. The job's connections end now, or with the run that uses them.
   virtual void release(const std::string& /*job*/) {}
+  // Returns true if the job has its own copy of the playbooks, and this one is not among them.
+  virtual bool lacks_playbook(const std::string& /*job*/, const std::string& /*playbook*/) {
+    return false;
+  }
 };
 
 class PlaybookCopies;

@@ -21,13 +21,13 @@ def warnings_of(plan):
 def test_a_decommission_drains_and_names_what_goes(cluster):
     cluster.double.orders(survey=CONTENTS)
     plan = plan_of(cluster, "decommission", nodes=["w1"], look=True)
-    assert [stage["name"] for stage in plan["stages"]] == ["drain", "cleanup"]
+    assert [stage["name"] for stage in plan["stages"]] == ["move-data", "drain", "cleanup"]
     assert plan["cleanup"] == {"level": "state", "nodes": [
         {"name": "w1", "known": True, "volumes": ["pgdata"], "volume_count": 1, "containers": ["db"], "container_count": 1}]}
     assert warnings_of(plan) == {"data_loss": "the cleanup (level state) of w1 deletes 1 volume (pgdata) and 1 container (db)",
                                  "last_worker": "w1 is the last active worker, so only active managers can run tasks afterwards"}
     kept = plan_of(cluster, "decommission", nodes=["w1"], look=True, level="membership", drain="never")
-    assert kept["cleanup"] == {"level": "membership", "nodes": []} and [stage["name"] for stage in kept["stages"]] == ["cleanup"]
+    assert kept["cleanup"] == {"level": "membership", "nodes": []} and [stage["name"] for stage in kept["stages"]] == ["move-data", "cleanup"]
     assert not list(cluster.directory.glob("**/runs/survey-*"))
 
 

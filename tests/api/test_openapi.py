@@ -8,7 +8,7 @@ from contract import Contract, watched
 from hardware import UcsManager, add_bmc, blades
 from harness import wait_for
 from joining import announcement, new_token
-from looking import WORKLOADS, health, turn_looks_on
+from looking import DATA, WORKLOADS, health, turn_looks_on
 from test_notifications import Receiver
 
 JSON = {"Content-Type": "application/json"}
@@ -121,6 +121,13 @@ def tour_of_jobs(daemon):
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m1", "m2", "m3"]}).problem(409)
     daemon.double.orders(survey=["volume:m3:pgdata", "container:m3:db"])
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "dry_run": True, "look": True}).ok()
+    daemon.double.orders(survey=["data:m3:db", "volume:m3:db_data", "single:m3:web", "row:m3:db:loses_data:refused"])
+    daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "look": True}).problem(409, "leaves_data")
+    moving = {"kind": "decommission", "nodes": ["m3"], "move_data": True, "copy_binds": True, "leave_data": ["cache"]}
+    daemon.send("POST", "/v1/jobs", dict(moving, dry_run=True, look=True)).ok()
+    daemon.send("POST", "/v1/jobs", {"kind": "workload-move", "workloads": ["db"], "from": "m3", "to": "m1", "dry_run": True}).ok()
+    for kind in ("drain", "activate"):
+        daemon.wait(daemon.submit(kind, nodes=["m3"], look=True)["id"], "succeeded")
     daemon.double.orders()
     daemon.send("POST", "/v1/jobs", {"kind": "dance"}).problem(400)
 
@@ -220,11 +227,14 @@ def tour_of_health(daemon):
     daemon.add("w6", "service-worker")
     daemon.double.orders(site="fail:2")
     daemon.commission("w6", state="failed", vars={"mtu": 1400})
-    daemon.double.orders(quick=["stopped:m3:etcd", "load:m1:5,5,5", "load:m2:5,5,5"], workloads=WORKLOADS)
+    daemon.double.orders(quick=["stopped:m3:etcd", "load:m1:5,5,5", "load:m2:5,5,5"],
+                         workloads={**WORKLOADS, **DATA, "containers": [{"name": "vpn", "node": "m1", "restarts": True}]})
     turn_looks_on(daemon).restart()
     wait_for(lambda: any(row["folded"] for row in health(daemon)["checks"]), "a look to find the stopped member")
     wait_for(lambda: any("incident" in event for event in daemon.get("/v1/events?limit=1000").ok()["events"]), "the incident")
     wait_for(lambda: sum("cpu" in one for one in daemon.get("/v1/load").ok()["load"]) == 2, "two looks at two nodes")
+    wait_for(lambda: "notes" in health(daemon), "the note")
+    assert daemon.get("/v1/workloads").ok()["reboot"] and daemon.get("/v1/workloads/tasks?node=m1").ok()["containers"]
     daemon.send("PUT", "/v1/health/mutes/Failed", {"for": "1h", "reason": "it is known"}).ok()
     for path in ("health", "health/checks?limit=1", "health/checks/Failed", "workloads?limit=1", "workloads/tasks?limit=1", "load?limit=1", "nodes/m3"):
         daemon.get("/v1/" + path).ok()

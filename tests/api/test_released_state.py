@@ -83,8 +83,9 @@ def test_work_goes_on(opened):
     assert len(last["nodes"]) == 2 and opened.node("w1")["status"]["lifecycle"] == "Decommissioned"
 
 
-def test_an_update_that_the_last_release_paused_goes_on_with_its_remaining_node(stopped):
-    released_state.restore(STATES[0].with_name("0e5f9b48") / "paused", stopped)
+@pytest.mark.parametrize("paused", sorted(STATES[0].parent.glob("*/paused")), ids=lambda path: path.parent.name)
+def test_an_update_that_a_release_paused_goes_on_with_its_remaining_node(paused, stopped):
+    released_state.restore(paused, stopped)
     job = stopped.start().get("/v1/jobs/last").ok()
     assert job["state"] == "paused" and [node["name"] for node in job["nodes"] if node["state"] != "succeeded"] == ["w2"]
     stopped.send("POST", f"/v1/jobs/{job['id']}/resume", {}).ok(202)

@@ -10,6 +10,7 @@ from adopt_double import AdoptionMixin
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
 from authority_double import authority
+from data_double import drain_findings, keep_data, move_data
 from gate_double import Gates
 from power_double import boot, power, scan
 from restore_double import reconnect, redirect, reinstall, repair, restore
@@ -29,6 +30,7 @@ class Playbook(AdoptionMixin):
 
     assess, recover = assess, recover
     boot, power, scan = boot, power, scan
+    keep_data, move_data = keep_data, move_data
 
     def __init__(self, given, cluster, events, orders):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders
@@ -344,8 +346,7 @@ class Playbook(AdoptionMixin):
             survey_upkeep(self, host)
             preview(self, host)
             if host == self.given.vars.get("clusterctl_peer"):
-                found = [one for group in self.given.vars.get("clusterctl_drains", []) for member in group for one in self.findings(member["name"])]
-                self.events.fact(host, "clusterctl_drain_findings", {"v": 1, "findings": found})
+                self.events.fact(host, "clusterctl_drain_findings", drain_findings(self))
             if self.orders.has("autolock") and self.var(host, "clusterctl_role") == "manager" and not self.var(host, "swarm_unlock_key"):
                 self.events.fact(host, "clusterctl_restart_problem", {
                     "service": "swarm", "code": "autolock", "message": host + " would come back locked", "hint": "set swarm_unlock_key"})
@@ -380,6 +381,10 @@ class Playbook(AdoptionMixin):
             self.refuse_drains([host for host in self.alive(self.targets) if wanted[host] == "drain"], peer)
         self.events.task("Set the availability", service="swarm", door="availability", action="clusterctl_swarm")
         for host in [host for host in self.alive(self.targets) if self.admitted(host, peer)]:
+            if wanted[host] == "active" and [host] in self.orders.all("unmounted"):
+                self.events.result(host, "failed", delegate=peer, msg="/mnt/shared is not mounted, so db would start on an empty folder")
+                self.failed.add(host)
+                continue
             changed = self.cluster.set_availability(host, wanted[host])
             if changed is None:
                 self.events.result(host, "failed", delegate=peer, msg="the cluster does not list %s" % host)

@@ -2,6 +2,8 @@
 
 from typing import Any, Dict, List
 
+from data_double import refuse_left_data
+
 
 def notices(playbook: Any, host: str, found: List[Dict[str, str]]) -> None:
     playbook.events.fact(host, "clusterctl_warnings", [dict(one, once=True) for one in found])
@@ -63,7 +65,11 @@ def through_one_manager(playbook: Any, availability: Any = None) -> None:
 
 
 def before_shutdown(playbook: Any) -> None:
-    through_one_manager(playbook)
+    if playbook.orders.has("data"):
+        playbook.events.play("Before the shutdown", playbook.targets)
+        refuse_left_data(playbook, playbook.targets)
+    if not playbook.failed:
+        through_one_manager(playbook)
 
 
 def stop_tasks(playbook: Any) -> None:

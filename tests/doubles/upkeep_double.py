@@ -1,5 +1,7 @@
 """The stand-in's playbooks for labels, patches, a rebalance, and the fetch and rollback of an upgrade."""
 
+from data_double import left_data
+
 
 def words_of(playbook, order, host):
     return [words[1:] for words in playbook.orders.all(order) if words[0] == host]
@@ -44,6 +46,7 @@ def survey_upkeep(playbook, host):
     if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_relabelled" in playbook.given.vars:
         found = [{"node": node["name"], "code": "displaced", "message": "the new labels of %s stop these tasks there: %s" % (node["name"], words[0])}
                  for node in playbook.given.vars["clusterctl_relabelled"] for words in words_of(playbook, "displaced", node["name"])]
+        found += [one for node in playbook.given.vars["clusterctl_relabelled"] for one in left_data(playbook, node["name"])]
         playbook.events.fact(host, "clusterctl_label_findings", {"v": 1, "findings": found})
 
 

@@ -28,14 +28,15 @@ ELSEWHERE = {
     "node_failed": (REASON, '"node_failed"'), "check_failed": (REASON, '"check_failed"'),
     "interrupted": (REASON, '"interrupted"'), "timeout": (REASON, '"timeout"'), "silence_timeout": (REASON, '"silence_timeout"'),
     "observe_failed": (REASON, '"observe_failed"'), "quorum": (REASON, '"quorum"'), "budget": (REASON, '"budget"'), "own_host": (REASON, '"own_host"'),
-    "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, "move it to shared storage"),
+    "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, '"data_stays"'),
+    "leaves_data": ("409", '"leaves_data"'), "mount_missing": (REASON, '"mount_missing"'),
     **{code: (WARNING, '"%s"' % code) for code in ("secrets_in_clear", "sealing_unfinished", "sealing_key_gone")},
     "no_sealing_key": ("422", '"no_sealing_key"'), "no_tls": ("422", '"no_tls"'), "in_group": ("409", '"in_group"'), "no_standby": ("409", '"no_standby"'), "not_last": ("409", '"not_last"'),
     **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},
     "destination_failed": ("409", "backup::destination_failed("),
     # Roles report these.
     "not_pruned": (WARNING, '"would_free"'),
-    "displaced": (WARNING, "note_displaced"), "label_taken": (WARNING, "note_displaced"), "labels_not_sent": (WARNING, "sends_labels"),
+    "displaced": (WARNING, "judge_displaced"), "label_taken": (WARNING, "judge_displaced"), "labels_not_sent": (WARNING, "sends_labels"),
 }
 
 

@@ -70,6 +70,20 @@ def test_a_decommission_names_its_losses_and_offers_to_accept_a_downtime(page, c
     page.job_is("succeeded")
 
 
+def test_the_table_of_services_stands_beside_a_refusal_and_in_the_plan(page, cluster):
+    cluster.double.orders(survey=["data:w1:db", "single:w1:lone", "row:w1:<b>web</b>:stays_up", "row:w1:db:loses_data:refused"])
+    page.open(cluster, "/nodes?do=decommission&nodes=w1&leave_data=db").shows("without its data", ".refusal")
+    page.shows("loses data (refused)", ".outlook tbody tr:first-child")
+    assert not page.texts("dialog button.first"), "a link cannot give up data"
+    page.fill(leave_data="db")
+    page.find(START)
+    page.shows("<b>web</b>", ".outlook")
+    assert "lone" not in page.texts("dialog")[0]
+    page.start()
+    page.job_is("succeeded")
+    assert cluster.job("last")["request"]["leave_data"] == ["db"]
+
+
 @pytest.mark.full
 def test_pause_cancel_and_resume(page, cluster):
     cluster.double.orders(check="gate:checked", site="gate:installed")
@@ -207,7 +221,7 @@ LINKS = {
     "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
     "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
     "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "rebalance": "workloads=web",
-    "prune": "nodes=m1&services=etcd", "shutdown": "",
+    "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1",
 }
 # These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.
 OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-off", "power-on", "power-cycle", "locate", "start"}

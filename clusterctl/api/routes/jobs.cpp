@@ -45,9 +45,13 @@ Response answer(const job::Job& job, const Controller& c, int status = 200) {
 
 // Returns the response to a request that creates or resumes a job.
 Response accepted_answer(const controller::Accepted& accepted, const Controller& c) {
-  return http::replayed(
-      accepted.repeated,
-      answer(*accepted.job, c, 202).with("Location", "/v1/jobs/" + accepted.job->id));
+  const job::Job& job = *accepted.job;
+  Json document = job_document(job, c);
+  if (!accepted.services.empty()) document["services"] = fleet::outlooks_json(accepted.services);
+  return http::replayed(accepted.repeated,
+                        Response::json(document, 202)
+                            .with("ETag", http::etag(static_cast<int64_t>(job.resource_version)))
+                            .with("Location", "/v1/jobs/" + job.id));
 }
 
 Status known(const std::string& word, const std::vector<std::string>& words,

@@ -7,6 +7,7 @@
 #include "cli/commands/job/factories.h"
 #include "cli/session.h"
 #include "cli/text.h"
+#include "cli/views/outlook_view.h"
 #include "cli/views/workload_view.h"
 
 namespace clusterctl::cli {
@@ -32,6 +33,16 @@ void show_workload_table(Session& session, const Json& answer, const Table& tabl
   if (session.format != Format::kWide && !reasons.empty()) session.terminal.out("\n" + reasons);
 }
 
+void show_reboot(Session& session, const Json& answer, const std::string& title) {
+  const Json& rows = field(answer, "reboot");
+  Viewport viewport;
+  viewport.width = session.view_width();
+  viewport.color = session.color;
+  viewport.verbose = title.empty();
+  if (!rows.empty()) session.terminal.out(title + outlook_text(rows, viewport));
+  if (const std::string note = text(answer, "reboot_note"); !note.empty()) session.note(note);
+}
+
 class WorkloadLs final : public Command {
  public:
   WorkloadLs() : Command("ls", "List the swarm's services with their running and wanted replicas") {
@@ -39,13 +50,19 @@ class WorkloadLs final : public Command {
     details =
         "Shows what the daemon's last look at a manager has found, and warns if that is old.\n"
         "Below the table, the scheduler says why a service lacks replicas. -o wide shows that\n"
-        "as a column, and adds the digests of the images.";
+        "as a column, and adds the digests of the images.\n\n"
+        "In a terminal, a second table says what a reboot of each node in turn would do to each\n"
+        "service and plain container, the worst first. --reboot prints it alone, also into a file.";
   }
   void options(Options& o) override {
     o.flag("--short", short_, "show only the services that lack replicas");
+    o.flag("--reboot", reboot_, "show only what a reboot of each node would do");
   }
 
   Result<int> run(Session& session) override {
+    if (short_ && reboot_)
+      return fail(Code::kInvalid, "usage", "--short and --reboot exclude each other",
+                  "give one or the other");
     auto answer = read_workloads(session, "/v1/workloads", {}, "workloads");
     if (!answer) return fail(answer.error());
     Json shown = Json::array();
@@ -56,18 +73,26 @@ class WorkloadLs final : public Command {
       (*answer)["workloads"] = std::move(shown);
       session.data(*answer);
     } else if (session.names_only()) {
-      for (const Json& one : shown) session.line(text(one, "name"));
+      for (const Json& one : reboot_ ? field(*answer, "reboot") : shown)
+        session.line(text(one, "name"));
+    } else if (reboot_) {
+      show_reboot(session, *answer, "");
+      if (field(*answer, "reboot").empty() && text(*answer, "note").empty())
+        session.note(shown.empty() ? "the swarm has no services"
+                                   : "no manager has reported what a reboot would do");
     } else {
       show_workload_table(session, *answer, workload_table(shown, session.format == Format::kWide),
                           workload_reasons(shown, session.terminal.table_width()),
                           short_ ? "no service lacks replicas" : "the swarm has no services");
+      if (!short_ && session.terminal.text_width() > 0)
+        show_reboot(session, *answer, "\nIn a reboot of each node in turn:\n");
     }
     warn_of_old_list(session, *answer);
     return kExitOk;
   }
 
  private:
-  bool short_ = false;
+  bool short_ = false, reboot_ = false;
 };
 
 class WorkloadPs final : public Command {
@@ -100,6 +125,7 @@ class WorkloadPs final : public Command {
       show_workload_table(
           session, *answer, task_table(tasks, session.format == Format::kWide, session.today()),
           task_reasons(tasks, session.terminal.table_width()), "there are no tasks");
+      if (const std::string plain = plain_containers(*answer); !plain.empty()) session.note(plain);
     }
     warn_of_old_list(session, *answer);
     return kExitOk;
@@ -116,6 +142,8 @@ class WorkloadRebalance final : public JobCommand {
     details = job_help(
         "Moves as few tasks as it can, a few at a time, as after a new node or an outage. A task\n"
         "with data on its node stays, and so does the only task of a service.\n\n"
+        "A service that waits for the node with its data goes on waiting. --leave-data\n"
+        "ends that, and the service starts empty on another node.\n\n"
         "Example:\n"
         "  clusterctl workload rebalance --plan");
   }
@@ -123,6 +151,7 @@ class WorkloadRebalance final : public JobCommand {
     o.arguments("SERVICES", workloads_, "spread only these services; default: all");
     o.flag("--all", every_workload_, "spread all services, as without names");
     change_services(o);
+    leave_data(o);
     value(o, "deadline", "--deadline", "TIME",
           "time limit, e.g. 90s, 10m, 2h; default: 10 minutes for each task (swarm_drain_wait)");
     limits(o);

@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "cli/text.h"
 #include "cli/views/loss_view.h"
+#include "cli/views/outlook_view.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/remarks.h"
 
@@ -181,7 +182,7 @@ std::string difference_text(const Json& plan, const Viewport& viewport, bool ask
                   brief_names_with_count(missing, brevity.names));
     });
   }
-  Json warnings = Json::array();
+  Json warnings = Json::array(), services;
   Lines deletions;
   int n = 0;
   for (const Json& step : field(plan, "steps")) {
@@ -189,6 +190,7 @@ std::string difference_text(const Json& plan, const Viewport& viewport, bool ask
     if (field(step, "removes") == true)
       out.add_lines({"then these nodes are removed from the fleet"});
     for (const Json& warning : field(step, "warnings")) warnings.push_back(warning);
+    if (services.empty()) services = field(step, "services");  // The steps share one table.
     if (asks) append_lines(deletions, deletion_lines(step, viewport));
   }
   if (n > 1) {
@@ -197,6 +199,7 @@ std::string difference_text(const Json& plan, const Viewport& viewport, bool ask
     });
   }
   for (const Json& warning : field(plan, "warnings")) warnings.push_back(warning);
+  add_outlook(out, services, asks);
   add_warnings(out, warnings, asks);
   return out.str("--verbose", deletions);
 }

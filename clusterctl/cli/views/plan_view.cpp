@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "cli/text.h"
 #include "cli/views/loss_view.h"
+#include "cli/views/outlook_view.h"
 #include "cli/views/plain_words.h"
 #include "cli/views/plan_steps.h"
 #include "cli/views/remarks.h"
@@ -195,6 +196,7 @@ void add_plan(FittedText& out, const std::string& lead, const Json& plan, bool a
 std::string plan_text(const Json& plan, const Viewport& viewport, bool asks) {
   FittedText out(viewport.for_nodes(plan_nodes(plan).size()));
   add_plan(out, "plan: ", plan, asks);
+  add_outlook(out, field(plan, "services"), asks);
   add_warnings(out, field(plan, "warnings"), asks);
   return out.str("--verbose", asks ? deletion_lines(plan, viewport) : Lines{});
 }

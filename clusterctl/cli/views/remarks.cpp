@@ -16,9 +16,9 @@ namespace clusterctl::cli {
 namespace {
 
 // These warnings tell of lost data or of an outage. The worst comes first.
-constexpr std::array<std::string_view, 11> kGraveWarnings{
-    "wiped",    "data_loss",  "data_unknown", "more_losses", "cannot_move", "data_stays",
-    "autolock", "stays_down", "no_place",     "not_drained", "no_majority"};
+constexpr std::array<std::string_view, 12> kGraveWarnings{
+    "wiped",      "data_loss", "data_unknown", "more_losses", "leaves_data", "cannot_move",
+    "data_stays", "autolock",  "stays_down",   "no_place",    "not_drained", "no_majority"};
 
 size_t gravity_rank(const RemarkGroup& group) {
   return static_cast<size_t>(std::ranges::find(kGraveWarnings, group.first.code) -
@@ -85,8 +85,10 @@ Lines remark_lines(const std::string& lead, const RemarkGroup& group, const View
 
 void add_warnings(FittedText& out, const Json& warnings, bool asks) {
   std::vector<Remark> remarks;
-  for (const Json& w : warnings)
+  for (const Json& w : warnings) {
+    if (field(w, "in_services") == true) continue;
     remarks.push_back({text(w, "node"), text(w, "message"), text(w, "hint"), text(w, "code")});
+  }
   std::vector<RemarkGroup> groups = group_remarks(remarks);
   std::ranges::stable_sort(groups, {}, gravity_rank);
   const auto losses = static_cast<size_t>(std::ranges::count_if(groups, is_in_cleanup_totals));

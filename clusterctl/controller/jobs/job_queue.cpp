@@ -79,6 +79,7 @@ Status check_busy(const State& now, const plan::Request& request) {
   std::vector<std::string> refs = request.nodes;
   if (!request.with.empty()) refs.push_back(request.with);
   if (!request.from.empty()) refs.push_back(request.from);
+  if (!request.to.empty()) refs.push_back(request.to);
   const fleet::NameIndex index(*now.fleet);
   std::set<std::string> ids;
   for (const std::string& ref : refs) {
@@ -91,7 +92,8 @@ Status check_busy(const State& now, const plan::Request& request) {
     const auto [first, last] = holders.equal_range((*node)->id);
     for (auto it = first; it != last; ++it) {
       const job::Job& job = *it->second;
-      if (job.kind == request.kind) {
+      if (job.kind == request.kind && (!plan::kind_of(job.kind).moves_one_service ||
+                                       job.request.workloads == request.workloads)) {
         return fail(Code::kConflict, "duplicate",
                     fmt::format("node {} is already in job {} ({}, {})", (*node)->name, job.id,
                                 job.kind, to_word(job.state)),

@@ -59,7 +59,7 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());
 
-  const auto hooks = request_hooks_of(request->kind, core_, adoptions_);
+  const auto hooks = request_hooks_of(request->kind, {core_, adoptions_, looked_()});
   if (auto ok = hooks->gather(*request); !ok) return fail(ok.error());
   const std::string digest = request_digest("POST /v1/jobs", body);
   const Origin origin{caller.name(), key, digest};
@@ -89,7 +89,7 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
   auto job = commit_new_job(edit, *request, *plan, origin);
   if (!job) return fail(job.error());
-  return Accepted{std::move(*job), {}, {}, false};
+  return Accepted{std::move(*job), {}, {}, false, std::move(plan->services)};
 }
 
 Result<JobPtr> Jobs::find(std::string_view ref) const {

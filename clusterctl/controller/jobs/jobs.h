@@ -2,6 +2,7 @@
 // A refused request changes nothing. Any thread may call it.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "controller/state/caller.h"
 #include "controller/state/change.h"
 #include "controller/state/request_options.h"
+#include "fleet/looked.h"
 #include "job/job.h"
 #include "job/locks.h"
 
@@ -28,11 +30,15 @@ struct Accepted {
   Json plan;
   std::vector<std::string> nodes = {};  // dry run of a resume or retry: names of the nodes it takes
   bool repeated = false;  // an earlier request with the same idempotency key created the job
+  std::vector<fleet::ServiceOutlook> services = {};  // of a new job, which does not store them
 };
 
 class Jobs {
  public:
-  Jobs(Core& core, Adoptions& adoptions) : core_(core), adoptions_(adoptions) {}
+  using LastLook = std::function<std::shared_ptr<const fleet::Looked>()>;
+
+  Jobs(Core& core, Adoptions& adoptions, LastLook looked)
+      : core_(core), adoptions_(adoptions), looked_(std::move(looked)) {}
 
   // Takes the body of POST /v1/jobs. `key` is an idempotency key or empty. `if_match` holds
   // versions of the one node that the request names.
@@ -51,6 +57,7 @@ class Jobs {
  private:
   Core& core_;
   Adoptions& adoptions_;
+  LastLook looked_;
 };
 
 }  // namespace clusterctl::controller

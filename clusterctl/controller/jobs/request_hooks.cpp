@@ -6,6 +6,7 @@
 #include "controller/adopt/adoptions.h"
 #include "controller/backup/assessments.h"
 #include "controller/backup/folder.h"
+#include "controller/jobs/move_source.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
 
@@ -57,26 +58,36 @@ class RestoreHooks : public RequestHooks {
   }
 };
 
+class MoveHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Result<plan::Request> settle(const State& now, const plan::Request& request) override {
+    return with_source_of_move(*now.fleet, looked(), request);
+  }
+};
+
 template <typename Hooks>
-std::unique_ptr<RequestHooks> make_request_hooks(Core& core, Adoptions& adoptions) {
-  return std::make_unique<Hooks>(core, adoptions);
+std::unique_ptr<RequestHooks> make_request_hooks(const RequestSurroundings& around) {
+  return std::make_unique<Hooks>(around);
 }
 
 struct HooksOfKind {
   std::string_view kind;
-  std::unique_ptr<RequestHooks> (*make)(Core&, Adoptions&);
+  std::unique_ptr<RequestHooks> (*make)(const RequestSurroundings&);
 };
 
 constexpr std::array kRequestHooks{
     HooksOfKind{"adopt", make_request_hooks<AdoptionHooks>},
     HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
     HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
+    HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
 };
 
 }  // namespace
 
 Status RequestHooks::gather(const plan::Request& request) {
-  survey_ = survey_for(core_, request);
+  survey_ = survey_for(core(), request);
   return {};
 }
 
@@ -89,14 +100,14 @@ Result<plan::Request> RequestHooks::settle(const State&, const plan::Request& re
 }
 
 Result<plan::Plan> RequestHooks::make_plan(const State& now, const plan::Request& request) {
-  return plan_request(core_, now, request, survey_ ? &*survey_ : nullptr);
+  return plan_request(core(), now, request, survey_ ? &*survey_ : nullptr);
 }
 
-std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind, Core& core,
-                                               Adoptions& adoptions) {
+std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind,
+                                               const RequestSurroundings& around) {
   const auto row = std::ranges::find(kRequestHooks, kind, &HooksOfKind::kind);
-  if (row != kRequestHooks.end()) return row->make(core, adoptions);
-  return std::make_unique<RequestHooks>(core, adoptions);
+  if (row != kRequestHooks.end()) return row->make(around);
+  return std::make_unique<RequestHooks>(around);
 }
 
 }  // namespace clusterctl::controller

@@ -12,10 +12,16 @@
 
 namespace clusterctl::controller {
 
+struct RequestSurroundings {
+  Core& core;
+  Adoptions& adoptions;
+  std::shared_ptr<const fleet::Looked> looked;
+};
+
 // The base class serves all kinds without a row. An error from any function refuses the request.
 class RequestHooks {
  public:
-  RequestHooks(Core& core, Adoptions& adoptions) : core_(core), adoptions_(adoptions) {}
+  explicit RequestHooks(RequestSurroundings around) : around_(std::move(around)) {}
   virtual ~RequestHooks() = default;
   RequestHooks(const RequestHooks&) = delete;
   RequestHooks& operator=(const RequestHooks&) = delete;
@@ -30,16 +36,16 @@ class RequestHooks {
   virtual Result<plan::Plan> make_plan(const State& now, const plan::Request& request);
 
  protected:
-  Core& core() const { return core_; }
-  Adoptions& adoptions() const { return adoptions_; }
+  Core& core() const { return around_.core; }
+  Adoptions& adoptions() const { return around_.adoptions; }
+  const fleet::Looked& looked() const { return *around_.looked; }
 
  private:
-  Core& core_;
-  Adoptions& adoptions_;
+  RequestSurroundings around_;
   std::optional<plan::Survey> survey_;
 };
 
-std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind, Core& core,
-                                               Adoptions& adoptions);
+std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind,
+                                               const RequestSurroundings& around);
 
 }  // namespace clusterctl::controller

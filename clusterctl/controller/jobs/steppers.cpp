@@ -18,6 +18,7 @@
 #include "job/rolling/rolling.h"
 #include "job/stepper.h"
 #include "plan/kinds.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::controller {
 
@@ -104,7 +105,8 @@ std::string Steppers::take_turn_to_move(const std::string& job_id) {
   Edit edit(core_, Caller::daemon("stepper"));
   const auto now = edit.state();
   const auto is_moving = [](const job::StageStatus& s) {
-    return !s.run.empty() && !is_final(s.state) && job::moves_tasks(s.def);
+    return !s.run.empty() && !is_final(s.state) &&
+           (job::takes_turns(s.def) || plan::carries_data(s.def));
   };
   for (const auto& [id, job] : now->jobs) {
     if (id == job_id || job->state != job::State::kRunning) continue;
@@ -116,7 +118,7 @@ std::string Steppers::take_turn_to_move(const std::string& job_id) {
 }
 
 std::string Steppers::awaited_by(const job::Job& job, const job::StageStatus& stage) {
-  if (job::moves_tasks(stage.def)) {
+  if (job::takes_turns(stage.def)) {
     const std::string other = take_turn_to_move(job.id);
     return other.empty() ? "" : "job " + other + " to move its tasks";
   }

@@ -2,8 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "controller/jobs/side_runs.h"
 #include "controller/state/core.h"
+#include "fleet/words.h"
 #include "job/hooks/survey.h"
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
@@ -24,38 +27,82 @@ Json member_of(const fleet::Node& node) {
 // Returns the variable clusterctl_relabelled.
 Json relabelled_variable(const fleet::Snapshot& fleet, const plan::Questions& questions) {
   Json out = Json::array();
-  for (const std::string& id : questions.labelled) {
+  std::set<std::string> ids = questions.labelled;
+  for (const auto& [id, role] : questions.new_roles) ids.insert(id);
+  for (const std::string& id : ids) {
     const auto node = fleet.nodes.find(id);
-    const Json labels =
-        node == fleet.nodes.end() ? Json() : plan::labels_variable(node->second, true);
-    if (labels.is_null()) continue;
+    if (node == fleet.nodes.end()) continue;
+    Json change =
+        questions.labelled.contains(id) ? plan::labels_variable(node->second, true) : Json();
+    if (const auto role = questions.new_roles.find(id); role != questions.new_roles.end())
+      change["role"] = fleet::word(role->second);
+    if (change.is_null()) continue;
     out.push_back(member_of(node->second));
-    out.back().update(labels);
+    out.back().update(change);
   }
   return out;
 }
 
-// Returns the variable clusterctl_drains.
-Json drains_variable(const fleet::Snapshot& fleet, const plan::Questions& questions) {
-  Json out = Json::array();
-  for (const auto& group : questions.drains) {
+Json absent_member(const fleet::Node& node, const plan::AbsentNodes& group) {
+  Json out = member_of(node);
+  out["absence"] = group.absence == plan::Absence::kReturns ? "returns"
+                   : group.absence == plan::Absence::kOpen  ? "open"
+                                                            : "removed";
+  if (!group.drained) out["undrained"] = true;
+  if (!group.successor.empty()) out["successor"] = group.successor;
+  return out;
+}
+
+// Returns the variables that say which nodes lose their tasks, and how.
+Json drain_variables(const fleet::Snapshot& fleet, const plan::Questions& questions) {
+  Json out = Json::object();
+  std::set<plan::Absence> absences;
+  for (const plan::AbsentNodes& group : questions.drains) {
     Json members = Json::array();
-    for (const std::string& id : group) {
+    for (const std::string& id : group.ids) {
       const auto node = fleet.nodes.find(id);
-      if (node != fleet.nodes.end()) members.push_back(member_of(node->second));
+      if (node != fleet.nodes.end()) members.push_back(absent_member(node->second, group));
     }
-    out.push_back(std::move(members));
+    out["clusterctl_drains"].push_back(std::move(members));
+    absences.insert(group.absence);
+  }
+  for (const std::string& id : questions.gone) {
+    const auto node = fleet.nodes.find(id);
+    if (node == fleet.nodes.end()) continue;
+    out["clusterctl_gone"].push_back(member_of(node->second));
+    out["clusterctl_gone"].back()["dead"] = questions.dead.contains(id);
+    absences.insert(plan::Absence::kRemoved);
+  }
+  const std::pair<const char*, bool> flags[] = {
+      {"clusterctl_job_returns", absences == std::set{plan::Absence::kReturns}},
+      {"clusterctl_job_removes", absences == std::set{plan::Absence::kRemoved}},
+      {"clusterctl_abrupt", questions.abrupt},
+      {"clusterctl_change_services", questions.change_services},
+      {"clusterctl_accept_downtime", questions.accept_downtime},
+      {"clusterctl_move_data", questions.move_data},
+      {"clusterctl_copy_binds", questions.copy_binds}};
+  for (const auto& [name, is_set] : flags) {
+    if (is_set) out[name] = true;
   }
   return out;
 }
 
 Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::StageStatus& stage,
-                                       const plan::Questions& questions, const Json& request_vars) {
+                                       const plan::Questions& questions,
+                                       const plan::Request& request) {
   std::map<std::string, Json> secrets = now.secrets;
-  auto vars = hide_secrets(request_vars, {}, core.secret_names(), "survey", now, secrets);
+  auto vars = hide_secrets(request.vars, {}, core.secret_names(), "survey", now, secrets);
   if (!vars) return fail(vars.error());
   job::Job job;
   job.request.vars = std::move(*vars);
+  job.request.leave_data.assign(questions.leave_data.begin(), questions.leave_data.end());
+  // A run leaves alone the nodes of a job that cuts their power.
+  job.request.cut_power = !questions.dead.empty();
+  for (const std::string& id : questions.dead) {
+    job::NodeOutcome node;
+    node.node = id;
+    job.nodes.push_back(std::move(node));
+  }
   for (const auto& [id, newcomer] : questions.newcomers) job.work.changes[id] = newcomer.spec;
   auto input = side_run_input(core, now.fleet, std::move(secrets), std::move(job), stage);
   if (!input) return fail(input.error());
@@ -63,12 +110,10 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
     host.existing = questions.newcomers.count(host.id) ? "refuse" : "";
     if (questions.wiped.count(host.id)) host.existing = "wipe";
   }
-  if (!questions.drains.empty())
-    input->stage_vars["clusterctl_drains"] = drains_variable(*now.fleet, questions);
-  if (!questions.labelled.empty())
+  input->stage_vars.update(drain_variables(*now.fleet, questions));
+  if (!questions.labelled.empty() || !questions.new_roles.empty())
     input->stage_vars["clusterctl_relabelled"] = relabelled_variable(*now.fleet, questions);
-  if (questions.abrupt) input->stage_vars["clusterctl_abrupt"] = true;
-  if (questions.change_services) input->stage_vars["clusterctl_change_services"] = true;
+  if (plan::accepts_no_place(request)) input->stage_vars["clusterctl_accept_no_place"] = true;
   if (questions.with_services) input->stage_vars["clusterctl_with_services"] = true;
   if (questions.previewed) {
     input->stage_vars.update(questions.previewed->vars.own);
@@ -94,14 +139,15 @@ plan::Survey failed_survey(std::string trouble) {
   return out;
 }
 
-plan::Survey take_survey(Core& core, const plan::Questions& questions, const Json& request_vars) {
+plan::Survey take_survey(Core& core, const plan::Questions& questions,
+                         const plan::Request& request) {
   if (core.settings().trial) return failed_survey("a trial of a backup contacts no node");
   const auto now = core.state();
   job::StageStatus stage;
   stage.def = plan::survey_stage(*now->fleet, core.catalog(), questions);
   stage.nodes = stage.def.nodes;
   if (stage.nodes.empty()) return failed_survey("the node did not answer the last probe");
-  const auto input = survey_input(core, *now, stage, questions, request_vars);
+  const auto input = survey_input(core, *now, stage, questions, request);
   if (!input) return failed_survey(input.error().message);
   if (!core.survey_slots().try_acquire())
     return failed_survey("too many other plans are looking at nodes");
@@ -130,7 +176,7 @@ std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request)
   plan::add_questions(*fleet, core.catalog(), request, *plan, questions);
   if (request.dry_run) plan::add_newcomers(*plan, questions);
   if (questions.empty()) return plan::Survey{};
-  plan::Survey out = take_survey(core, questions, request.vars);
+  plan::Survey out = take_survey(core, questions, request);
   out.asked_newcomers = !questions.newcomers.empty();
   return out;
 }
@@ -144,7 +190,7 @@ Status foresee_steps(Core& core, bool look, plan::Difference& difference) {
   for (const plan::Step& step : difference.steps)
     add_questions(difference.after, core.catalog(), preview(step.request), step.plan, questions);
   std::optional<plan::Survey> survey;
-  if (look && !questions.empty()) survey = take_survey(core, questions, Json::object());
+  if (look && !questions.empty()) survey = take_survey(core, questions, plan::Request());
   bool more_room = false;
   for (plan::Step& step : difference.steps) {
     if (auto ok = foresee(difference.after, core.catalog(), preview(step.request),

@@ -14,7 +14,7 @@ const job::Job* changing(const State& now, const fleet::Node& node) {
   for (const auto& [id, job] : now.jobs) {
     const plan::Kind& kind = plan::kind_of(job->kind);
     if (!job::still_needs(*job, node.id) || job::read_only(*job) || kind.sets ||
-        kind.only_moves_tasks)
+        kind.only_moves_tasks || kind.moves_one_service)
       continue;
     if (contains(job::held_nodes(*job), node.id)) return job.get();
   }

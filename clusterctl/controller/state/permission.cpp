@@ -10,6 +10,7 @@
 #include "fleet/identity/found.h"
 #include "fleet/name_index.h"
 #include "plan/kinds.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -155,6 +156,9 @@ Status Permission::check_reach(const plan::Plan& plan) const {
     if (plan::type_of(stage).effect != plan::Effect::kForgets)
       reached.insert(stage.nodes.begin(), stage.nodes.end());
     reached.insert(stage.about.begin(), stage.about.end());
+    for (const std::string& name : plan::destinations_of(stage)) {
+      if (const fleet::Node* node = fleet_.by_name(name)) reached.insert(node->id);
+    }
   }
   if (auto ok = check_nodes({reached.begin(), reached.end()}); !ok) return ok;
   for (const auto& [id, wanted] : plan.work.changes) {

@@ -6,6 +6,7 @@
 
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
+#include "job/hooks/service_data.h"
 #include "job/hooks/survey.h"
 #include "plan/kinds.h"
 
@@ -140,7 +141,8 @@ bool has_handed_over(const Job& job, const fleet::Node& node) {
 
 bool stays_in_maintenance(const Job& job, const NodeOutcome& n) {
   return plan::kind_of(job.kind).maintenance == MaintenanceAction::kReboot && n.touched &&
-         n.state != OutcomeState::kSucceeded && !was_verified(job, n) && !was_only_patched(job, n);
+         n.state != OutcomeState::kSucceeded && (!was_verified(job, n) || lacks_a_mount(n)) &&
+         !was_only_patched(job, n);
 }
 
 void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,

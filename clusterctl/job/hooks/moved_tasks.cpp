@@ -7,6 +7,7 @@
 #include "job/hooks/survey.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/rebalance.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::job {
 namespace {
@@ -132,8 +133,14 @@ bool moves_tasks(const plan::Stage& stage) {
   return (drains(stage) && stage.vars.drain_deadline != 0) || type_of(stage).spreads;
 }
 
+// The undo of a move waits for nobody, because its service may be stopped.
+bool takes_turns(const plan::Stage& stage) {
+  return moves_tasks(stage) || (plan::carries_data(stage) && !stage.restores);
+}
+
 void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result) {
-  if (type_of(stage.def).spreads) {
+  if (const plan::StageType& type = type_of(stage.def);
+      type.spreads || type.moves_data || type.ties_services) {
     for (const auto& [id, report] : stage.reports) add_task_warnings(job, report, "");
     stage.reports.clear();
   }

@@ -11,9 +11,11 @@
 
 namespace clusterctl::job {
 
-// Returns true if the stage's run takes tasks away from their nodes a few at a time. The limits of
-// a service hold across jobs because only one such run goes on at a time.
+// Returns true if the stage's run takes tasks away from their nodes a few at a time.
 bool moves_tasks(const plan::Stage& stage);
+// Returns true if the run moves tasks or data. The limits of a service hold across jobs because
+// only one such run goes on at a time.
+bool takes_turns(const plan::Stage& stage);
 
 // Returns true for a closing_stage(). The manager that runs it is no target of the job for that.
 inline bool is_closing(const plan::Stage& stage) {

@@ -4,7 +4,9 @@
 
 #include "base/strings.h"
 #include "job/gate.h"
+#include "job/hooks/service_data.h"
 #include "job/undo.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::job {
 namespace {
@@ -97,6 +99,18 @@ plan::Updates updates_in(const Json& fact) {
           packages("remarks")};
 }
 
+// Takes the volumes that services still use out of what the cleanups delete.
+void spare_kept_volumes(const Json& by_node, plan::Survey& survey) {
+  if (!by_node.is_object()) return;
+  for (auto& [node, contents] : survey.contents) {
+    for (std::string& name : get_strings(by_node, node).value_or(std::vector<std::string>())) {
+      if (std::erase(contents.volumes, name) == 0) continue;
+      --contents.volume_count;
+      contents.kept_volumes.push_back(std::move(name));
+    }
+  }
+}
+
 }  // namespace
 
 plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std::string>& hosts,
@@ -133,6 +147,10 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
     if (fact && fact->contains("findings") && fact->at("findings").is_array())
       *findings = findings_in(fact->at("findings"));
   }
+  if (const Json* fact = object_fact(result, peer, "clusterctl_drain_findings")) {
+    out.services = fleet::read_outlooks(fact->value("services", Json()));
+    spare_kept_volumes(fact->value("kept_volumes", Json()), out);
+  }
   return out;
 }
 
@@ -159,8 +177,10 @@ void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::Ru
 }
 
 bool was_refused(const NodeOutcome& node) {
-  return !node.touched && (node.code == "cannot_move" || node.code == "autolock" ||
-                           was_shut_out(node) || !plan::stage_type(node.stage).bmc_action.empty());
+  return !node.touched &&
+         (node.code == "cannot_move" || node.code == "autolock" || node.code == plan::kLeavesData ||
+          node.code == "move_refused" || lacks_a_mount(node) || was_shut_out(node) ||
+          !plan::stage_type(node.stage).bmc_action.empty());
 }
 
 }  // namespace clusterctl::job

@@ -46,7 +46,8 @@ struct DesiredFleet {
 inline const std::vector<std::string> kStepOptions{
     "keep_existing", "max_unavailable", "max_failures",    "drain",   "allow_outage",
     "force",         "level",           "keep_on_failure", "timeout", "silence_timeout",
-    "deadline",      "controller_host", "accept_downtime", "abrupt",  "change_services"};
+    "deadline",      "controller_host", "accept_downtime", "abrupt",  "change_services",
+    "leave_data",    "move_data",       "copy_binds"};
 
 // A field that differs: "addr", "ssh.port", "labels.rack", "vars.mtu", "identity.serial". Values of
 // secrets are references.

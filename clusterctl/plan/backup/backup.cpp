@@ -211,10 +211,15 @@ class BackupPlanner {
   void add_offline(const BackupSource& source, std::vector<Stage>& out) const {
     const NodeList nodes = source.drains ? NodeList{source.node} : NodeList{};
     const NodeList aside = source.node->status.maintenance ? NodeList{} : nodes;
-    const WayOut way{.withdrawn = aside,
-                     .drained = nodes,
-                     .handing = context_.peer(ids_of(nodes)) ? aside : NodeList{},
-                     .needs_successor = false};
+    const bool stops_engine = std::ranges::any_of(source.services, [&](const std::string& name) {
+      return context_.catalog().service(name)->schedules;
+    });
+    const WayOut way{
+        .withdrawn = aside,
+        .drained = nodes,
+        .undrained = stops_engine && !source.drains ? NodeList{source.node} : NodeList{},
+        .handing = context_.peer(ids_of(nodes)) ? aside : NodeList{},
+        .needs_successor = false};
     WayBack back = reverse_of(context_, way);
     if (source.drains) back.availability[source.node->id] = last_availability(*source.node);
     out.push_back(on_nodes(stage_name::kObserve, context_.managers()));

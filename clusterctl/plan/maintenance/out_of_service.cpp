@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -56,6 +57,7 @@ Stage drain_stage(const Context& context, const WayOut& way) {
 std::vector<Stage> stages_of(const Context& context, const WayOut& way) {
   std::vector<Stage> out;
   const WayBack taken = reverse_of(context, way);
+  if (auto hold = hold_stage(context, way.undrained)) out.push_back(std::move(*hold));
   if (!taken.withdrawn.empty()) {
     out.push_back(turn_of_balancers(context, "withdraw", taken.withdrawn, false));
     out.back().optional = !way.needs_nodes;
@@ -74,6 +76,7 @@ std::vector<Stage> stages_of(const Context& context, const WayOut& way) {
 WayBack reverse_of(const Context& context, const WayOut& way) {
   return {.withdrawn = answering_with(context, way.withdrawn, &catalog::Service::withdraws),
           .handing = answering_with(context, way.handing, &catalog::Service::hands_over),
+          .undrained = way.undrained,
           .needs_nodes = way.needs_nodes};
 }
 
@@ -100,6 +103,7 @@ std::vector<Stage> stages_of(const Context& context, const WayBack& way) {
     out.back().vars.drain_deadline = 0;
   }
   for (Stage& stage : out) stage.restores = way.restores;
+  if (auto hold = hold_stage(context, way.undrained)) out.push_back(release_of(std::move(*hold)));
   return out;
 }
 

@@ -1,5 +1,6 @@
 // The one way out of service and back, for every kind that drains, restarts an engine or reboots.
-// Out: [withdraw] → [handover] → [drain] → [observe]. Back: [takeback] → [restore].
+// Out: [hold-services] → [withdraw] → [handover] → [drain] → [observe].
+// Back: [takeback] → [restore] → [release-services].
 // Internal to this room; used only during the planning call.
 #pragma once
 
@@ -17,6 +18,7 @@ namespace clusterctl::plan {
 struct WayOut {
   NodeList withdrawn = {};  // They leave the load balancers and give up the registry's address.
   NodeList drained = {};
+  NodeList undrained = {};                 // They restart with their tasks on them.
   NodeList handing = {};                   // They give up the managers' address.
   std::set<std::string> kept_active = {};  // ids of those in `drained` that must keep their tasks
   std::set<std::string> not_through = {};  // ids of the managers that must not carry out the drain
@@ -28,7 +30,7 @@ struct WayOut {
 std::vector<Stage> stages_of(const Context& context, const WayOut& way);
 
 struct WayBack {
-  NodeList withdrawn = {}, handing = {};
+  NodeList withdrawn = {}, handing = {}, undrained = {};
   std::map<std::string, fleet::Availability> availability = {};  // by id
   std::string name = "restore";                                  // of the stage that sets it
   bool restores = true;     // False if another job has taken the nodes out of service.

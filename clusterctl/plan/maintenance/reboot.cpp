@@ -134,6 +134,7 @@ WayBack Reboot::take_out(const NodeList& batch) {
     auto warning = (active ? stays_undrained : needs_start_by_update)(context_, *node);
     if (!warning) continue;
     if (active) way.kept_active.insert(node->id);
+    if (active) way.undrained.push_back(node);
     plan_.warnings.push_back(std::move(*warning));
   }
   if (stays) return {};

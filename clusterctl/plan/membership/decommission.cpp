@@ -1,5 +1,5 @@
-// decommission: [observe] → the way out of service → cleanup → [observe]. Of nodes that are
-// powered off for good: [observe] → [cut-power] → forget on a survivor → [observe].
+// decommission: [observe] → move-data → the way out of service → cleanup → [observe]. Of nodes that
+// are powered off for good: [observe] → [cut-power] → forget on a survivor → [observe].
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,6 +16,7 @@
 #include "plan/power/power.h"
 #include "plan/request_rules.h"
 #include "plan/rules/adopted.h"
+#include "plan/rules/data_stages.h"
 #include "plan/rules/majority.h"
 #include "plan/update/stages.h"
 
@@ -37,6 +38,11 @@ class Decommission {
     order();
     check_state();
     check_managers();
+    if (request_.move_data && destinations().empty()) {
+      problems_.add(Code::kConflict,
+                    Problem{"no_place", "no active node stays that could take the data",
+                            "commission or activate another node first", ""});
+    }
     if (request_.cut_power) check_orders(context_, stage_name::kCutPower, targets_, problems_);
     if (!problems_.empty()) return problems_.refuse("nothing is decommissioned");
     fill();
@@ -50,6 +56,7 @@ class Decommission {
   void check_managers();
   void fill();
   bool should_drain(const Node& node) const;
+  NodeList destinations() const;
   void add_way_out();
   void add_live_stages(const RunVars& vars);
   void add_dead_stages(const RunVars& vars);
@@ -207,6 +214,19 @@ bool Decommission::should_drain(const Node& node) const {
          });
 }
 
+// A replacement names the one node that gets the data. Otherwise workers come first.
+NodeList Decommission::destinations() const {
+  constexpr size_t kMostDestinations = 20;
+  if (!request_.move_data) return {};
+  if (const Node* successor = context_.snapshot().by_name(request_.to)) return {successor};
+  NodeList out = context_.commissioned(ids_of(targets_));
+  std::erase_if(out, [&](const Node* node) { return !can_receive_data(context_, *node); });
+  std::ranges::stable_partition(
+      out, [&](const Node* node) { return role_of(context_.catalog(), *node) != Role::kManager; });
+  out.resize(std::min(out.size(), kMostDestinations));
+  return out;
+}
+
 // A broken node takes no step, since that could block its removal.
 void Decommission::add_way_out() {
   WayOut way{.not_through = ids_of(targets_), .needs_successor = false, .observes = false};
@@ -229,6 +249,8 @@ void Decommission::add_live_stages(const RunVars& vars) {
     sort_by_name(all);
     plan_.stages.push_back(context_.stage(stage_name::kObserve, all, vars));
   }
+  plan_.stages.push_back(move_data_stage(context_, targets_, destinations(), request_.move_data));
+  plan_.stages.back().vars.leaving = leaving.leaving;
   add_way_out();
   Stage cleanup = context_.stage(stage_name::kCleanup, targets_, leaving);
   for (const Node* node : targets_) {
@@ -325,6 +347,17 @@ Status check_wipe_of_leaving(const Request& request) {
   if (request.level != "membership") return {};
   return not_for_kind(request, "wipe",
                       "the level membership deletes nothing; leave out one of the two");
+}
+
+Status check_data_of_leaving(const Request& request) {
+  if (request.leaves_off() && (request.move_data || request.copy_binds)) {
+    return not_together(request.move_data ? "move_data" : "copy_binds",
+                        request.cut_power ? "\"cut_power\"" : "\"powered_off\"",
+                        "nothing can be copied from a machine that is off");
+  }
+  if (!request.copy_binds || request.move_data || !kind_of(request.kind).leaves) return {};
+  return fail(Code::kInvalid, "not_for_kind", "\"copy_binds\" needs \"move_data\" as well",
+              "add --move-data");
 }
 
 Status check_cut_power(const Request& request) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -46,6 +47,7 @@ class MoveStages {
   Stage stage(const std::string& name, const NodeList& nodes) const;
   Stage stage_for(const Move& m, const std::string& name, const Names& services) const;
   Names shared_memberships(const Move& m) const;
+  bool may_restart_engine(const Move& m) const;
 
   const Context& context_;
   const Node* peer_;
@@ -62,6 +64,14 @@ Names MoveStages::shared_memberships(const Move& m) const {
     if (s && s->quorum_members && contains(m.after, name)) out.push_back(name);
   }
   return out;
+}
+
+// A new role alone restarts no engine, but the variables that the node gets with it may.
+bool MoveStages::may_restart_engine(const Move& m) const {
+  const fleet::Applied& applied = *m.node->status.applied;
+  return !context_.request().vars.empty() || applied.versions != m.node->spec.versions ||
+         applied.vars_fingerprint != vars_fingerprint(context_.snapshot(), context_.catalog(),
+                                                      *m.node, m.desired.host_group);
 }
 
 Stage MoveStages::stage(const std::string& name, const NodeList& nodes) const {
@@ -120,6 +130,9 @@ void MoveStages::add_batch(const Move& m, bool observe_first) {
     plan_.stages.push_back(std::move(s));
   };
   if (observe_first) add(stage(stage_name::kObserve, members_));
+  auto hold = hold_stage(context_, may_restart_engine(m) ? NodeList{m.node} : NodeList{});
+  if (hold && peer_) hold->vars.peer = peer_->name;  // The other targets may be workers by then.
+  if (hold) add(*hold);
   if (m.leaves()) std::erase(members_, m.node);
   add_undo_stages(m);
   if (m.leaves()) {
@@ -140,6 +153,7 @@ void MoveStages::add_batch(const Move& m, bool observe_first) {
   }
   add(stage_for(m, stage_name::kSite, m.after));
   add(stage_for(m, stage_name::kVerify, m.after));
+  if (hold) add(release_of(std::move(*hold)));
   moved_[m.node->id] = m.after;
 }
 

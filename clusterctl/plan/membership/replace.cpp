@@ -186,6 +186,8 @@ Request Replace::leaving() const {
   r.nodes = {old_->name};
   r.vars = Json::object();
   r.keep_existing = r.wipe = false;
+  r.move_data = !dead_;
+  r.to = new_->name;
   r.with.clear();
   return r;
 }

@@ -46,7 +46,10 @@ class PowerCycle final : public Reboot {
 
   void add_batch(const NodeList& batch) override {
     const bool silent = OutagePlanner::is_lost(*batch[0]);
-    WayBack back = silent ? WayBack{} : take_out(batch);
+    // The engine of a silent node may still run its tasks.
+    const WayOut held{.undrained = stays_in_maintenance(*batch[0]) ? NodeList{} : batch};
+    if (silent) add(stages_of(context(), held));
+    WayBack back = silent ? reverse_of(context(), held) : take_out(batch);
     add(bmc_stage(way_off(context().request(), *batch[0]), batch));
     add(bmc_stage(stage_name::kPowerOn, batch));
     add(on_nodes(stage_name::kBoot, batch));

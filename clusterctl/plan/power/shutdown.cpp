@@ -107,7 +107,6 @@ void add_stop_of_tasks(const Context& context, const WholeCluster& cluster, cons
   const Request& request = context.request();
   for (const char* name : {"before-shutdown", "stop-tasks"}) {
     Stage stage = cluster.scheduler_stage(name, cluster.with_role(targets, true));
-    if (request.force && is_read_only(stage)) continue;
     if (request.change_services) stage.vars.own["clusterctl_change_services"] = true;
     stage.vars.drain_deadline = request.deadline;
     stage.optional = request.force;
@@ -163,7 +162,9 @@ Result<Plan> plan_shutdown(const Context& context) {
   } else if (!context.request().force) {
     Problem problem = no_usable_manager(context, context.managers(),
                                         "no manager answers, so the tasks cannot be stopped first");
-    problem.hint = "--force stops the engines instead; at the start, tasks may change their node";
+    problem.hint =
+        "--force stops the engines instead; at the start, tasks may run on other nodes, without "
+        "their data";
     problem.lifted_by = {"force"};
     fleet::Problems problems;
     problems.add(Code::kConflict, std::move(problem));

@@ -9,6 +9,8 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/rules/adopted.h"
+#include "plan/rules/data_stages.h"
+#include "plan/rules/task_findings.h"
 #include "plan/rules/update_notes.h"
 
 namespace clusterctl::plan {
@@ -17,7 +19,6 @@ namespace {
 constexpr size_t kNamesInWarning = 20;
 constexpr size_t kMostWarnings = 50;   // They are stored with the job.
 constexpr size_t kMostNewcomers = 20;  // Ansible works on so many nodes at once.
-constexpr std::string_view kCannotMove = "cannot_move";
 
 bool has_engine(const catalog::Catalog& catalog, const std::vector<std::string>& services) {
   return std::ranges::any_of(services, [&](const std::string& name) {
@@ -54,22 +55,41 @@ Restart restart_in(const catalog::Catalog& catalog, const Request& request, cons
   return request.dry_run && !kind_of(request.kind).makes ? Restart::kMaybe : Restart::kNo;
 }
 
-// Returns the groups of nodes that are out of service together.
+// Returns the groups of nodes that are drained together.
 std::vector<std::vector<std::string>> drain_groups(const Plan& plan) {
-  const bool together = kind_of(plan.kind).maintenance == MaintenanceAction::kEnter;
   std::vector<std::vector<std::string>> out;
-  for (const Stage& stage : plan.stages) {
-    if (!drains(stage)) continue;
-    std::vector<std::string> drained = stage.nodes;
-    std::erase_if(drained, [&](const std::string& id) {
-      const auto to = stage.availability.find(id);
-      return to != stage.availability.end() && to->second != fleet::Availability::kDrain;
-    });
-    if (drained.empty()) continue;
-    if (out.empty() || !together) out.emplace_back();
-    out.back().insert(out.back().end(), drained.begin(), drained.end());
+  for (AbsentNodes& group : absences_of(plan)) {
+    if (group.drained) out.push_back(std::move(group.ids));
   }
   return out;
+}
+
+// Returns the first nodes that lose their tasks and can say what those have mounted.
+std::set<std::string> nodes_asked_for_mounts(const fleet::Snapshot& snapshot,
+                                             const Questions& questions) {
+  std::set<std::string> out;
+  const auto add = [&](const std::string& id) {
+    const auto node = snapshot.nodes.find(id);
+    if (out.size() < kMostNewcomers && node != snapshot.nodes.end() &&
+        !questions.dead.contains(id) &&
+        node->second.status.presence != fleet::Presence::kDisappeared)
+      out.insert(id);
+  };
+  for (const AbsentNodes& group : questions.drains) std::ranges::for_each(group.ids, add);
+  std::ranges::for_each(questions.gone, add);
+  std::ranges::for_each(questions.labelled, add);
+  for (const auto& [id, role] : questions.new_roles) add(id);
+  return out;
+}
+
+// The steps of a fleet plan share one survey, and each has only the options of its kind.
+void add_options_of_drains(const Request& request, const Plan& plan, Questions& questions) {
+  questions.abrupt |= request.abrupt;
+  questions.change_services |= request.change_services;
+  questions.accept_downtime |= request.accept_downtime;
+  questions.move_data |= std::ranges::any_of(plan.stages, carries_data);
+  questions.copy_binds |= request.copy_binds;
+  questions.leave_data.insert(request.leave_data.begin(), request.leave_data.end());
 }
 
 // Returns a text such as "2 volumes (a, b)".
@@ -104,24 +124,22 @@ class Foresight {
     for (std::string& note : notes_on_adopted(snapshot_, request_, plan_))
       plan_.notes.push_back(std::move(note));
     if (survey_ && survey_->asked_newcomers) note_firewalls();
-    // The drains of a patch, a replacement or an update that compares may turn out differently.
-    const bool compares =
-        compares_first(plan_) || std::ranges::any_of(plan_.stages, [](const Stage& s) {
-          return drains(s) && !s.only_if.empty();
-        });
     if (survey_) note_changes(snapshot_, *survey_, plan_);
     if (survey_) note_way_out(request_, plan_);
     if (survey_ && request_.dry_run) note_previews(snapshot_, *survey_, plan_);
     if (auto ok = survey_ ? note_moves(*survey_, plan_) : Status(); !ok) return ok;
-    if (survey_) note_drains(compares, more_room || !plan_.work.parts.empty());
-    if (!problems_.empty()) return problems_.refuse("nothing is done");
+    if (survey_) note_tasks(more_room || !plan_.work.parts.empty());
+    note_kept_volumes();
     if (warnings_ > kMostWarnings) {
       plan_.warnings.push_back(
           {"more_losses",
            fmt::format("{} more warnings of this kind are left out", warnings_ - kMostWarnings),
            "plan for fewer nodes to see them", ""});
     }
-    return {};
+    if (problems_.empty()) return {};
+    auto refusal = problems_.refuse("nothing is done");
+    refusal.value().plan = dump_json(to_json(plan_, snapshot_));
+    return refusal;
   }
 
  private:
@@ -206,38 +224,30 @@ class Foresight {
     restart == Restart::kYes ? problems_.add(Code::kConflict, problem) : warn(problem);
   }
 
-  void note_drains(bool compares, bool more_room) {
-    std::set<std::string> drained;
-    for (const auto& group : drain_groups(plan_)) {
-      for (const std::string& id : group) drained.insert(name(id));
+  void note_tasks(bool more_room) {
+    const auto sends_labels = [](const Stage& s) { return type_of(s).sends_labels; };
+    if (std::ranges::any_of(plan_.stages, sends_labels) ||
+        !new_roles_of(snapshot_, catalog_, plan_).empty())
+      take(judge_displaced(*survey_));
+    take(judge_tasks(snapshot_, request_, *survey_, more_room, plan_));
+  }
+
+  void take(TaskVerdict verdict) {
+    for (Problem& refusal : verdict.refusals) problems_.add(Code::kConflict, std::move(refusal));
+    for (Problem& warning : verdict.warnings) warn(std::move(warning));
+  }
+
+  void note_kept_volumes() {
+    if (!plan_.cleanup) return;
+    std::set<std::string> names;
+    for (const auto& [node, contents] : plan_.cleanup->nodes) {
+      if (contents) names.insert(contents->kept_volumes.begin(), contents->kept_volumes.end());
     }
-    if (drained.empty()) return;
-    if (!survey_->drains) {
-      return warn({"tasks_unknown",
-                   fmt::format("it is not known whether all tasks can move: {}",
-                               survey_->trouble.empty() ? "no manager answered" : survey_->trouble),
-                   "the drain checks this before it stops anything", ""});
-    }
-    std::set<std::string> told;
-    for (const DrainFinding& found : *survey_->drains) {
-      if (!drained.count(found.node) || !told.insert(found.message).second) continue;
-      const bool accepted = request_.accept_downtime || (found.alone && accepts_no_place(request_));
-      if (found.code != kCannotMove || accepted) {
-        warn(drain_warning(found));
-      } else if (compares || (more_room && !found.firm)) {
-        const std::string hint =
-            "the job fails before it stops them, unless you pass --accept-downtime";
-        warn({found.code, found.message, found.hint.empty() ? hint : found.hint + "; " + hint,
-              found.node});
-      } else {
-        const std::string remedy = found.hint.empty() ? "let them run on another node" : found.hint;
-        problems_.add(Code::kConflict, Problem{found.code,
-                                               found.message,
-                                               remedy + ", or pass --accept-downtime",
-                                               found.node,
-                                               {"accept_downtime"}});
-      }
-    }
+    if (names.empty()) return;
+    plan_.notes.push_back(
+        fmt::format("Services use {}, which the job {}.",
+                    counted_names({names.begin(), names.end()}, names.size(), "volume"),
+                    std::ranges::any_of(plan_.stages, carries_data) ? "moves or keeps" : "keeps"));
   }
 
   const fleet::Snapshot& snapshot_;
@@ -273,10 +283,17 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
     if (is_wiped(request, plan, id)) questions.wiped.insert(id);
   }
   if (kind_of(plan.kind).only_moves_tasks) questions.rebalance = request;
-  questions.abrupt = request.abrupt;
-  questions.change_services = request.change_services;
   questions.with_services = request.with_services;
-  for (auto& group : drain_groups(plan)) questions.drains.push_back(std::move(group));
+  add_options_of_drains(request, plan, questions);
+  questions.new_roles.merge(new_roles_of(snapshot, catalog, plan));
+  for (AbsentNodes& group : absences_of(plan)) {
+    if (request.cut_power) questions.dead.insert(group.ids.begin(), group.ids.end());
+    questions.drains.push_back(std::move(group));
+  }
+  for (const std::string& id : removed_undrained(snapshot, plan)) {
+    questions.gone.insert(id);
+    if (request.leaves_off()) questions.dead.insert(id);
+  }
 }
 
 void add_newcomers(const Plan& plan, Questions& questions) {
@@ -294,6 +311,7 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   const Request none;
   const Context context(snapshot, catalog, none);
   std::set<std::string> ids = questions.cleaned;
+  ids.merge(nodes_asked_for_mounts(snapshot, questions));
   ids.insert(questions.wiped.begin(), questions.wiped.end());
   ids.insert(questions.restarted.begin(), questions.restarted.end());
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
@@ -302,9 +320,11 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
     const std::vector<std::string>& nodes = questions.previewed->nodes;
     ids.insert(nodes.begin(), nodes.end());
   }
-  const bool asks_scheduler = !questions.drains.empty() || !questions.labelled.empty() ||
+  const bool asks_scheduler = !questions.drains.empty() || !questions.gone.empty() ||
+                              !questions.labelled.empty() || !questions.new_roles.empty() ||
                               questions.rebalance || questions.previewed;
-  const Node* peer = asks_scheduler ? context.peer({}) : nullptr;
+  const Node* peer = asks_scheduler ? context.peer(questions.dead) : nullptr;
+  if (!peer && !questions.drains.empty()) peer = context.peer({});
   if (peer) ids.insert(peer->id);
   NodeList nodes;
   for (const std::string& id : ids) {
@@ -327,15 +347,6 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
 Status foresee(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                const Request& request, const Survey* survey, Plan& plan, bool more_room) {
   return Foresight(snapshot, catalog, request, survey, plan).check(more_room);
-}
-
-Problem drain_warning(const DrainFinding& finding) {
-  std::string hint = finding.hint;
-  if (finding.code == kCannotMove && hint.empty())
-    hint = "they stay down until a node can run them again";
-  if (finding.code == "data_stays")
-    hint = "if they need this data, pin them to the node or move it to shared storage";
-  return {finding.code, finding.message, std::move(hint), finding.node};
 }
 
 bool accepts_no_place(const Request& request) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "plan/plan.h"
+#include "plan/rules/absences.h"
 
 namespace clusterctl::plan {
 
@@ -21,20 +22,26 @@ struct Newcomer {
 
 // Names the nodes that a survey has to look at. All values are node ids.
 struct Questions {
-  std::set<std::string> cleaned;                 // their containers and volumes are deleted
-  std::set<std::string> wiped;                   // a commission deletes what they hold
-  std::set<std::string> restarted;               // managers whose engine may restart
-  std::vector<std::vector<std::string>> drains;  // nodes that are drained at the same time
-  std::map<std::string, Newcomer> newcomers;     // a commission may open ports in their firewall
-  std::set<std::string> labelled;                // their labels change, which may displace tasks
+  std::set<std::string> cleaned;              // their containers and volumes are deleted
+  std::set<std::string> wiped;                // a commission deletes what they hold
+  std::set<std::string> restarted;            // managers whose engine may restart
+  std::vector<AbsentNodes> drains;            // They are drained, or restart without that.
+  std::set<std::string> gone;                 // They are removed without a drain.
+  std::set<std::string> dead;                 // They are off or may hang, so no survey asks them.
+  std::map<std::string, Newcomer> newcomers;  // a commission may open ports in their firewall
+  std::set<std::string> labelled;             // their labels change, which may displace tasks
+  std::map<std::string, fleet::Role> new_roles;  // so may a new role
   std::set<std::string> patched;                 // they get the operating system's updates
   std::optional<Request> rebalance;              // What would this rebalance move?
   std::optional<Stage> previewed;                // What would this stage do?
   bool abrupt = false, change_services = false;  // the options of the drains
   bool with_services = false;                    // the option of the patch
+  bool accept_downtime = false, move_data = false, copy_binds = false;
+  std::set<std::string> leave_data;  // names of services
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
-           newcomers.empty() && labelled.empty() && patched.empty() && !rebalance && !previewed;
+           gone.empty() && newcomers.empty() && labelled.empty() && new_roles.empty() &&
+           patched.empty() && !rebalance && !previewed;
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -71,6 +78,7 @@ struct Survey {
   std::map<std::string, std::vector<std::string>> wiped;   // one sentence for each kind of thing
   std::map<std::string, std::vector<std::string>> images;  // what only the level images deletes
   std::optional<std::vector<DrainFinding>> drains;         // absent if no manager could tell
+  std::vector<fleet::ServiceOutlook> services;
   std::map<std::string, Problem> restart_problems;
   std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
   std::optional<std::vector<DrainFinding>> moves;   // of a rebalance; absent likewise
@@ -82,8 +90,9 @@ struct Survey {
   std::string trouble;                                    // why the survey as a whole gave none
 };
 
-// Fills Plan::cleanup and adds warnings, or refuses the plan. `survey` is null if nobody has
-// looked. `more_room` says that an earlier job may give tasks further nodes to go to.
+// Fills Plan::cleanup and Plan::services and adds warnings. It may then refuse the plan. `survey`
+// is null if nobody has looked. `more_room` says that an earlier job may give tasks further nodes
+// to go to.
 Status foresee(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                const Request& request, const Survey* survey, Plan& plan, bool more_room = false);
 

@@ -3,6 +3,7 @@
 
 #include "base/strings.h"
 #include "plan/context.h"
+#include "plan/rules/data_stages.h"
 #include "plan/rules/repair.h"
 
 namespace clusterctl::plan {
@@ -21,7 +22,7 @@ class StageRefresher {
     if (!stage_.vars.peer.empty()) choose_peer();
     const auto gone = [&](const std::string& id) { return !own_.count(id) && !serves(id); };
     if (!acts_for_others_) std::erase_if(stage_.nodes, gone);
-    std::erase_if(stage_.peers, gone);
+    std::erase_if(stage_.peers, [&](const std::string& id) { return gone(id) && !receives(id); });
     const size_t before = stage_.vars.managers.size();
     std::erase_if(stage_.vars.managers, [&](const std::string& name) {
       const Node* node = context_.snapshot().by_name(name);
@@ -34,6 +35,12 @@ class StageRefresher {
   bool serves(const std::string& id) const {
     return std::any_of(managers_.begin(), managers_.end(),
                        [&](const Node* node) { return node->id == id; });
+  }
+
+  bool receives(const std::string& id) const {
+    const auto node = context_.snapshot().nodes.find(id);
+    return node != context_.snapshot().nodes.end() &&
+           contains(destinations_of(stage_), node->second.name);
   }
 
   // Members that are started without a majority ask themselves once they have one again.

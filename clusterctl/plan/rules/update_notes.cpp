@@ -46,20 +46,6 @@ void note_packages(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
     plan.notes.push_back(fmt::format("{}: {}", brief_names(names), text));
 }
 
-void note_displaced(const Survey& survey, Plan& plan) {
-  if (!survey.labels) {
-    plan.warnings.push_back({"tasks_unknown",
-                             "it is not known whether the new labels displace tasks: " +
-                                 (survey.trouble.empty() ? "no manager answered" : survey.trouble),
-                             "", ""});
-    return;
-  }
-  size_t told = 0;
-  for (const DrainFinding& found : *survey.labels) {
-    if (++told <= kMostLines) plan.warnings.push_back({found.code, found.message, "", found.node});
-  }
-}
-
 }  // namespace
 
 void note_way_out(const Request& request, Plan& plan) {
@@ -137,11 +123,8 @@ void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
 }
 
 void note_changes(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
-  const auto any_stage = [&](bool StageType::* column) {
-    return std::ranges::any_of(plan.stages, [&](const Stage& s) { return type_of(s).*column; });
-  };
-  if (any_stage(&StageType::patches)) note_packages(snapshot, survey, plan);
-  if (any_stage(&StageType::sends_labels)) note_displaced(survey, plan);
+  if (std::ranges::any_of(plan.stages, [](const Stage& s) { return type_of(s).patches; }))
+    note_packages(snapshot, survey, plan);
 }
 
 }  // namespace clusterctl::plan

@@ -1,4 +1,4 @@
-// Tells in a plan which packages a patch installs, and which tasks are moved or displaced.
+// Tells in a plan which packages a patch installs, and which tasks are moved.
 // Internal to this room; pure.
 #pragma once
 

@@ -189,8 +189,10 @@ WayOut UpdateStages::way_out(const NodeList& batch) {
   WayOut way{.drained = to_drain(batch), .needs_successor = false};
   sort_by_name(way.drained);
   for (const Node* node : batch) {
+    const bool drained = std::ranges::count(way.drained, node) > 0;
+    const bool stops = drained || stops_tasks(*node);
+    if (stops && !drained) way.undrained.push_back(node);
     if (node->status.maintenance || needs_repair(context_, *node)) continue;
-    const bool stops = std::ranges::count(way.drained, node) > 0 || stops_tasks(*node);
     if (stops || restarts_a_service(*node)) way.withdrawn.push_back(node);
     if (stops && keeps_address(*node) && context_.peer({node->id})) way.handing.push_back(node);
   }

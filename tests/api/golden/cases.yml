@@ -318,7 +318,7 @@ workload:
 workload ls:
   show: ["workload ls", "workload ls --short -o wide", "workload ls -q"]
   json: ["workload ls"]
-  refuse: ["workload ls x"]
+  refuse: ["workload ls x", "workload ls --short --reboot"]
   complete: ["workload ls --sh"]
 workload ps:
   show: ["workload ps", "workload ps web --node w1 -o wide"]
@@ -330,6 +330,11 @@ workload rebalance:
   json: ["workload rebalance --plan"]
   refuse: ["workload rebalance web/1 --plan", "workload rebalance --abrupt"]
   complete: ["workload rebalance --ch"]
+workload move:
+  show: ["workload move db --from w1 --to m1 --plan"]
+  json: ["workload move db --from w1 --to m1 --plan"]
+  refuse: ["workload move db", "workload move db --from w1 --to w1 --plan", "workload move db/1 --to m1 --plan", "workload move db --to m1"]
+  complete: ["workload move db --to m"]
 health:
   show: ["health", "health -q"]
   json: ["health"]

@@ -305,6 +305,7 @@ class World final : public run::Runs {
 
     void facts(const std::string& host) {
       if (run_.spec.stage == "check") fact(host, "clusterctl_problems", Json::array());
+      if (run_.spec.playbook == "move_data.yml") fact(host, "clusterctl_report", {{"v", 1}});
       if (scheduling()) {
         fact(host, "clusterctl_scheduling",
              {{"v", 1}, {"availability", w_.machines[host].availability}});

@@ -295,6 +295,11 @@ class FakeRuns final : public run::Runs {
             {"name", "clusterctl_scheduling"},
             {"value", {{"v", 1}, {"availability", vars.at("clusterctl_availability")}}}});
     }
+    if (spec.playbook == "move_data.yml")
+      line({{"event", "fact"},
+            {"host", host},
+            {"name", "clusterctl_report"},
+            {"value", {{"v", 1}}}});
     if (spec.playbook == "fetch.yml" || spec.playbook == "patch.yml") {
       line({{"event", "fact"},
             {"host", host},

@@ -92,9 +92,11 @@ class PlanTest : public testing::Test {
   std::string stages(const Plan& p) {
     std::string out;
     for (const Stage& s : p.stages) {
-      EXPECT_EQ(s.playbook, s.in_service             ? "handover.yml"
-                            : s.availability.empty() ? s.name + ".yml"
-                                                     : "availability.yml");
+      EXPECT_EQ(s.playbook, s.in_service               ? "handover.yml"
+                            : type_of(s).moves_data    ? "move_data.yml"
+                            : type_of(s).ties_services ? "keep_data.yml"
+                            : s.availability.empty()   ? s.name + ".yml"
+                                                       : "availability.yml");
       out += (out.empty() ? "" : "; ") + s.name;
       for (size_t i = 0; i < s.nodes.size(); ++i) out += (i ? "," : " ") + names(s.nodes)[i];
     }

@@ -8,11 +8,11 @@ import * as offers from "./offers.js";
 const always = () => true;
 
 const USUAL = ["timeout", "vars", "keep_on_failure"];
-const MOVING = ["deadline", "accept_downtime", "abrupt", "change_services"];
+const MOVING = ["deadline", "accept_downtime", "abrupt", "change_services", "leave_data"];
 const DRAINING = ["max_unavailable", ...MOVING];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
 const IN_USE = ["keep_existing", "wipe"];
-const LEAVING = [...MOVING, "no_drain", "force", "powered_off", "cut_power"];
+const LEAVING = [...MOVING, "copy_binds", "no_drain", "force", "powered_off", "cut_power"];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
@@ -56,10 +56,11 @@ export const ACTIONS = {
     label: "End maintenance",
     title: "End maintenance of %s",
     command: "node maintenance exit",
+    more: ["leave_data"],
     offered: offers.inMaintenance,
   },
   drain: { label: "Drain", more: DRAINING, offered: offers.isNot("drain") },
-  activate: { label: "Activate", offered: offers.isNot("active") },
+  activate: { label: "Activate", more: ["leave_data"], offered: offers.isNot("active") },
   update: {
     label: "Update",
     more: ["services", ...PLACEMENT, ...ROLLING, "always"],
@@ -84,7 +85,15 @@ export const ACTIONS = {
     command: "workload rebalance",
     fields: ["workloads"],
     positional: ["workloads"],
-    more: ["change_services", "deadline"],
+    more: ["change_services", "deadline", "leave_data"],
+  },
+  "workload-move": {
+    label: "Move",
+    title: "Move a service with its data",
+    command: "workload move",
+    required: ["workload", "destination"],
+    positional: ["workload"],
+    more: ["source", "copy_binds"],
   },
   prune: { label: "Prune", fields: ["services"], offered: offers.changeable, rare: true },
   "power-cycle": {
@@ -112,13 +121,13 @@ export const ACTIONS = {
   pause: { label: "Pause", offered: offers.isNot("pause"), rare: true },
   promote: {
     label: "Promote",
-    more: [...PLACEMENT, ...USUAL],
+    more: [...PLACEMENT, ...USUAL, "leave_data"],
     offered: offers.hasRole("worker"),
     rare: true,
   },
   demote: {
     label: "Demote",
-    more: [...PLACEMENT, ...USUAL],
+    more: [...PLACEMENT, ...USUAL, "leave_data"],
     offered: offers.hasRole("manager"),
     rare: true,
   },
@@ -134,7 +143,7 @@ export const ACTIONS = {
   },
   decommission: {
     label: "Decommission",
-    fields: ["level"],
+    fields: ["level", "move_data"],
     more: ["timeout", "vars", ...LEAVING, "wipe"],
     offered: offers.inUse,
     rare: true,

@@ -74,7 +74,7 @@ export const CLUSTER_ACTIONS = {
     method: methods.recover,
     waiting: "The daemon asks the managers. That takes up to 90 s.",
     fields: ["from", "powered_off", "cut_power"],
-    more: ["skip_backup"],
+    more: ["skip_backup", "leave_data"],
     danger: true,
   },
   restore: {
@@ -83,17 +83,22 @@ export const CLUSTER_ACTIONS = {
     command: "cluster recover",
     required: ["from_backup", "nodes"],
     fields: ["identity", "passphrase", "powered_off"],
-    more: ["keep_existing"],
+    more: ["keep_existing", "leave_data"],
     danger: true,
   },
   shutdown: {
     label: "Shut down",
     title: "Shut the whole cluster down",
     command: "cluster shutdown",
-    more: ["change_services", "force"],
+    more: ["leave_data", "force"],
     danger: true,
   },
-  start: { label: "Start cluster", title: "Start the cluster", command: "cluster start" },
+  start: {
+    label: "Start cluster",
+    title: "Start the cluster",
+    command: "cluster start",
+    more: ["leave_data"],
+  },
   "release-address": { label: "Release the address", title: "Keep the virtual address off %s" },
   ...Object.fromEntries(
     Object.entries(ROTATIONS).map(([what, words]) => [

@@ -9,6 +9,7 @@ import { closeForm, currentForm, setInput, start, titleOf } from "./form.js";
 import { previewView, refusalView } from "./preview.js";
 import { maySet } from "./rights.js";
 
+const RISKY = ["force", "allow_outage", "accept_downtime", "wipe", "leave_data"];
 const dialog = /** @type {HTMLDialogElement} */ (find("dialog"));
 /** @type {Form | null} */
 let drawn = null;
@@ -86,6 +87,7 @@ function body(form, fleet) {
       { key: "answer", "aria-busy": form.phase === "planning" },
       problem && refusalView(problem, form),
       preview && previewView(preview, form),
+      !preview && problem?.plan && previewView({ plan: problem.plan }, form),
       !problem && !preview && waiting(form),
     ),
     h("p.command", h("span.dim", "The same on the command line"), copyable(commandOf(form))),
@@ -96,8 +98,7 @@ function body(form, fleet) {
 function formView(form, fleet) {
   const { action, input, preview, phase } = form;
   const canStart = preview && !preview.usage && !preview.found && !fleet.me.read_only;
-  const risky =
-    action.danger || input.force || input.allow_outage || input.accept_downtime || input.wipe;
+  const risky = action.danger || RISKY.some(key => input[key]);
   /** @param {Event} event */
   const onsubmit = event => {
     event.preventDefault();

@@ -3,6 +3,9 @@ import { Refused } from "../daemon/requests.js";
 import { plain } from "../text.js";
 import { hasRole } from "./offers.js";
 
+/** @param {Fleet} fleet */
+const members = fleet => fleet.nodes.filter(node => node.status.applied).map(node => node.name);
+
 /** @type {Record<string, Field>} */
 export const FIELDS = {
   nodes: { label: "Nodes", type: "list" },
@@ -109,6 +112,12 @@ export const FIELDS = {
   abrupt: { label: "Stop all tasks of a node at once", type: "flag" },
   change_services: { label: "Change services even if they lose their rollback", type: "flag" },
   workloads: { label: "Services", type: "list", hint: "all" },
+  workload: { label: "Service" },
+  source: { label: "Node that has the data", option: "--from", choices: members },
+  destination: { label: "New node", option: "--to", choices: members },
+  leave_data: { label: "Services that may start without their data", type: "list", private: true },
+  move_data: { label: "Move the services' volumes to other nodes", type: "flag" },
+  copy_binds: { label: "Copy bind mounts too", type: "flag" },
   with_services: { label: "Also install the fixes of Docker, runc and etcd", type: "flag" },
   no_drain: { label: "Do not drain first", type: "flag" },
   force: { label: "Force it", type: "flag" },

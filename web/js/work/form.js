@@ -72,6 +72,7 @@ function refuse(open, problem) {
   for (const key of overrides) {
     if (FIELDS[key]) open.shown.add(key);
   }
+  if (problem.problems?.some(one => one.code === "leaves_data")) open.shown.add("leave_data");
   if (problem.status === 401) refreshNow();
 }
 

@@ -5,8 +5,12 @@ import { count, someNames } from "../text.js";
 import { badInput } from "./fields.js";
 
 /** @param {string} kind @param {Values} values */
-const jobRequest = (kind, { no_drain: skips, identity, passphrase, ...values }) => ({
+const jobRequest = (
+  kind,
+  { no_drain: skips, identity, passphrase, workload, source, destination, ...values },
+) => ({
   ...values,
+  ...(workload && { workloads: [workload], from: source, to: destination }),
   ...((identity || passphrase) && {
     vars: { backup_identity: identity, backup_passphrase: passphrase },
   }),

@@ -2,6 +2,7 @@
 import { groupBy } from "../collections.js";
 import { h } from "../dom.js";
 import { count, dotted, pairs, plain, plainCapabilities, someNames } from "../text.js";
+import { outlookTable } from "../views/outlook.js";
 import {
   copyable,
   failure,
@@ -26,6 +27,9 @@ const STAGES = {
   patch: "install the system's updates",
   withdraw: "take it out of the load balancers",
   drain: "move the workloads elsewhere",
+  "move-data": "see that no service leaves its data behind",
+  "hold-services": "tie services to the node with their data",
+  "release-services": "untie them when they run again",
   handover: "hand the virtual address over",
   site: "install and configure",
   upgrade: "install the new version",
@@ -217,7 +221,8 @@ export function previewView({ plan, changes, applicants, note, usage, found }, f
   if (usage) return usageView(usage);
   return [
     applicants && hostKeys(applicants, form),
-    warnings((plan ?? changes)?.warnings ?? []),
+    warnings((plan ?? changes)?.warnings.filter(one => !one.in_services) ?? []),
+    plan?.services && [h("h3", "What this does to your services"), outlookTable(plan.services)],
     plan && losses(plan),
     h("h3", "What will happen"),
     plan?.notes?.map(text => h("p.note", withCode(text))),

@@ -46,6 +46,7 @@ class FleetPlan : public Command {
     o.flag("--change-services", change_services_,
            "let swarm move tasks by a short change of their service, even if docker service "
            "rollback loses its target");
+    data_options(o);
     o.flag("--records-only", records_, "update the records without starting any jobs");
     o.value("--max-unavailable", "N|N%", max_unavailable_,
             "for updates: how many workers may be down at once");
@@ -60,6 +61,14 @@ class FleetPlan : public Command {
     o.value("--timeout", "DUR", timeout_,
             "stop a job that runs longer than this, e.g. 90s, 10m, 2h");
     o.value("--silence-timeout", "DUR", silence_, "stop a job if Ansible is silent for this long");
+  }
+
+  void data_options(Options& o) {
+    o.list("--leave-data", "SERVICE", leave_data_,
+           "let this service start without its data; can be repeated", true);
+    o.flag("--move-data", move_data_,
+           "for decommissions: move the services' volumes to nodes that stay");
+    o.flag("--copy-binds", copy_binds_, "copy the folders of bind mounts along with the volumes");
   }
 
   Status check_sources(bool none_is_fine) const {
@@ -108,6 +117,9 @@ class FleetPlan : public Command {
     if (downtime_) options["accept_downtime"] = true;
     if (abrupt_) options["abrupt"] = true;
     if (change_services_) options["change_services"] = true;
+    if (!leave_data_.empty()) options["leave_data"] = leave_data_;
+    if (move_data_) options["move_data"] = true;
+    if (copy_binds_) options["copy_binds"] = true;
     if (!max_unavailable_.empty()) options["max_unavailable"] = max_unavailable_;
     if (max_failures_) options["max_failures"] = *max_failures_;
     if (outage_) options["allow_outage"] = true;
@@ -142,6 +154,8 @@ class FleetPlan : public Command {
   ReadingOptions reading_;
   std::string file_, max_unavailable_, timeout_, silence_, level_;
   bool downtime_ = false, abrupt_ = false, change_services_ = false;
+  bool move_data_ = false, copy_binds_ = false;
+  std::vector<std::string> leave_data_;
   std::optional<int64_t> revision_, max_failures_;
   bool prune_ = false, records_ = false, outage_ = false, force_ = false, own_machine_ = false;
   bool keep_existing_ = false, end_cluster_ = false;
@@ -168,7 +182,7 @@ class PlanCommand final : public FleetPlan {
     auto body = request(session);
     if (!body) return plan_error(session, body.error());
     auto plan = session.call("POST", "/v1/plans", std::move(*body));
-    if (!plan) return plan_error(session, plan.error());
+    if (!plan) return plan_error(session, refuse_with_plan(session, plan.error()).value());
     show(session, *plan);
     return field(*plan, "nothing") == true ? kExitOk : kExitChanges;
   }
@@ -236,7 +250,7 @@ class Apply final : public FleetPlan {
     }
     if (plan_) (*body)["dry_run"] = true;
     auto plan = session.call("POST", "/v1/plans", std::move(*body));
-    if (!plan) return refused(plan.error());
+    if (!plan) return refused(refuse_with_plan(session, plan.error()).value());
     const bool nothing = field(*plan, "nothing") == true;
     const bool readable = !session.structured() && !session.names_only();
     if (plan_ || nothing) {

@@ -83,6 +83,7 @@ class ClusterRecover final : public JobCommand {
     o.value("--passphrase-file", "FILE", passphrase_file_,
             "the file whose first line opens the backup; default: ask on the terminal");
     machines_in_use(o);
+    leave_data(o);
     force(o);
     common(o);
   }

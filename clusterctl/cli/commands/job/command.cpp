@@ -49,7 +49,7 @@ Result<int> JobCommand::run(Session& session) {
   Json told;
   if (ask) {
     auto plan = fetch_plan(session, *body);
-    if (!plan) return fail(plan.error());
+    if (!plan) return refuse_with_plan(session, plan.error());
     told = field(*plan, "warnings");
     if (!confirm(session, *plan)) {
       session.note("nothing was done");
@@ -186,6 +186,7 @@ void JobCommand::removal(Options& o) {
        "instead of that, let its BMC switch the machine off and prove it; needs --force");
   o.flag("--no-drain", skip_drain_, "do not drain first; the tasks stop when their node leaves");
   deadline(o);
+  copy_binds(o);
 }
 
 void JobCommand::max_unavailable(Options& o) {
@@ -202,6 +203,16 @@ void JobCommand::deadline(Options& o) {
        "drain even if that stops tasks that cannot move to another node");
   flag(o, "abrupt", "--abrupt", "stop all tasks of a node at once, as swarm's own drain does");
   change_services(o);
+  leave_data(o);
+}
+
+void JobCommand::leave_data(Options& o) {
+  list(o, "leave_data", "--leave-data", "SERVICE",
+       "let this service start without its data; can be repeated");
+}
+
+void JobCommand::copy_binds(Options& o) {
+  flag(o, "copy_binds", "--copy-binds", "copy the folders of bind mounts along with the volumes");
 }
 
 void JobCommand::change_services(Options& o) {

@@ -62,6 +62,8 @@ class JobCommand : public Command {
   void max_unavailable(Options& o);
   void deadline(Options& o);  // also the other options of a drain
   void change_services(Options& o);
+  void leave_data(Options& o);
+  void copy_binds(Options& o);
   void canary(Options& o);
   void force(Options& o);
   void allow_outage(Options& o);

@@ -19,6 +19,7 @@ CommandPtr make_node_decommission(const JobKind& kind);
 CommandPtr make_node_maintenance(const JobKind& kind);
 CommandPtr make_node_reboot(const JobKind& kind);
 CommandPtr make_workload_rebalance(const JobKind& kind);
+CommandPtr make_workload_move(const JobKind& kind);
 CommandPtr make_node_patch(const JobKind& kind);
 CommandPtr make_node_power(const JobKind& kind);
 CommandPtr make_node_locate(const JobKind& kind);

@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "cli/text.h"
+#include "cli/views/outlook_view.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/remarks.h"
 
@@ -42,6 +43,20 @@ bool confirm_plan(Session& session, const Json& plan, const std::string& questio
   const Lines asked = wrap_text("", question, {viewport.width - kAnswerColumns});
   session.terminal.err(plan_text(plan, viewport.without(asked.size()), true));
   return session.terminal.confirm(join(asked, "\n"));
+}
+
+tl::unexpected<Error> refuse_with_plan(Session& session, const Error& refusal) {
+  constexpr size_t kRefusalRows = 5;
+  const auto plan = parse_json_object(refusal.plan, "the plan");
+  if (plan && !session.structured() && !session.names_only())
+    session.terminal.out(plan_text(*plan, viewport_of(session).without(kRefusalRows)));
+  return fail(refusal);
+}
+
+void show_job_outlook(Session& session, const Json& job) {
+  if (session.quiet) return;
+  const Viewport viewport = viewport_of(session).for_nodes(field(job, "nodes").size());
+  session.terminal.err(outlook_text(field(job, "services"), viewport));
 }
 
 size_t show_job_warnings(Session& session, const Json& job, const Json& told) {

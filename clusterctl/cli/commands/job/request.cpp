@@ -92,7 +92,7 @@ Result<Json> fetch_plan(Session& session, Json body) {
 
 Result<int> show_plan(Session& session, Json body) {
   auto plan = fetch_plan(session, std::move(body));
-  if (!plan) return fail(plan.error());
+  if (!plan) return refuse_with_plan(session, plan.error());
   if (session.structured()) {
     session.data(*plan);
   } else if (session.names_only()) {
@@ -107,7 +107,8 @@ Result<int> show_plan(Session& session, Json body) {
 Result<int> start_job(Session& session, const Json& body, bool detach, const Json& told) {
   const auto job =
       body.contains("labels") ? label_and_post_job(session, body) : post_job(session, body);
-  if (!job) return fail(job.error());
+  if (!job) return refuse_with_plan(session, job.error());
+  show_job_outlook(session, *job);
   show_job_warnings(session, *job, told);
   const std::string id = text(*job, "id");
   if (!detach) return attach(session, id);

@@ -25,12 +25,14 @@ class ChangeRole : public JobCommand {
           "host group to assign; default: the catalog's first group with the new role");
     keep_on_failure(o, "leave a failed node as it is, for debugging");
     capabilities(o, "new capabilities of the named nodes; default: those of the host group");
+    leave_data(o);
     force(o);
     allow_outage(o);
     common(o);
   }
 
  private:
+  bool looks() const final { return true; }  // A new role may displace tasks.
   Status check() const final {
     if (!nodes().empty()) return {};
     return usage(fmt::format("name the nodes to {}", name),

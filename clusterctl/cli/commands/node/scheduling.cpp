@@ -45,7 +45,8 @@ class Drain final : public Scheduling {
         "ends when the scheduler runs nothing on the nodes and every moved replica is running\n"
         "elsewhere. Containers that the scheduler does not manage stay where they are.\n\n"
         "If a task cannot move, for example because a constraint pins it, the drain is\n"
-        "refused before anything stops. --accept-downtime accepts that the task stops.\n\n"
+        "refused before anything stops. --accept-downtime accepts that the task stops.\n"
+        "A task with data on the node counts as pinned, and waits for the node.\n\n"
         "If the deadline passes first, the job reports what blocks the drain and restores the\n"
         "previous availability, unless you pass --keep-on-failure.");
   }
@@ -66,6 +67,7 @@ class Pause final : public Scheduling {
   }
   void options(Options& o) override {
     targets(o);
+    leave_data(o);
     general(o);
   }
 };
@@ -79,6 +81,7 @@ class Activate final : public Scheduling {
   }
   void options(Options& o) override {
     targets(o);
+    leave_data(o);
     general(o);
   }
 };

@@ -111,6 +111,8 @@ class Decommission final : public JobCommand {
         "Drains the nodes and cleans them. The default level, state, DELETES their\n"
         "containers and volumes, except those from before the commission.\n"
         "--level membership keeps them. The plan and the question name what goes.\n\n"
+        "A service with data on the nodes refuses the job. --move-data takes its volumes\n"
+        "along, and --leave-data gives them up.\n\n"
         "A node that was adopted keeps its engine and all volumes, unless you pass --wipe.\n\n"
         "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
         "power it off and pass --force --i-have-powered-it-off.");
@@ -118,6 +120,7 @@ class Decommission final : public JobCommand {
   void options(Options& o) override {
     selection(o, "select every commissioned node, which ends the cluster");
     removal(o);
+    flag(o, "move_data", "--move-data", "move the services' volumes to nodes that stay");
     flag(o, "wipe", "--wipe", "also delete the containers and volumes of adopted nodes");
     force(o);
     allow_outage(o);
@@ -143,8 +146,8 @@ class Replace final : public JobCommand {
     details = job_help(
         "The new node inherits the old node's host group, capabilities, availability and\n"
         "labels; its own labels take precedence. The old node leaves once the new one is\n"
-        "verified. The default level, state, DELETES the old node's containers and\n"
-        "volumes, and nothing is copied. --level membership keeps them.\n"
+        "verified, and its services move there with their volumes. The default level,\n"
+        "state, then DELETES its containers and volumes; --level membership keeps them.\n"
         "An adopted node always keeps them, since --wipe is meant for the new machine.\n\n"
         "If the old node is permanently unreachable, power it off and pass --force\n"
         "--i-have-powered-it-off; it is then removed first. If the job fails partway, continue\n"

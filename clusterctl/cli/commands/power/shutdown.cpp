@@ -20,8 +20,9 @@ class ClusterShutdown final : public JobCommand {
     value(o, "deadline", "--deadline", "TIME",
           "how long the tasks may take to stop; default: their grace period and a minute");
     flag(o, "change_services", "--change-services",
-         "keep a service with local data on its nodes even if it loses the target of its rollback");
+         "has no effect: a service with local data always waits for its nodes");
     flag(o, "force", "--force", "go ahead without a majority, and whatever the start may need");
+    leave_data(o);
     limits(o);
     reason(o);
     run_modes(o);
@@ -48,6 +49,7 @@ class ClusterStart final : public JobCommand {
     value(o, "deadline", "--deadline", "TIME",
           "how long to wait for the managers, and then for the workers; default: 15 minutes "
           "(base_reboot_wait)");
+    leave_data(o);
     limits(o);
     reason(o);
     run_modes(o);

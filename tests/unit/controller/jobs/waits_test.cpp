@@ -88,8 +88,8 @@ TEST_F(WaitsTest, ThatAllIsWellIsSeenAgainToo) {
   pause(job->id);
   ASSERT_TRUE(resume(job->id));
   EXPECT_EQ(wait(job->id).state, job::State::kSucceeded);
-  EXPECT_THAT(runs_.stages(),
-              ElementsAre("observe", "observe", "handover", "drain", "cleanup", "observe"));
+  EXPECT_THAT(runs_.stages(), ElementsAre("observe", "observe", "move-data", "handover", "drain",
+                                          "cleanup", "observe"));
 }
 
 // An observation that an earlier daemon began is as old as that daemon.

@@ -28,8 +28,8 @@ TEST_F(PlanTest, AWorkerLeaves) {
   body["level"] = "packages";
   const Plan p = accepted(body);
   EXPECT_EQ(p.title, "decommission w1");
-  EXPECT_EQ(stages(p), "drain w1; cleanup w1");
-  const Stage& s = p.stages[1];
+  EXPECT_EQ(stages(p), "move-data w1; drain w1; cleanup w1");
+  const Stage& s = p.stages[2];
   EXPECT_EQ(s.vars.leaving, Names{"w1"});
   EXPECT_EQ(s.vars.peer, "m1");
   EXPECT_EQ(s.vars.managers, (Names{"m1", "m2", "m3"}));
@@ -42,20 +42,21 @@ TEST_F(PlanTest, AWorkerLeaves) {
 TEST_F(PlanTest, ABrokenOrDrainedWorkerLeavesWithoutADrain) {
   three_managers_one_worker();
   fleet_["w1"].status.services["swarm"].healthy = false;
-  EXPECT_EQ(stages(accepted(decommission({"w1"}))), "cleanup w1");
+  EXPECT_EQ(stages(accepted(decommission({"w1"}))), "move-data w1; cleanup w1");
   fleet_["w1"].status.services["swarm"].healthy = true;
   fleet_["w1"].status.applied->availability = fleet::Availability::kDrain;
-  EXPECT_EQ(stages(accepted(decommission({"w1"}))), "cleanup w1");
+  EXPECT_EQ(stages(accepted(decommission({"w1"}))), "move-data w1; cleanup w1");
 }
 
 TEST_F(PlanTest, AManagerLeaves) {
   three_managers_one_worker();
   const Plan p = accepted(decommission({"m1"}));
-  EXPECT_EQ(stages(p), "observe m1,m2,m3; handover m1; drain m1; cleanup m1; observe m2,m3");
-  EXPECT_TRUE(p.stages[1].optional) << "a handover that fails must not block the removal";
-  EXPECT_EQ(p.stages[3].vars.peer, "m2");
-  EXPECT_EQ(p.stages[3].vars.managers, (Names{"m2", "m3"}));
-  EXPECT_EQ(names(p.stages[3].peers), (Names{"m2", "m3"}));
+  EXPECT_EQ(stages(p),
+            "observe m1,m2,m3; move-data m1; handover m1; drain m1; cleanup m1; observe m2,m3");
+  EXPECT_TRUE(p.stages[2].optional) << "a handover that fails must not block the removal";
+  EXPECT_EQ(p.stages[4].vars.peer, "m2");
+  EXPECT_EQ(p.stages[4].vars.managers, (Names{"m2", "m3"}));
+  EXPECT_EQ(names(p.stages[4].peers), (Names{"m2", "m3"}));
   EXPECT_EQ(p.quorum.at("swarm").total_after, 2);
   EXPECT_EQ(p.quorum.at("swarm").tolerates_after, 0);
 }
@@ -65,11 +66,11 @@ TEST_F(PlanTest, WorkersGoBeforeManagersAndManagersOneByOne) {
   for (const char* name : {"m4", "m5"}) fleet_.manager(name);
   fleet_.report();
   const Plan p = accepted(decommission({"m2", "w1", "m1"}));
-  EXPECT_EQ(
-      stages(p),
-      "observe m1,m2,m3,m4,m5; handover m1,m2; drain m1,m2,w1; cleanup w1,m2,m1; observe m3,m4,m5");
-  EXPECT_EQ(p.stages[2].vars.peer, "m3") << "a manager that stays";
-  EXPECT_TRUE(p.stages[3].one_by_one);
+  EXPECT_EQ(stages(p),
+            "observe m1,m2,m3,m4,m5; move-data w1,m2,m1; handover m1,m2; drain m1,m2,w1; cleanup "
+            "w1,m2,m1; observe m3,m4,m5");
+  EXPECT_EQ(p.stages[3].vars.peer, "m3") << "a manager that stays";
+  EXPECT_TRUE(p.stages[4].one_by_one);
   EXPECT_EQ(p.quorum.at("etcd").total_after, 3);
 }
 
@@ -108,10 +109,11 @@ TEST_F(PlanTest, TheLastManagerStaysWhileAnyNodeNeedsIt) {
   EXPECT_NE(p.error().message.find("w1, w2"), std::string::npos)
       << "reachable or not: " << p.error().message;
   const Plan q = accepted(forced({"m1"}));
-  EXPECT_EQ(stages(q), "cleanup m1");
+  EXPECT_EQ(stages(q), "move-data m1; cleanup m1");
   EXPECT_EQ(q.warnings[0].code, "last_manager");
   fleet_["w1"].status.presence = Presence::kDiscovered;
-  EXPECT_EQ(stages(accepted(decommission({"m1", "w1", "w2"}))), "cleanup w1,w2,m1")
+  EXPECT_EQ(stages(accepted(decommission({"m1", "w1", "w2"}))),
+            "move-data w1,w2,m1; cleanup w1,w2,m1")
       << "all in one request";
 }
 
@@ -119,9 +121,9 @@ TEST_F(PlanTest, EverythingInOneRequestIsAllowedInAnyState) {
   three_managers_one_worker();
   fleet_.report({"m2", "m3"});
   const Plan p = accepted(decommission({"m1", "m2", "m3", "w1"}));
-  EXPECT_EQ(stages(p), "cleanup w1,m1,m2,m3");
-  EXPECT_EQ(p.stages[0].vars.peer, "");
-  EXPECT_TRUE(p.stages[0].vars.managers.empty());
+  EXPECT_EQ(stages(p), "move-data w1,m1,m2,m3; cleanup w1,m1,m2,m3");
+  EXPECT_EQ(p.stages[1].vars.peer, "");
+  EXPECT_TRUE(p.stages[1].vars.managers.empty());
   EXPECT_EQ(p.quorum.at("etcd").total_after, 0);
 }
 
@@ -195,8 +197,8 @@ TEST_F(PlanTest, HalfMadeNodesAreCleanedOfEverything) {
   three_managers_one_worker();
   fleet_.add("n", "service-worker").status.lifecycle = Lifecycle::kProvisioning;
   const Plan p = accepted(decommission({"n"}));
-  EXPECT_EQ(stages(p), "cleanup n");
-  EXPECT_EQ(p.stages[0].services.at(fleet_["n"].id),
+  EXPECT_EQ(stages(p), "move-data n; cleanup n");
+  EXPECT_EQ(p.stages[1].services.at(fleet_["n"].id),
             (Names{"base", "docker", "etcd", "ucarp", "swarm"}));
 }
 
@@ -204,7 +206,8 @@ TEST_F(PlanTest, AHalfRemovedManagerAgainOrByForce) {
   three_managers_one_worker();
   fleet_["m3"].status.lifecycle = Lifecycle::kCancelled;
   set_condition(fleet_["m3"].status, fleet::condition::kNotCleaned, "x", "j", fleet::at(1));
-  EXPECT_EQ(stages(accepted(decommission({"m3"}))), "observe m1,m2,m3; cleanup m3; observe m1,m2");
+  EXPECT_EQ(stages(accepted(decommission({"m3"}))),
+            "observe m1,m2,m3; move-data m3; cleanup m3; observe m1,m2");
   EXPECT_EQ(stages(accepted(dead({"m3"}))), "observe m1,m2; forget m1; observe m1,m2");
 }
 

@@ -42,7 +42,8 @@ TEST_F(ReplaceTest, ALiveManagerLeavesWhenTheNewOneIsVerified) {
   EXPECT_EQ(p.title, "replace m2 with new");
   EXPECT_EQ(steps(p),
             "0 check new; 1 observe m1 m2 m3; 1 site new; 1 verify new; "
-            "2 observe m1 m2 m3 new; 2 handover m2; 2 drain m2; 2 cleanup m2; 2 observe m1 m3 new");
+            "2 observe m1 m2 m3 new; 2 move-data m2; 2 handover m2; 2 drain m2; 2 cleanup m2; 2 "
+            "observe m1 m3 new");
   EXPECT_EQ(names(p.targets), (Names{"new", "m2"}));
   EXPECT_EQ(p.work.parts.at(fleet_["new"].id), "commission");
   EXPECT_EQ(p.work.parts.at(fleet_["m2"].id), "decommission");
@@ -99,10 +100,10 @@ TEST_F(ReplaceTest, WithoutTheWordsADeadOneIsRefusedWithTheWayToSayThem) {
 TEST_F(ReplaceTest, AWorkerAndTheOnlyManager) {
   fleet(1, 1);
   EXPECT_EQ(steps(accepted(replace("w1", "new"))),
-            "0 check new; 1 site new; 1 verify new; 2 drain w1; 2 cleanup w1");
+            "0 check new; 1 site new; 1 verify new; 2 move-data w1; 2 drain w1; 2 cleanup w1");
   EXPECT_EQ(steps(accepted(replace("m1", "new"))),
             "0 check new; 1 observe m1; 1 site new; 1 verify new; 2 observe m1 new; "
-            "2 handover m1; 2 drain m1; 2 cleanup m1; 2 observe new");
+            "2 move-data m1; 2 handover m1; 2 drain m1; 2 cleanup m1; 2 observe new");
   dies("m1");
   EXPECT_EQ(refused(replace("m1", "new", true)), (Codes{"no_survivor"}));
 }
@@ -131,7 +132,7 @@ TEST_F(ReplaceTest, GoingOnTakesOnlyTheHalfThatIsLeft) {
   // The new one is there, the old one could not be cleaned.
   fleet_["w1"].status.successor = fleet_.worker("new2").id;
   fleet_["w1"].status.lifecycle = Lifecycle::kCancelled;
-  EXPECT_EQ(steps(accepted(replace("w1", "new2"))), "1 cleanup w1");
+  EXPECT_EQ(steps(accepted(replace("w1", "new2"))), "1 move-data w1; 1 cleanup w1");
   EXPECT_EQ(refused(replace("w1", "new")), (Codes{"replaced"})) << "two would have one place";
   // The old one has left, the new one failed.
   fleet_["w1"].status.lifecycle = Lifecycle::kDecommissioned;

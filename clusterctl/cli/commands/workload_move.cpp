@@ -1,0 +1,55 @@
+// The command `workload move`, which takes a service and its data to another node.
+#include <fmt/format.h>
+
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class WorkloadMove final : public JobCommand {
+ public:
+  explicit WorkloadMove(const JobKind& kind)
+      : JobCommand(kind, "Move a service to another node, with its volumes") {
+    details = job_help(
+        "Copies the volumes while the service runs, stops it, copies the rest, and starts it on\n"
+        "the other node. The old copy stays until the service is healthy there.\n"
+        "Asks for confirmation unless you pass --yes.\n\n"
+        "Example:\n"
+        "  clusterctl workload move shop_db --to worker7");
+  }
+  void options(Options& o) override {
+    o.argument("SERVICE", service_, "the name of the swarm's service");
+    value(o, "to", "--to", "NODE", "the node that gets the service and its data");
+    value(o, "from", "--from", "NODE", "the node that has the data; default: where its task runs");
+    copy_binds(o);
+    limits(o);
+    reason(o);
+    run_modes(o);
+  }
+
+ private:
+  Status check() const override {
+    if (given("to")) return {};
+    return usage("name the node that gets the service",
+                 "clusterctl workload move SERVICE --to NODE");
+  }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>&) const override {
+    return fmt::format("Move {} to {}?", service_, given_value("to"));
+  }
+  Status complete(Json& body) const override {
+    body["workloads"] = Json::array({service_});
+    return {};
+  }
+
+  std::string service_;
+};
+
+}  // namespace
+
+CommandPtr make_workload_move(const JobKind& kind) {
+  return std::make_unique<WorkloadMove>(kind);
+}
+
+}  // namespace clusterctl::cli

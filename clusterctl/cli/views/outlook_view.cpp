@@ -1,0 +1,117 @@
+#include "cli/views/outlook_view.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/name_lists.h"
+#include "cli/text.h"
+
+namespace clusterctl::cli {
+namespace {
+
+struct ShownOutcome {
+  std::string_view code, words;
+  StateTone tone;
+  int rank;  // in a FittedText
+};
+constexpr std::array<ShownOutcome, 5> kShownOutcomes{{
+    {"loses_data", "loses data", StateTone::kBad, -20},
+    {"waits", "waits for its node", StateTone::kWarning, -2},
+    {"short_gap", "short gap", StateTone::kWarning, 0},
+    {"stays_up", "stays up", StateTone::kGood, 12},
+    {"not_running", "does not run", StateTone::kPlain, 12},
+}};
+
+ShownOutcome shown_outcome(std::string_view code) {
+  const auto known = std::ranges::find(kShownOutcomes, code, &ShownOutcome::code);
+  return known == kShownOutcomes.end() ? ShownOutcome{code, code, StateTone::kPlain, 0} : *known;
+}
+
+// Each row has one line of columns, with its reason and its cure below.
+class OutlookColumns {
+ public:
+  OutlookColumns(const Json& rows, const Viewport& viewport) : viewport_(viewport) {
+    const int widest_name = viewport.width > 0 ? viewport.width * 2 / 5 : 80;
+    for (const Json& row : rows) {
+      if (const int width = display_width(name_of(row)); width <= widest_name)
+        names_ = std::max(names_, width);
+      outcomes_ = std::max(outcomes_, display_width(outcome_of(row)));
+    }
+  }
+
+  std::string heading() const {
+    return padded("SERVICE", names_) + padded("OUTCOME", outcomes_) + "NODES";
+  }
+
+  Lines lines_of(const Json& row, const Brevity& brevity) const {
+    Lines out = columns_of(row);
+    const std::string cure = text(row, "cure");
+    const bool is_plain = text(row, "outcome") == "stays_up" && cure.empty();
+    if (!brevity.hints || (is_plain && !viewport_.verbose)) return out;
+    append_lines(out, wrap_text("  why:  ", text(row, "why"), {viewport_.width, 8, brevity.lines}));
+    if (!cure.empty()) append_lines(out, wrap_sentence("  cure: ", cure, {viewport_.width, 8}));
+    return out;
+  }
+
+ private:
+  static std::string padded(const std::string& cell, int width) {
+    return cell + std::string(static_cast<size_t>(width - display_width(cell)) + 2, ' ');
+  }
+
+  static std::string name_of(const Json& row) {
+    return text(row, "name") + (text(row, "kind") == "container" ? " (container)" : "");
+  }
+
+  std::string outcome_of(const Json& row) const {
+    const std::string code = text(row, "outcome");
+    return in_state_tone(shown_outcome(code).tone, outcome_words(code), viewport_.color) +
+           (field(row, "refused") == true ? " (refused)" : "");
+  }
+
+  Lines columns_of(const Json& row) const {
+    Lines out;
+    const std::string name = name_of(row);
+    if (display_width(name) > names_) out.push_back(name);
+    const std::string start =
+        padded(out.empty() ? name : "", names_) + padded(outcome_of(row), outcomes_);
+    const Lines nodes = texts(field(row, "nodes"));
+    const std::string all = nodes.empty() ? "-" : brief_names(nodes, 0);
+    const bool fits = viewport_.width == 0 || display_width(start + all) <= viewport_.width;
+    out.push_back(start + (fits ? all : count(nodes.size(), "node")));
+    if (!fits && (viewport_.verbose || nodes.size() == 1))
+      append_lines(out, viewport_.paragraph("  on:   ", all));
+    return out;
+  }
+
+  Viewport viewport_;
+  int names_ = 7, outcomes_ = 7;  // The columns are at least as wide as their headers.
+};
+
+}  // namespace
+
+std::string outcome_words(const std::string& outcome) {
+  return std::string(shown_outcome(outcome).words);
+}
+
+void add_outlook(FittedText& out, const Json& rows, bool asks) {
+  if (!rows.is_array() || rows.empty()) return;
+  const OutlookColumns columns(rows, out.viewport());
+  out.add_lines({columns.heading()});
+  for (const Json& row : rows) {
+    const auto entry = [&](const Brevity& brevity) { return columns.lines_of(row, brevity); };
+    const std::string outcome = text(row, "outcome");
+    if (&row == &rows.front() || (asks && outcome == "loses_data")) {
+      out.add_essential(entry);
+    } else {
+      out.add_optional(shown_outcome(outcome).rank, "service", entry);
+    }
+  }
+}
+
+std::string outlook_text(const Json& rows, const Viewport& viewport) {
+  FittedText out(viewport);
+  add_outlook(out, rows);
+  return out.str();
+}
+
+}  // namespace clusterctl::cli

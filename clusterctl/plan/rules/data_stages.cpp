@@ -1,0 +1,97 @@
+#include "plan/rules/data_stages.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "fleet/identity/recognize.h"
+
+namespace clusterctl::plan {
+namespace {
+
+constexpr const char* kMovesDataVariable = "clusterctl_move_data";
+constexpr const char* kDestinationsVariable = "clusterctl_move_to";
+constexpr const char* kDataStepVariable = "clusterctl_data_step";
+
+// One of `nodes` is that manager only if no other answers.
+Stage stage_with_a_manager(const Context& context, const char* name, const NodeList& nodes) {
+  const Node* peer = context.peer(ids_of(nodes));
+  if (!peer) peer = context.peer({});
+  const NodeList managers = context.managers();
+  return context.stage(name, nodes,
+                       context.run_vars(managers, peer, context.manager_vars(managers)));
+}
+
+bool may_run_no_tasks(const Context& context, const Node& node) {
+  return node.status.presence == fleet::Presence::kDisappeared ||
+         std::ranges::any_of(node.status.services, [&](const auto& entry) {
+           const catalog::Service* service = context.catalog().service(entry.first);
+           return service && (service->schedules || service->disrupts == "node") &&
+                  !entry.second.healthy;
+         });
+}
+
+}  // namespace
+
+Stage move_data_stage(const Context& context, const NodeList& sources, const NodeList& destinations,
+                      bool moves) {
+  Stage out = stage_with_a_manager(context, stage_name::kMoveData, sources);
+  out.vars.own[kDestinationsVariable] = names_of(destinations);
+  if (moves) out.vars.own[kMovesDataVariable] = true;
+  if (context.request().copy_binds) out.vars.own["clusterctl_copy_binds"] = true;
+  for (const Node* node : destinations) {
+    if (!contains(out.peers, node->id)) out.peers.push_back(node->id);
+    out.services[node->id] = context.services_of(*node);
+  }
+  return out;
+}
+
+bool carries_data(const Stage& stage) {
+  return stage.vars.own.contains(kMovesDataVariable);
+}
+
+std::vector<std::string> destinations_of(const Stage& stage) {
+  if (!carries_data(stage)) return {};
+  return get_strings(stage.vars.own, kDestinationsVariable).value_or(std::vector<std::string>());
+}
+
+Stage undo_of_move(Stage move) {
+  move.name = stage_name::kUndoMove;
+  move.restores = true;
+  move.vars.own["clusterctl_only_undo"] = true;
+  return move;
+}
+
+bool can_receive_data(const Context& context, const Node& node) {
+  return node.status.lifecycle == fleet::Lifecycle::kAllocated && context.is_scheduled(node) &&
+         last_availability(node) == fleet::Availability::kActive &&
+         !may_run_no_tasks(context, node) && !fleet::identity_block(node, false);
+}
+
+std::optional<Stage> hold_stage(const Context& context, NodeList nodes) {
+  std::erase_if(nodes, [&](const Node* node) {
+    return !context.is_scheduled(*node) || last_availability(*node) == fleet::Availability::kDrain;
+  });
+  if (nodes.empty() || !context.peer({})) return std::nullopt;
+  const auto is_another_member = [&](const auto& entry) {
+    return entry.first != nodes[0]->id && is_commissioned(entry.second);
+  };
+  if (std::ranges::none_of(context.snapshot().nodes, is_another_member)) return std::nullopt;
+  Stage out = stage_with_a_manager(context, stage_name::kHoldServices, nodes);
+  out.vars.own[kDataStepVariable] = "hold";
+  // The restart may be what repairs the cluster, so only a refusal stops the job.
+  out.optional = true;
+  return out;
+}
+
+Stage release_of(Stage hold) {
+  hold.name = stage_name::kReleaseServices;
+  hold.restores = true;
+  hold.vars.own[kDataStepVariable] = "release";
+  return hold;
+}
+
+Stage release_stage(const Context& context, const NodeList& nodes) {
+  return release_of(stage_with_a_manager(context, stage_name::kReleaseServices, nodes));
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,69 @@
+"""The stand-in's playbooks that keep services with their data, and its table of services."""
+
+from typing import Any, Dict, List
+
+
+def services_with_data(playbook: Any, host: str) -> List[str]:
+    """The order is data:HOST:SERVICE, and the service's volume is named SERVICE_data."""
+    given_up = playbook.given.vars.get("clusterctl_leave_data", [])
+    return [words[1] for words in playbook.orders.all("data") if words[0] == host and words[1] not in given_up]
+
+
+def left_data(playbook: Any, host: str) -> List[Dict[str, str]]:
+    if playbook.given.vars.get("clusterctl_move_data"):
+        return []
+    return [{"node": host, "code": "leaves_data", "message": f"{name} would start without its data on {host}", "hint": f"pass --leave-data {name}"}
+            for name in services_with_data(playbook, host)]
+
+
+def refuse_left_data(playbook: Any, hosts: List[str]) -> None:
+    playbook.events.task("Look for data", service="swarm", action="clusterctl_swarm")
+    for host in hosts:
+        refusals = left_data(playbook, host)
+        if refusals:
+            playbook.events.result(host, "failed", msg=refusals[0]["message"])
+            playbook.failed.add(host)
+        else:
+            playbook.events.result(host)
+
+
+def drain_findings(playbook: Any) -> Dict[str, Any]:
+    """Returns the fact clusterctl_drain_findings. Its rows come from the orders row:HOST:NAME:OUTCOME[:container][:refused]."""
+    drained = [member for group in playbook.given.vars.get("clusterctl_drains", []) for member in group]
+    members = drained + playbook.given.vars.get("clusterctl_gone", [])
+    removed = [member["name"] for member in members if member.get("absence", "removed") == "removed"]
+    rows = [{"name": name, "kind": "container" if "container" in marks else "service", "outcome": outcome, "nodes": [host], "refused": "refused" in marks,
+             "why": f"the stand-in was told that this is what happens to {name} while {host} is out of service",
+             "cure": "" if outcome == "stays_up" else f"`docker service update --label-add clusterctl.accept-downtime=true {name}`"}
+            for host, name, outcome, *marks in playbook.orders.all("row") if any(member["name"] == host for member in members)]
+    found = [one for member in drained for one in playbook.findings(member["name"])] + [one for host in removed for one in left_data(playbook, host)]
+    kept = {host: [name + "_data" for name in services_with_data(playbook, host)] for host in removed}
+    return {"v": 1, "findings": found, "services": rows, "kept_volumes": kept}
+
+
+def move_data(playbook: Any) -> None:
+    playbook.events.play("Move data", playbook.targets)
+    hosts = playbook.begin(playbook.targets)
+    undoes = playbook.given.vars.get("clusterctl_only_undo")
+    if not undoes:
+        refuse_left_data(playbook, hosts)
+        playbook.service_task(hosts, "swarm", "move_data", lambda host: bool(services_with_data(playbook, host)))
+    for host in playbook.alive(hosts):
+        moved = [] if undoes else services_with_data(playbook, host)
+        warnings = [{"code": "data_moved", "message": f"{name} has moved to {playbook.given.vars['clusterctl_move_to'][0]}"} for name in moved]
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": warnings})
+
+
+def keep_data(playbook: Any) -> None:
+    """It works through the peer, so the targets need not answer."""
+    playbook.events.play("Keep data", playbook.targets)
+    peer = playbook.given.vars.get("clusterctl_peer") or playbook.targets[0]
+    playbook.events.task("Begin", action="clusterctl_node")
+    for host in playbook.targets:
+        if peer in playbook.orders.down:
+            playbook.events.result(host, "unreachable", delegate=peer, msg="Failed to connect to the host via ssh: No route to host")
+            playbook.failed.add(host)
+        elif playbook.admitted(host, peer):
+            playbook.events.result(host, delegate=peer)
+    if playbook.given.vars["clusterctl_data_step"] == "hold":
+        refuse_left_data(playbook, playbook.alive(playbook.targets))
