@@ -21,6 +21,7 @@ void end_with_ellipsis(std::string& line, size_t start, int width) {
 Lines range_in_pieces(const std::string& word, size_t room) {
   const size_t open = word.find('['), close = word.find(']');
   if (word.size() <= room || close == std::string::npos || open > close) return {word};
+  if (word.find('"') < close && word.find('{') < open) return {word};  // It is a list in JSON.
   const std::string before = word.substr(0, open + 1), after = word.substr(close);
   Lines pieces;
   for (const std::string& run : split(word.substr(open + 1, close - open - 1), ',')) {

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "fleet/overlay.h"
+#include "fleet/service_outlook.h"
 
 namespace clusterctl::fleet {
 
@@ -25,6 +26,7 @@ struct Workload {
   std::string heaped_on = {};  // the member that runs all of its replicas, although it need not
   bool balanced = false;       // It runs and has a virtual address.
   bool published = false;      // It runs and has a port in the routing mesh.
+  std::vector<std::string> waits_for = {};  // the members that have its data and take no tasks
 
   bool is_short() const { return running < wanted; }
 };
@@ -36,11 +38,32 @@ struct WorkloadTask {
   std::string state, desired, message, since;
 };
 
+// A running container that belongs to no service.
+struct PlainContainer {
+  std::string name, member_id;
+  bool restarts = false;  // The engine starts it again after a reboot.
+};
+
+// A danger to the data of a service, as the scheduler's role has judged and worded it.
+struct DataRisk {
+  enum class Kind { kUnpinned, kSplit, kStrayed };
+
+  Kind kind = Kind::kUnpinned;
+  std::string service, message, command;
+  std::string first = {};                 // what the operator has to do before the command
+  std::vector<std::string> members = {};  // those that have the data
+};
+
 struct Workloads {
   Time observed{};
   std::vector<Workload> services;
   std::vector<WorkloadTask> tasks;
   bool truncated = false;
+  std::vector<PlainContainer> containers = {};
+  std::vector<DataRisk> risks = {};
+  std::vector<ServiceOutlook> reboot = {};  // for a reboot of each node in turn, the worst first
+  std::string unseen = {};                  // names the nodes that have not reported their storage
+  std::string data_failure = {};            // why `reboot` is missing and `risks` is incomplete
 };
 
 // The time in which a workload has lacked replicas. One whose tasks keep failing is whole at times.
@@ -50,6 +73,7 @@ struct Shortage {
   bool relapsed = false;  // It has been whole in between.
   std::string reason;
   bool failing = false;  // A task has failed.
+  bool waiting = false;  // It waits for a node that has its data.
 };
 
 // The failure of the last look at a node, or the wrong clock that it has found.

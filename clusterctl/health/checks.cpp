@@ -24,6 +24,7 @@ constexpr std::array<std::string_view, 5> kMarkWords{"fault", "away", "ask", "wa
 constexpr Fallback kShowDisk{"Show what takes the space", "clusterctl node disk {node}", "disk"};
 constexpr Fallback kPruneEtcd{"Prune", "clusterctl node prune {nodes} --services etcd", "prune"};
 constexpr Fallback kScanAgain{"Scan again", "clusterctl bmc scan", "scan"};
+constexpr Fallback kShowReboot{"Show workloads", "clusterctl workload ls --reboot", "workloads"};
 constexpr Fallback kListControllers{"", "clusterctl controller ls", ""};
 
 // clang-format off
@@ -119,6 +120,14 @@ const std::vector<Check> kOutages{
 };
 
 const std::vector<Check> kUpkeep{
+  {.code = kDataLeftBehind, .level = kCritical, .title = "nothing ties {} to the node with the data",
+   .meaning = "A swarm service was waiting for the node that has its data, and a deploy or rollback has removed the constraint that held it. DataLeftBehind is also reported during jobs and maintenance, and blocks no job.",
+   .advice = "put the constraint back now; what the service has written elsewhere stays there",
+   .fallback = kShowReboot, .find = find_data_risks},
+  {.code = kDataSplit, .mark = Mark::kWarning, .title = "the data of {} is split over nodes",
+   .meaning = "A volume of a running swarm service has content on a node where the service has no task, so the service may have left data behind. DataSplit blocks no job.",
+   .advice = "compare the copies, take over what the service lacks, and set the unused copy aside",
+   .fallback = kShowReboot},
   {.code = kPoweredOff, .mark = Mark::kAway, .title = "the machine is switched off",
    .meaning = "A BMC has reported that the machine of a commissioned node is off, and the node has not answered since.",
    .advice = "switch it on, unless it is being removed",
@@ -213,6 +222,10 @@ const std::vector<Check> kUpkeep{
    .meaning = "A new machine has asked to join the cluster, and waits for you to run node accept or node reject.",
    .advice = "accept or reject each one",
    .fallback = {"Accept", "clusterctl node accept {nodes}", "accept"}, .find = find_waiting},
+  {.code = kDataNotPinned, .level = kOk, .mark = Mark::kWarning, .title = "a node's death would start {} empty",
+   .meaning = "A swarm service has data on its node, and nothing keeps swarm from starting it elsewhere if that node dies. DataNotPinned changes no verdict and blocks no job.",
+   .advice = "pin it, also in its stack file; if it needs no old data, give it the label clusterctl.leave-data=true",
+   .fallback = kShowReboot},
 };
 
 // A condition that is listed here is folded under these checks.
@@ -254,6 +267,10 @@ std::string_view word(Level level) {
   return kLevelWords[static_cast<size_t>(level)];
 }
 
+std::string_view severity_word(Level level) {
+  return level == kOk ? "note" : word(level);
+}
+
 std::optional<Level> level_named(std::string_view word) {
   const auto* const found = std::ranges::find(kLevelWords, word);
   if (found == kLevelWords.end()) return std::nullopt;
@@ -284,7 +301,7 @@ Result<const Check*> find_check(std::string_view code) {
 
 Json to_json(const Check& check) {
   return {{"code", check.code},
-          {"severity", word(check.level)},
+          {"severity", severity_word(check.level)},
           {"mark", kMarkWords[static_cast<size_t>(check.mark)]},
           {"meaning", check.meaning},
           {"advice", check.advice}};

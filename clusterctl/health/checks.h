@@ -23,6 +23,8 @@ namespace clusterctl::health {
 // The order is that of the verdict. Not knowing is worse than a warning, which would hide it.
 enum class Level { kOk, kWarning, kUnknown, kCritical };
 std::string_view word(Level level);
+// Returns the word for a check or a row of this level, which is "note" for kOk.
+std::string_view severity_word(Level level);
 std::optional<Level> level_named(std::string_view word);
 
 // Everything that the verdict is made from. What it refers to must outlive the report.
@@ -61,8 +63,8 @@ struct Finding {
 using Findings = std::vector<Finding>;
 
 struct Check {
-  std::string_view code;  // Released codes keep their spelling.
-  Level level = Level::kWarning;
+  std::string_view code;          // Released codes keep their spelling.
+  Level level = Level::kWarning;  // kOk makes it a note, which leaves the verdict alone.
   fleet::Mark mark = fleet::Mark::kFault;
   std::string_view title;  // It begins the row; {} is the subject.
   std::string_view meaning;
@@ -90,7 +92,10 @@ inline constexpr std::string_view kCertificateEnds = "CertificateEnds";
 inline constexpr std::string_view kClockOff = "ClockOff";
 inline constexpr std::string_view kControllersDiffer = "ControllersDiffer";
 inline constexpr std::string_view kControllerTrouble = "ControllerTrouble";
+inline constexpr std::string_view kDataLeftBehind = "DataLeftBehind";
 inline constexpr std::string_view kDataLost = "DataLost";
+inline constexpr std::string_view kDataNotPinned = "DataNotPinned";
+inline constexpr std::string_view kDataSplit = "DataSplit";
 inline constexpr std::string_view kDisappeared = "Disappeared";
 inline constexpr std::string_view kDiskFull = "DiskFull";
 inline constexpr std::string_view kDiskLow = "DiskLow";

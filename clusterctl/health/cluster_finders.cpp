@@ -96,13 +96,16 @@ std::string_view address_trouble(const Carriers& carriers) {
   return any_says(fleet::cause::kAddressUnheld) || !held ? code::kAddressLost : "";
 }
 
-// Returns the nodes that a workload's tasks are stranded on.
+// Returns the nodes that a workload's tasks are stranded on, or wait for.
 std::set<const fleet::Node*> nodes_of_lost_tasks(
-    const fleet::Workloads& workloads, const std::string& service,
+    const fleet::Workloads& workloads, const fleet::Workload& service,
     const std::map<std::string_view, const fleet::Node*>& by_member) {
   std::set<const fleet::Node*> out;
+  for (const std::string& member : service.waits_for) {
+    if (const auto node = by_member.find(member); node != by_member.end()) out.insert(node->second);
+  }
   for (const fleet::WorkloadTask& task : workloads.tasks) {
-    if (task.service != service || task.desired == "running") continue;
+    if (task.service != service.name || task.desired == "running") continue;
     const auto node = by_member.find(task.member_id);
     if (node != by_member.end()) out.insert(node->second);
   }
@@ -122,6 +125,18 @@ std::map<std::string_view, const fleet::Node*> troubled_members(const Facts& fac
   }
   out.erase("");
   return out;
+}
+
+// Returns true if the service only waits for nodes that a job has in hand, or has just given back.
+bool waits_for_work(const Facts& facts, const fleet::Workload& service) {
+  if (service.waits_for.empty()) return false;
+  std::set<std::string_view> left(service.waits_for.begin(), service.waits_for.end());
+  for (const std::string& id : facts.awaited) {
+    const fleet::Node* node = node_with_id(facts, id);
+    if (!node || (!facts.busy.contains(id) && !is_on_duty(facts, *node))) continue;
+    for (const auto& [name, status] : node->status.services) left.erase(status.member_id);
+  }
+  return left.empty();
 }
 
 std::string wanted_version(const Facts& facts, const fleet::Node& node,
@@ -234,7 +249,7 @@ void find_workloads(const Facts& facts, Findings& out) {
   const auto troubled = troubled_members(facts, out);
   for (const fleet::Workload& one : workloads->services) {
     const auto known = facts.looked.shortages.find(one.name);
-    if (known == facts.looked.shortages.end()) continue;
+    if (known == facts.looked.shortages.end() || waits_for_work(facts, one)) continue;
     const fleet::Shortage& shortage = known->second;
     // A shortage that was last seen before the end of a job may be that job's doing.
     const bool by_work = !facts.busy.empty() || facts.last_work >= shortage.last;
@@ -243,7 +258,7 @@ void find_workloads(const Facts& facts, Findings& out) {
         shortage.last - shortage.first < facts.looked.interval * looks)
       continue;
     auto nodes = troubled.empty() ? std::set<const fleet::Node*>()
-                                  : nodes_of_lost_tasks(*workloads, one.name, troubled);
+                                  : nodes_of_lost_tasks(*workloads, one, troubled);
     if (nodes.empty()) nodes.insert(nullptr);
     std::string message = shortage.relapsed
                               ? one.name + " keeps losing tasks"

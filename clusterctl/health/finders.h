@@ -23,6 +23,7 @@ void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
 void find_failed_copy(const Facts& facts, Findings& out);  // backup_finders.cpp
+void find_data_risks(const Facts& facts, Findings& out);   // data_finders.cpp
 void find_overlay(const Facts& facts, Findings& out);      // overlay_finders.cpp
 void find_registry(const Facts& facts, Findings& out);     // registry_finders.cpp
 

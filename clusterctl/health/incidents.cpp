@@ -140,6 +140,7 @@ std::vector<News> advance(Memory& memory, const Report& report, const Facts& fac
   });
   if (!starting) memory.since.clear();
   for (const Row& row : report.rows) memory.since[row.key()] = row.since;
+  for (const Row& note : report.notes) memory.since[note.key()] = note.since;
 
   const Troubles present = troubles_in(report);
   for (Incident& incident : memory.incidents) {

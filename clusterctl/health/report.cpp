@@ -21,6 +21,8 @@ constexpr size_t kLongestRange = 40;
 Findings find_all(const Facts& facts) {
   Findings out;
   if (plan::is_shut_down(facts.fleet)) {
+    find_data_risks(facts, out);
+    std::erase_if(out, [](const Finding& one) { return one.code != code::kDataLeftBehind; });
     find_own_problems(facts, out);
     return out;
   }
@@ -229,10 +231,10 @@ std::set<std::string> Row::items() const {
 
 Report assess(const Facts& facts, const Memory& memory) {
   Report out;
-  out.rows = fold(find_all(facts));
-  for (Row& row : out.rows) {
+  for (Row& row : fold(find_all(facts))) {
     row.since = since_of(row, memory, facts.now);
     for (Row& folded : row.folded) folded.since = row.since;
+    (row.check->level == Level::kOk ? out.notes : out.rows).push_back(std::move(row));
   }
   for (const Mute& mute : memory.mutes) {
     const auto is_covered = [&](const Row& row) {

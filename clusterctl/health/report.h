@@ -39,7 +39,8 @@ struct Row {
 struct Report {
   Level verdict = Level::kUnknown;
   std::string summary;
-  std::vector<Row> rows;  // the worst first, and the muted ones last
+  std::vector<Row> rows;   // the worst first, and the muted ones last
+  std::vector<Row> notes;  // These change no verdict, and nobody is notified of them.
 };
 
 Report assess(const Facts& facts, const Memory& memory);

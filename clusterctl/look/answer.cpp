@@ -15,6 +15,7 @@ constexpr size_t kMaxWarnings = 10, kMaxWorkloads = 2000, kMaxTasks = 20000, kMa
 constexpr size_t kMaxEndpoints = 16, kMaxTries = 64;
 constexpr int64_t kOldestEndpoint = 86400;  // seconds
 constexpr size_t kMaxDisks = 8;
+constexpr size_t kMaxRisks = 3 * kMaxWorkloads, kMaxMembers = 100, kLongestCommand = 8000;
 constexpr int64_t kLargestFigure = 1'000'000'000'000'000;  // Its percentages do not overflow.
 
 std::string line_of(const Json& object, const char* key, size_t limit = 256) {
@@ -59,6 +60,29 @@ Result<SeenService> decode_service(const std::string& name, const Json& fact, Ti
   return out;
 }
 
+std::vector<std::string> members_of(const Json& object, const char* key) {
+  auto out = get_strings(object, key).value_or(std::vector<std::string>());
+  out.resize(std::min(out.size(), kMaxMembers));
+  return out;
+}
+
+std::vector<fleet::DataRisk> decode_risks(const Json& given) {
+  using enum fleet::DataRisk::Kind;
+  static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{
+      {"unpinned", kUnpinned}, {"split", kSplit}, {"strayed", kStrayed}};
+  std::vector<fleet::DataRisk> out;
+  for (const Json* one : objects_of(given, "risks", kMaxRisks)) {
+    const auto kind = kRiskKinds.find(line_of(*one, "kind"));
+    if (kind == kRiskKinds.end()) continue;
+    // A command that was cut short would do something else.
+    std::string command = line_of(*one, "command", kLongestCommand);
+    if (command != get_string(*one, "command").value_or("")) command.clear();
+    out.push_back({kind->second, line_of(*one, "service"), line_of(*one, "message", 500),
+                   std::move(command), line_of(*one, "first", 1000), members_of(*one, "nodes")});
+  }
+  return out;
+}
+
 fleet::Workloads decode_workloads(const Json& given, Time asked) {
   fleet::Workloads out;
   out.observed = asked;
@@ -69,13 +93,22 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
          count_of(*one, "running"), count_of(*one, "wanted"),
          get_bool(*one, "updating").value_or(false), line_of(*one, "reason", 500),
          get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on"),
-         get_bool(*one, "balanced").value_or(false), get_bool(*one, "published").value_or(false)});
+         get_bool(*one, "balanced").value_or(false), get_bool(*one, "published").value_or(false),
+         members_of(*one, "waits_for")});
   }
   for (const Json* one : objects_of(given, "tasks", kMaxTasks)) {
     out.tasks.push_back({line_of(*one, "id"), line_of(*one, "service"), count_of(*one, "slot"),
                          line_of(*one, "node"), line_of(*one, "state"), line_of(*one, "desired"),
                          line_of(*one, "message", 500), line_of(*one, "since")});
   }
+  for (const Json* one : objects_of(given, "containers", kMaxWorkloads))
+    out.containers.push_back(
+        {line_of(*one, "name"), line_of(*one, "node"), get_bool(*one, "restarts").value_or(false)});
+  out.risks = decode_risks(given);
+  if (const auto it = given.find("reboot"); it != given.end())
+    out.reboot = fleet::read_outlooks(*it);
+  out.unseen = line_of(given, "unseen", 500);
+  out.data_failure = line_of(given, "data_failure");
   return out;
 }
 
@@ -157,6 +190,8 @@ Result<Answer> decode_answer(std::string_view text, Time asked, Time answered) {
     out.overlay = decode_overlay(*it, asked);
   if (const auto it = given->find("load"); it != given->end() && it->is_object())
     out.load = decode_load(*it, asked);
+  if (const auto it = given->find("storage"); it != given->end() && it->is_object())
+    out.storage = dump_json(*it);
   if (const auto it = given->find("usage"); it != given->end() && it->is_object())
     out.usage = decode_usage(*it);
   return out;

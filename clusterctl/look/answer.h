@@ -41,7 +41,8 @@ struct Answer {
   std::shared_ptr<const fleet::Workloads> workloads;
   std::optional<SeenOverlay> overlay;
   std::optional<Load> load;
-  Json usage;  // null unless it was asked for
+  std::string storage;  // JSON that only the scheduler's role reads; empty if there is none
+  Json usage;           // null unless it was asked for
 };
 
 // The node has read its clock between `asked` and `answered`.

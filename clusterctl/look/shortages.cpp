@@ -17,8 +17,10 @@ void take_workloads(fleet::Looked& looked, std::shared_ptr<const fleet::Workload
   for (const fleet::Workload& one : workloads->services) {
     const auto known = before.find(one.name);
     if (one.is_short()) {
-      fleet::Shortage next =
-          known == before.end() ? fleet::Shortage{now, now, false, false, ""} : known->second;
+      // A service whose node is back gets the usual time to start.
+      const bool is_new = known == before.end() || (known->second.waiting && one.waits_for.empty());
+      fleet::Shortage next = is_new ? fleet::Shortage{now, now, false, false, ""} : known->second;
+      next.waiting = !one.waits_for.empty();
       next.relapsed = std::exchange(next.paused, false) || next.relapsed;
       next.last = now;
       if (!one.reason.empty()) next.reason = one.reason;

@@ -77,7 +77,14 @@ class Session:
             text = json.dumps(answer, separators=(",", ":"))
         return MARK + text
 
+    def keep_members(self, members: List[Dict[str, str]]) -> None:
+        """The daemon sends a member's storage only when it has changed."""
+        known = self.memory.get("members", {})
+        self.memory["members"] = {one["id"]: dict(known.get(one["id"], {}), **one) for one in members}
+
     def answer(self, request: Dict[str, Any]) -> Dict[str, Any]:
+        if "members" in request:
+            self.keep_members(request["members"])
         modules = look_files(request.get("services") or [])
         units = sorted({unit for module in modules.values() for unit in getattr(module, "UNITS", ())})
         node = Node(request, self.memory, units, USAGE_SECONDS if request.get("usage") else SECONDS)
@@ -90,6 +97,9 @@ class Session:
         carrier = next((name for name in services if "overlay" in request and hasattr(modules[name], "overlay")), "")
         if carrier:
             work["overlay"] = partial(modules[carrier].overlay, node)
+        keeper = next((name for name in services if request.get("storage") and hasattr(modules[name], "storage")), "")
+        if keeper:
+            work["storage"] = partial(modules[keeper].storage, node)
         if request.get("usage"):
             work["usage"] = lambda: importlib.import_module("ansible.module_utils.look_usage").usage(node)
         work["disks"] = look_load.disks
@@ -101,7 +111,7 @@ class Session:
         if carrier and not facts[carrier]["healthy"]:
             done.pop("overlay", None)
         self.files = done.get("files") or self.files
-        extras = {name: done[name] for name in ("workloads", "overlay", "usage") if done.get(name)}
+        extras = {name: done[name] for name in ("workloads", "overlay", "storage", "usage") if done.get(name)}
         return dict(extras, v=1, services=facts, files=self.files, load=dict(load, disks=done.get("disks", [])), time=time.time())
 
     def run(self, work: Dict[str, Callable[[], Any]], deadline: float) -> Dict[str, Any]:

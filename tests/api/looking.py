@@ -18,6 +18,18 @@ def task(service, slot, node, state="running", desired="running", message="start
 WORKLOADS = {"services": [WEB, DB], "tasks": [task("web", 1, "m1"), task("web", 2, "w1"), task("db", 1, "", "pending", message=NO_PLACE)]}
 
 
+def outlook(name, outcome, why, cure="", kind="service"):
+    return {"name": name, "kind": kind, "outcome": outcome, "nodes": ["w1"], "why": why, "cure": cure, "refused": False}
+
+
+PIN = "docker service update --detach --constraint-add node.hostname==w1 --label-add clusterctl.accept-downtime=true db"
+# This is what a manager adds about data: db is not pinned, and w1 has a plain container.
+DATA = {"reboot": [outlook("db", "waits", "its volume data is on w1"), outlook("vpn", "waits", "it stops with Docker", "make it a service", "container"),
+                   outlook("web", "stays_up", "its other replicas serve")],
+        "risks": [{"kind": "unpinned", "service": "db", "nodes": ["w1"], "message": "db has its volume data on w1", "command": PIN}],
+        "containers": [{"name": "vpn", "node": "w1", "restarts": True}], "unseen": "w2"}
+
+
 def turn_looks_on(daemon, **settings):
     """Takes effect at the next start."""
     daemon.config["looks"] = dict({"enabled": True, "manager_interval": 1, "node_interval": 2, "full_interval": 0, "per_minute": 600}, **settings)

@@ -118,9 +118,10 @@ def test_a_drain_tunes_the_nodes_that_a_look_found_untuned_or_that_rebooted_sinc
     def tuned_by_a_drain():
         do(workers, "drain", "w1")
         names = told(workers, "availability")["clusterctl_untuned_ipvs"]
+        hosts = told(workers, "availability")["clusterctl_task_hosts"]
         groups = json.loads((workers.double.calls("availability")[-1]["dir"] / "inventory.json").read_text())["all"]["children"]
         do(workers, "activate", "w1")
-        assert set(groups["clusterctl_peers"]["hosts"]) == {"m1", "m2", "m3", *names} - {"w1"}
+        assert set(groups["clusterctl_peers"]["hosts"]) == {"m1", "m2", "m3", *names, *hosts} - {"w1"}
         return sorted(names)
 
     assert tuned_by_a_drain() == ["m1", "m2", "m3", "w1"], "without looks, it tunes the hosts that it has anyway"

@@ -123,6 +123,10 @@ class Scheduler:
         return self, json.dumps(found)
 
 
+def read_workloads(engine):
+    return swarm_workloads.workloads_of(swarm_workloads.list_swarm(engine))
+
+
 TWO = {"Replicated": {"Replicas": 2}}
 RUNS = (1, "m1", "running", "running", "")
 
@@ -137,7 +141,7 @@ RUNS = (1, "m1", "running", "running", "")
     ({"Global": {}}, [(0, "m1", "running", "running", ""), (0, "w2", "running", "shutdown", "")], (1, 1), "", ["t0", "t1"]),
     ({"ReplicatedJob": {}}, [(1, "m1", "failed", "shutdown", "exit 1"), (1, "m1", "complete", "complete", "")], (0, 0), "", [])])
 def test_workloads(mode, tasks, counts, reason, listed):
-    found = swarm_workloads.read_workloads(Scheduler(mode, tasks))
+    found = read_workloads(Scheduler(mode, tasks))
     service, = found["services"]
     assert ((service["running"], service["wanted"]), service["reason"], service["image"]) == (counts, reason, "web:1")
     assert [task["id"] for task in found["tasks"]] == listed and all(task["since"] == "2027-01-01T10:00:00Z" for task in found["tasks"])
@@ -145,10 +149,10 @@ def test_workloads(mode, tasks, counts, reason, listed):
 
 def test_the_history_of_a_service_in_order_is_not_read():
     scheduler = Scheduler({"Replicated": {"Replicas": 1}}, [(1, "m1", "shutdown", "shutdown", "")] * 4 + [RUNS], ServiceStatus={"RunningTasks": 1})
-    assert not swarm_workloads.read_workloads(scheduler)["truncated"] and scheduler.sent == 1
+    assert not read_workloads(scheduler)["truncated"] and scheduler.sent == 1
 
 
 def test_too_many_tasks_leave_out_those_that_run(monkeypatch):
     monkeypatch.setattr(swarm_workloads, "MOST_TASKS", 1)
-    found = swarm_workloads.read_workloads(Scheduler(TWO, [RUNS, (2, "", "pending", "running", "")], UpdateStatus={"State": "rollback_started"}))
+    found = read_workloads(Scheduler(TWO, [RUNS, (2, "", "pending", "running", "")], UpdateStatus={"State": "rollback_started"}))
     assert found["truncated"] and found["services"][0]["updating"] and [task["state"] for task in found["tasks"]] == ["pending"]

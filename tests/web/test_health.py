@@ -7,7 +7,7 @@ from selenium.webdriver.common.keys import Keys
 
 from browser import START
 from harness import wait_for
-from looking import DB, NO_PLACE, WEB, WORKLOADS, task
+from looking import DATA, DB, NO_PLACE, PIN, WEB, WORKLOADS, task
 from test_connection import new_token
 from test_views import MARKUP
 
@@ -126,6 +126,18 @@ def test_workloads_say_why_they_are_short_and_where_they_run(page, watched):
     page.lists(".tasks tbody th", ["web.2"])
     page.go("/workloads/wbe")
     page.shows('the swarm has no service "wbe"', ".because")
+
+
+def test_the_page_says_what_a_reboot_would_do_and_how_to_pin_a_service(page, watched):
+    watched.double.orders(workloads=dict(DATA, services=[WEB]))
+    page.open(watched).click("a node's death would start db empty")
+    page.shows(PIN, "[data-check=DataNotPinned]")
+    page.shows("make it a service", ".outlook")
+    page.shows("plain containers of w2 have not been seen")
+    page.go("/workloads/web")
+    page.lists(".outlook td:last-child", ["its other replicas serve"])
+    page.go("/nodes/w1")
+    page.lists(".containers tbody tr > *", ["vpn", "starts again"])
 
 
 def test_workloads_that_nobody_reports_are_said_to_be_missing(page, cluster):

@@ -53,9 +53,12 @@ Result<Response> delete_mute(Controller& c, const Request& request) {
 }
 
 Result<Response> list_workloads(const Controller& c, const Request& request) {
-  return paged_answer(request,
-                      controller::workloads_view(*c.looks().looked(), c.core().clock().now()),
-                      "workloads", true);
+  auto page = http::page_of(request,
+                            controller::workloads_view(*c.looks().looked(), c.core().clock().now()),
+                            "workloads", true, "name");
+  if (page && (page->contains("next") || !request.query_string("fields").empty()))
+    page->erase("reboot");
+  return list_answer(request, std::move(page), "workloads");
 }
 
 Result<Response> list_tasks(const Controller& c, const Request& request) {

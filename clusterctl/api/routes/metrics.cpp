@@ -133,6 +133,7 @@ void health_numbers(Exposition& out, const controller::Assessment& now) {
       "clusterctl_health_check",
       "Nodes that fail a check, or 1 if it names none: as a cause, folded under one, or muted.");
   for (const health::Check& check : health::checks()) {
+    if (check.level == kOk) continue;  // A note must set off no alert.
     for (const char* state : {"cause", "folded", "muted"})
       out.sample(static_cast<double>(counts[{check.code, state}]),
                  {{"code", check.code}, {"state", state}});

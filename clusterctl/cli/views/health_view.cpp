@@ -76,7 +76,7 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
 }  // namespace
 
 std::string in_color_of(const std::string& level, const std::string& text, bool color) {
-  if (!color) return text;
+  if (!color || level == "note") return text;
   const int code = level == "ok" ? 32 : level == "warning" ? 33 : level == "critical" ? 31 : 35;
   return fmt::format("\x1b[{}m{}\x1b[0m", code, text);
 }
@@ -125,9 +125,11 @@ std::string health_text(const Json& health, int width, bool color) {
   std::ranges::replace(summary, '|', '/');  // Monitoring systems read figures after a bar.
   Lines out{verdict_lead(text(health, "verdict"), color) + summary};
   const Time now = parse_time(text(health, "time")).value_or(Time{});
-  for (const Json& row : field(health, "checks")) {
-    out.emplace_back();
-    append_lines(out, whole_row(row, now, width, color));
+  for (const char* list : {"checks", "notes"}) {
+    for (const Json& row : field(health, list)) {
+      out.emplace_back();
+      append_lines(out, whole_row(row, now, width, color));
+    }
   }
   const Lines observed = wrap_text("Observed: ", facts_age(health), {width, 2});
   if (!observed.empty() && out.size() > 1) out.emplace_back();

@@ -18,7 +18,7 @@ namespace {
 struct Allowance {
   size_t rows, whole_texts, related, details, remedies;
   size_t running, failed, whole_jobs, warnings, whole_warnings;
-  size_t gaps = 1, quorums = 1, overview = 1, list_titles = 1;
+  size_t gaps = 1, quorums = 1, overview = 1, list_titles = 1, notes = 1;
 };
 
 // While the text is too long, these steps lower one allowance after another to its floor.
@@ -27,15 +27,22 @@ struct Saving {
   size_t floor;
 };
 constexpr Saving kSavings[] = {
-    {&Allowance::whole_warnings, 0}, {&Allowance::warnings, 0}, {&Allowance::whole_jobs, 0},
-    {&Allowance::failed, 1},         {&Allowance::running, 2},  {&Allowance::whole_texts, 1},
-    {&Allowance::gaps, 0},           {&Allowance::failed, 0},   {&Allowance::running, 0},
-    {&Allowance::whole_texts, 0},    {&Allowance::related, 1},  {&Allowance::quorums, 0},
-    {&Allowance::details, 1},        {&Allowance::remedies, 3}, {&Allowance::rows, 3},
-    {&Allowance::remedies, 1},       {&Allowance::rows, 1},     {&Allowance::list_titles, 0},
-    {&Allowance::overview, 0},       {&Allowance::related, 0},  {&Allowance::details, 0},
-    {&Allowance::remedies, 0},       {&Allowance::rows, 0},
+    {&Allowance::whole_warnings, 0}, {&Allowance::warnings, 0},    {&Allowance::whole_jobs, 0},
+    {&Allowance::failed, 1},         {&Allowance::running, 2},     {&Allowance::whole_texts, 1},
+    {&Allowance::gaps, 0},           {&Allowance::notes, 0},       {&Allowance::failed, 0},
+    {&Allowance::running, 0},        {&Allowance::whole_texts, 0}, {&Allowance::related, 1},
+    {&Allowance::quorums, 0},        {&Allowance::details, 1},     {&Allowance::remedies, 3},
+    {&Allowance::rows, 3},           {&Allowance::remedies, 1},    {&Allowance::rows, 1},
+    {&Allowance::list_titles, 0},    {&Allowance::overview, 0},    {&Allowance::related, 0},
+    {&Allowance::details, 0},        {&Allowance::remedies, 0},    {&Allowance::rows, 0},
 };
+
+Lines note_lines(const Json& notes, int width) {
+  if (!notes.is_array() || notes.empty()) return {};
+  const std::string more = notes.size() > 1 ? fmt::format(" (and {} more)", notes.size() - 1) : "";
+  return wrap_text("Note: ", text(notes[0], "title") + more + "; see clusterctl health",
+                   {width, 2, 2});
+}
 
 class StatusPage {
  public:
@@ -52,6 +59,7 @@ class StatusPage {
     for (const Json& row : field(health, "checks"))
       rows_.push_back(status_row(row, now, width_, color));
     overview_ = status_overview(status, now, width_);
+    notes_ = note_lines(field(health, "notes"), width_);
   }
 
   Allowance everything() const {
@@ -68,6 +76,7 @@ class StatusPage {
       append_lines(out, block);
     };
     add(row_lines(allowed));
+    if (allowed.notes > 0) add(notes_);
     if (allowed.overview > 0) add(overview_);
     if (allowed.quorums > 0) add(quorums_);
     if (allowed.list_titles > 0) {
@@ -113,7 +122,7 @@ class StatusPage {
 
   int width_;
   StatusList running_, failed_, warnings_;
-  Lines quorums_, verdict_, overview_;
+  Lines quorums_, verdict_, notes_, overview_;
   std::vector<StatusRow> rows_;
 };
 

@@ -97,6 +97,12 @@ std::string task_reasons(const Json& tasks, int width) {
   return lines_text(out);
 }
 
+std::string plain_containers(const Json& answer) {
+  Lines names;
+  for (const Json& one : field(answer, "containers")) names.push_back(text(one, "name"));
+  return names.empty() ? "" : "plain containers: " + join(names, ", ");
+}
+
 std::string tasks_of_node(const std::string& lead, const Json& answer, const std::string& node,
                           int width) {
   const Margins margins{width > 0 ? width : 80, lead.size(), 3};
@@ -112,6 +118,8 @@ std::string tasks_of_node(const std::string& lead, const Json& answer, const std
     for (const auto& [state, n] : states) counts.push_back(fmt::format("{} {}", n, state));
     services.push_back(fmt::format("{}: {}", service, join(counts, ", ")));
   }
+  if (std::string plain = plain_containers(answer); !plain.empty())
+    services.push_back(std::move(plain));
   Lines out = wrap_text(lead, services.empty() ? "none" : join(services, "; "), margins);
   const std::string indent(lead.size(), ' ');
   if (out.back().ends_with("…"))

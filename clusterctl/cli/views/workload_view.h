@@ -20,6 +20,9 @@ Table task_table(const Json& tasks, bool wide, Time now);
 std::string workload_reasons(const Json& workloads, int width);
 std::string task_reasons(const Json& tasks, int width);
 
+// Names the containers of no service in an answer of /v1/workloads/tasks, or returns "".
+std::string plain_containers(const Json& answer);
+
 // Sums up an answer of /v1/workloads/tasks for one node in a few lines that begin with `lead`.
 // A `width` of 0 stands for 80 columns.
 std::string tasks_of_node(const std::string& lead, const Json& answer, const std::string& node,

@@ -40,6 +40,12 @@ Result<health::Mute> read_mute(const Json& body, Time now) {
 }
 
 Error nothing_to_mute(const health::Report& report, const health::Check& check) {
+  if (check.level == health::Level::kOk) {
+    return fail(Code::kConflict, "not_failing",
+                fmt::format("{} is only a note, so there is nothing to mute", check.code),
+                std::string(check.advice))
+        .value();
+  }
   for (const health::Row& row : report.rows) {
     if (std::ranges::count(row.folded, &check, &health::Row::check) == 0) continue;
     return fail(Code::kConflict, "not_failing",
@@ -62,6 +68,7 @@ std::string outline_of(const health::Report& report) {
     out +=
         fmt::format(" {}:{}:{}", row.key(), row.mute.has_value(), counts ? row.findings.size() : 0);
   }
+  for (const health::Row& note : report.notes) out += " " + note.key();
   return out;
 }
 

@@ -72,20 +72,55 @@ Result<std::unique_ptr<look::Session>> open_session(const Core& core, const flee
                              settings.looks.program->opening(node.status.applied->services));
 }
 
+// A deploy may untie a waiting service at any moment. So if a job works on all managers, they are
+// still asked for the workloads.
+bool needs_busy_managers(const State& state, const catalog::Catalog& catalog,
+                         const fleet::Looked& looked, const UnderWork& work) {
+  if (work.busy.empty() || !looked.workloads) return false;
+  const auto may_wait = [](const auto& row) {
+    return row.kind == "service" && row.outcome == "waits";
+  };
+  const auto is_free_manager = [&](const auto& entry) {
+    return plan::serves(entry.second) && !work.busy.contains(entry.first) &&
+           plan::role_of(catalog, entry.second) == fleet::Role::kManager;
+  };
+  return (!looked.workloads->risks.empty() ||
+          std::ranges::any_of(looked.workloads->reboot, may_wait)) &&
+         std::ranges::none_of(state.fleet->nodes, is_free_manager);
+}
+
+// Only a look at these members can end a finding of split data.
+std::set<std::string> members_with_split_data(const fleet::Looked& looked) {
+  std::set<std::string> out;
+  if (!looked.workloads) return out;
+  for (const fleet::DataRisk& risk : looked.workloads->risks) {
+    if (risk.kind == fleet::DataRisk::Kind::kSplit)
+      out.insert(risk.members.begin(), risk.members.end());
+  }
+  return out;
+}
+
 }  // namespace
 
 std::vector<look::Target> look_targets(const State& state, const catalog::Catalog& catalog,
                                        const fleet::Looked& looked) {
   const UnderWork work = under_work(state);
   const std::set<std::string> cut = health::in_overlay_trouble(looked);
+  const std::set<std::string> split = members_with_split_data(looked);
+  const bool keeps_managers = needs_busy_managers(state, catalog, looked, work);
   std::vector<look::Target> out;
   for (const auto& [id, node] : state.fleet->nodes) {
     if (!plan::serves(node)) continue;
     const auto sight = looked.sights.find(id);
     const bool wrong_clock = sight != looked.sights.end() && sight->second.clock_skew.count() != 0;
-    out.push_back({id, login_digest(node), is_watched(node, catalog),
-                   wrong_clock || cut.contains(id) || look::has_quick_finding(node),
-                   node.status.presence == fleet::Presence::kDisappeared, work.busy.contains(id)});
+    const bool troubled = wrong_clock || cut.contains(id) || look::has_quick_finding(node) ||
+                          (!split.empty() && split.contains(member_id_of(node, catalog)));
+    const bool needed = keeps_managers && plan::role_of(catalog, node) == fleet::Role::kManager;
+    const bool busy = work.busy.contains(id);
+    // The other login makes the end of the job start a new session at once.
+    out.push_back({id, login_digest(node) + (busy && needed ? " busy" : ""),
+                   is_watched(node, catalog), troubled,
+                   node.status.presence == fleet::Presence::kDisappeared, busy && !needed});
   }
   return out;
 }
@@ -101,6 +136,20 @@ std::string scheduler_on(const fleet::Node& node, const catalog::Catalog& catalo
     if (service && service->schedules) return name;
   }
   return "";
+}
+
+std::string member_id_of(const fleet::Node& node, const catalog::Catalog& catalog) {
+  const auto report = node.status.services.find(scheduler_on(node, catalog));
+  return report == node.status.services.end() ? "" : report->second.member_id;
+}
+
+look::Members scheduler_members(const fleet::Snapshot& fleet, const catalog::Catalog& catalog) {
+  look::Members out;
+  for (const auto& [id, node] : fleet.nodes) {
+    if (node.status.applied) out[member_id_of(node, catalog)] = {id, node.name, node.spec.addr};
+  }
+  out.erase("");
+  return out;
 }
 
 Json look_request(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,

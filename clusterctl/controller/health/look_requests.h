@@ -11,6 +11,7 @@
 #include "look/overlay.h"
 #include "look/schedule.h"
 #include "look/session.h"
+#include "look/storage_reports.h"
 
 namespace clusterctl::controller {
 
@@ -23,6 +24,9 @@ std::chrono::seconds allowed_age(const fleet::Node& node, const catalog::Catalog
 
 // Returns the service of a commissioned node that schedules work, or "".
 std::string scheduler_on(const fleet::Node& node, const catalog::Catalog& catalog);
+// Returns the id of a commissioned node in that service, or "".
+std::string member_id_of(const fleet::Node& node, const catalog::Catalog& catalog);
+look::Members scheduler_members(const fleet::Snapshot& fleet, const catalog::Catalog& catalog);
 // Returns the request of docs/dev/look-contract.md, without its optional fields.
 Json look_request(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
                   const fleet::Node& node);

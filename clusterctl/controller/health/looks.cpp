@@ -29,7 +29,10 @@ void republish(std::shared_ptr<const fleet::Looked>& published, Change change) {
 }  // namespace
 
 Looks::Looks(Core& core, FullLooks& full_looks)
-    : core_(core), full_looks_(full_looks), schedule_(core.settings().looks.pace) {
+    : core_(core),
+      full_looks_(full_looks),
+      schedule_(core.settings().looks.pace),
+      storage_(core.settings().looks.pace) {
   const look::Settings& settings = core.settings().looks;
   auto first = std::make_shared<fleet::Looked>();
   first->off = settings.off;
@@ -93,7 +96,12 @@ void Looks::loop(const std::stop_token& stop) {
 void Looks::read_targets(look::Steady now) {
   const auto state = core_.state();
   auto targets = look_targets(*state, core_.catalog(), *looked());
+  const look::Members members = scheduler_members(*state->fleet, core_.catalog());
+  const UnderWork work = under_work(*state);
   const MutexLock lock(mutex_);
+  storage_.set_members(members);
+  if (std::exchange(last_work_, work.last_end) != work.last_end) storage_.outdate_all(now);
+  if (work.busy.contains(workloads_from_)) workloads_from_.clear();
   for (const std::string& id : schedule_.set_targets(std::move(targets), now)) {
     visits_[id].doubted = false;
     if (auto session = std::move(visits_[id].session))
@@ -122,30 +130,9 @@ void Looks::visit(const std::string& id, Visit visit, const std::stop_token& sto
   const auto fleet = core_.fleet();
   const auto node = fleet->nodes.find(id);
   look::Outcome outcome = look::Outcome::kSeen;
-  if (node != fleet->nodes.end() && plan::serves(node->second)) {
-    Json request = look_request(*fleet, core_.catalog(), node->second);
-    if (request["role"] == "manager" && should_ask_for_workloads(id)) request["workloads"] = true;
-    const auto peers = ask_for_overlay(*core_.state(), core_.catalog(), *looked(), id, request);
-    auto answer = ask_node(core_, node->second, request, visit.session, stop);
-    if (stop.stop_requested()) return;
-    if (answer) {
-      const auto scheduler = answer->services.find(scheduler_on(node->second, core_.catalog()));
-      const bool able = scheduler != answer->services.end() && scheduler->second.status.healthy;
-      if (answer->workloads || (able && request.contains("workloads")))
-        note_workloads(id, answer->workloads);
-      if (answer->overlay || !able) note_overlay(id, peers, *answer);
-      if (answer->load) note_load(node->second, *answer->load);
-      outcome = take(id, std::move(*answer), visit);
-    } else {
-      const bool silent = answer.error().reason == look::kNoConnection;
-      outcome = silent ? look::Outcome::kNoConnection : look::Outcome::kRefused;
-      if (!std::exchange(visit.failed, true))
-        log::info("the look at {} has failed: {}", node->second.name, answer.error().message);
-      visit.doubted = false;
-      note_sight(id, {answer.error().message, silent});
-      full_looks_.set_visible(id, false);
-    }
-  }
+  if (node != fleet->nodes.end() && plan::serves(node->second))
+    outcome = look_at(*fleet, node->second, visit, stop);
+  if (stop.stop_requested()) return;
   std::unique_ptr<look::Session> ending;
   {
     const MutexLock lock(mutex_);
@@ -154,6 +141,43 @@ void Looks::visit(const std::string& id, Visit visit, const std::stop_token& sto
     visits_[id] = std::move(visit);
   }
   if (ending) ending->log_out();
+}
+
+look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& node, Visit& visit,
+                             const std::stop_token& stop) {
+  const std::string& id = node.id;
+  const look::Steady began = std::chrono::steady_clock::now();
+  const auto state = core_.state();
+  const bool busy = under_work(*state).busy.contains(id);  // Then only its workloads count.
+  Json request = look_request(fleet, core_.catalog(), node);
+  add_due_questions(node, visit, request);
+  const auto peers = busy ? std::vector<look::OverlayPeer>()
+                          : ask_for_overlay(*state, core_.catalog(), *looked(), id, request);
+  auto answer = ask_node(core_, node, request, visit.session, stop);
+  if (stop.stop_requested()) return look::Outcome::kNoConnection;
+  if (!answer) {
+    const bool silent = answer.error().reason == look::kNoConnection;
+    if (!busy) {
+      if (!std::exchange(visit.failed, true))
+        log::info("the look at {} has failed: {}", node.name, answer.error().message);
+      visit.doubted = false;
+      note_sight(id, {answer.error().message, silent});
+      full_looks_.set_visible(id, false);
+    }
+    return silent ? look::Outcome::kNoConnection : look::Outcome::kRefused;
+  }
+  const auto scheduler = answer->services.find(scheduler_on(node, core_.catalog()));
+  const bool able = scheduler != answer->services.end() && scheduler->second.status.healthy;
+  if (able && request.contains("storage")) {
+    const MutexLock lock(mutex_);
+    storage_.take(member_id_of(node, core_.catalog()), std::move(answer->storage), began);
+  }
+  if (answer->workloads || (able && !busy && request.contains("workloads")))
+    note_workloads(id, answer->workloads);
+  if (busy) return look::Outcome::kSeen;
+  if (answer->overlay || !able) note_overlay(id, peers, *answer);
+  if (answer->load) note_load(node, *answer->load);
+  return take(id, std::move(*answer), visit);
 }
 
 // Bad news is recorded only when the next answer is bad too, so an election raises no alarm.
@@ -204,12 +228,18 @@ void Looks::hurry_members(const fleet::Snapshot& fleet,
   }
 }
 
-// One manager reports them for as long as it can.
-bool Looks::should_ask_for_workloads(const std::string& id) const {
+void Looks::add_due_questions(const fleet::Node& node, Visit& visit, Json& request) const {
+  if (!visit.session) visit.sent.clear();
   const MutexLock lock(mutex_);
-  return id == workloads_from_ || !looked_->workloads ||
-         std::chrono::abs(core_.clock().now() - looked_->workloads->observed) >
-             looked_->interval * 2;
+  if (storage_.is_due(member_id_of(node, core_.catalog()), std::chrono::steady_clock::now()))
+    request["storage"] = true;
+  // One manager reports the workloads for as long as it can.
+  const bool vacant =
+      workloads_from_.empty() || !looked_->workloads ||
+      std::chrono::abs(core_.clock().now() - looked_->workloads->observed) > looked_->interval * 2;
+  if (request["role"] != "manager" || (!vacant && node.id != workloads_from_)) return;
+  request["workloads"] = true;
+  request["members"] = storage_.for_request(visit.sent);
 }
 
 void Looks::note_workloads(const std::string& id,
@@ -221,6 +251,8 @@ void Looks::note_workloads(const std::string& id,
     return;
   }
   workloads_from_ = id;
+  const look::Steady now = std::chrono::steady_clock::now();
+  for (const std::string& node : storage_.follow_tasks(*workloads, now)) schedule_.hurry(node, now);
   republish(looked_, [&](fleet::Looked& l) { look::take_workloads(l, std::move(workloads)); });
 }
 

@@ -6,6 +6,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "look/overlay.h"
 #include "look/schedule.h"
 #include "look/session.h"
+#include "look/storage_reports.h"
 
 namespace clusterctl::controller {
 
@@ -39,6 +41,7 @@ class Looks {
     bool failed = false;    // The last look failed.
     bool disputed = false;  // A verify has found a fault that the last answer does not show.
     std::string files;      // the digest of the last answer
+    look::StorageReports::Sent sent;
   };
   struct Flight {
     std::atomic<bool> landed = false;
@@ -50,10 +53,14 @@ class Looks {
   template <typename Work>
   void launch(Work work);
   void visit(const std::string& id, Visit visit, const std::stop_token& stop) EXCLUDES(mutex_);
+  look::Outcome look_at(const fleet::Snapshot& fleet, const fleet::Node& node, Visit& visit,
+                        const std::stop_token& stop) EXCLUDES(mutex_);
   look::Outcome take(const std::string& id, look::Answer answer, Visit& visit) EXCLUDES(mutex_);
   void hurry_members(const fleet::Snapshot& fleet, const std::vector<std::string>& member_ids)
       EXCLUDES(mutex_);
-  bool should_ask_for_workloads(const std::string& id) const EXCLUDES(mutex_);
+  // Adds the questions for the node's storage and for the workloads, if they are due.
+  void add_due_questions(const fleet::Node& node, Visit& visit, Json& request) const
+      EXCLUDES(mutex_);
   // `workloads` is null if a healthy manager has failed to report them.
   void note_workloads(const std::string& id, std::shared_ptr<const fleet::Workloads> workloads)
       EXCLUDES(mutex_);
@@ -67,6 +74,8 @@ class Looks {
   FullLooks& full_looks_;
   mutable Mutex mutex_;
   look::Schedule schedule_ GUARDED_BY(mutex_);
+  look::StorageReports storage_ GUARDED_BY(mutex_);
+  std::optional<Time> last_work_ GUARDED_BY(mutex_);  // the end of the last job that changes nodes
   std::map<std::string, Visit> visits_ GUARDED_BY(mutex_);
   std::shared_ptr<const fleet::Looked> looked_ GUARDED_BY(mutex_);
   look::Loads loads_ GUARDED_BY(mutex_);  // Each look changes one, so they are not in `looked_`.

@@ -20,7 +20,7 @@ namespace {
 
 Json row_outline(const health::Row& row) {
   const std::vector<std::string> nodes = row.nodes();
-  return {{"code", row.check->code}, {"severity", word(row.level)},
+  return {{"code", row.check->code}, {"severity", severity_word(row.level)},
           {"title", row.title()},    {"detail", row.detail()},
           {"nodes", nodes},          {"range", join(name_ranges(nodes), ", ")}};
 }
@@ -94,6 +94,7 @@ Json workloads_head(const fleet::Looked& looked, Time now) {
            {"current", note.empty()}};
   if (note.empty() && known->truncated)
     note = "the swarm has more services or tasks than are shown";
+  if (note.empty()) note = known->data_failure;
   out["note"] = note;
   return out;
 }
@@ -119,11 +120,14 @@ Json health_view(const Assessment& now) {
   Json checks = Json::array();
   for (const health::Row& row : now.report.rows)
     checks.push_back(row_view(row, *now.state, remedies, failed));
-  return {{"verdict", word(now.report.verdict)},
-          {"summary", now.report.summary},
-          {"time", format_time(now.facts.now)},
-          {"looks", looks_view(now.facts)},
-          {"checks", std::move(checks)}};
+  Json out{{"verdict", word(now.report.verdict)},
+           {"summary", now.report.summary},
+           {"time", format_time(now.facts.now)},
+           {"looks", looks_view(now.facts)},
+           {"checks", std::move(checks)}};
+  for (const health::Row& note : now.report.notes)
+    out["notes"].push_back(row_view(note, *now.state, remedies, failed));
+  return out;
 }
 
 Json workloads_view(const fleet::Looked& looked, Time now) {
@@ -141,6 +145,11 @@ Json workloads_view(const fleet::Looked& looked, Time now) {
                     {"updating", one.updating},
                     {"reason", one.reason}});
   }
+  if (!looked.workloads->unseen.empty())
+    out["reboot_note"] =
+        "the volumes and plain containers of " + looked.workloads->unseen + " have not been seen";
+  if (!looked.workloads->reboot.empty())
+    out["reboot"] = fleet::outlooks_json(looked.workloads->reboot);
   return out;
 }
 
@@ -176,6 +185,11 @@ Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looke
                     {"desired", task->desired},
                     {"message", task->message},
                     {"since", task->since}});
+  }
+  if (!node || !service.empty()) return out;
+  for (const fleet::PlainContainer& one : looked.workloads->containers) {
+    if (names[one.member_id] == node->name)
+      out["containers"].push_back({{"name", one.name}, {"restarts", one.restarts}});
   }
   return out;
 }

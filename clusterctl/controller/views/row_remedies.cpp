@@ -231,11 +231,13 @@ Json fallback_remedy(const health::Row& row, const FailedRemedies& failed) {
 void add_commands(Json& offered, const health::Row& row) {
   for (const health::Finding& finding : row.findings) {
     const auto is_same = [&](const Json& one) { return one["command"] == finding.command; };
-    if (finding.command.empty() || !finding.node ||
-        std::any_of(offered.begin(), offered.end(), is_same))
-      continue;
-    const Json one{
-        {"label", ""}, {"nodes", Json::array({finding.node->name})}, {"command", finding.command}};
+    if (finding.command.empty() || std::any_of(offered.begin(), offered.end(), is_same)) continue;
+    Json one{{"label", ""}, {"nodes", Json::array()}, {"command", finding.command}};
+    if (finding.node) {
+      one["nodes"].push_back(finding.node->name);
+    } else if (finding.by_hand) {
+      one["after"] = finding.advice;
+    }
     offered.insert(std::find_if(offered.begin(), offered.end(), only_shows), one);
   }
 }

@@ -8,8 +8,9 @@ from ansible.module_utils.clusterctl_swarm import Swarm, probed_manager
 from ansible.module_utils.look_engine import LookEngine, answering_engine
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
 from ansible.module_utils.swarm_overlay import try_overlay
+from ansible.module_utils.swarm_storage import read_storage
 from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict
-from ansible.module_utils.swarm_workloads import read_workloads
+from ansible.module_utils.swarm_workloads import list_swarm, workloads_of
 
 DEFAULTS = {"swarm_port": 2377}
 PATIENCE = 30  # An election takes up to 20 s.
@@ -111,10 +112,22 @@ def overlay(node: Node) -> Dict[str, Any]:
     return dict(try_overlay(node))
 
 
-def workloads(node: Node) -> Optional[Dict[str, Any]]:
+def storage(node: Node) -> Optional[Dict[str, Any]]:
     try:
-        engine = LookEngine(node, 9)
-        is_manager = (engine.info().get("Swarm") or {}).get("ControlAvailable")
-        return dict(read_workloads(engine)) if is_manager else None
+        engine = LookEngine(node, 4)
+        return dict(read_storage(engine), root=engine.info()["DockerRootDir"])
     except (Fault, EngineError):
         return None
+
+
+def workloads(node: Node) -> Optional[Dict[str, Any]]:
+    from ansible.module_utils.swarm_data_watch import DataWatch  # Most looks do without it, and its import takes time.
+    try:
+        engine = LookEngine(node, 9)
+        if not (engine.info().get("Swarm") or {}).get("ControlAvailable"):
+            return None
+        swarm = list_swarm(engine)
+    except (Fault, EngineError):
+        return None
+    watch = node.remembered("data", None, DataWatch)
+    return dict(watch.added_to(workloads_of(swarm), swarm, node.memory.get("members", {}), node.left(4) / 2))

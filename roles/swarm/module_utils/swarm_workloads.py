@@ -4,10 +4,11 @@ import collections
 import json
 import re
 
-from typing import Any, Dict, List, Set
+from typing import Any, Dict, List, NamedTuple, Set
 from urllib.parse import urlencode
 
 from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_service import has_failed, idle_nodes, services_of
 from ansible.module_utils.swarm_spread import Spread
@@ -19,6 +20,12 @@ ENDED = FAILED + ("complete", "shutdown", "orphaned", "remove")
 KEPT = ("ID", "ServiceID", "Slot", "NodeID", "DesiredState", "CreatedAt")
 
 Task = Dict[str, Any]
+
+
+class Listing(NamedTuple):
+    nodes: List[Dict[str, Any]]
+    services: List[Dict[str, Any]]
+    tasks: Dict[str, List[Task]]  # by the id of their service
 
 
 def slim(value: Dict[str, Any]) -> Dict[str, Any]:
@@ -106,20 +113,41 @@ def history(engine: Any, **filters: List[str]) -> List[Task]:
         return []
 
 
+def whole_tasks(engine: Any, services: List[Dict[str, Any]]) -> List[Task]:
+    """What a drain does to a few services depends on the definitions of their tasks, also of those that have ended."""
+    ids = [one["ID"] for one in services
+           if at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts") or (at(one, "UpdateStatus.State") or "").endswith("paused")][:MOST_FILTERED]
+    try:
+        return [dict(slim(task), Spec=task["Spec"]) for task in engine.get("/tasks", {"filters": json.dumps({"service": ids})})] if ids else []
+    except EngineError as error:
+        if error.status != 404:
+            raise
+        return []
+
+
 def task_row(task: Task, service: str) -> Dict[str, Any]:
     return {"id": task["ID"], "service": service, "slot": task.get("Slot", 0), "node": task.get("NodeID", ""), "state": state_of(task),
             "desired": task["DesiredState"], "message": reason_of(task)[:LONGEST_MESSAGE], "since": re.sub(r"\.\d+", "", task["Status"]["Timestamp"])}
 
 
-def read_workloads(engine: Any) -> Dict[str, Any]:
+def down_nodes(nodes: List[Dict[str, Any]]) -> Set[str]:
+    return {node["ID"] for node in nodes if node["Status"]["State"] == "down"}
+
+
+def list_swarm(engine: Any) -> Listing:
     services = sorted(engine.get("/services", {"status": "true"}) or [], key=lambda service: service["Spec"]["Name"])
     nodes = engine.get("/nodes")
-    down = {node["ID"] for node in nodes if node["Status"]["State"] == "down"}
+    down = down_nodes(nodes)
     tasks = list_tasks(engine, WANTED + ("remove",))
     current = by_service(tasks)
     tasks += history(engine, service=[service["ID"] for service in services if needs_history(service, current[service["ID"]], down)])
     tasks += history(engine, node=[node["ID"] for node in nodes if node["Spec"].get("Availability") == "drain"] + sorted(down))
-    current, names = by_service(tasks), {service["ID"]: service["Spec"]["Name"] for service in services}
+    return Listing(nodes, services, by_service(tasks + whole_tasks(engine, services)))
+
+
+def workloads_of(swarm: Listing) -> Dict[str, Any]:
+    nodes, services, current = swarm
+    down, names = down_nodes(nodes), {service["ID"]: service["Spec"]["Name"] for service in services}
     rows = [summary(service, current[service["ID"]], down) for service in services]
     rows = [dict(row, **balancing(service)) if row["running"] else row for row, service in zip(rows, services)]
     heaped = heaped_services(nodes, services, current)

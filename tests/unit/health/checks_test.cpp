@@ -39,8 +39,8 @@ TEST(Checks, TheManualListsTheTable) {
   const std::string there = *read_file(file);
   std::string wanted = there.substr(0, there.find(head)) + head;
   for (const Check& check : checks())
-    wanted += fmt::format("| `{}` | {} | {} | {} |\n", check.code, word(check.level), check.meaning,
-                          check.advice);
+    wanted += fmt::format("| `{}` | {} | {} | {} |\n", check.code, severity_word(check.level),
+                          check.meaning, check.advice);
   if (std::getenv("CLUSTERCTL_GENERATE")) {
     ASSERT_TRUE(write_file_atomic(file, wanted));
   }

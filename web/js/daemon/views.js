@@ -87,6 +87,7 @@ async function loadWorkloads() {
   while (list.next) {
     const page = await get(`workloads?after=${encodeURIComponent(list.next)}`);
     list.workloads.push(...page.workloads);
+    list.reboot = page.reboot;
     list.next = page.next;
   }
   return list;

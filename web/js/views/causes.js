@@ -1,4 +1,4 @@
-// The lists "Needs you" and "Muted": the daemon's rows, one for each cause.
+// The lists "Needs you", "Muted" and "Notes": the daemon's rows, one for each cause.
 import { href, nodesHref } from "../address.js";
 import { h } from "../dom.js";
 import { findingsOf, rowsOf } from "../fleet/checks.js";
@@ -39,7 +39,9 @@ function causeLine(row, fleet, node) {
   return h(
     "li",
     { key: `${code} ${title} ${twins ? row.range : ""}`, "data-check": code },
-    muted ? sign("out", "muted") : sign(LEVEL_MARKS[severity], severity),
+    muted || severity === "note"
+      ? sign("out", muted ? "muted" : severity)
+      : sign(LEVEL_MARKS[severity], severity),
     h(
       "div",
       findingLine(row),
@@ -55,7 +57,8 @@ function causeLine(row, fleet, node) {
         "span.acts",
         cureLinks(row, fleet, node),
         job && h("a.act.plain", { href: href(`/jobs/${job}`, { node }) }, "Show job"),
-        muted ? actionLink("unmute", check) : actionLink("mute", { ...check, mute_for: "2h" }),
+        severity !== "note" &&
+          (muted ? actionLink("unmute", check) : actionLink("mute", { ...check, mute_for: "2h" })),
       ),
       h("details.meaning", h("summary", dotted(code, severity)), fleet.meanings[code]),
     ),
@@ -75,4 +78,17 @@ export function causeLists(fleet, node = "") {
       lines.length > 0 && section(muted ? "Muted" : "Needs you", extra, h("ul.problems", lines))
     );
   });
+}
+
+/** @param {Fleet} fleet */
+export function noteList(fleet) {
+  const lines = (fleet.status.health.notes ?? []).map(row => causeLine(row, fleet, ""));
+  return lines.length > 0 && section("Notes", null, h("ul.problems", lines));
+}
+
+/** The overview only points to the notes, which may be many. @param {Fleet} fleet */
+export function noteLine(fleet) {
+  const [first, ...others] = fleet.status.health.notes ?? [];
+  const more = others.length > 0 && ` (and ${others.length} more)`;
+  return first && h("p.none", "Note: ", link("#/workloads", first.title), more);
 }

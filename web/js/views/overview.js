@@ -7,7 +7,7 @@ import { filterTerm } from "../fleet/filter.js";
 import { number, shortVersion, someNames } from "../text.js";
 import { actionLink, selectionBar } from "../work/links.js";
 import { mayUpdateAll, mayUpgrade } from "../work/offers.js";
-import { causeLists } from "./causes.js";
+import { causeLists, noteLine } from "./causes.js";
 import { recentEvents } from "./events.js";
 import { jobList } from "./job_list.js";
 import { firstSteps } from "./node_list.js";
@@ -90,6 +90,7 @@ export function overview(fleet) {
   const left = h(
     "div",
     causeLists(fleet),
+    noteLine(fleet),
     warnings(others.map(one => ({ ...one, node: someNames(one.nodes) }))),
     jobList("Running", status.running_jobs),
     !services.length && !status.running_jobs.length && firstSteps(fleet),

@@ -5,6 +5,8 @@ import { h } from "../dom.js";
 import { isCutOff, state } from "../state.js";
 import { count, dotted, number } from "../text.js";
 import { actionLink } from "../work/links.js";
+import { noteList } from "./causes.js";
+import { outlookTable } from "./outlook.js";
 import { headline, link, placeholder, section, sign, table, time } from "./parts.js";
 
 /** @param {WorkloadReport} report */
@@ -63,16 +65,29 @@ function taskRow({ service, slot, node, state: now, desired, message, since }, n
 export function taskSection(title, list, fleet) {
   const names = new Set(fleet.nodes.map(node => node.name));
   const rows = list.tasks.map(task => taskRow(task, names, isCurrent(list)));
+  const plain = (list.containers ?? []).map(({ name, restarts }) => [
+    name,
+    restarts ? "starts again" : "stays stopped",
+  ]);
+  const others = plain.length > 0 && `, ${count(plain.length, "plain container")}`;
   return section(
     title,
-    list.observed && h("span.dim", list.next && "the first ", count(rows.length, "task")),
+    list.observed && h("span.dim", list.next && "the first ", count(rows.length, "task"), others),
     rows.length > 0 && table("tasks", ["Task", "Node", "State", "Since"], rows),
+    plain.length > 0 && table("containers", ["Plain container", "After a reboot"], plain),
     freshness(list),
   );
 }
 
-/** Services that lack replicas come first. */
-export function workloadsView() {
+/** An old list promises nothing. @param {WorkloadList} list @param {WorkloadList["reboot"]} rows */
+function rebootSection(list, rows = []) {
+  const note = list.reboot_note && h("p.old", sign("unknown"), `Incomplete: ${list.reboot_note}.`);
+  const title = "In a reboot of each node in turn";
+  return rows.length > 0 && isCurrent(list) && section(title, null, note, outlookTable(rows));
+}
+
+/** Services that lack replicas come first. @param {Fleet} fleet */
+export function workloadsView(fleet) {
   const { workloads: list, problem } = state.view;
   if (!list) return placeholder(problem);
   const rows = [...list.workloads]
@@ -91,6 +106,8 @@ export function workloadsView() {
     freshness(list),
     rows.length > 0 && table("workloads", heads, rows),
     !rows.length && list.observed && h("p.none", "The swarm has no services."),
+    rebootSection(list, list.reboot),
+    noteList(fleet),
     h(
       "p.none",
       "Deploy with Docker. ",
@@ -107,8 +124,11 @@ export function workloadView(fleet) {
   const name = address().name;
   const one = list.workloads.find(workload => workload.name === name);
   const facts = one && dotted(`${replicas(one)} running`, one.mode, one.image, remark(one));
+  const rows = list.reboot?.filter(row => row.kind === "service" && row.name === name);
   return [
     headline(one ? markOf(one, list) : "unknown", name, facts),
+    one?.mode === "replicated" && h("p", actionLink("workload-move", { workload: name })),
     taskSection("Tasks", tasks, fleet),
+    rebootSection(list, rows),
   ];
 }

@@ -1,0 +1,162 @@
+"""What a quick look at a manager says about the data of services, on a swarm in memory."""
+
+import copy
+import json
+import shlex
+import threading
+
+import pytest
+from ansible.module_utils import swarm_data_watch
+from ansible.module_utils.swarm_workloads import Listing, by_service, slim, workloads_of
+from data_world import NFS, DataSwarm, volume
+from look_world import node_with_engine  # pylint: disable=unused-import
+from swarm_jobs import put_back, take_out
+
+FILLED = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/"}
+
+
+@pytest.fixture(name="swarm")
+def three_nodes(monkeypatch):
+    swarm = DataSwarm("a", "b", "c")
+    swarm.clock.install(monkeypatch)
+    return swarm
+
+
+def holding(name="data", containers=(), **seen):
+    return {"root": "/var/lib/docker", "volumes": {name: dict(FILLED, **seen)}, "containers": containers}
+
+
+def look(swarm, watch=None, patience=60, **storage):
+    listing = Listing(swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))))
+    members = {key: {"name": "node-" + key, "addr": key + ".test", "storage": json.dumps(storage[key]) if key in storage else ""} for key in swarm.nodes}
+    return (watch or swarm_data_watch.DataWatch()).added_to(workloads_of(listing), listing, members, patience)
+
+
+def risks(swarm, **storage):
+    found = look(swarm, **storage)
+    assert "data_failure" not in found
+    return {one["kind"]: one for one in found["risks"]}
+
+
+def run(swarm, line):
+    """Does what the docker commands of a risk would do."""
+    for command in line.split(" && "):
+        _docker, kind, _update, *words, name = (word for word in shlex.split(command) if word != "--detach")
+        options = dict(zip(words[::2], words[1::2]))
+        spec = swarm.nodes[name]["Spec"] if kind == "node" else copy.deepcopy(swarm.services[name]["Spec"])
+        spec["Labels"].update([options.pop("--label-add").split("=", 1)])
+        if kind == "service":
+            placement = spec["TaskTemplate"].setdefault("Placement", {})
+            placement.setdefault("Constraints", []).append(options.pop("--constraint-add"))
+            if "--replicas-max-per-node" in options:
+                placement["MaxReplicas"] = int(options.pop("--replicas-max-per-node"))
+            swarm.deploy(spec)
+        assert not options
+    swarm.settle()
+
+
+@pytest.mark.parametrize("places", ["a", "a a", "a b"])
+def test_a_service_that_is_pinned_as_advised_survives_the_death_of_its_node_and_allows_reboots(swarm, places):
+    swarm.add("db", places)
+    storage = dict.fromkeys(places.split(), holding())
+    found = risks(swarm, **storage)["unpinned"]
+    assert found["message"].startswith("db has its volume data on node-a")
+    run(swarm, found["command"])
+    assert not risks(swarm, **storage) and not look(swarm, **storage)["reboot"][0]["refused"]
+    swarm.switch("a", "down")
+    swarm.switch("a", "ready")
+    assert swarm.places("db") == places
+
+
+def test_the_pin_starts_no_second_writer_and_names_one_machine(swarm):
+    swarm.add("db", "a", update={"Order": "start-first", "Parallelism": 1})
+    swarm.join("A", "twin")
+    assert risks(swarm, a=holding())["unpinned"]["command"] == (
+        "docker service update --detach --constraint-add node.id==a --label-add clusterctl.accept-downtime=true --update-order stop-first db")
+
+
+def test_uneven_replicas_get_no_command(swarm):
+    swarm.add("db", "a a b")
+    assert "command" not in risks(swarm, a=holding())["unpinned"]
+
+
+@pytest.mark.parametrize("settings, storage", [
+    ({}, {}), ({}, {"a": holding(empty=True)}), ({"labels": {"clusterctl.leave-data": "true"}}, {"a": holding(), "b": holding()}),
+    ({"mount": volume(**NFS)}, {"a": holding(share="nas:/x"), "b": holding(share="nas:/x")}),
+    ({"Placement": {"Constraints": ["node.id != b", "node.id != c"]}}, {"a": holding()})])
+def test_what_has_nothing_to_lose_or_nowhere_to_go_is_no_risk(swarm, settings, storage):
+    swarm.add("db", "a", **settings)
+    assert not risks(swarm, **storage)
+
+
+def test_split_data_is_set_aside_and_gets_no_pin(swarm):
+    swarm.add("db", "a")
+    found, = risks(swarm, a=holding(), b=holding(), c=holding(empty=True)).values()
+    folder = "/var/lib/docker/volumes/data/_data"
+    assert (found["message"], found["nodes"]) == ("db is on node-a, but its volume data also has content on node-b", ["b"])
+    assert found["command"] == f"ssh b.test sudo mv -T {folder} {folder}.old && ssh b.test sudo mkdir {folder}"
+
+
+def test_a_volume_that_something_else_uses_is_not_split(swarm):
+    swarm.add("db", "a")
+    swarm.add("other", "b")
+    assert "split" not in risks(swarm, a=holding(), b=holding(), c=holding(containers=[{"name": "vpn", "restarts": True, "writes": ["data"]}]))
+
+
+@pytest.mark.parametrize("deploys", [1, 2])
+@pytest.mark.parametrize("places", ["a", "a b"])
+def test_the_command_after_a_deploy_renews_the_wait_which_then_ends_as_usual(swarm, places, deploys):
+    spec = swarm.add("db", places, stays=False)
+    take_out(swarm, "a", returns=True)
+    waiting, = look(swarm)["services"]
+    assert waiting["reason"].startswith("waits for node-a, which has its data;") and waiting["waits_for"] == ["a"] and not risks(swarm)
+    for _deploy in range(deploys):
+        swarm.deploy(spec)
+        swarm.settle()
+    found = risks(swarm)["strayed"]
+    assert found["message"].startswith("a deploy has ended the wait of db for node-a, and it is on node-")
+    run(swarm, found["command"])
+    assert look(swarm)["services"] == [dict(waiting, updating=True)] and not risks(swarm)
+    put_back(swarm, "a")
+    assert swarm.places("db") == places
+    swarm.assert_as_deployed(spec)
+
+
+def test_the_table_has_plain_containers_and_says_which_nodes_it_lacks(swarm):
+    swarm.add("db", "a")
+    found = look(swarm, a=holding(containers=[{"name": "vpn", "restarts": False, "writes": []}]))
+    assert [(row["name"], row["outcome"], row["nodes"]) for row in found["reboot"]] == [("db", "waits", ["node-a"]), ("vpn", "waits", ["node-a"])]
+    assert (found["containers"], found["unseen"]) == ([{"name": "vpn", "node": "a", "restarts": False}], "node-b, node-c")
+
+
+def test_only_a_change_is_judged_and_a_slow_judgement_leaves_no_old_command(swarm, monkeypatch):
+    swarm.add("db", "a", stays=False)
+    watch, gate = swarm_data_watch.DataWatch(), threading.Event()
+    before = look(swarm, watch, a=holding())
+    monkeypatch.setattr(swarm_data_watch, "rows_for_reboots", lambda *_: gate.wait())
+    assert look(swarm, watch, 0, a=holding()) == before and before["risks"] and not watch.thread.is_alive()
+    swarm.switch("a", "down")
+    after = look(swarm, watch, 0, a=holding())
+    gate.set()
+    assert (after["reboot"], after["risks"]) == (before["reboot"], [])
+
+
+def test_a_damaged_report_is_named_and_leaves_the_services_listed(swarm):
+    swarm.add("db", "a")
+    found = look(swarm, a={"volumes": 1})
+    assert "failed with" in found["data_failure"] and found["services"][0]["running"] == 1
+
+
+def test_a_session_keeps_the_storage_that_it_was_sent(world):
+    world.answers.update({("GET", "/services"): [], ("GET", "/tasks"): [], ("GET", "/volumes"): {}})
+    assert "storage" not in world.answer("swarm")
+    own = json.dumps(world.answer("swarm", storage=True)["storage"])
+    asked = [[{"id": "id-m1", "name": "m1", **more}] for more in ({"storage": own}, {}, {"storage": ""})]
+    unseen = []
+    for members in asked:
+        world.answer("swarm", workloads=True, members=members)
+        watch = world.session.memory["data"][1]
+        watch.thread.join()
+        watch.rests_until = 0
+        unseen.append(watch.judged["unseen"])
+    assert unseen == ["m2, m3, w4", "m2, m3, w4", "m1, m2, m3, w4"]
