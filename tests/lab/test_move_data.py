@@ -24,7 +24,8 @@ c = product.running_controller()
 
 def create(lab, name, mount, *options):
     lab.sh("node1", f"docker service create -d --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 5m --restart-delay 1s --name {name} "
-                    f"--mount type=bind,src=/run/lock,dst=/node --mount {mount},dst=/data {' '.join(options)} box:1 /busybox sh -c {shlex.quote(WRITER)} {name}")
+                    f"--mount type=bind,src=/run/lock,dst=/node "
+                    f"--mount {mount},dst=/data {' '.join(options)} box:1 /busybox sh -c {shlex.quote(WRITER)} {name}")
 
 
 def spec_of(lab, name):
@@ -78,7 +79,8 @@ def failure_of(c, job):
 def switch_on(lab, c, node):
     lab.run("start", node)
     c.until(lambda: lab.sh(node, "docker info -f '{{.Swarm.LocalNodeState}}'", check=False) == "active", 180)
-    c.until(lambda: lab.sh("node1", "docker node inspect -f '{{.Status.State}}' " + node) == "ready" and c.node(node)["status"]["presence"] == "Discovered", 180)
+    c.until(lambda: lab.sh("node1", "docker node inspect -f '{{.Status.State}}' " + node) == "ready", 180)
+    c.until(lambda: c.node(node)["status"]["presence"] == "Discovered", 180)
 
 
 def test_a_database_runs_on_a_node_where_root_may_not_log_in(lab, c):
@@ -143,8 +145,10 @@ def test_an_unpinned_service_moves_back_while_the_daemon_is_killed(lab, c):
 def test_a_move_is_undone_after_a_power_cut_of_the_controller(lab, c):
     job = move_until_it_stops(lab, c, "node2", "node3")
     c.power_cut()
-    let_it_stop(lab, "node2")
     c.start()
+    c.until(lambda: "db: stopping on node2" in c.rest("GET", f"/v1/jobs/{job}/log").rpartition("PLAY [")[2], 300, "the undo waits for the old task")
+    assert len(lab.sh("node2", "docker ps -q").split()) == 1
+    let_it_stop(lab, "node2")
     failure_of(c, job)
     assert_settled(lab, c, "node2")
 
