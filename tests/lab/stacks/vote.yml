@@ -1,0 +1,27 @@
+---
+# A small application with a queue and a database.
+version: "3.8"
+
+services:
+  front:
+    image: ${IMAGE}
+    deploy:
+      replicas: 2
+
+  result:
+    image: ${IMAGE}
+
+  worker:
+    image: ${IMAGE}
+    environment: {NEEDS: db}
+
+  queue:
+    image: ${IMAGE_WITH_VOLUME}
+
+  db:
+    image: ${IMAGE_WITH_VOLUME}
+    environment: {WRITES: /data}
+    volumes: ["db:/data"]
+
+volumes:
+  db:

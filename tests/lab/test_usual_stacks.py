@@ -1,0 +1,131 @@
+"""The services of usual_stacks.py keep their data through reboots, a maintenance and a shutdown. The last two tests leave the stacks changed."""
+
+import collections
+import contextlib
+
+import pytest
+
+import shared_cluster
+from real_cluster import swarm
+from usual_stacks import IMAGE, NODES, Records, Stacks
+
+pytestmark = pytest.mark.full
+
+lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
+
+
+@pytest.fixture(scope="module", name="stacks")
+def deployed_stacks(lab):
+    with Records(lab) as records:
+        stacks = Stacks(lab, records)
+        stacks.install()
+        yield stacks
+
+
+@contextlib.contextmanager
+def data_is_kept(stacks):
+    """No task starts without its data, and all definitions end as their owners wrote them. Yields the marks in the data."""
+    records, definitions = stacks.records, stacks.definitions()
+    records.count_anew()
+    marks = records.marks()
+    yield marks
+    stacks.wait_until_whole()
+    assert records.marks() == marks, "a task has started on an empty volume"
+    assert not records.wrote_at_once
+    assert stacks.definitions() == definitions
+
+
+def health_rows(c, code):
+    health = c.rest("GET", "/v1/health", status=200)
+    return [row for row in health["checks"] + health.get("notes", []) if row["code"] == code]
+
+
+def health_says(c, code):
+    return " ".join(row["title"] for row in health_rows(c, code))
+
+
+def table_of_reboot(c):
+    plan = c.rest("POST", "/v1/jobs", {"kind": "reboot", "all": True, "dry_run": True, "look": True}, status=200)["plan"]
+    return {row["name"]: row["outcome"] for row in plan["services"]}
+
+
+def test_health_names_the_services_that_a_nodes_death_would_start_empty(c, stacks):
+    def named():
+        said = health_says(c, "DataNotPinned")
+        return {name for name in stacks.replicas() if name in said}
+
+    unpinned = {"chat_app", "chat_db", "chat_jobs", "chat_sessions", "monitor_alerts", "monitor_dashboards", "monitor_metrics", "proxy_console",
+                "store_broker", "store_keeper", "store_search", "vote_db"}
+    with contextlib.suppress(AssertionError):  # The next line shows the difference.
+        c.until(lambda: named() == unpinned, 180)
+    assert named() == unpinned
+    assert not health_says(c, "DataSplit")
+
+
+def test_a_reboot_of_all_nodes_starts_no_service_empty_and_does_what_the_table_says(c, stacks):
+    with data_is_kept(stacks) as marks:
+        table = table_of_reboot(c)
+        said = c.cli("node", "reboot", "--all", "--yes", timeout=3600)
+        print(said.stderr, said.stdout)
+    outcomes = {name: stacks.records.outcome(name, marks) for name in stacks.replicas()}
+    print(f"{len(outcomes)} services and containers, {len(dict(marks))} with data:", dict(collections.Counter(outcomes.values())))
+    assert table == outcomes
+
+
+def test_the_table_names_an_anonymous_volume_once_it_holds_data(lab, c, stacks):
+    node, = stacks.records.places("vote_queue")
+    in_queue = "docker exec $(docker ps -q -f name=vote_queue) /busybox "
+    lab.sh(node, in_queue + "cp /serve /data/dump")
+    table = table_of_reboot(c)
+    lab.sh(node, in_queue + "rm /data/dump")
+    assert [name for name, outcome in table.items() if outcome == "loses_data"] == ["vote_queue"]
+
+
+def test_services_wait_for_a_node_that_is_late_after_a_shutdown_whatever_other_jobs_run(lab, c, stacks):
+    late, others = "node2", ["node1", "node3", "node4"]
+    with data_is_kept(stacks):
+        c.cli("cluster", "shutdown", "--yes")
+        c.until(lambda: not any(lab.sh(node, "echo runs", check=False) for node in NODES), 180, "all machines are off")
+        for node in others:
+            lab.run("start", node)
+        started = c.cli("cluster", "start", "--yes", "--deadline", "60s", code=None)
+        c.until(lambda: stacks.records.places("store_files"), 180, "the cluster has started: " + started.stderr)
+        c.do("pause", ["node4"], force=True)
+        c.do("activate", ["node4"])
+        c.cli("workload", "rebalance", "vote_front", "--yes")
+        assert stacks.records.places("chat_app") == []
+        lab.run("start", late)
+        c.until(lambda: swarm(lab, "node1")[late][0] != "Down" and c.node(late)["status"]["presence"] != "Disappeared", 180, "the node is back")
+        c.do("activate", [late])
+
+
+def test_a_node_takes_no_tasks_while_a_mount_of_theirs_is_missing(lab, c, stacks):
+    mount = "mount --bind /var/lib/docker/disk /mnt/disk"  # Only that folder of a lab node is on another file system.
+    lab.sh("node4", "mkdir /var/lib/docker/disk /mnt/disk && " + mount)
+    stacks.stacks["disk"] = {"version": "3.8", "services": {"archive": {
+        "image": IMAGE, "environment": {"WRITES": "/data"}, "volumes": ["/mnt/disk:/data"],
+        "deploy": {"placement": {"constraints": ["node.hostname == node4"]}}}}}
+    stacks.deploy("disk")
+    stacks.wait_until_whole()
+    with data_is_kept(stacks):
+        job = c.do("reboot", ["node4"], state="failed", accept_downtime=True)
+        assert "/mnt/disk" in job["error"] and "is not mounted" in job["error"], c.explain(job)
+        assert (swarm(lab, "node1")["node4"][0], lab.sh("node4", "ls -A /mnt/disk")) == ("Drain", "")
+        lab.sh("node4", mount)
+        c.do("maintenance-exit", ["node4"])
+
+
+def test_a_deploy_during_a_wait_raises_the_alarm_and_health_names_the_split_data_afterwards(lab, c, stacks):
+    records = stacks.records
+    before, = (run for run in list(records.running.values()) if run.service == "vote_db")
+    c.do("maintenance-enter", [before.node], accept_downtime=True)
+    assert records.places("vote_db") == [] and not health_says(c, "DataLeftBehind")
+    stacks.deploy("vote")
+    c.until(lambda: records.places("vote_db") and "vote_db" in health_says(c, "DataLeftBehind"), 180, "the alarm")
+    alarm, = health_rows(c, "DataLeftBehind")
+    lab.sh("node1", alarm["remedies"][0]["command"])
+    c.until(lambda: not records.places("vote_db"), 120, "the printed command stops the task that has no data")
+    c.do("maintenance-exit", [before.node])
+    stacks.wait_until_whole()
+    assert before in list(records.running.values()), "the database runs on its data again"
+    c.until(lambda: "vote_db" in health_says(c, "DataSplit") and not health_says(c, "DataLeftBehind"), 300, "health names the split data")
