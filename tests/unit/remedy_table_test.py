@@ -7,7 +7,7 @@ from remedy_rows import Elsewhere, Row, name_of
 from remedy_table import TABLE, as_text
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-CHECKS = set(re.findall(r"(?m)^\| `(\w+)` \| (?:warning|unknown|critical) \|", (TESTS.parent / "docs/checks.md").read_text()))
+CHECKS = set(re.findall(r"(?m)^\| `(\w+)` \| (?:note|warning|unknown|critical) \|", (TESTS.parent / "docs/checks.md").read_text()))
 ROWS = [row for row in TABLE if isinstance(row, Row)]
 
 

@@ -86,7 +86,10 @@ export function noteList(fleet) {
   return lines.length > 0 && section("Notes", null, h("ul.problems", lines));
 }
 
-/** The overview only points to the notes, which may be many. @param {Fleet} fleet */
+/**
+ * The overview only points to the notes, which may be many.
+ * @param {Fleet} fleet
+ */
 export function noteLine(fleet) {
   const [first, ...others] = fleet.status.health.notes ?? [];
   const more = others.length > 0 && ` (and ${others.length} more)`;

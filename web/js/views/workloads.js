@@ -79,14 +79,20 @@ export function taskSection(title, list, fleet) {
   );
 }
 
-/** An old list promises nothing. @param {WorkloadList} list @param {WorkloadList["reboot"]} rows */
+/**
+ * An old list promises nothing.
+ * @param {WorkloadList} list @param {WorkloadList["reboot"]} rows
+ */
 function rebootSection(list, rows = []) {
   const note = list.reboot_note && h("p.old", sign("unknown"), `Incomplete: ${list.reboot_note}.`);
   const title = "In a reboot of each node in turn";
   return rows.length > 0 && isCurrent(list) && section(title, null, note, outlookTable(rows));
 }
 
-/** Services that lack replicas come first. @param {Fleet} fleet */
+/**
+ * Services that lack replicas come first.
+ * @param {Fleet} fleet
+ */
 export function workloadsView(fleet) {
   const { workloads: list, problem } = state.view;
   if (!list) return placeholder(problem);
