@@ -84,7 +84,8 @@ class Swarm:
 
     def deploy(self, spec):
         service = self.services[spec["Name"]]
-        service.update(PreviousSpec=service["Spec"], Spec=copy.deepcopy(spec), Version={"Index": service["Version"]["Index"] + 1}, UpdateStatus={})
+        service.update(PreviousSpec=service["Spec"], Spec=copy.deepcopy(spec), Version={"Index": service["Version"]["Index"] + 1}, UpdateStatus={},
+                       UpdatedAt=self.clock.stamp())
 
     def stop(self, task_id, error="task: non-zero exit (143)"):
         task, = (one for one in self.tasks if one["ID"] == task_id)
@@ -145,7 +146,7 @@ class Swarm:
 
     def add_task(self, service, slot, node="", state="pending"):
         self.tasks.append({"ID": "t%03d" % len(self.tasks), "ServiceID": service["ID"], "Slot": slot, "NodeID": node, "DesiredState": "running",
-                           "Spec": copy.deepcopy(service["Spec"]["TaskTemplate"]), "Status": {"State": state},
+                           "Spec": copy.deepcopy(service["Spec"]["TaskTemplate"]), "Status": {"State": state}, "SpecVersion": service["Version"]["Index"],
                            "CreatedAt": self.clock.stamp(), "UpdatedAt": self.clock.stamp()})
 
     def end(self, task, state="shutdown", error="", desired="shutdown"):
@@ -215,12 +216,14 @@ class Swarm:
             service["UpdateStatus"] = {"State": "updating" if outdated or busy else "completed"}
 
     def advance(self, task):
-        if not task["NodeID"]:
+        """The scheduler forgets a task of an older version of its service once it has found no node for it."""
+        if not task["NodeID"] and not task.get("Forgotten"):
             own = collections.Counter(one["NodeID"] for one in self.wanted(task["ServiceID"]))
             total = collections.Counter(one["NodeID"] for one in self.tasks if one["DesiredState"] == "running")
             free = [name for name, node in self.nodes.items() if node["Spec"]["Availability"] == "active" and self.fits(task["Spec"], name)
                     and not self.has_left(name) and own[name] < (at(task["Spec"], "Placement.MaxReplicas") or float("inf"))]
             task.update(NodeID=min(free, key=lambda name: (own[name], total[name]), default=""), Due=self.clock.now + START_SECONDS,
-                        Status={"State": "starting"} if free else {"State": "pending", "Err": "no suitable node"})
+                        Status={"State": "starting"} if free else {"State": "pending", "Err": "no suitable node"},
+                        Forgotten=not free and task["SpecVersion"] < self.services[task["ServiceID"]]["Version"]["Index"])
         elif task["Status"]["State"] == "starting" and self.clock.now >= task["Due"]:
             task.update(Status={"State": "running"}, UpdatedAt=self.clock.stamp())

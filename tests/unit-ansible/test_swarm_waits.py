@@ -170,6 +170,15 @@ def test_a_deploy_during_a_wait_raises_the_alarm_and_a_reboot_brings_the_service
     assert bool(strayed(swarm.get("/nodes"), swarm.workloads())) == (place == "a") and swarm.services["db"]["Spec"] == spec
 
 
+def test_a_pinned_database_that_is_deployed_unchanged_during_the_wait_starts_again(swarm):
+    spec = swarm.add("db", "c", Placement=PINNED)
+    take_out(swarm, "c", accept_downtime=True)
+    swarm.deploy(spec)
+    swarm.settle()
+    put_back(swarm, "c")
+    swarm.assert_as_deployed(spec)
+
+
 def test_a_deploy_before_the_last_stop_does_not_end_the_wait(swarm):
     spec = swarm.add("db", "c")
     swarm.create(definition("app", 3), "c c c")

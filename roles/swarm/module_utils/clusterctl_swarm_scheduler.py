@@ -59,7 +59,7 @@ class Scheduler(Manager):
             if found["code"] == "leaves_data" or (found["code"] == "cannot_move" and not accepted):
                 raise Problem("; ".join(filter(None, [found["message"], found.get("hint")])))
         # The result of the drain says what has become of the other findings.
-        told = [found for found in findings if found["code"] not in ("will_interrupt", "loses_rollback", "nodes_unseen")]
+        told = [found for found in findings if found["code"] not in ("will_interrupt", "not_gentle", "loses_rollback", "nodes_unseen")]
         return {"findings": told, "stranded": foreseen["stranded"]}
 
     def schedule(self):

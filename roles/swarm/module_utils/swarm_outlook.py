@@ -3,7 +3,7 @@
 from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_placement import NO_OTHER_NODE, Drain, Stuck, at, listing
-from ansible.module_utils.swarm_mounts import Place, Rule, consent_for
+from ansible.module_utils.swarm_mounts import Place, Rule
 from ansible.module_utils.swarm_move_plan import named_volumes, why_not_moved
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, SHARED_LABEL, Item, Service
 from ansible.module_utils.swarm_waits import refusal, why_not_held
@@ -13,6 +13,7 @@ LOSES_DATA, WAITS, SHORT_GAP, STAYS_UP, NOT_RUNNING = OUTCOMES = ("loses_data", 
 RETURNS, OPEN, REMOVED = "returns", "open", "removed"
 MOST_ROWS, MOST_NODES = 2000, 20
 ACCEPT = "give it the label %s=true" % DOWNTIME_LABEL
+PIN_IT = "to keep that version, pin it as clusterctl health shows"
 LOSES_ROLLBACK = "; the constraint for that overwrites its rollback version"
 
 
@@ -77,7 +78,7 @@ class Outlook:
             self.note(service, self.with_lost_data(service, group, verdict), group.nodes)
         for service in self.rule.companions(staying if group.absence != REMOVED else []):
             if service.loses_rollback_unasked() and not why_not_held(self.rule, service, group.nodes):
-                self.note(service, Verdict(STAYS_UP, "it is kept with its data while another service of its stack waits" + LOSES_ROLLBACK), set())
+                self.note(service, Verdict(STAYS_UP, "it is kept with its data while another service of its stack waits" + LOSES_ROLLBACK, PIN_IT), set())
         for node in group.nodes:
             for container in self.rule.storage.get(node, {}).get("containers") or []:
                 self._rows["container", container["name"], node] = of_container(container, group), {node}
@@ -116,7 +117,7 @@ class Outlook:
         if group.absence == OPEN and not stuck:
             stuck = [Stuck(task, where, True) for task in tasks]
         verdict = self.of_stuck(service, group, stuck, where + cost)
-        return verdict._replace(cure="; or ".join(filter(None, [cure, verdict.cure])) or (consent_for(service) if verdict.outcome == WAITS else ""))
+        return verdict._replace(cure="; or ".join(filter(None, [cure, verdict.cure])) or (PIN_IT if cost else ""))
 
     def of_removed_data(self, service: Service, group: Group, node: str, where: str) -> Verdict:
         if group.dead:

@@ -16,12 +16,13 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_changes import Changes, with_record
 from ansible.module_utils.swarm_mounts import Rule, consent_for, has_data_per_slot, is_allowed_on
 from ansible.module_utils.swarm_move_record import moving_services
-from ansible.module_utils.swarm_service import (CHANGE_LABEL, DATA_LABEL, LEAVE_LABEL, PAUSED_LABEL, RECORD_LABEL, Item, Service, data_constraint,
-                                                idle_nodes, services_of)
+from ansible.module_utils.swarm_service import (CHANGE_LABEL, DATA_LABEL, LEAVE_LABEL, PAUSED_LABEL, RECORD_LABEL, Item, Service, constraint_against,
+                                                data_constraint, idle_nodes, record_of, seconds_of, services_of)
 
 MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 TRIES = 20
 SCHEDULER_PATIENCE = 20  # seconds within which the scheduler has to use a node
+FORGOTTEN_SECONDS = 3  # It takes about one for a task that it has not forgotten.
 
 Homes = Dict[int, str]  # the node of each slot
 
@@ -97,6 +98,18 @@ def waiting_spec(service: Service, wait: Item, most: int = 0, replicas: Optional
     return with_record(spec, service.spec, record)
 
 
+def with_new_placement(service: Service, spec: Item) -> Item:
+    """The scheduler forgets a pending task when its service gets a new version. A constraint that every node meets makes swarm replace it."""
+    no_node = "version-%d" % service.raw["Version"]["Index"]
+    spec["TaskTemplate"]["Placement"]["Constraints"].append(constraint_against(no_node))
+    return with_record(spec, service.spec, dict(record_of(spec), nodes=[no_node]))
+
+
+def has_older_pending_task(service: Service) -> bool:
+    updated = service.raw.get("UpdatedAt")
+    return bool(updated) and any(not task.get("NodeID") and seconds_of(task["CreatedAt"]) < seconds_of(str(updated)) for task in service.current)
+
+
 class Waits(Changes):
     """`storage` and `leave_data` are those of the Rule."""
 
@@ -161,7 +174,15 @@ class Waits(Changes):
             self.rewrite(service, wait, min(counts.values()) if len(counts) > 1 else 0, service.wait.get("replicas", [0, None])[1])
         self.changes.append("let the service %s wait for %s" % (service.name, listing(sorted(map(rule.name_of, counts)))))
         if service.loses_rollback_unasked():
-            self.warn_of_rollback(service.name)
+            self.warn_of_lost_rollback(service.name)
+
+    def warn_of_lost_rollback(self, name: str) -> None:
+        """The services of one run share a warning."""
+        if not any("services" in one for one in self.warnings):
+            self.warnings.append({"code": "rollback_lost", "services": [], "hint": "to go back, deploy the former definition; a pinned service keeps it"})
+        warning = next(one for one in self.warnings if "services" in one)
+        warning["services"].append(name)
+        warning["message"] = "these services have lost their rollback version to stay with their data: " + listing(warning["services"])
 
     def mark(self, rule: Rule, service: Service, homes: Set[str]) -> None:
         label = DATA_LABEL + service.name
@@ -177,7 +198,9 @@ class Waits(Changes):
             listed = [one for one in self.engine.get("/services", {"filters": json.dumps({"id": [service.id]})}) if one["ID"] == service.id]
             if not listed or written == 2:
                 return
-            written += self.write(listed[0], waiting_spec(Service(listed[0], [], set()), wait, most, replicas, at_once))
+            fresh = Service(listed[0], [], set())
+            spec = waiting_spec(fresh, wait, most, replicas, at_once)
+            written += self.write(fresh.raw, with_new_placement(fresh, spec))
         raise Problem("the service %s keeps changing, so it cannot be kept on the nodes that have its data" % service.name)
 
     def edit_node(self, node_id: str, labels: Dict[str, Optional[str]], availability: Optional[Dict[str, str]] = None) -> None:
@@ -227,6 +250,8 @@ class Waits(Changes):
     def settle(self, back: Iterable[str] = (), patience: float = 0) -> List[Service]:
         """Ends each wait that is over, and returns the others. The tasks of the nodes that are `back`, or else all, get time to start."""
         began, back, rule = time.time(), set(back), self.read_unmoved()
+        if [service for service in rule.services if self.renew_forgotten_tasks(rule, service, back)]:
+            rule = self.read_unmoved()
         for service in (one for one in rule.services if one.wait and not rule.may_leave(one)):
             if rule.homes(service):  # A machine that has joined anew lacks the label.
                 self.mark(rule, service, set(rule.homes(service).values()))
@@ -243,6 +268,18 @@ class Waits(Changes):
             self.release(service)
         self.tidy(self.read_unmoved() if over else rule)
         return [service for service in rule.services if service.wait and service not in over]
+
+    def renew_forgotten_tasks(self, rule: Rule, service: Service, back: Set[str]) -> bool:
+        """Its owner may have updated the service during the wait, without a change of its tasks (see with_new_placement)."""
+        if not has_older_pending_task(service) or "replicas" in service.wait or service.label(CHANGE_LABEL) == "false":
+            return False
+        homes, used = rule.homes(service), [task["NodeID"] for task in service.current if task.get("NodeID")]
+        free = {node for node in set(homes.values()) - set(used)
+                if (service.wait or node in back) and is_open(rule.nodes.get(node)) and is_allowed_on(service, rule.nodes[node])}
+        if not rule.stays(service, free) or self.await_placed(service, len(used) + len(free), FORGOTTEN_SECONDS):
+            return False
+        self.hold(rule, service, homes, free)
+        return True
 
     def release(self, service: Service) -> None:
         """The labels go last, because swarm stops a task whose node does not meet its constraint."""
@@ -298,12 +335,12 @@ class Waits(Changes):
         time.sleep(2)  # Swarm has to replace the pending tasks before the other nodes are active again.
         return False
 
-    def await_placed(self, service: Service, total: int) -> bool:
+    def await_placed(self, service: Service, total: int, seconds: float = SCHEDULER_PATIENCE) -> bool:
         def placed() -> bool:
             tasks = self.engine.get("/tasks", {"filters": json.dumps({"service": [service.id]})}, timeout=60)
             return sum(bool(task.get("NodeID")) for task in Service(service.raw, tasks, set()).current) >= total
 
-        return comes_true(placed, SCHEDULER_PATIENCE)
+        return comes_true(placed, seconds)
 
 
 def comes_true(condition: Callable[[], bool], seconds: float) -> bool:
