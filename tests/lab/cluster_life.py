@@ -101,11 +101,11 @@ class Life:
         self.write(old, "books", "outdated")
         self.write(new, "books", f"edition{self.edition}")
         self.c.cli("node", "label", new, "holds=books")
-        self.update(new)
+        self.update(new, leave_data=["books"])  # Its owner has copied the data.
         self.books = new
 
-    def update(self, node):
-        self.c.do("update", [node], force=True, accept_downtime=True)
+    def update(self, node, **fields):
+        self.c.do("update", [node], force=True, accept_downtime=True, **fields)
 
     def pause(self):
         node = self.draw.choice([node for node in self.members if node != self.books])
@@ -130,7 +130,7 @@ class Life:
         self.c.do("service-upgrade", [node], services=["docker"], version=version, accept_downtime=True, skip_backup=True)
 
     def remove_worker(self):
-        self.c.do("decommission", ["node5"], accept_downtime=True, force=True)
+        self.c.do("decommission", ["node5"], accept_downtime=True, force=True, leave_data=["db-node5"])
         self.members = [node for node in self.members if node != "node5"]
         self.paused.discard("node5")
         self.c.cli("node", "rm", "node5")

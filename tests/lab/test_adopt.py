@@ -129,8 +129,10 @@ def test_a_decommission_leaves_the_engine_and_all_volumes(lab, c):
 
 
 def test_a_wipe_deletes_the_volumes(lab, c):
-    assert "shop_rows" in c.cli("node", "decommission", "node4", "--wipe", "--accept-downtime", "--plan").stdout
-    c.do("decommission", ["node4"], wipe=True, accept_downtime=True, force=True)
+    command = ["node", "decommission", "node4", "--wipe", "--accept-downtime", "--plan"]
+    assert "--leave-data shop_db" in c.cli(*command, code=65).stderr
+    assert "shop_rows" in c.cli(*command, "--leave-data", "shop_db").stdout
+    c.do("decommission", ["node4"], wipe=True, accept_downtime=True, force=True, leave_data=["shop_db"])
     assert lab.sh("node4", "docker volume ls -q; docker ps -aq") == ""
 
 

@@ -21,7 +21,7 @@ def two_services_on_the_worker(lab, c):
     lab.sh("node2", "mkdir /srv/pages")
     lab.sh("node1", "docker node update --label-add web=yes --availability pause node1 && docker node update --label-add web=yes node2")
     create(lab, "db", "--stop-grace-period 600s")
-    create(lab, "web", "--constraint node.labels.web==yes", "--mount type=bind,src=/srv/pages,dst=/pages")
+    create(lab, "web", "--constraint node.labels.web==yes", "--mount type=bind,src=/srv/pages,dst=/pages,readonly")
     c.until(lambda: tasks(lab, "db") + tasks(lab, "web") == ["node2", "node2"], 180, "the tasks")
     lab.sh("node1", "docker node update --availability active node1")
     yield
