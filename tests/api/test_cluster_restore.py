@@ -36,7 +36,8 @@ def assert_restored(daemon):
 def test_fresh_machines_take_over(lost):
     lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore", vars={})).problem(409, "backup_key_missing")
     job = lost.wait(lost.submit("restore", **REQUEST)["id"], "succeeded")
-    assert [stage["name"] for stage in job["stages"]] == ["check", "engine", "redirect", "load-backup", "site", "verify", "reconnect", "site", "verify"]
+    assert [stage["name"] for stage in job["stages"]] == [
+        "check", "engine", "redirect", "load-backup", "site", "verify", "reconnect", "site", "verify", "release-services"]
     assert_restored(lost)
     lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore")).problem(409, "majority_answers")
 

@@ -118,7 +118,8 @@ def test_rule_6_a_vanished_node_is_cured_by_a_cycle(cluster, ucs):
     freeze(cluster, ucs, "w1")
     assert "clusterctl node power cycle w1" in cluster.cli("status").stdout
     assert cluster.cli("node", "power", "cycle", "w1", "--yes").returncode == 0
-    assert stages(cluster.job("last")) == ["power-off", "power-on", "boot", "verify"] and ucs.orders == [("S-w1", "off"), ("S-w1", "on")]
+    assert stages(cluster.job("last")) == ["hold-services", "power-off", "power-on", "boot", "verify", "release-services"]
+    assert ucs.orders == [("S-w1", "off"), ("S-w1", "on")]
     in_service(cluster, "w1")
     assert not conditions(cluster, "w1")
 
@@ -230,7 +231,7 @@ def test_a_recovery_cuts_the_dead_managers_first(cluster, ucs):
     is_told_as_off(cluster, cluster.job("last"), "m1")
     ucs.servers[1].unknown_power = False
     assert cluster.cli(*command).returncode == 0
-    assert stages(cluster.job("last")) == ["assess", "cut-power", "recover", "verify"] and ucs.orders == [("S-m1", "off"), ("S-m2", "off")]
+    assert stages(cluster.job("last")) == ["assess", "cut-power", "recover", "verify", "release-services"] and ucs.orders == [("S-m1", "off"), ("S-m2", "off")]
     wait_for(lambda: sorted(cluster.double.members()) == ["m3", "w1"], "the dead managers to be gone")
 
 

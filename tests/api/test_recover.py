@@ -18,7 +18,7 @@ def test_the_survivor_is_found_and_the_dead_are_removed(cluster):
     assert cluster.lifecycle("m1") == "Allocated"
     done = cluster.cli(*RECOVER)
     assert done.returncode == 0 and "commission two more managers" in done.stdout, done
-    assert cluster.double.playbooks()[-3:] == ["assess", "recover", "verify"]
+    assert cluster.double.playbooks()[-4:] == ["assess", "recover", "verify", "keep_data"]
     assert cluster.double.calls("recover")[-1]["peers"] == ["w1"]
     assert [cluster.lifecycle(name) for name in ("m1", "m2", "m3")] == ["Decommissioned", "Decommissioned", "Allocated"]
     assert reasons(cluster, "m1") == {"NotCleaned": "removed by cluster recover without reaching it"} and not reasons(cluster, "m3")

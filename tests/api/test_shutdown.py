@@ -107,7 +107,7 @@ def test_an_obstacle_stops_the_shutdown_before_any_change_unless_it_is_forced(cl
     assert "db would lose its data" in do(cluster, "shutdown", state="failed")["error"]
     assert not shut_down(cluster) and not cluster.double.calls("stop_tasks")
     cluster.double.orders(stop_tasks="obstacle:the swarm has no leader")
-    assert stages_run(do(cluster, "shutdown", force=True)) == ["stop-tasks", "halt", "halt"] and shut_down(cluster) == ALL
+    assert stages_run(do(cluster, "shutdown", force=True)) == ["before-shutdown", "stop-tasks", "halt", "halt"] and shut_down(cluster) == ALL
 
 
 def test_bmcs_prove_that_the_machines_are_off_and_switch_them_on(cluster):

@@ -29,7 +29,7 @@ ELSEWHERE = {
     "interrupted": (REASON, '"interrupted"'), "timeout": (REASON, '"timeout"'), "silence_timeout": (REASON, '"silence_timeout"'),
     "observe_failed": (REASON, '"observe_failed"'), "quorum": (REASON, '"quorum"'), "budget": (REASON, '"budget"'), "own_host": (REASON, '"own_host"'),
     "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, '"data_stays"'),
-    "leaves_data": ("409", '"leaves_data"'), "mount_missing": (REASON, '"mount_missing"'),
+    "leaves_data": ("409", '"leaves_data"'),
     **{code: (WARNING, '"%s"' % code) for code in ("secrets_in_clear", "sealing_unfinished", "sealing_key_gone")},
     "no_sealing_key": ("422", '"no_sealing_key"'), "no_tls": ("422", '"no_tls"'), "in_group": ("409", '"in_group"'), "no_standby": ("409", '"no_standby"'), "not_last": ("409", '"not_last"'),
     **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},
@@ -102,7 +102,7 @@ def test_every_code_on_the_page_is_in_the_sources():
     sources = codes_of_sources()
     text = "\n".join(path.read_text() for path in sorted((TOP / "clusterctl").rglob("*.[ch]*")))
     # A job passes on the warnings of roles.
-    of_role = re.findall(r'(?:"code": |Remark\(|notice\()"(\w+)"', "\n".join(path.read_text() for path in (TOP / "roles").rglob("*.py")))
+    of_role = re.findall(r'(?:"code": |Remark\(|note\(|notice\()"(\w+)"', "\n".join(path.read_text() for path in (TOP / "roles").rglob("*.py")))
     for word in set(PAGE) - set(of_role):
         if word in ELSEWHERE:
             assert ELSEWHERE[word][1] in text, word

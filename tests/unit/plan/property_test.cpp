@@ -139,6 +139,7 @@ void check_shape(const World& w, const Plan& plan) {
       RC_ASSERT(nodes.at(id).status.applied->host_group == "service-master");
     }
     for (const std::string& name : s.vars.leaving) {
+      if (type_of(s).moves_data) break;  // They are still members while their data moves.
       RC_ASSERT(std::count(s.vars.managers.begin(), s.vars.managers.end(), name) == 0 ||
                 plan.kind == "commission");
       RC_ASSERT(s.vars.peer != name);

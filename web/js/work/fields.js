@@ -210,3 +210,17 @@ export const parseInput = input =>
       PARSERS[field.type ?? "text"](text, field),
     ]),
   );
+
+/** @param {string} kind @param {Values} values */
+export const jobRequest = (
+  kind,
+  { no_drain: skips, identity, passphrase, workload, source, destination, ...values },
+) => ({
+  ...values,
+  ...(workload && { workloads: [workload], from: source, to: destination }),
+  ...((identity || passphrase) && {
+    vars: { backup_identity: identity, backup_passphrase: passphrase },
+  }),
+  kind,
+  ...(skips && { drain: "never" }),
+});

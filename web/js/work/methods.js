@@ -2,21 +2,7 @@
 import { Refused, get, jobPath, nodePath, problemOf, send } from "../daemon/requests.js";
 import { redraw, state } from "../state.js";
 import { count, someNames } from "../text.js";
-import { badInput } from "./fields.js";
-
-/** @param {string} kind @param {Values} values */
-const jobRequest = (
-  kind,
-  { no_drain: skips, identity, passphrase, workload, source, destination, ...values },
-) => ({
-  ...values,
-  ...(workload && { workloads: [workload], from: source, to: destination }),
-  ...((identity || passphrase) && {
-    vars: { backup_identity: identity, backup_passphrase: passphrase },
-  }),
-  kind,
-  ...(skips && { drain: "never" }),
-});
+import { badInput, jobRequest } from "./fields.js";
 
 /** The daemon first asks the nodes, for a patch for up to 55 s. */
 const SURVEY_MS = 60000;

@@ -182,7 +182,7 @@ TEST_F(ControlTest, TheNextJobOfAnotherKindHasTheFence) {
   run(kCommissionAll);
   runs_.scripts["cleanup"].cancelled = true;
   const auto broken = run({{"kind", "decommission"}, {"nodes", {"w1"}}});
-  const std::string id = broken.stages[1].run;
+  const std::string id = broken.stages[2].run;
   EXPECT_THAT(node("w1").status.fence_runs, ElementsAre(id));
   EXPECT_TRUE(node("m1").status.fence_runs.empty());
   runs_.scripts["verify"].unreachable.insert("w1");

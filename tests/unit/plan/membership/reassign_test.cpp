@@ -46,7 +46,8 @@ TEST_F(ReassignTest, PromoteIsOrderedAndNamesTheNewMemberOnlyWhenItJoins) {
   const Plan p = accepted(ask("promote", {"w1"}));
   EXPECT_EQ(p.title, "promote w1 to service-master");
   EXPECT_EQ(steps(p.stages),
-            "0 check w1; 0 observe m1 m2 m3; 1 site w1; 1 verify w1; 0 observe m1 m2 m3 w1");
+            "0 check w1; 0 observe m1 m2 m3; 1 hold-services w1; 1 site w1; 1 verify w1; 1 "
+            "release-services w1; 0 observe m1 m2 m3 w1");
   EXPECT_EQ(services(p, "site", "w1"), (Names{"base", "docker", "etcd", "ucarp", "swarm"}));
   EXPECT_EQ(stage(p, "site")->vars.managers, (Names{"m1", "m2", "m3", "w1"}));
   EXPECT_EQ(stage(p, "site")->vars.initiator, "");
@@ -75,8 +76,8 @@ TEST_F(ReassignTest, DemoteGivesUpThePartBeforeItsServicesAreCleanedWithTheOldRo
   fleet(3, 1);
   const Plan p = accepted(ask("demote", {"m2"}));
   EXPECT_EQ(steps(p.stages),
-            "0 check m2; 0 observe m1 m2 m3; 1 step-down m2; 1 cleanup m2 as before; 1 site m2; "
-            "1 verify m2; 0 observe m1 m3");
+            "0 check m2; 0 observe m1 m2 m3; 1 hold-services m2; 1 step-down m2; 1 cleanup m2 as "
+            "before; 1 site m2; 1 verify m2; 1 release-services m2; 0 observe m1 m3");
   EXPECT_EQ(stage(p, "step-down")->playbook, "site.yml");
   EXPECT_EQ(stage(p, "step-down")->vars.only_services, (Names{"swarm"}));
   EXPECT_EQ(services(p, "cleanup", "m2"), (Names{"etcd", "ucarp"}));
@@ -99,9 +100,10 @@ TEST_F(ReassignTest, SeveralNodesGoOneAfterAnotherThroughWhatTheEarlierOnesBecam
   fleet(3, 2);
   const Plan p = accepted(ask("promote", {"w1", "w2"}));
   EXPECT_EQ(steps(p.stages),
-            "0 check w1 w2; 0 observe m1 m2 m3; 1 site w1; 1 verify w1; "
-            "2 observe m1 m2 m3 w1; 2 site w2; 2 verify w2; 0 observe m1 m2 m3 w1 w2");
-  const Stage& last = p.stages[5];
+            "0 check w1 w2; 0 observe m1 m2 m3; 1 hold-services w1; 1 site w1; 1 verify w1; 1 "
+            "release-services w1; 2 observe m1 m2 m3 w1; 2 hold-services w2; 2 site w2; 2 verify "
+            "w2; 2 release-services w2; 0 observe m1 m2 m3 w1 w2");
+  const Stage& last = p.stages[8];
   EXPECT_EQ(last.services.at(fleet_["w1"].id), (Names{"base", "docker", "etcd", "ucarp", "swarm"}));
   EXPECT_EQ(last.vars.managers, (Names{"m1", "m2", "m3", "w1", "w2"}));
   EXPECT_EQ(names(last.peers), (Names{"m1", "m2", "m3", "w1"}));
@@ -181,7 +183,9 @@ services:
   Json body = ask("update", {"w1"});
   body["capabilities"] = {"storage"};
   Plan p = accepted(body);
-  EXPECT_EQ(steps(p.stages), "0 check w1; 0 observe m1 m2 m3; 1 site w1; 1 verify w1");
+  EXPECT_EQ(steps(p.stages),
+            "0 check w1; 0 observe m1 m2 m3; 1 hold-services w1; 1 site w1; 1 verify w1; 1 "
+            "release-services w1");
   EXPECT_EQ(services(p, "site", "w1"), (Names{"base", "docker", "swarm", "volumes"}));
   EXPECT_EQ(p.work.changes.at(fleet_["w1"].id).capabilities, (Names{"storage"}));
   fleet_["w1"].status.applied->capabilities = {"storage"};
@@ -189,7 +193,8 @@ services:
   body["capabilities"] = {"service-worker"};
   p = accepted(body);
   EXPECT_EQ(steps(p.stages),
-            "0 check w1; 0 observe m1 m2 m3; 1 cleanup w1 as before; 1 site w1; 1 verify w1");
+            "0 check w1; 0 observe m1 m2 m3; 1 hold-services w1; 1 cleanup w1 as before; 1 site "
+            "w1; 1 verify w1; 1 release-services w1");
   EXPECT_EQ(services(p, "cleanup", "w1"), (Names{"volumes"}));
 }
 

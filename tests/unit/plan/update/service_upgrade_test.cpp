@@ -76,9 +76,11 @@ TEST_F(ServiceUpgradeTest, OursGoesManagerByManagerThenWorkersWithinTheBudget) {
   EXPECT_EQ(p.title, "upgrade docker to 4.0 on 5 nodes");
   EXPECT_EQ(p.kind, "service-upgrade");
   EXPECT_EQ(batches(p),
-            "1: upgrade m1, verify m1; 2: observe m1+m2+m3, upgrade m2, verify m2; "
-            "3: observe m1+m2+m3, upgrade m3, verify m3; 4: upgrade w1, verify w1; "
-            "5: upgrade w2, verify w2");
+            "1: hold-services m1, upgrade m1, verify m1, release-services m1; 2: observe m1+m2+m3, "
+            "hold-services m2, upgrade m2, verify m2, release-services m2; 3: observe m1+m2+m3, "
+            "hold-services m3, upgrade m3, verify m3, release-services m3; 4: hold-services w1, "
+            "upgrade w1, verify w1, release-services w1; 5: hold-services w2, upgrade w2, verify "
+            "w2, release-services w2");
   for (const Stage& s : p.stages) {
     if (s.name != "upgrade") continue;
     EXPECT_EQ(s.playbook, "upgrade.yml");

@@ -85,7 +85,8 @@ TEST_F(UpdateTest, ABatchIsDrainedAndPutBackWhenTheNodeMayStop) {
   EXPECT_EQ(restore.vars.drain_deadline, 0);
 
   body["drain"] = "never";
-  EXPECT_EQ(batches(accepted(body)), "1: site w1, verify w1");
+  EXPECT_EQ(batches(accepted(body)),
+            "1: hold-services w1, site w1, verify w1, release-services w1");
 }
 
 TEST_F(UpdateTest, DrainsOnlyWhereSomethingDiffers) {
@@ -214,8 +215,10 @@ TEST_F(UpdateTest, AServiceThatIsNotWantedAnyMoreIsRemoved) {
   body["drain"] = "never";
   const Plan p = accepted(body);
   EXPECT_EQ(batches(p),
-            "1: cleanup m1, site m1, verify m1; 2: observe m1+m2+m3, cleanup m2, site m2, verify "
-            "m2; 3: observe m1+m2+m3, cleanup m3, site m3, verify m3; 4: site w1, verify w1");
+            "1: hold-services m1, cleanup m1, site m1, verify m1, release-services m1; 2: observe "
+            "m1+m2+m3, hold-services m2, cleanup m2, site m2, verify m2, release-services m2; 3: "
+            "observe m1+m2+m3, hold-services m3, cleanup m3, site m3, verify m3, release-services "
+            "m3; 4: hold-services w1, site w1, verify w1, release-services w1");
   const Stage* cleanup = stage(p, "cleanup");
   ASSERT_TRUE(cleanup);
   EXPECT_EQ(cleanup->services.at(fleet_["m1"].id), Names{"ucarp"});
