@@ -5,6 +5,7 @@ import types
 
 import pytest
 from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_key_files import paths_in
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import Lock
 from python_file import load
@@ -31,9 +32,9 @@ def test_no_line_is_invented_and_the_newest_old_key_is_the_model(keys):
     assert keys.with_new_key({"f": f"{THEIRS}\nrestrict {OLD}\n"}, [OLD, THEIRS], NEW, "c")["f"].endswith(f"{OLD}\nrestrict {NEW} c\n")
 
 
-def test_the_files_of_sshd_are_expanded(keys):
+def test_the_files_of_sshd_are_expanded():
     account = types.SimpleNamespace(pw_dir="/h/ops", pw_name="ops", pw_uid=7)
-    assert keys.paths_in("/k/%u.%U%% %h/a .ssh/b none", account) == ["/h/ops/.ssh/b", "/h/ops/a", "/k/ops.7%"]
+    assert paths_in("/k/%u.%U%% %h/a .ssh/b none", account) == ["/h/ops/.ssh/b", "/h/ops/a", "/k/ops.7%"]
 
 
 def test_a_joined_machine_learns_which_key_to_remove_when_it_leaves(keys, tmp_path):

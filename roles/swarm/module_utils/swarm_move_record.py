@@ -48,7 +48,10 @@ def recorded_moves(engine: Any) -> List[Move]:
 
 def moving_services(engine: Any) -> Set[str]:
     """Returns the ids of the services that must keep their constraint, because a node may have a stale copy under the real name."""
-    return {service["id"] for move in recorded_moves(engine) if move.get("left") != [true_side(move)] for service in move["services"]}
+    moves = recorded_moves(engine)
+    members = {node["ID"] for node in engine.get("/nodes")} if moves else set()
+    return {service["id"] for move in moves for service in move["services"]
+            if "left" not in move or any(side != true_side(move) and move[side]["id"] in members for side in move["left"])}
 
 
 def name_of(move: Move) -> str:

@@ -1,0 +1,131 @@
+"""Describes a folder or a file so that two nodes can compare their copies of it."""
+
+import contextlib
+import errno
+import glob
+import hashlib
+import os
+import stat
+import time
+
+from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Set, Tuple
+
+TICK = 2  # Seconds within which a file may change again and keep its times.
+GONE = (FileNotFoundError, NotADirectoryError)
+
+
+class Entry(NamedTuple):
+    path: str  # It is empty for the top, and begins with a slash below it.
+    is_file: bool
+    attributes: str  # A copy has the same.
+    stamp: str  # It is valid on one node only.
+    settled: bool  # The content cannot change without a change of the stamp.
+
+
+def walk(top: str) -> Iterator[Tuple[str, os.stat_result]]:
+    """Follows no link, and leaves out what vanishes meanwhile. The order is that of the paths' parts."""
+    pending = [""]
+    while pending:
+        path = pending.pop()
+        try:
+            found = os.lstat(top + path)
+            if stat.S_ISDIR(found.st_mode):
+                pending += [path + "/" + name for name in sorted(os.listdir(top + path), reverse=True)]
+        except GONE:
+            continue
+        yield path, found
+
+
+def extended_attributes(path: str) -> List[Tuple[str, bytes]]:
+    """ACLs are among them. The label of SELinux belongs to the node."""
+    try:
+        names = sorted(os.listxattr(path, follow_symlinks=False))
+        return [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names if name != "security.selinux"]
+    except OSError as error:
+        if error.errno not in (errno.ENOTSUP, errno.ENODATA):
+            raise
+        return []
+
+
+def mapped_inodes() -> Set[int]:
+    """A program can write to a file that it has mapped into memory without changing its times."""
+    found: Set[int] = set()
+    for path in glob.glob("/proc/[0-9]*/maps"):
+        with contextlib.suppress(OSError), open(path, "rb") as maps:
+            found.update(int(words[4]) for words in map(bytes.split, maps) if words[1].endswith(b"s"))
+    return found
+
+
+def entries(top: str, in_use: bool = False) -> Iterator[Entry]:
+    settled_before = time.time() - TICK
+    mapped = mapped_inodes() if in_use else set()
+    first_names: Dict[int, str] = {}
+    for path, found in walk(top):
+        is_file, is_folder = stat.S_ISREG(found.st_mode), stat.S_ISDIR(found.st_mode)
+        first_name = first_names.setdefault(found.st_ino, path) if found.st_nlink > 1 and not is_folder else path
+        attributes: List[Any] = [found.st_mode, found.st_uid, found.st_gid, found.st_mtime_ns // 10 ** 9, found.st_size if is_file else found.st_rdev]
+        try:
+            attributes += [first_name != path and first_name, stat.S_ISLNK(found.st_mode) and os.readlink(top + path), extended_attributes(top + path)]
+        except GONE:
+            continue
+        stamp = "%d %d %d %d" % (found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)
+        yield Entry(path, is_file, ascii(attributes), stamp, found.st_ctime < settled_before and found.st_ino not in mapped)
+
+
+def paired(theirs: Iterator[Entry], ours: Iterator[Entry]) -> Iterator[Tuple[str, Optional[Entry], Optional[Entry]]]:
+    """Returns each path of two listings with its entry in each, and holds neither listing in memory."""
+    left, right = next(theirs, None), next(ours, None)
+    while left or right:
+        if left and right and left.path == right.path:
+            yield left.path, left, right
+            left, right = next(theirs, None), next(ours, None)
+        elif left and (not right or left.path.split("/") < right.path.split("/")):
+            yield left.path, left, None
+            left = next(theirs, None)
+        elif right:
+            yield right.path, None, right
+            right = next(ours, None)
+
+
+def fingerprint(listing: Iterable[Entry]) -> str:
+    """It changes when anything is written, but not when the top is renamed, which changes the last number of its stamp."""
+    whole = hashlib.sha256()
+    for entry in listing:
+        whole.update(ascii((entry.path, entry.stamp if entry.path else entry.stamp.rpartition(" ")[0])).encode())
+    return whole.hexdigest()
+
+
+def checksum(path: str) -> str:
+    """Returns "" if the path is no longer a file."""
+    try:
+        descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+    except OSError as error:
+        if error.errno not in (errno.ENOENT, errno.ENOTDIR, errno.ELOOP, errno.ENXIO):
+            raise
+        return ""
+    try:
+        if not stat.S_ISREG(os.fstat(descriptor).st_mode):
+            return ""
+        whole = hashlib.sha256()
+        for block in iter(lambda: os.read(descriptor, 1 << 17), b""):
+            whole.update(block)
+        return whole.hexdigest()
+    finally:
+        os.close(descriptor)
+
+
+def usage(top: str) -> Dict[str, int]:
+    """Holes take no space, and the names of a file share its space."""
+    total = {"bytes": 0, "files": 0}
+    linked: Set[int] = set()
+    for _path, found in walk(top):
+        if found.st_ino not in linked:
+            total["bytes"] += found.st_blocks * 512
+            total["files"] += 1
+        if found.st_nlink > 1 and not stat.S_ISDIR(found.st_mode):
+            linked.add(found.st_ino)
+    return total
+
+
+def has_content(path: str) -> bool:
+    return bool(os.listdir(path)) if os.path.isdir(path) else os.path.lexists(path)

@@ -1,0 +1,70 @@
+"""What both nodes of a move ask their engines about volumes and the containers that use them."""
+
+import os
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.clusterctl_engine import EngineError, remove_container, segment
+from ansible.module_utils.swarm_storage import SERVICE_LABEL, is_within
+
+Item = Dict[str, Any]
+
+OLD_COPY_LABEL = "clusterctl.old-copy"
+MOVED_LABEL = "clusterctl.moved-to"  # The volume only keeps a task from starting empty.
+ENDED = ("created", "exited", "dead", "removing")
+
+
+def title_of(place: Item) -> str:
+    return "%s %s" % ("volume" if place["kind"] == "volume" else "bind mount", place["source"])
+
+
+def find_volume(engine: Any, name: str) -> Item:
+    try:
+        return dict(engine.get("/volumes/" + segment(name)))
+    except EngineError as error:
+        if error.status != 404:
+            raise
+        return {}
+
+
+def create_volume(engine: Any, name: str, labels: Item, options: Item) -> str:
+    """Returns its folder. A volume that exists stays as it is."""
+    return str(engine.post("/volumes/create", {"Name": name, "Driver": "local", "Labels": labels, "DriverOpts": options})["Mountpoint"])
+
+
+def remove_volume(engine: Any, name: str) -> None:
+    """The containers of ended tasks go with it. It stays if any other container uses it."""
+    for container in users(engine, {"kind": "volume", "source": name}):
+        if service_of(container) and container["State"] in ENDED:
+            remove_container(engine, container["Id"])
+    try:
+        engine.delete("/volumes/" + segment(name))
+    except EngineError as error:
+        if error.status not in (404, 409):
+            raise
+
+
+def service_of(container: Item) -> str:
+    return str((container.get("Labels") or {}).get(SERVICE_LABEL, ""))
+
+
+def container_name(container: Item) -> str:
+    return str((container.get("Names") or [container["Id"]])[0].lstrip("/"))
+
+
+def users(engine: Any, place: Item) -> List[Item]:
+    """A container that mounts a folder above the place, as monitoring agents do, does not count."""
+    names = [place["source"]] + [volume["name"] for volume in place.get("volumes", [])]
+    paths = [path for path in (place["source"], place.get("path", "")) if os.path.isabs(path)]
+    return [container for container in engine.get("/containers/json", {"all": "true"})
+            if any(mount.get("Name") in names or any(is_within(mount.get("Source") or "", path) for path in paths) for mount in container.get("Mounts") or [])]
+
+
+def running_users(engine: Any, place: Item) -> List[str]:
+    return [container_name(container) for container in users(engine, place) if container["State"] not in ENDED]
+
+
+def user_mapping(engine: Any) -> List[str]:
+    """With user namespaces, the owners of files mean the same only to an engine with the same mapping."""
+    info = engine.info()
+    return [os.path.basename(info["DockerRootDir"]) for option in info.get("SecurityOptions") or [] if "userns" in option]
