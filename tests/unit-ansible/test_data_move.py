@@ -118,7 +118,8 @@ def test_after_a_break_at_any_request_the_tasks_have_run_only_on_the_true_copy(n
         move, swarm.posts_until_killed = planned(swarm), requests
         try:
             take(swarm, move, "begin stop commit start")
-            break
+            assert requests > 10
+            return
         except Killed:
             swarm.settle()
         committed = recorded_moves(swarm)[0]["phase"] != "copying"
@@ -129,7 +130,6 @@ def test_after_a_break_at_any_request_the_tasks_have_run_only_on_the_true_copy(n
         assert max(swarm.running["db"]) == len(others) + 1
         assert swarm.services["db"]["Spec"] == swarm.services["db"]["PreviousSpec"] == (after if committed and after else before)
         assert not swarm.configs and not any(node["Spec"]["Labels"] for node in swarm.nodes.values())
-    assert requests > 10
 
 
 def test_a_deploy_while_the_service_is_stopped_brings_it_back_to_the_source(swarm, planned):

@@ -50,11 +50,11 @@ class ActionModule(DirectAction):
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         arguments = dict(calls[0].arguments)
         host, earlier = self._task.delegate_to or variables["inventory_hostname"], arguments.pop("unless", "")
-        if earlier or (arguments["op"] in COPYING_STEPS and not arguments["move"]["places"]):
+        if earlier or (arguments.get("op") in COPYING_STEPS and not arguments["move"]["places"]):
             return [{"changed": False, "problem": earlier}]
-        if host not in variables["groups"]["all"]:  # Ansible would make up a host of that name.
+        if self._task.delegate_to and host not in variables["groups"]["all"]:  # Ansible would make up a host of that name.
             return [{"changed": False, "problem": "%s is not among the nodes of this job" % host}]
-        if arguments["op"] in ("prepare", "offer"):
+        if arguments.get("op") in ("prepare", "offer"):
             arguments["program"] = program()
         try:
             result = self.until_done(calls[0]._replace(arguments=arguments), variables)
