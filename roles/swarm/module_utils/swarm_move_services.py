@@ -266,7 +266,7 @@ def results_of(move: Item, resumed: bool) -> List[Item]:
                    "hint": 'in its stack file, change the constraint "%s" to "%s"' % tuple(pair)} for pair in entry["pins"]]
         if entry["idle"] and not entry["pins"]:
             found.append({"code": "data_moved", "message": "%s has no task, and its data is now on %s" % (name, target),
-                          "hint": 'before you start it, pin it there: "node.hostname == %s"' % target})
+                          "hint": 'unless a label pins it there, give it this constraint before you start it: "node.hostname == %s"' % target})
         elif (resumed or move["removes"]) and not entry["pins"]:
             found.append({"code": "data_moved", "message": "%s and its data are now on %s" % (name, target), "hint": ""})
         if entry["anonymous"]:
