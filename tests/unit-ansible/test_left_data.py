@@ -60,7 +60,8 @@ def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty
         before_removal(Waits(swarm, []), {"a": "a"}, False)
         del swarm.nodes["a"]
     swarm.join("new")
-    labeller(swarm, "new", wanted={"disk": "a"}, given={}).label()
+    said = [one["message"] for one in labeller(swarm, "new", wanted={"disk": "a"}, given={}).label()["labelled"]["warnings"]]
+    assert dead or "db does not start on new, because its data is on a" in said
     swarm.settle()
     assert swarm.places("db") == "" and swarm.nodes["new"]["Spec"]["Labels"] == {"disk": "a"}
 

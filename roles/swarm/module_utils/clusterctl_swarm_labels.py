@@ -55,7 +55,7 @@ def displaced(node: Item, labels: Labels, services: Dict[str, Item], tasks: List
 class Labeller(Manager):
     def label(self) -> Item:
         """Changes the labels of the one member in a single update, which fails if somebody else has changed the member meanwhile."""
-        request = self.params["members"][0]
+        request, waits = self.params["members"][0], self.waits()
 
         def attempt() -> Item:
             entries = [entry for entry in self.find(request) if entry["id"] not in self.params["older"]]
@@ -69,10 +69,10 @@ class Labeller(Manager):
             result = merged(present, request["wanted"], request["given"])
             if result.labels != present:
                 if not self.check:
-                    before_change(self.waits(), node_id, {"Labels": result.labels})
+                    before_change(waits, node_id, {"Labels": result.labels})
                     self.engine.post("/nodes/%s/update" % segment(node_id), dict(node["Spec"], Labels=result.labels), {"version": node["Version"]["Index"]})
                 self.changes.append("set the labels of " + request["name"])
-            return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request, result)}
+            return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request, result) + waits.warnings}
 
         return {"labelled": self.wait_for("the swarm to take the labels", attempt)}
 

@@ -45,6 +45,9 @@ def before_change(waits: Waits, node_id: str, values: Item) -> None:
             if service.label(CHANGE_LABEL) == "false":
                 raise Problem("%s would start on %s without its data; %s" % (service.name, rule.name_of(node_id), consent_for(service)))
             waits.hold(rule, service, homes, set())
+            waits.warnings.append({
+                "code": "data_stays", "hint": "if you have copied the data there, run clusterctl workload rebalance --leave-data " + service.name,
+                "message": "%s does not start on %s, because its data is on %s" % (service.name, rule.name_of(node_id), rule.name_of(min(idle)))})
 
 
 def homes_before(rule: Rule, service: Service, away: Set[str]) -> Homes:
