@@ -8,15 +8,12 @@ description:
   - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends there.
   - C(tune_ipvs) lets the clients that enter at this node reach another task after such a stop on any node.
   - C(list) returns the running containers that belong to no service.
-  - C(storage) also tells what the mounts of the node's containers are. C(before_drain) does the same, and remembers their mount points.
-  - C(check_mounts) returns a C(problem) if one of those mount points is missing.
   - C(resume) starts those of O(containers) that their restart policy should have started, and names the others that do not run.
   - C(note) and C(resume_noted) do the same across a shutdown, and keep the list on the node.
 options:
-  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, storage, before_drain, check_mounts, resume, note, resume_noted]}
+  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, note, resume_noted]}
   tasks: {description: "The tasks, as C({id, name, balanced}).", type: list, elements: dict, default: []}
   containers: {description: The result of C(list)., type: list, elements: dict, default: []}
-  leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default: false}
   socket: {description: The engine's socket., type: path, default: /var/run/docker.sock}
 author: [clusterctl]
@@ -24,9 +21,6 @@ author: [clusterctl]
 
 RETURN = r"""
 containers: {description: "the containers, as C({id, name})", type: list, elements: dict, returned: by list}
-storage: {description: the answer of read_storage in module_utils, type: dict, returned: by storage and before_drain}
-node_id: {description: the id of this member, type: str, returned: with C(storage)}
-problem: {description: "why the node must take no tasks, or empty", type: str, returned: by check_mounts}
 findings: {description: warnings about containers that do not run, type: list, elements: dict, returned: by resume}
 """
 
@@ -39,15 +33,13 @@ import time
 from typing import Any, Dict, List
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_engine import SOCKET, Engine, EngineError, is_probe
+from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm_ipvs import sandboxes_of, tune
-from ansible.module_utils.swarm_mount_points import missing_mounts, remember
-from ansible.module_utils.swarm_storage import read_storage
 
 Item = Dict[str, Any]
 
@@ -126,24 +118,6 @@ def list_containers(_module: Any, engine: Engine) -> Item:
     return {"containers": [{"id": one["Id"][:12], "name": one["Names"][0].lstrip("/")} for one in plain[:MOST_CONTAINERS]]}
 
 
-def storage(module: Any, engine: Engine) -> Item:
-    """A connection would start an engine that somebody has stopped."""
-    if module.params["socket"] == SOCKET and show(module, "docker.service")[0].get("ActiveState") != "active":
-        raise EngineError("docker.service is stopped")
-    return dict(list_containers(module, engine), storage=read_storage(engine), node_id=at(engine.info(), "Swarm.NodeID") or "")
-
-
-def before_drain(module: Any, engine: Engine) -> Item:
-    found = storage(module, engine)
-    remember(found["storage"]["mount_points"])
-    return found
-
-
-def check_mounts(module: Any, _engine: Engine) -> Item:
-    problem = missing_mounts(module.params["leave_data"])
-    return {"problem": problem, "msg": problem}
-
-
 def start(engine: Engine, container_id: str, until: float) -> str:
     """Returns the error, or "". An overlay network is not found while the engine's own attempt from the boot still waits for it."""
     while True:
@@ -186,7 +160,7 @@ def resume(module: Any, engine: Engine) -> Item:
 
 def note(module: Any, engine: Engine) -> Item:
     """A second shutdown before the start keeps the containers of the first."""
-    both = read_note(NOTE).get("containers", []) + before_drain(module, engine)["containers"]
+    both = read_note(NOTE).get("containers", []) + list_containers(module, engine)["containers"]
     write_note(NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
     return {}
 
@@ -200,13 +174,11 @@ def resume_noted(module: Any, engine: Engine) -> Item:
 
 
 def main() -> None:
-    steps = {"stop": stop, "tune_ipvs": tune_ipvs, "list": list_containers, "resume": resume, "note": note, "resume_noted": resume_noted,
-             "storage": storage, "before_drain": before_drain, "check_mounts": check_mounts}
+    steps = {"stop": stop, "tune_ipvs": tune_ipvs, "list": list_containers, "resume": resume, "note": note, "resume_noted": resume_noted}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(steps)},
         "tasks": {"type": "list", "elements": "dict", "default": []},
         "containers": {"type": "list", "elements": "dict", "default": []},
-        "leave_data": {"type": "list", "elements": "str", "default": []},
         "attended": {"type": "bool", "default": False},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},
     })

@@ -1,8 +1,8 @@
 ---
 # Without an answer, all mounts count as data.
-- name: Look at the containers and mounts of this node
-  swarm_containers:
-    op: "{{ 'before_drain' if clusterctl_availability == 'drain' else 'check_mounts' }}"
+- name: Look at the mounts of this node
+  swarm_storage:
+    op: "{{ 'before_drain' if clusterctl_availability == 'drain' else 'check' }}"
     leave_data: "{{ swarm_leave_data }}"
   register: swarm_local
   failed_when: swarm_local.problem | default('') != ''
@@ -31,6 +31,14 @@
   delegate_to: "{{ swarm_through }}"
   register: swarm_foreseen
   when: clusterctl_availability == 'drain'
+
+- name: Note the containers that belong to no service
+  swarm_containers:
+    op: list
+  register: swarm_plain
+  failed_when: false
+  ignore_unreachable: true
+  when: inventory_hostname in clusterctl_coming_back | default([])
 
 - name: Move the tasks
   ansible.builtin.include_tasks: evacuate.yml
@@ -91,6 +99,6 @@
       v: 1
       moved: "{{ swarm_account.moved | default([]) }}"
       awaits: "{{ swarm_account.awaits | default({}) }}"
-      containers: "{{ swarm_local.containers | default([]) if inventory_hostname in clusterctl_coming_back | default([]) else [] }}"
+      containers: "{{ swarm_plain.containers | default([]) }}"
   vars:
     swarm_account: "{{ swarm_accounted.hosts[inventory_hostname] | default({}) }}"

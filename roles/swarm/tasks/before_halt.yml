@@ -3,3 +3,8 @@
   swarm_containers:
     op: note
   failed_when: false
+
+- name: Note the mount points that the tasks have used
+  swarm_storage:
+    op: remember
+  failed_when: false

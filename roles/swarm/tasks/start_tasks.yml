@@ -1,7 +1,7 @@
 ---
 - name: Look for the mounts that the tasks have used
-  swarm_containers:
-    op: check_mounts
+  swarm_storage:
+    op: check
     leave_data: "{{ swarm_leave_data }}"
   register: swarm_local
   failed_when: false

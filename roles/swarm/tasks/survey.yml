@@ -1,7 +1,7 @@
 ---
 - name: Look at the containers and mounts of this node
-  swarm_containers:
-    op: storage
+  swarm_storage:
+    op: read
   register: swarm_local
   failed_when: false
   when: clusterctl_drains is defined or clusterctl_gone is defined

@@ -1,0 +1,56 @@
+#!/usr/bin/python
+"""Tells what the mounts of a node's containers are, and whether they are back after a boot."""
+
+DOCUMENTATION = r"""
+module: swarm_storage
+short_description: Describe and check the mounts of a node's containers
+description:
+  - C(read) changes nothing. C(before_drain) also remembers the mount points, and C(remember) does only that.
+  - C(check) returns a C(problem) if one of those mount points is missing.
+options:
+  op: {description: The step., type: str, required: true, choices: [read, before_drain, remember, check]}
+  leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+author: [clusterctl]
+"""
+
+RETURN = r"""
+storage: {description: the answer of read_storage in module_utils, type: dict, returned: by read and before_drain}
+node_id: {description: the id of this member, type: str, returned: with C(storage)}
+problem: {description: "why the node must take no tasks, or empty", type: str, returned: by check}
+"""
+
+from typing import Any, Dict
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_problem import in_words
+from ansible.module_utils.clusterctl_systemd import show
+from ansible.module_utils.swarm_mount_points import missing_mounts, remember
+from ansible.module_utils.swarm_storage import read_storage
+
+
+def answer(module: Any, step: str) -> Dict[str, Any]:
+    if step == "check":
+        problem = missing_mounts(module.params["leave_data"])
+        return {"problem": problem, "msg": problem}
+    if show(module, "docker.service")[0].get("ActiveState") != "active":  # A connection would start it.
+        raise EngineError("docker.service is stopped")
+    engine = Engine(timeout=8 if step == "read" else 30)
+    storage = read_storage(engine)
+    if step != "read":
+        remember(storage["mount_points"])
+    return {} if step == "remember" else {"storage": storage, "node_id": at(engine.info(), "Swarm.NodeID") or ""}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"op": {"type": "str", "required": True, "choices": ["read", "before_drain", "remember", "check"]},
+                                          "leave_data": {"type": "list", "elements": "str", "default": []}})
+    try:
+        module.exit_json(changed=False, **answer(module, module.params["op"]))
+    except (EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error))
+
+
+if __name__ == "__main__":
+    main()
