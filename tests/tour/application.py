@@ -1,12 +1,13 @@
-"""The stack of stack.yml, its data, and the clients that call it while clusterctl works."""
+"""The stack of stack.yml, a PostgreSQL beside it, their data, and the clients that call them while clusterctl works."""
 
 import contextlib
 import http.client
 import json
 import pathlib
 
+import postgres
 from onlookers import Load
-from packaged_cluster import WORKER, wait_for
+from packaged_cluster import REPLACED, WORKER, wait_for
 from slow_services import busybox_with
 
 PORT = 8080
@@ -20,8 +21,19 @@ DATA = "hello\nsesame\nthree teapots\n"
 
 
 class Application:
-    def __init__(self, cluster, report):
-        self.cluster, self.lab, self.report = cluster, cluster.lab, report
+    def __init__(self, cluster, orders, report):
+        self.cluster, self.lab, self.orders, self.report = cluster, cluster.lab, orders, report
+        self.earlier_rows = len(orders.acknowledged)
+
+    def start_database(self):
+        """A constraint chooses its first node. Afterwards nothing ties it to its volume."""
+        image, there = self.cluster.registry + "/postgres:1", "node.hostname==" + REPLACED
+        self.lab.feed(REPLACED, f"docker import - {image} && docker push -q {image}", postgres.image_archive())
+        self.cluster.sh(f"docker service create --name shop_db {postgres.OPTIONS} --with-registry-auth --mount source=orders,target=/data "
+                        f"--constraint {there} {image} /serve")
+        wait_for(lambda: self.nodes_of("db"), [REPLACED])
+        self.orders.make_table()
+        self.cluster.sh(f"docker service update --detach --constraint-rm {there} shop_db")
 
     def deploy(self):
         """The image is pushed on one node. The others pull it from the cluster's registry."""
@@ -46,7 +58,7 @@ class Application:
 
     def definition(self):
         """Returns what the swarm and etcd hold of the application."""
-        services = json.loads(self.cluster.sh("docker service inspect shop_web shop_store"))
+        services = json.loads(self.cluster.sh("docker service inspect shop_web shop_store shop_db"))
         return {"services": {one["ID"]: one["Spec"] for one in services}, "etcd": self.cluster.etcdctl("get --prefix /shop"),
                 "ids": self.cluster.sh("docker secret ls -q; docker config ls -q; docker network ls -q -f driver=overlay")}
 
@@ -64,9 +76,11 @@ class Application:
         return sorted(row[1] for row in rows if row[0] == f"port-{PORT}" and row[1] != "BACKEND" and row[17] == "UP")
 
     def wait_until_it_serves(self):
-        """Both replicas run, and each answers at the virtual address with the application's own data."""
+        """Both replicas run, and each answers at the virtual address with the application's own data. The database has every row."""
         wait_for(lambda: (len(self.nodes_of("web")), len(self.back_ends()), self.nodes_of("store")), (2, 2, [WORKER]))
         wait_for(lambda: [self.data(), self.data()], [DATA, DATA])
+        self.orders.assert_no_row_is_missing()
+        self.report(self.orders.summary(self.earlier_rows))
 
     @contextlib.contextmanager
     def under_load(self, address_moves=False, controller_stops=False):

@@ -7,8 +7,9 @@ import sys
 import pytest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lab"))
-pytest.register_assert_rewrite("application", "packaged_cluster")
+pytest.register_assert_rewrite("application", "packaged_cluster", "postgres")
 
+import postgres
 import product
 from application import Application
 from packaged_cluster import MACHINES, Cluster
@@ -35,9 +36,15 @@ def cluster_of_the_lab(lab):
     return Cluster(lab)
 
 
+@pytest.fixture(scope="module", name="orders")
+def client_of_the_database(lab):
+    with postgres.Client(lab, MACHINES) as client:
+        yield client
+
+
 @pytest.fixture(name="app")
-def application_on_the_cluster(cluster, request):
-    return Application(cluster, lambda text: request.node.user_properties.append(("requests", text)))
+def application_on_the_cluster(cluster, orders, request):
+    return Application(cluster, orders, lambda text: request.node.user_properties.append(("requests", text)))
 
 
 def pytest_runtest_setup():

@@ -5,11 +5,13 @@ import shlex
 import subprocess
 import time
 
-MANAGERS = ["node1", "node2", "node3"]
+FOUNDERS = ["node1", "node2", "node3"]
+REPLACED, SUCCESSOR = "node3", "node6"  # The database starts on the first, and goes along to the second.
+MANAGERS = ["node1", "node2", SUCCESSOR]
 WORKER = "node4"  # It has the registry and the application's volume.
 NODES = MANAGERS + [WORKER]
 SPARE = "node5"  # It serves newer packages, and later takes the place of the lost managers.
-MACHINES = NODES + [SPARE]
+MACHINES = NODES + [REPLACED, SPARE]
 
 
 def wait_for(read, expected, seconds=180):
@@ -72,14 +74,15 @@ class Cluster:
         wait_for(self.failing_checks, but)
 
     def engine_starts(self):
-        return self.on_each("systemctl show -P InvocationID docker")
+        return self.on_each("systemctl show -P InvocationID docker", MACHINES)
 
     def boots(self):
         return self.on_each("cat /proc/sys/kernel/random/boot_id")
 
     def diagnosis(self):
         commands = ["clusterctl health", "clusterctl job ls --limit 5", "clusterctl job logs last --tail 40", "docker node ls",
-                    "docker stack ps --no-trunc shop", "journalctl -n 30 -u clusterctl", "journalctl -n 20 -u clusterctl-haproxy"]
+                    "docker stack ps --no-trunc shop", "docker service ps --no-trunc shop_db", "journalctl -n 30 -u clusterctl",
+                    "journalctl -n 20 -u clusterctl-haproxy"]
         asked = [(self.controller, command) for command in commands]
-        asked += [(node, "journalctl -n 20 -u 'clusterctl-ucarp*'") for node in MANAGERS]  # It says why the virtual address has moved.
+        asked += [(node, "journalctl -n 20 -u 'clusterctl-ucarp*'") for node in MANAGERS + [REPLACED]]  # It says why the virtual address has moved.
         return "\n".join(f"{node}# {command}\n" + self.lab.sh(node, f"timeout 20 {command} 2>&1", check=False) for node, command in asked)

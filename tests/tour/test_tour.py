@@ -7,7 +7,7 @@ import pytest
 import package_build
 import product
 from application import PORT
-from packaged_cluster import MANAGERS, NODES, SPARE, WORKER, wait_for
+from packaged_cluster import FOUNDERS, MACHINES, MANAGERS, NODES, REPLACED, SPARE, SUCCESSOR, WORKER, wait_for
 from real_cluster import both_say, holders, swarm
 from site_server import Site
 
@@ -28,11 +28,11 @@ def test_the_commands_of_the_readme_make_three_healthy_managers(lab, cluster):
         lab.feed("node1", "umask 077; cat >/root/.ssh/id_ed25519", key.read())
     cluster.sh("clusterctl cluster init --vip " + lab.vip)
     # The lab's image may be weeks old. Its pending updates would make each run differ.
-    cluster.on_each("apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qqy upgrade", NODES + [SPARE])
+    cluster.on_each("apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qqy upgrade", MACHINES)
     cluster.sh(f"clusterctl discover ops@{lab.address('node1')}-13 --host-group service-master --yes")
     cluster.run("node commission --host-group=service-master")
-    both_say(lab, "node1", MANAGERS)
-    assert len(holders(lab, MANAGERS)) == 1
+    both_say(lab, "node1", FOUNDERS)
+    assert len(holders(lab, FOUNDERS)) == 1
     cluster.wait_until_healthy()
 
 
@@ -54,13 +54,14 @@ def test_one_command_gives_a_workstation_a_docker_context_and_the_login(lab, clu
         lab.feed(WORKER, "su ops -c 'umask 077; cat >~/.ssh/id_ed25519'", key.read())
     said = lab.feed(WORKER, "su - ops -c sh", cluster.sh("clusterctl docker-context --script --use").encode() + b"\n").decode()
     assert "it works on these managers: node1 node2 node3" in said and f"you are logged in at {cluster.registry}" in said
-    assert manager_of_the_context(cluster) in holders(lab, MANAGERS)
+    assert manager_of_the_context(cluster) in holders(lab, FOUNDERS)
 
 
 def test_a_stack_from_the_registry_answers_at_the_virtual_address(cluster, app):
+    app.start_database()
     app.deploy()
     app.wait_until_it_serves()
-    wait_for(lambda: {one["name"]: one["running"] for one in cluster.ask("workload ls")["workloads"]}, {"shop_web": 2, "shop_store": 1})
+    wait_for(lambda: {one["name"]: one["running"] for one in cluster.ask("workload ls")["workloads"]}, {"shop_web": 2, "shop_store": 1, "shop_db": 1})
 
 
 def test_maintenance_moves_a_replica_and_fails_no_request(lab, cluster, app):
@@ -82,6 +83,21 @@ def test_an_update_restarts_only_the_engine_that_differs_and_fails_no_request(cl
     assert json.loads(cluster.sh("cat /etc/docker/daemon.json", on=node))["log-opts"]["max-size"] == "33m"
 
 
+def test_a_replacement_of_the_databases_machine_takes_every_row_along(lab, cluster, app):
+    assert app.nodes_of("db") == [REPLACED]
+    cluster.sh(f"clusterctl discover ops@{lab.address(SUCCESSOR)} --yes")
+    with app.under_load():
+        cluster.run(f"node replace {REPLACED} --with {SUCCESSOR}")
+    assert app.nodes_of("db") == [SUCCESSOR]
+    both_say(lab, "node1", MANAGERS)
+
+
+def test_the_database_moves_to_the_worker_with_every_row(cluster, app):
+    with app.under_load():
+        cluster.run("workload move shop_db --to " + WORKER)
+    assert app.nodes_of("db") == [WORKER]
+
+
 def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app):
     site = Site(lab, SPARE)
     site.serve_packages()
@@ -90,7 +106,7 @@ def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app):
     site.offer_newer("docker.io", version + "+lab-1")
     with app.under_load():
         job = cluster.run("service upgrade docker --version " + version)
-    assert [warning["message"].split()[0] for warning in job["warnings"] if warning["code"] == "interrupted"] == ["shop_store"]
+    assert sorted(warning["message"].split()[0] for warning in job["warnings"] if warning["code"] == "interrupted") == ["shop_db", "shop_store"]
     assert cluster.on_each("docker version --format '{{.Server.Version}}' | cut -d+ -f1") == dict.fromkeys(NODES, version)
     both_say(lab, "node1", MANAGERS)
 
@@ -188,4 +204,5 @@ def test_a_decommission_leaves_nothing_of_the_cluster(lab, cluster):
     assert set(cluster.lifecycles().values()) == {"Decommissioned"}
     cluster.sh("systemctl disable --now clusterctl")
     assert {node: product.leftovers(lab, node) for node in (WORKER, SPARE)} == {WORKER: {}, SPARE: {}}
+    assert cluster.sh("cat /var/lib/docker/volumes/orders/_data/pg/PG_VERSION", on=WORKER), "nobody has given up the database"
     assert cluster.sh("systemctl is-active archive") == "active", "what clusterctl did not make stays"
