@@ -142,6 +142,11 @@ def test_a_refused_hold_restarts_nothing_and_a_failed_restart_releases_without_w
     assert told(cluster, "keep_data")["clusterctl_drain_deadline"] == 0
 
 
+def test_a_hold_that_fails_in_a_healthy_cluster_restarts_nothing(cluster):
+    cluster.double.orders(keep_data="fail:2")
+    assert "site" not in stages_run(do(cluster, "update", "w1", state="failed", **UNDRAINED))
+
+
 def test_a_hold_that_fails_does_not_block_the_repair_of_a_node(cluster):
     cluster.double.orders(verify="unhealthy:w1:docker")
     do(cluster, "verify", "w1", state="failed")

@@ -73,9 +73,9 @@ std::vector<std::string> task_hosts(const Job& job, const StageStatus& stage,
 const Failure* failure_that_leaves_data(const StageStatus& stage, const StageOutcome& outcome) {
   if (stage.undoes() || outcome.failures.empty()) return nullptr;
   if (plan::carries_data(stage.def)) return &outcome.failures.front();
-  // A hold is optional, and so is the check of a forced shutdown, but their refusal still counts.
+  // A hold may be optional, like the check of a forced shutdown, but their refusal still counts.
   const plan::StageType& type = type_of(stage.def);
-  if (!type.moves_data && !(stage.def.optional && (type.vital || type.ties_services)))
+  if (!type.moves_data && !type.ties_services && !(stage.def.optional && type.vital))
     return nullptr;
   const auto found = std::ranges::find(outcome.failures, plan::kLeavesData, &Failure::code);
   return found == outcome.failures.end() ? nullptr : &*found;

@@ -78,14 +78,16 @@ std::optional<Stage> hold_stage(const Context& context, NodeList nodes) {
   if (std::ranges::none_of(context.snapshot().nodes, is_another_member)) return std::nullopt;
   Stage out = stage_with_a_manager(context, stage_name::kHoldServices, nodes);
   out.vars.own[kDataStepVariable] = "hold";
-  // The restart may be what repairs the cluster, so only a refusal stops the job.
-  out.optional = true;
+  // If the restart may be what repairs the cluster, only a refusal stops the job.
+  const auto is_ill = [&](const Node* node) { return may_run_no_tasks(context, *node); };
+  out.optional = !context.peer(ids_of(nodes)) || std::ranges::any_of(nodes, is_ill) ||
+                 std::ranges::any_of(context.managers(), is_ill);
   return out;
 }
 
 Stage release_of(Stage hold) {
   hold.name = stage_name::kReleaseServices;
-  hold.restores = true;
+  hold.restores = hold.optional = true;
   hold.vars.own[kDataStepVariable] = "release";
   return hold;
 }
