@@ -96,6 +96,8 @@ def test_the_database_moves_to_the_worker_with_every_row(cluster, app):
     with app.under_load():
         cluster.run("workload move shop_db --to " + WORKER)
     assert app.nodes_of("db") == [WORKER]
+    # After the replacement, the daemon updates haproxy by itself. The next step must not meet that job.
+    wait_for(lambda: [job["kind"] for job in cluster.ask("job ls") if not job.get("ended")], [], 300)
 
 
 def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app):
