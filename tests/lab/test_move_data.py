@@ -247,6 +247,19 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
     assert_has_all_rows(lab, c, "node3", "idle", VOLUMES + "/idle/_data")
 
 
+def test_a_database_waits_for_a_machine_that_was_removed_as_dead_and_its_commission_deletes_no_volume(lab, c):
+    lab.run("kill", "node3")
+    c.until(lambda: lab.sh("node1", "docker node inspect -f '{{.Status.State}}' node3") == "down", 180)
+    c.until(lambda: c.node("node3")["status"]["presence"] == "Disappeared", 180)
+    done = c.cli("node", "decommission", "node3", "--force", "--i-have-powered-it-off", "--yes")
+    assert "db stays down, because its volume db is on node3" in done.stderr
+    lab.run("start", "node3")
+    c.until(lambda: c.node("node3")["status"]["presence"] == "Discovered", 180)
+    assert "--keep-existing" in json.dumps(c.do("commission", ["node3"], state="failed")["nodes"])
+    c.do("commission", ["node3"], keep_existing=True)
+    assert_settled(lab, c, "node3")
+
+
 def test_the_decommission_of_all_nodes_keeps_the_data(lab, c):
     assert "db (db)" in c.cli("node", "decommission", "node1", "node3", "--yes", "--force").stderr
     assert lab.sh("node3", f"cd {VOLUMES}/db/_data; sha256sum -c sum") == "table: OK"
