@@ -172,3 +172,12 @@ def test_the_trust_and_the_processes_end_without_the_controller(nodes):
 def test_the_key_may_only_read_the_data(nodes, command):
     done = subprocess.run(nodes.source.command("serve") + [command], capture_output=True, text=True, stdin=subprocess.DEVNULL)
     assert done.returncode == 1 and done.stderr.startswith("this key may only read the data of its move")
+
+
+def test_a_broken_connection_ends_the_wait_for_the_containers_with_its_own_cause():
+    class Broken:
+        def ask(self, *_question):
+            raise Problem("the connection broke")
+
+    with pytest.raises(Problem, match="^the connection broke"):
+        swarm_copy_receiver.Copy(Broken(), 0, {"title": "volume db", "path": ""}).await_stop(1)

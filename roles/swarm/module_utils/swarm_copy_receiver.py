@@ -16,7 +16,7 @@ import time
 
 from typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple
 
-from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
+from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.swarm_copy_folder import CopyFolder
 from ansible.module_utils.swarm_copy_tree import Entry, checksum, entries, fingerprint, paired
 
@@ -148,9 +148,14 @@ class Copy:
 
     def await_stop(self, seconds: float) -> None:
         """Only the node knows this. Swarm may call a task ended while its container is still stopping."""
-        users = still_wrong(lambda: list(map(json.loads, self.sender.ask("users", self.number))), seconds, 0.05)
-        if users:
-            raise Problem("the container %s still uses the %s" % (users[0], self.title))
+        until = time.monotonic() + seconds
+        while True:
+            users = list(map(json.loads, self.sender.ask("users", self.number)))
+            if not users:
+                return
+            if time.monotonic() >= until:
+                raise Problem("the container %s still uses the %s" % (users[0], self.title))
+            time.sleep(0.05)
 
     def finish(self) -> str:
         """Returns the fingerprint of the complete copy. rsync cannot mend everything in place, so what differs is fetched anew."""

@@ -46,7 +46,7 @@
 
 - name: Tidy up
   vars:
-    swarm_outcome: "{{ swarm_started if swarm_decided is skipped else swarm_decided }}"
+    swarm_outcome: "{{ swarm_started if swarm_decided.skipped | default(false) else swarm_decided }}"
     # Without the manager's answer, the nodes only end the copy and the trust.
     swarm_known: "{{ swarm_outcome.move | default(swarm_record | combine({'phase': 'committed'})) }}"
   block:
