@@ -30,8 +30,9 @@ def saved_and_other_manager(c):
 
 
 def labels(lab, on):
+    """Leaves out the label with which the service loose waits for a machine."""
     rows = lab.sh(on, "docker node inspect -f '{{.Description.Hostname}} {{.Spec.Labels}}' $(docker node ls -q)")
-    return sorted(rows.splitlines())
+    return sorted(rows.replace("clusterctl.data.loose:true ", "").splitlines())
 
 
 def left_data(job):
@@ -102,5 +103,7 @@ def test_a_manager_that_a_recovery_removes_returns_with_its_labels_and_its_volum
     c.cli("cluster", "recover", "--from", "node1", "--i-have-powered-it-off", "--yes")
     assert left_data(c.rest("GET", "/v1/jobs/" + c.rest("GET", "/v1/jobs?kind=recover&limit=1")["jobs"][0]["id"])) == "loose (volume loose on node2)"
     lab.run("start", "node2")
+    assert len(lab.sh("node1", "docker ps -q -f name=loose").split()) == 1
     c.do("commission", ["node2"], keep_existing=True)
     assert_own_data(lab, c, "node1", NODES)
+    assert lab.sh("node2", "docker ps -q -f name=loose") and "clusterctl" not in lab.sh("node1", "docker service inspect loose")

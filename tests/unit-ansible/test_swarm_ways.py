@@ -220,6 +220,12 @@ def test_a_placement_preference_counts_before_the_tasks_of_a_node(swarm, places,
     assert moves(spread_of(swarm)) == expected
 
 
+def test_after_a_job_a_task_with_a_port_in_host_mode_stays_on_a_fuller_node(swarm):
+    swarm.create(dict(definition(), EndpointSpec={"Ports": [{"PublishMode": "host", "PublishedPort": 80}]}), "a b")
+    create(swarm, "a", name="db")
+    assert moves(spread_of(swarm), to={"c"}) == [] and moves(spread_of(swarm)) == ["a>c"]
+
+
 def test_after_a_job_only_its_own_nodes_gain_tasks(swarm):
     create(swarm, "a a a b b b")
     assert moves(spread_of(swarm), to={"a"}) == [] and len(moves(spread_of(swarm), to={"c"})) == 2

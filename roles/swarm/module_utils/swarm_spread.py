@@ -93,6 +93,9 @@ class Spread:
         return Way("" if not_stopped else STOP, not_changed, not_stopped)
 
     def moves_of(self, service: Service, left: List[Item], with_totals: bool, options: Item) -> List[Move]:
+        # A load balancer keeps sending requests to the port of a stopping task. The end of a job does not risk that just to even out the nodes.
+        if with_totals and options["to"] is not None and host_ports(service.raw):
+            return []
         moves = []
         while left:
             ranks = self.ranks(service, True)
