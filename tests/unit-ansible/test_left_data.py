@@ -50,6 +50,16 @@ def test_a_recovery_takes_back_only_a_replacement_that_has_just_started(swarm, m
     assert swarm.places("db") == place
 
 
+def test_a_recovery_keeps_the_database_of_a_late_worker_and_releases_it_at_its_end(swarm):
+    spec = swarm.add("db", "b")
+    swarm.nodes["b"]["Status"]["State"] = "unknown"
+    before_removal(Waits(swarm, []), {"lost": "lost"}, True)
+    swarm.switch("b", "down")
+    swarm.nodes["b"]["Status"]["State"] = "ready"
+    scheduler(swarm, "a").release()
+    swarm.assert_as_deployed(spec)
+
+
 @pytest.mark.parametrize("dead", [False, True])
 def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty(swarm, dead):
     swarm.add("db", "a", Placement={"Constraints": ["node.labels.disk == a"]})

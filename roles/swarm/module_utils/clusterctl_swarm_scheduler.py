@@ -99,8 +99,8 @@ class Scheduler(Manager):
 
     def release(self) -> dict:
         waits = self.waits()
-        if not self.check:
-            waits.settle(self.listed_ids(), self.params["wait"])
+        if not self.check and waits.settle(self.listed_ids(), self.params["wait"]):
+            waits.settle(patience=self.params["wait"])  # After a recovery, services wait for workers that are no targets of the job.
         return {"notices": waits.warnings}
 
     def listed_ids(self) -> set:
