@@ -14,7 +14,7 @@
         members: [{name: ""}]
         volumes: "{{ swarm_local.volumes }}"
         leave_data: "{{ swarm_leave_data }}"
-      delegate_to: "{{ clusterctl_peer }}"
+      delegate_to: "{{ clusterctl_peer | default('') or inventory_hostname }}"
       register: swarm_plan
 
     - name: Make the cleanup keep their volumes
