@@ -151,6 +151,14 @@ def test_a_wait_from_the_shutdown_of_an_earlier_release_goes_on(swarm):
     swarm.assert_as_deployed(spec)
 
 
+def test_a_plan_is_refused_if_the_service_that_may_leave_its_data_does_not_exist(swarm):
+    swarm.add("db", "c")
+    of_drain = scheduler(swarm, "c", leave_data=["bd"]).predict()["prediction"]["findings"][0]
+    of_rebalance, = call(swarm, "predict", "a", leave_data=["bd"])["prediction"]["findings"]
+    assert (of_drain["code"], of_drain["message"]) == ("leaves_data", "--leave-data names no service of the swarm: bd")
+    assert (of_rebalance["code"], of_rebalance["message"]) == ("no_such_workload", "the swarm has no service bd")
+
+
 def test_a_rebalance_ends_a_wait_by_name(swarm):
     spec = swarm.add("db", "c", stays=False)
     take_out(swarm, "c")

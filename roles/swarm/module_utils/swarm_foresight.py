@@ -50,6 +50,10 @@ def foresee(engine: Any, params: Item) -> Item:
     unseen = sorted({names[node] for group in groups if not group.dead for node in group.nodes if node not in rule.storage})
     findings = [{key: value for key, value in one.items() if key != "tasks"} for one in outlook.findings]
     findings = sorted(findings, key=lambda one: (REFUSALS + (one["code"],)).index(one["code"]))[:MOST_FINDINGS]
+    unknown = sorted(rule.leave_data - {at(one, "Spec.Name") for one in engine.get("/services", timeout=60)}) if rule.leave_data else []
+    if unknown:  # Without a node, it refuses the plan but not a job whose service is removed later.
+        findings.insert(0, {"node": "", "code": "leaves_data", "message": "--leave-data names no service of the swarm: " + listing(unknown),
+                            "hint": "clusterctl workload ls lists them"})
     if unseen and not ends:
         findings.append({"node": unseen[0], "code": "nodes_unseen", "hint": "plan for fewer nodes to see them",
                          "message": "plain containers and anonymous volumes are not listed for " + listing(unseen)})

@@ -207,7 +207,8 @@ class Outlook:
             paths = (self.rule.storage.get(node, {}).get("anonymous") or {}).get(service.name)
             places = self.rule.data(service).get(node)
             if paths and service.on({node}) and not self.rule.may_leave(service):
-                losses.append((node, "each new task gets an empty anonymous volume at " + listing(paths), "mount a named volume there, and copy the files"))
+                losses.append((node, "each new task gets an empty anonymous volume at %s, and Docker deletes the old one" % listing(paths),
+                               "before the work, copy the files into a named volume and mount that there"))
             elif places and service.replicated and self.rule.may_leave(service) and (group.absence == REMOVED or not self.rule.is_pinned(service)):
                 losses.append((node, "it may start without its %s, as its owner allows" % in_words(places), ""))
         for node, why, cure in losses:

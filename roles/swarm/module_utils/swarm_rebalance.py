@@ -60,7 +60,7 @@ class Rebalance(Mover):
         services = services_of(self.engine.get("/services", timeout=60), self.tasks(), idle_nodes(nodes))
         hosts = self.hosts(nodes)
         names: Optional[Set[str]] = set(self.params["services"]) or None
-        unknown = sorted((names or set()) - {service.name for service in services})
+        unknown = sorted({*self.params["services"], *self.changer.leave_data} - {service.name for service in services})
         to = {node for node, host in hosts.items() if host in self.params["to"]} if self.params["to"] else None
         given_up = set(self.state.get("given_up", []))
         spread = Spread(nodes, services)

@@ -25,6 +25,7 @@
     members: "{{ clusterctl_rebalanced | swarm_lost }}"
     services: "{{ clusterctl_workloads | default([]) }}"
     change_services: "{{ clusterctl_change_services | default(false) }}"
+    leave_data: "{{ swarm_leave_data }}"
   register: swarm_moves_predicted
   when: clusterctl_rebalanced is defined and clusterctl_peer | default('') == inventory_hostname
 
