@@ -76,6 +76,22 @@ def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty
     assert swarm.places("db") == "" and swarm.nodes["new"]["Spec"]["Labels"] == {"disk": "a"}
 
 
+@pytest.mark.parametrize("saved", [False, True], ids=["its entry is removed", "its id is taken over"])
+def test_after_a_restore_a_pinned_database_starts_when_its_machine_has_its_label_again(swarm, saved):
+    spec = swarm.add("db", "a", stays=False, Placement={"Constraints": ["node.labels.disk == a"]})
+    take_out(swarm, "a", accept_downtime=True)
+    if saved:
+        swarm.nodes["a"].update(Description={"Hostname": "other"}, Spec={"Availability": "active", "Labels": {}})
+    else:
+        del swarm.nodes["a"]
+    swarm.join("a", "again")
+    step = labeller(swarm, "again", wanted={"disk": "a"}, given={})
+    step.params["names"], step.inherit_labels = ["a"] * saved, lambda *_: None
+    step.label()
+    swarm.settle()
+    swarm.assert_as_deployed(spec)
+
+
 def test_a_label_or_role_that_would_send_a_database_elsewhere_is_refused(swarm):
     swarm.add("db", "a", Placement={"Constraints": ["node.labels.tier == db", "node.role == worker"]})
     assert [one["code"] for one in labeller(swarm, "a", role="manager").predict_labels()["prediction"]["findings"]] == ["leaves_data"]

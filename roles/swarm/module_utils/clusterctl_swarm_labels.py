@@ -10,7 +10,7 @@ from ansible.module_utils.clusterctl_placement import at, listing, satisfies
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
-from ansible.module_utils.swarm_left_data import before_change, displaced_data
+from ansible.module_utils.swarm_left_data import displaced_data
 
 Labels = Dict[str, str]
 Item = Dict[str, Any]
@@ -69,7 +69,7 @@ class Labeller(Manager):
             result = merged(present, request["wanted"], request["given"])
             if result.labels != present:
                 if not self.check:
-                    before_change(waits, node_id, {"Labels": result.labels})
+                    self.guard_change(waits, node_id, {"Labels": result.labels})
                     self.engine.post("/nodes/%s/update" % segment(node_id), dict(node["Spec"], Labels=result.labels), {"version": node["Version"]["Index"]})
                 self.changes.append("set the labels of " + request["name"])
             return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request, result) + waits.warnings}

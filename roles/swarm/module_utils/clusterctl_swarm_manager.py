@@ -108,10 +108,15 @@ class Manager(Swarm):
             self.waits().settle([own["id"]], p["wait"])
         return {"member": admitted}
 
+    def guard_change(self, waits: Waits, node_id: str, values: dict) -> None:
+        """A machine for which a recovery has kept labels returns to its own services, although its old id may be another node's by now."""
+        if not self.params.get("names"):
+            before_change(waits, node_id, values)
+
     def guard_data(self, own: dict) -> None:
         """Keeps the role and the availability that `admit` is about to set from parting a service from its data."""
         if not self.check:
-            before_change(self.waits(), own["id"], {"Role": self.params["role"]})
+            self.guard_change(self.waits(), own["id"], {"Role": self.params["role"]})
             if self.params["availability"] == "drain":
                 self.waits().keep({own["id"]})
 

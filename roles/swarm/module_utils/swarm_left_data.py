@@ -40,7 +40,8 @@ def before_change(waits: Waits, node_id: str, values: Item) -> None:
     for service in (one for one in rule.services if not one.wait and any(not task.get("NodeID") for task in one.current)):
         homes = rule.homes(service)
         idle = set(homes.values()) - {task.get("NodeID") for task in service.current} - {node_id}
-        idle = {one for one in idle if rule.name_of(one) != rule.name_of(node_id)}  # The machine may have joined anew.
+        # The machine may have joined anew. For a member that is gone, before_removal has decided.
+        idle = {one for one in idle if one in rule.nodes and rule.name_of(one) != rule.name_of(node_id)}
         if rule.stays(service, idle) and not is_allowed_on(service, node) and is_allowed_on(service, with_spec(node, values)):
             if service.label(CHANGE_LABEL) == "false":
                 raise Problem("%s would start on %s without its data; %s" % (service.name, rule.name_of(node_id), consent_for(service)))
