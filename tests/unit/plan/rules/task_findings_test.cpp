@@ -1,4 +1,4 @@
-// What a survey is asked about tasks, and what its answers do to a plan.
+// Tests what a survey is asked about tasks, and what its answers do to a plan.
 #include "plan/plan_fixture.h"
 #include "plan/rules/losses.h"
 
