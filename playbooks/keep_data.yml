@@ -8,6 +8,10 @@
   become: true
   any_errors_fatal: false
   environment: {CLUSTERCTL_RUN_ID: "{{ clusterctl_run_id | default('') }}"}
+  vars:
+    clusterctl_address_services: "{{ hostvars | clusterctl_services_of(clusterctl_managers) | clusterctl_handing_over }}"
+    clusterctl_answered_before: "{{ clusterctl_departures | default({}) | clusterctl_answered_in }}"
+    clusterctl_on_managers: "{{ ansible_play_hosts | intersect(clusterctl_managers) | length > 0 }}"
   tasks:
     # On the manager that is asked: what a broken-off run still does there would come after this one.
     - name: Begin
@@ -24,9 +28,23 @@
         clusterctl_open: "{{ clusterctl_begun.facts | dict2items | rejectattr('key', 'in', ['clusterctl_node', 'clusterctl_hardware']) | items2dict }}"
       when: clusterctl_open | length > 0
 
+    - name: Note what answers at the virtual address
+      ansible.builtin.include_tasks: tasks/note_ports.yml
+      when:
+        - clusterctl_data_step == 'hold'
+        - clusterctl_address_services | length > 0
+
     - name: Begin or end the waits
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
         tasks_from: keep_data
       loop: "{{ clusterctl_services | clusterctl_schedulers }}"
       loop_control: {loop_var: clusterctl_service}
+
+    - name: Keep the virtual address where requests are answered
+      ansible.builtin.include_tasks: tasks/follow_ports.yml
+      vars: {clusterctl_result: clusterctl_report}
+      when:
+        - inventory_hostname == ansible_play_hosts[0] and clusterctl_data_step == 'release'
+        - clusterctl_on_managers or clusterctl_answered_before | length > 0
+        - clusterctl_address_services | length > 0

@@ -11,6 +11,7 @@
 #include "job/gate.h"
 #include "job/hooks/moved_tasks.h"
 #include "job/hooks/service_data.h"
+#include "job/rolling/services_gate.h"
 #include "job/run_hosts.h"
 #include "job/undo.h"
 #include "plan/backup/node_records.h"
@@ -122,6 +123,7 @@ class InputBuilder {
     if (in.also_verify && tries_ports(stage_)) in.stage_vars["clusterctl_verify_ports"] = true;
     in.stage_vars.update(variables_of_moves(context_.environment, job_, stage_));
     in.stage_vars.update(variables_of_data(job_, stage_));
+    in.stage_vars.update(variables_of_gate(job_, stage_));
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);
@@ -186,6 +188,20 @@ class InputBuilder {
                    nodes_with_untuned_ipvs(context_.environment, job_, stage_), in);
     if (type_of(stage_.def).asks_task_hosts)
       add_hosts_as("clusterctl_task_hosts", task_hosts(job_, stage_, *fleet_), in);
+    if (type_of(stage_.def).effect == plan::Effect::kMovesWork) name_silent_managers(in);
+  }
+
+  // A node whose power is cut may hang until it has started again.
+  void name_silent_managers(ansible::RunInput& in) const {
+    for (const std::string& name : stage_.def.vars.managers) {
+      const fleet::Node* node = fleet_->by_name(name);
+      if (!node) continue;
+      const bool is_target = contains(stage_.nodes, node->id);
+      if (is_target && stage_.def.restores && !stage_.added_to_undo) continue;
+      if (node->status.presence == fleet::Presence::kDisappeared ||
+          (is_target && job_.request.cut_power))
+        in.stage_vars["clusterctl_silent"].push_back(name);
+    }
   }
 
   // A node whose variables cannot be resolved is left out, because it must not block a drain.

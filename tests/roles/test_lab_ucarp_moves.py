@@ -73,7 +73,6 @@ def test_only_one_manager_takes_the_address_if_all_are_slow_to_do_so(ucarp):
         hand_over(ucarp, node, in_service=True).must()
 
 
-@only_with_ucarp
 def test_an_active_manager_is_asked_before_a_drained_one(ucarp):
     node = holder(ucarp)
     drained, active = others(node)

@@ -69,7 +69,7 @@ def test_our_bundled_doors_need_ansible_only_for_known_tasks(top):
                                        "for door in find_role(name).bundled_doors]))"))
     assert {(name, fields["name"]) for name, _door, tasks in doors for action, fields in tasks if not action} == {
         ("base", "Ask whether the node knows the operator's packages of the engine"), ("base", "Know the operator's packages of the engine"),
-        ("base", "Install the operator's archive of etcd"),
+        ("base", "Install the operator's archive of etcd"), ("ucarp", "Find a successor"),
         ("base", "Compare the operator's packages of the engine"), ("etcd", "Ask the cluster for the versions of its members"), ("swarm", "Ask a manager")}
     for name, door, tasks in doors:
         waits = sum(action == "ansible.builtin.meta" for action, _fields in tasks)

@@ -106,6 +106,22 @@ class SetAvailability {
     if (!left.fits()) problems_.add(Code::kConflict, over_budget(left, context_.snapshot()));
   }
 
+  // The drain's own run moves the address, because only the nodes know which ports they answer.
+  void note_address() {
+    const auto stays_active = [](const Node* node) {
+      return last_availability(*node) != Availability::kDrain;
+    };
+    if (std::ranges::none_of(context_.managers(ids_of(targets_)), stays_active)) return;
+    for (const Node* node : targets_) {
+      for (const auto& [name, seen] : node->status.services) {
+        const catalog::Service* service = context_.catalog().service(name);
+        if (!service || !service->hands_over || seen.role != "holder") continue;
+        plan_.notes.push_back(
+            fmt::format("The virtual address moves from {} to an active manager.", node->name));
+      }
+    }
+  }
+
   void fill() {
     plan_.kind = kind_;
     plan_.title = targets_.size() == 1 ? fmt::format("{} {}", kind_, targets_[0]->name)
@@ -122,6 +138,7 @@ class SetAvailability {
     const WayOut out{.withdrawn = targets_, .drained = targets_, .needs_nodes = false};
     WayBack back = reverse_of(context_, out);
     if (to_ == Availability::kDrain) {
+      note_address();
       plan_.stages = stages_of(context_, out);
       std::erase_if(back.withdrawn, [&](const Node* n) { return only_serves_tasks(context_, *n); });
       for (Stage& stage : stages_of(context_, back)) plan_.stages.push_back(std::move(stage));

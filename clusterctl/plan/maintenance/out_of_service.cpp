@@ -67,6 +67,11 @@ std::vector<Stage> stages_of(const Context& context, const WayOut& way) {
     out.push_back(handover_stage(context.snapshot(), context.catalog(), "handover",
                                  ids_of(taken.handing), false));
     out.back().optional = !way.needs_successor;
+    // A holder that alone answers a port keeps the address until the end of its drain.
+    for (const Node* node : taken.handing) {
+      if (std::ranges::count(way.drained, node) > 0 && !way.kept_active.contains(node->id))
+        out.back().vars.own["clusterctl_drained_next"].push_back(node->name);
+    }
   }
   if (!way.drained.empty()) out.push_back(drain_stage(context, way));
   if (!taken.handing.empty() && way.observes) out.push_back(observe_managers(context));

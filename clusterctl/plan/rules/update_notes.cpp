@@ -60,8 +60,8 @@ void note_way_out(const Request& request, Plan& plan) {
   if (any_stage(
           [](const Stage& s) { return s.in_service == false && s.vars.only_services.empty(); })) {
     plan.notes.emplace_back(
-        "When the virtual address moves, new connections wait up to 3 s, and those that stay open "
-        "for more than a second are reset.");
+        "When the virtual address moves, open connections get time to end "
+        "(ucarp_connections_wait, 30 s by default).");
   }
 }
 

@@ -15,4 +15,6 @@ ucarp_check_timeout: 5
 ucarp_check_failures: 2
 ucarp_verify_wait: 20
 ucarp_handover_wait: 30
+ucarp_connections_wait: 30
+ucarp_ports_wait: 120
 ucarp_listen: 1.5

@@ -12,10 +12,9 @@ description:
   - C(check) looks for what would be in the way (address taken, outside the subnet, a node's address, group id in use). Changes nothing.
   - C(prepare) fails if the node runs another provider than the wanted one, and disables the unit that a new keepalived package has enabled.
   - C(verify) says whether this node holds the address or stands by, and whether exactly one machine answers for it. Changes nothing.
-  - C(step_aside) lets another node have the address and keeps this one out of the way, over reboots; C(take_part) ends that.
   - C(release) removes the address and everything that was written while the service ran. The units must be stopped already.
 options:
-  operation: {type: str, required: true, choices: [check, prepare, verify, step_aside, take_part, release]}
+  operation: {type: str, required: true, choices: [check, prepare, verify, release]}
   vip: {type: str, default: "", description: "The virtual address. C(release) removes the one that the node was set up with instead."}
   provider: {type: str, default: ucarp, description: "The wanted provider. A node that is set up is judged by the one that it has."}
   new_package: {type: bool, default: false, description: This run has installed keepalived.}
@@ -28,8 +27,6 @@ options:
   wait: {type: int, default: 15, description: Seconds that C(verify) waits until the state is settled.}
   listen: {type: float, default: 1.5, description: Seconds to wait for answers on the network.}
   alone: {type: bool, default: false, description: There is no other node that could hold the address.}
-  ports: {type: list, elements: int, default: [], description: TCP ports that must accept connections at the address after C(step_aside).}
-  successors: {type: list, elements: str, default: [], description: Addresses of the nodes that C(step_aside) asks to take over.}
   keep: {type: bool, default: false, description: Keep what was written while the service ran.}
 author: [clusterctl]
 """
@@ -37,27 +34,19 @@ author: [clusterctl]
 import contextlib
 import os
 import shutil
-import socket
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
-from ansible.module_utils.clusterctl_systemd import show, show_all, stays_down
+from ansible.module_utils.clusterctl_systemd import show_all, stays_down
 from ansible.module_utils.ucarp_check import problems
-from ansible.module_utils.ucarp_handover import new_connections_held, pass_on_with_ucarp
-from ansible.module_utils.ucarp_network import Finding, ask, carriers, links, place
-from ansible.module_utils.ucarp_providers import CONFIG, PROVIDERS, RUN, UNIT, applied, applied_provider, disable_package_unit, refuse_other_provider
+from ansible.module_utils.ucarp_connections import end_changes
+from ansible.module_utils.ucarp_network import Finding, links
+from ansible.module_utils.ucarp_providers import CONFIG, PROVIDERS, RUN, applied, applied_provider, disable_package_unit, refuse_other_provider
+from ansible.module_utils.ucarp_standing import ANSWERED_FILE, ASIDE_FILE
 from ansible.module_utils.ucarp_verify import UNITS, address_problem, package_version
 
 ARMED = "/var/lib/clusterctl-node/ucarp-armed.json"
-ASIDE = "/var/lib/clusterctl-node/ucarp-aside"
-
-
-def resolved(name: str) -> str:
-    try:
-        return socket.gethostbyname(name)
-    except (OSError, UnicodeError):
-        return ""
 
 
 class Node(object):
@@ -94,76 +83,10 @@ class Node(object):
     def wrong(self, fact):
         return address_problem(self.module, self.p, show_all(self.module, list(UNITS))[0], fact)
 
-    # -- step aside, take part --
-
-    def step_aside(self):
-        self.p = dict(self.p, **dict((name, value) for name, value in applied().items() if name in ("vip", "interface")))
-        self.stand(True)
-        if self.p["alone"]:
-            return {}
-        wrong = still_wrong(self.not_handed_over, self.p["wait"])
-        if not wrong:
-            return {}
-        self.stand(False)
-        raise Problem("the address %s was not handed over within %d s: %s" % (self.p["vip"], self.p["wait"], wrong))
-
-    def take_part(self):
-        self.stand(False)
-        wrong = still_wrong(lambda: self.wrong({}), self.p["wait"])
-        if wrong:
-            raise Problem(wrong)
-        return {}
-
-    def stand(self, aside):
-        """The priority is given to the provider when it starts; a holder that ends gives the address away at once."""
-        if aside != os.path.exists(ASIDE):
-            if aside:
-                if not os.path.isdir(os.path.dirname(ASIDE)):
-                    os.makedirs(os.path.dirname(ASIDE))
-                with open(ASIDE, "w") as handle:
-                    handle.flush()
-                    os.fsync(handle.fileno())
-            else:
-                os.unlink(ASIDE)
-            self.changes.append("stepped aside" if aside else "takes part again")
-        if self.skewed() == aside or (aside and self.p["alone"]):
-            return
-        if not aside or not read_text(RUN + "/held"):
-            self.restart()
-        elif self.provider.name == "ucarp":
-            addresses = [address for address in map(resolved, self.p["successors"]) if address]
-            pass_on_with_ucarp(self.module, place(self.p, links(self.module)), applied(), addresses)
-            self.restart()
-        else:
-            with new_connections_held(self.module, self.p["vip"]):
-                self.restart()
-
-    def restart(self):
-        code, _out, error = self.module.run_command(["systemctl", "restart", UNIT])
-        if code != 0:
-            raise Problem("restarting %s: %s" % (UNIT, error.strip()))
-
-    def skewed(self):
-        """The provider was started to stand aside."""
-        return self.provider.skew(show(self.module, UNIT)[0].get("MainPID", "0")) >= int(applied().get("skew_demoted", 240))
-
-    def not_handed_over(self):
-        vip, have = self.p["vip"], links(self.module)
-        if read_text(RUN + "/held") or carriers(have, vip):
-            return "this node still holds it"
-        macs = ask(place(self.p, have), [vip], self.p["listen"])[0][vip]
-        if len(macs) != 1:
-            return "%s for it" % ("several machines answer" if macs else "nobody answers")
-        for port in self.p["ports"]:
-            try:
-                socket.create_connection((vip, port), 3).close()
-            except (socket.error, socket.timeout) as error:
-                return "its new holder does not accept connections to port %d (%s)" % (port, error)
-        return ""
-
     # -- release --
 
     def release(self):
+        end_changes(self.module)
         for pid, name in self.strays():
             with contextlib.suppress(ProcessLookupError):  # keepalived's child ends with its parent.
                 os.kill(pid, 9)
@@ -176,7 +99,7 @@ class Node(object):
                 raise Problem("removing %s from %s: %s" % (address, name, error.strip()))
             self.changes.append("removed %s from %s" % (address, name))
         if not self.p["keep"]:
-            for path in (RUN, ARMED, ASIDE):
+            for path in (RUN, ARMED, ASIDE_FILE, ASIDE_FILE + ".new", ANSWERED_FILE):
                 if os.path.isdir(path):
                     shutil.rmtree(path)
                 elif os.path.exists(path):
@@ -202,7 +125,7 @@ class Node(object):
 
 def main():
     module = AnsibleModule(argument_spec=dict(
-        operation=dict(type="str", required=True, choices=["check", "prepare", "verify", "step_aside", "take_part", "release"]),
+        operation=dict(type="str", required=True, choices=["check", "prepare", "verify", "release"]),
         vip=dict(type="str", default=""),
         provider=dict(type="str", default="ucarp"),
         new_package=dict(type="bool", default=False),
@@ -215,8 +138,6 @@ def main():
         wait=dict(type="int", default=15),
         listen=dict(type="float", default=1.5),
         alone=dict(type="bool", default=False),
-        ports=dict(type="list", elements="int", default=[]),
-        successors=dict(type="list", elements="str", default=[]),
         keep=dict(type="bool", default=False),
     ))
     node = Node(module)

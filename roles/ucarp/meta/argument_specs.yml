@@ -77,6 +77,14 @@ argument_specs:
         type: int
         default: 30
         description: Seconds to wait for another manager to take the VIP.
+      ucarp_connections_wait: &connections_wait
+        type: int
+        default: 30
+        description: Seconds, from 0 to 600, that open connections get to end on the former holder when a job moves the VIP.
+      ucarp_ports_wait: &ports_wait
+        type: int
+        default: 120
+        description: Seconds that a job waits for a program that has started again to answer its port at the VIP.
       ucarp_listen:
         type: float
         default: 1.5
@@ -94,6 +102,15 @@ argument_specs:
   handover:
     short_description: Hand the VIP to another node, or become eligible for it again
     options: *options
+  # These two also run for workers, which need not know the VIP.
+  note_ports:
+    short_description: Note the ports that answer at the VIP, and take it from a manager that is about to be drained
+    options: &waits
+      ucarp_connections_wait: *connections_wait
+      ucarp_ports_wait: *ports_wait
+  follow_ports:
+    short_description: Move the VIP to a manager that answers those ports, and report the ports that none answers
+    options: *waits
   cleanup:
     short_description: Give up the VIP and clean up to the chosen level
     options: {}

@@ -1,4 +1,4 @@
-"""Moves the virtual address on purpose, so that some machine always answers for it and short requests are not cut off."""
+"""Moves the virtual address to a chosen manager, so that some machine always answers for it."""
 
 import contextlib
 import ctypes
@@ -9,10 +9,11 @@ import socket
 import struct
 import time
 
-from typing import Any, Iterator, List, Optional
+from typing import Any, ContextManager, Iterator, List, Optional
 
-from ansible.module_utils.clusterctl_systemd import show_all
+from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.ucarp_network import ADVERT_GROUP, ALL_PROTOCOLS, PACKET_ADD_MEMBERSHIP, SOL_PACKET, advert_in, ask
+from ansible.module_utils.ucarp_providers import PROVIDERS
 from ansible.module_utils.ucarp_verify import UNITS
 
 # Open requests get this long to end. A client repeats an unanswered connection after one second, and again two seconds later.
@@ -22,6 +23,8 @@ ANSWER_SECONDS = 2.5
 REPEAT_SECONDS = 0.5
 # Any manager in service has a lower skew and takes over at once. One that stands aside has 240, and does not.
 YIELDING_SKEW = 239
+# With this priority a VRRP router says that it stops.
+YIELDING_PRIORITY = 0
 SAFETY_SECONDS = 20
 SO_ATTACH_FILTER = 26
 # This program for the kernel's packet filter passes only IP protocol 112, so that the traffic of a busy node crowds out no advert.
@@ -61,16 +64,17 @@ def sent_to(advert: bytes, mac: str) -> bytes:
 
 
 def yielding(advert: bytes, mac: str) -> bytes:
-    """Returns this node's advert with a worse skew, for one machine only. CARP's signature does not cover the skew."""
+    """Returns this node's advert with a worse skew or priority, for one machine only. CARP's signature does not cover the skew."""
+    heard = advert_in(advert)
     start = 14 + (advert[14] & 15) * 4
     body = bytearray(advert[start:14 + int.from_bytes(advert[16:18], "big")])
-    body[2], body[6:8] = YIELDING_SKEW, b"\0\0"
+    body[2], body[6:8] = YIELDING_PRIORITY if heard and heard.provider == "keepalived" else YIELDING_SKEW, b"\0\0"
     body[6:8] = checksum(bytes(body)).to_bytes(2, "big")
     return sent_to(advert[:start] + bytes(body), mac)
 
 
 class Adverts:
-    """Hears and sends the adverts of one CARP group."""
+    """Hears and sends the adverts of one CARP or VRRP group."""
 
     def __init__(self, interface: str, vhid: int) -> None:
         self.vhid = vhid
@@ -102,16 +106,22 @@ def takes_over(adverts: Adverts, advert: bytes, successor: str, macs: List[str])
     return False
 
 
-def pass_on_with_ucarp(module: Any, interface: str, config: Any, successors: List[str]) -> None:
-    """ucarp cannot hand over: it drops the address, and another one takes it three seconds later.
+def send_signal(pids: List[int], number: int) -> None:
+    for pid in filter(None, pids):
+        with contextlib.suppress(ProcessLookupError):  # keepalived's child ends with its parent.
+            os.kill(pid, number)
 
-    So it is silenced while the node keeps the address, and another node is told to take over. The caller then restarts it.
+
+def pass_on(module: Any, interface: str, config: Any, successors: List[str], meanwhile: ContextManager[Any]) -> None:
+    """A ucarp that ends leaves the address without a holder for three seconds. After a keepalived, all other managers take it at once.
+
+    So the provider is silenced while the node keeps the address, and one node is told to take over. The caller then restarts the provider.
     """
     found = ask(interface, successors, 0.2, only_arp=True)[0]
     macs = [min(found[address]) for address in successors if found[address]]
-    ucarp, watchdog = (int(state.get("MainPID") or 0) for state in (show_all(module, list(UNITS))[0][unit] for unit in UNITS))
-    # The watchdog would end a ucarp that is silent, and with it the address.
-    if not macs or not ucarp or not later(module, ["systemctl", "kill", "--signal=CONT", UNITS[1]]):
+    provider, watchdog = PROVIDERS[config["provider"]].pids(), [int(show(module, UNITS[1])[0].get("MainPID") or 0)]
+    # The watchdog would end a provider that is silent, and with it the address.
+    if not macs or not provider or not later(module, ["systemctl", "kill", "--signal=CONT", UNITS[1]]):
         return
     adverts = Adverts(interface, int(config["vhid"]))
     with contextlib.closing(adverts.raw):
@@ -119,13 +129,11 @@ def pass_on_with_ucarp(module: Any, interface: str, config: Any, successors: Lis
         if not advert:
             return
         try:
-            with new_connections_held(module, config["vip"]):
-                for pid in filter(None, (watchdog, ucarp)):
-                    os.kill(pid, signal.SIGSTOP)
+            with meanwhile:
+                send_signal(watchdog + provider, signal.SIGSTOP)
                 for mac in macs:
                     if takes_over(adverts, advert, mac, macs):
                         break
-                os.kill(ucarp, signal.SIGKILL)
+                send_signal(provider, signal.SIGKILL)
         finally:
-            if watchdog:
-                os.kill(watchdog, signal.SIGCONT)
+            send_signal(watchdog, signal.SIGCONT)

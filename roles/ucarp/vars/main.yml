@@ -6,6 +6,8 @@ ucarp_key: "{{ ucarp_secret if ucarp_secret | length > 0 else (clusterctl_pki_di
 ucarp_provider: "{{ vip_provider | default('ucarp', true) }}"
 ucarp_provider_problems: "{{ hostvars | ucarp_provider_problems(inventory_hostname, clusterctl_managers | default([]), ucarp_provider) }}"
 ucarp_alone: "{{ clusterctl_managers | default([]) | difference([inventory_hostname]) | length == 0 }}"
+ucarp_managers: "{{ clusterctl_managers | select('in', hostvars) | reject('in', clusterctl_silent | default([])) | list }}"
+ucarp_cluster_ports: "{{ [swarm_port | default(2377)] if 'swarm' in clusterctl_services | default([]) else [] }}"
 
 ucarp_directory: /usr/local/lib/clusterctl-ucarp
 ucarp_config_directory: /etc/clusterctl-ucarp
