@@ -20,14 +20,11 @@ Problem problem_of_bmc(const std::string& bmc, const Json& told) {
   };
   Problem out{is_word(text("code")) ? text("code") : "bmc_refused", text("message"), "", ""};
   if (out.message.empty()) out.message = bmc + " has refused without a reason";
-  // The module ends its line with advice, unless it quotes a refusal.
-  if (const size_t advice = out.message.rfind("; ");
-      advice != std::string::npos && out.code != "bmc_refused") {
-    out.hint = out.message.substr(advice + 2);
-    out.message.resize(advice);
-  }
-  if (out.code == "bmc_refused" && out.message.find("; ") == std::string::npos) {
-    out.hint = out.message.find("HTTP 404") != std::string::npos
+  out.hint = text("advice");
+  if (const std::string end = "; " + out.hint; out.message.ends_with(end))
+    out.message.resize(out.message.size() - end.size());
+  if (out.code == "bmc_refused" && out.hint.empty()) {
+    out.hint = text("http_status") == "404"
                    ? fmt::format(
                          "check the scheme and the port of the URL; "
                          "`clusterctl bmc update {} --url URL` corrects them",

@@ -42,7 +42,7 @@ def tls_context(bmc: Bmc, ca: str) -> ssl.SSLContext:
     try:
         context.load_verify_locations(cadata=ca.encode("ascii", "ignore").decode())
     except (ssl.SSLError, ValueError):
-        raise Problem("bmc_certificate", "the CA of %s is no certificate in PEM format; give another file" % bmc.name) from None
+        raise Problem("bmc_certificate", "the CA of %s is no certificate in PEM format" % bmc.name, "give another file") from None
     context.verify_flags |= ssl.VerifyFlags["VERIFY_X509_PARTIAL_CHAIN"]  # The CA may be an intermediate one.
     return context
 
@@ -76,7 +76,7 @@ class Https:
                 raise self.distrust(unchecked, "does not fit its CA (%s)" % bmc.words(error.verify_message).rstrip(".")) from None
         except ssl.SSLError as error:
             hint = "check its port" if bmc.old_tls else "check its port, or allow old TLS if its firmware has no TLS 1.2"
-            raise Problem("bmc_unreachable", "TLS with %s at %s has failed (%s); %s" % (bmc.name, bmc.address, reason_of(error), hint)) from None
+            raise Problem("bmc_unreachable", "TLS with %s at %s has failed (%s)" % (bmc.name, bmc.address, reason_of(error)), hint) from None
         except OSError as error:
             raise bmc.unreachable(reason_of(error)) from None
         finally:
@@ -84,7 +84,7 @@ class Https:
 
     def distrust(self, connection: ssl.SSLSocket, why: str) -> Problem:
         seen = fingerprint_of(connection)
-        return Problem("bmc_certificate", "the certificate of %s %s; its fingerprint is %s" % (self.bmc.name, why, seen), fingerprint=seen)
+        return Problem("bmc_certificate", "the certificate of %s %s" % (self.bmc.name, why), "its fingerprint is " + seen, fingerprint=seen)
 
     def connect(self) -> ssl.SSLSocket:
         """Returns a connection that may carry the password."""
@@ -121,7 +121,7 @@ class Https:
                     raise http.client.IncompleteRead(b"")
             return answer
         except (OSError, ValueError, http.client.HTTPException) as error:
-            raise Lost(self.bmc.unreachable("timed out" if late.is_set() else "its answer broke off: " + reason_of(error)).message) from None
+            raise Lost.after(self.bmc.unreachable("timed out" if late.is_set() else "its answer broke off: " + reason_of(error))) from None
         finally:
             timer.cancel()
             client.close()

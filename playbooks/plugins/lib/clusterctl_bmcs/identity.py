@@ -53,29 +53,30 @@ def same_uuid(first: str, second: str) -> bool:
 
 def pick(bmc: str, node: Node, machines: List[Machine]) -> Machine:
     """Returns the node's machine, or raises wrong_machine."""
-    def wrong(text: str) -> Problem:
-        return Problem("wrong_machine", text)
+    def wrong(text: str, advice: str = "") -> Problem:
+        return Problem("wrong_machine", text, advice)
 
     by_serial = [machine for machine in machines if same_serial(node.serial, machine.serial)]
     by_uuid = [machine for machine in machines if same_uuid(node.uuid, machine.uuid)]
     found = by_serial or by_uuid
     if len(found) > 1:
         shared = "serial " + node.serial if by_serial else "UUID " + node.uuid
-        raise wrong("%s has %d machines with the %s of %s, so none is taken for it; correct that in the BMC" % (bmc, len(found), shared, node.name))
+        raise wrong("%s has %d machines with the %s of %s, so none is taken for it" % (bmc, len(found), shared, node.name), "correct that in the BMC")
     if not found:
         if not usable(node.serial):
-            raise wrong("%s has no usable serial, and no machine of %s has its UUID; check the node and scan again" % (node.name, bmc))
-        raise wrong("%s has no machine with the serial %s of %s; scan again to find it" % (bmc, node.serial, node.name))
+            raise wrong("%s has no usable serial, and no machine of %s has its UUID" % (node.name, bmc), "check the node and scan again")
+        raise wrong("%s has no machine with the serial %s of %s" % (bmc, node.serial, node.name), "scan again to find it")
     machine = found[0]
     # Only UCS Manager has service profiles, and its places begin with sys/.
     cause = "its service profile has moved" if machine.place.startswith("sys/") else "its hardware has changed"
+    advice = "if %s, check the node and scan again" % cause
     if not by_serial and usable(machine.serial):
-        raise wrong("%s has the UUID of %s at %s, but with the serial %s instead of %s; if %s, check the node and scan again"
-                    % (bmc, node.name, machine.place, machine.serial, node.serial or "none", cause))
+        raise wrong("%s has the UUID of %s at %s, but with the serial %s instead of %s"
+                    % (bmc, node.name, machine.place, machine.serial, node.serial or "none"), advice)
     if usable_uuid(node.uuid) and usable_uuid(machine.uuid) and machine not in by_uuid:
-        raise wrong("%s has the serial of %s at %s, but with the UUID %s instead of %s; if %s, check the node and scan again"
-                    % (bmc, node.name, machine.place, machine.uuid, node.uuid, cause))
+        raise wrong("%s has the serial of %s at %s, but with the UUID %s instead of %s"
+                    % (bmc, node.name, machine.place, machine.uuid, node.uuid), advice)
     if by_uuid and machine not in by_uuid:
-        raise wrong("%s has the serial of %s at %s, but its UUID at %s; if %s, check the node and scan again"
-                    % (bmc, node.name, machine.place, by_uuid[0].place, cause))
+        raise wrong("%s has the serial of %s at %s, but its UUID at %s"
+                    % (bmc, node.name, machine.place, by_uuid[0].place), advice)
     return machine

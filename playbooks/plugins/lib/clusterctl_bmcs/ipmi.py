@@ -58,9 +58,9 @@ def identity_of(fru: Dict[str, str], ask: Callable[[str], str]) -> Tuple[str, st
 class Ipmi(Driver):
     def login(self) -> None:
         if not shutil.which("ipmitool"):
-            raise Problem("bmc_unreachable", "%s speaks IPMI, but the controller's machine has no ipmitool; install that package" % self.bmc.name)
+            raise Problem("bmc_unreachable", "%s speaks IPMI, but the controller's machine has no ipmitool" % self.bmc.name, "install that package")
         if len(self.bmc.password.encode()) > LONGEST_PASSWORD or "\0" in self.bmc.password:
-            raise Problem("bmc_login", "the password for %s does not fit IPMI, which allows %d bytes; give another" % (self.bmc.name, LONGEST_PASSWORD))
+            raise Problem("bmc_login", "the password for %s does not fit IPMI, which allows %d bytes" % (self.bmc.name, LONGEST_PASSWORD), "give another")
 
     def failed_login(self, output: str) -> Problem:
         """Only with -v does ipmitool tell a wrong password from a dead address."""
@@ -69,7 +69,7 @@ class Ipmi(Driver):
             if line_with(pattern, output):
                 return problem(line_with(pattern, output))
         if line_with(r"cipher|invalid \w+ algorithm", output):
-            return self.bmc.refused("it does not accept cipher suite %d; most BMCs want 3 or 17" % self.bmc.cipher_suite)
+            return self.bmc.refused("it does not accept cipher suite %d" % self.bmc.cipher_suite, "most BMCs want 3 or 17")
         return self.bmc.unreachable(self.bmc.words(output.strip().rpartition("\n")[2]) or "ipmitool gave no reason")
 
     def answer(self, process: "subprocess.Popen[bytes]", command: str) -> str:
@@ -81,7 +81,7 @@ class Ipmi(Driver):
         while END not in output:
             if len(output) > MOST_BYTES or not select.select([process.stdout], [], [], max(0, deadline - time.monotonic()))[0]:
                 process.kill()
-                raise Lost(self.bmc.unreachable("ipmitool did not finish").message)
+                raise Lost.after(self.bmc.unreachable("ipmitool did not finish"))
             piece = os.read(process.stdout.fileno(), 65536)
             if not piece:
                 raise self.failed_login(output.decode(errors="replace"))
@@ -127,17 +127,17 @@ class Ipmi(Driver):
             try:
                 serial, guid = identity_of(fields(ask("fru print 0")), ask)
             except Lost as error:
-                raise Problem(error.code, error.message) from None  # The order itself has not left.
+                raise Problem(error.code, error.what, error.advice) from None  # The order itself has not left.
             if not same_serial(serial, machine.serial) and not same_uuid(guid, machine.uuid):
                 kind, now, was = ("serial", serial, machine.serial) if usable(machine.serial) else ("UUID", guid, machine.uuid)
-                raise Problem("wrong_machine", "%s now reports the %s %s instead of %s; scan again" % (self.bmc.name, kind, now or "none", was))
+                raise Problem("wrong_machine", "%s now reports the %s %s instead of %s" % (self.bmc.name, kind, now or "none", was), "scan again")
             try:
                 said = ask(ORDERS[action])
             except Problem as error:
-                raise Lost(error.message) from None
+                raise Lost.after(error) from None
         if line_with(r"^Chassis (Power Control|identify interval):", said):
             return
         refusal = line_with(r"failed: ", said)
         if refusal and not re.search(r"Timeout|Unspecified", refusal):
             raise self.bmc.refused(refusal)
-        raise Lost(self.bmc.unreachable(self.bmc.words(said) or "no answer to the order").message)
+        raise Lost.after(self.bmc.unreachable(self.bmc.words(said) or "no answer to the order"))

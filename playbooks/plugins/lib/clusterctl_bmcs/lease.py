@@ -40,4 +40,4 @@ class Lease:
         boot = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="utf-8").strip()
         ours = len(words) == 3 and words[0] == boot and words[2:] == self.epoch and words[1].isdigit()
         if not ours or time.clock_gettime(time.CLOCK_BOOTTIME) * 1000 >= int(words[1]):
-            raise Problem("other_controller", "this controller no longer leads, so it sends no order to %s; ask the leader" % bmc)
+            raise Problem("other_controller", "this controller no longer leads, so it sends no order to %s" % bmc, "ask the leader")

@@ -22,19 +22,24 @@ class BadArguments(Exception):
 class Problem(Exception):
     """A BMC cannot or will not do something. The code is one of docs/errors.md."""
 
-    def __init__(self, code: str, message: str, **more: str) -> None:
-        super().__init__(message)
-        self.code, self.message, self.more = code, message, more
+    def __init__(self, code: str, what: str, advice: str = "", **more: str) -> None:
+        self.code, self.what, self.advice, self.more = code, what, advice, more
+        self.message = what + "; " + advice if advice else what
+        super().__init__(self.message)
 
     def as_result(self) -> Dict[str, str]:
-        return dict(self.more, code=self.code, message=self.message)
+        return dict(self.more, code=self.code, message=self.message, advice=self.advice)
 
 
 class Lost(Problem):
     """A request has left, and nothing tells whether the BMC has obeyed it."""
 
-    def __init__(self, message: str) -> None:
-        super().__init__("bmc_unreachable", message)
+    def __init__(self, what: str, advice: str = "") -> None:
+        super().__init__("bmc_unreachable", what, advice)
+
+    @classmethod
+    def after(cls, problem: Problem) -> "Lost":
+        return cls(problem.what, problem.advice)
 
 
 class NotYet(Problem):
@@ -103,19 +108,20 @@ class Bmc:
         return one_line(said, LONGEST_TEXT)
 
     def unreachable(self, why: str) -> Problem:
-        return Problem("bmc_unreachable", "%s does not answer at %s (%s); check its address and the network" % (self.name, self.address, why))
+        return Problem("bmc_unreachable", "%s does not answer at %s (%s)" % (self.name, self.address, why), "check its address and the network")
 
     def login_refused(self, said: Any) -> Problem:
-        return Problem("bmc_login", "%s has refused the login of %s (%s); check the user and the password" % (self.name, one_line(self.user), self.words(said)))
+        return Problem("bmc_login", "%s has refused the login of %s (%s)" % (self.name, one_line(self.user), self.words(said)),
+                       "check the user and the password")
 
     def busy(self, said: Any) -> Problem:
-        return Problem("bmc_busy", "%s is busy (%s); end other logins there, or try again later" % (self.name, self.words(said)))
+        return Problem("bmc_busy", "%s is busy (%s)" % (self.name, self.words(said)), "end other logins there, or try again later")
 
-    def refused(self, said: Any) -> Problem:
-        return Problem("bmc_refused", "%s has refused: %s" % (self.name, self.words(said) or "it gave no reason"))
+    def refused(self, said: Any, advice: str = "") -> Problem:
+        return Problem("bmc_refused", "%s has refused: %s" % (self.name, self.words(said) or "it gave no reason"), advice)
 
     def garbled(self, what: str) -> Lost:
-        return Lost("%s has answered %s; check that %s://%s is right" % (self.name, what, self.protocol, self.address))
+        return Lost("%s has answered %s" % (self.name, what), "check that %s://%s is right" % (self.protocol, self.address))
 
 
 @dataclasses.dataclass

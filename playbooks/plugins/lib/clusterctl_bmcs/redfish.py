@@ -135,10 +135,10 @@ class Redfish(Driver):
         if status == 401:
             return self.bmc.login_refused(said)
         if 300 <= status < 400:
-            return Problem("bmc_refused", "%s redirects (HTTP %d), which is not followed; give the address of the BMC itself" % (self.bmc.name, status))
+            return Problem("bmc_refused", "%s redirects (HTTP %d), which is not followed" % (self.bmc.name, status), "give the address of the BMC itself")
         if status >= 500 and status != 501:
             return Lost("%s has failed with %s" % (self.bmc.name, said))
-        return Withheld(refusal.code, refusal.message) if status in (403, 404, 501) else refusal
+        return Withheld(refusal.code, refusal.what, http_status=str(status)) if status in (403, 404, 501) else refusal
 
     def get(self, link: Any) -> Dict[str, Any]:
         path = self.path_of(link)
@@ -253,7 +253,7 @@ class Redfish(Driver):
             raise self.bmc.refused("%s offers no reset" % machine.place)
         offered = [name for name in RESETS[action] if name in listed]
         if action == "shutdown" and listed and not offered:
-            raise Problem("bmc_refused", "%s offers no graceful shutdown of %s; add --cut-power to switch it off at once" % (self.bmc.name, machine.place))
+            raise Problem("bmc_refused", "%s offers no graceful shutdown of %s" % (self.bmc.name, machine.place), "add --cut-power to switch it off at once")
         self.send("POST", self.path_of(target), {"ResetType": (offered or RESETS[action])[0]})
 
     def switch_lamp(self, machine: Machine, on: bool) -> None:

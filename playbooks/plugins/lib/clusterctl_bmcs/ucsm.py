@@ -104,7 +104,7 @@ class UcsManager(Driver):
     def failure(self, code: str, text: str) -> Problem:
         said = "error %s: %s" % (code, text.replace(self.cookie, "********") if self.cookie else text)
         if code == BAD_COOKIE:
-            return Expired("bmc_login", "%s has ended the login (%s); try again" % (self.bmc.name, self.bmc.words(said)))
+            return Expired("bmc_login", "%s has ended the login (%s)" % (self.bmc.name, self.bmc.words(said)), "try again")
         return {WRONG_PASSWORD: self.bmc.login_refused, TOO_MANY_LOGINS: self.bmc.busy}.get(code, self.bmc.refused)(said)
 
     def login(self) -> None:
@@ -183,6 +183,6 @@ class UcsManager(Driver):
             dn = machine.source["assignedToDn"] + "/power"
             change = xml("lsPower", dn=dn, state=POWER_STATES[action], status="modified")
         else:
-            raise Problem("no_profile", "%s cannot switch %s, because no service profile is associated with it (association is %s); associate one"
-                          % (self.bmc.name, machine.place, one_line(machine.source.get("association"))))
+            raise Problem("no_profile", "%s cannot switch %s, because no service profile is associated with it (association is %s)"
+                          % (self.bmc.name, machine.place, one_line(machine.source.get("association"))), "associate one")
         self.post("configConfMo", xml("inConfig", change), cookie=self.cookie, dn=dn, inHierarchical="false")

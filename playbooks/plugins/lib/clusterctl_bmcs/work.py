@@ -60,7 +60,7 @@ class Task:
             if not self.sent:
                 self.end(problem)
             elif self.is_late():
-                self.end(self.unconfirmed(driver.bmc.name, problem.message.partition("; ")[0]))
+                self.end(self.unconfirmed(driver.bmc.name, problem.what))
             return
         self.power = self.machine.power
         try:
@@ -96,7 +96,7 @@ class Task:
         try:
             driver.order(self.machine, order)
         except Lost as lost:
-            self.lost = lost.message.partition("; ")[0]
+            self.lost = lost.what
         self.sent.add(order)
         self.power, self.deadline = UNKNOWN, time.monotonic() + self.wait
 
@@ -109,7 +109,7 @@ class Task:
             text = "%s has not shown %s as %s within %g s (%s)" % (bmc, self.node.name, GOALS[self.action], self.wait, why)
         if self.lost and self.lost != why:
             text += ", and the order may be lost: " + self.lost
-        return Problem("power_unconfirmed", text + "; look at the machine in its BMC")
+        return Problem("power_unconfirmed", text, "look at the machine in its BMC")
 
     def as_result(self) -> Dict[str, Any]:
         result: Dict[str, Any] = {"power": self.power, "sent": bool(self.sent)}
@@ -127,7 +127,7 @@ def identify(driver: Driver, tasks: List[Task]) -> None:
     for task in claims:
         names = [other.node.name for other in claims if other.machine is task.machine]
         if len(names) > 1:
-            task.end(Problem("wrong_machine", "%s all claim %s of %s; check these nodes" % (", ".join(names), task.machine.place, driver.bmc.name)))
+            task.end(Problem("wrong_machine", "%s all claim %s of %s" % (", ".join(names), task.machine.place, driver.bmc.name), "check these nodes"))
 
 
 def carry_out(driver: Driver, tasks: List[Task]) -> None:
