@@ -39,6 +39,7 @@ struct Problem {
   std::string node;
   // The boolean fields of a job request that together lift this reason; "override" in the API.
   std::vector<std::string> lifted_by = {};
+  std::string controller = {};  // the controller of a group that it is about; never shown
   bool operator==(const Problem&) const = default;
 };
 

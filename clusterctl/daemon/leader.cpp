@@ -61,7 +61,7 @@ fleet::Standbys standbys_of(const lead::Roster& roster) {
 // Gives the problem of a controller that does not answer the name of the node that it runs on.
 void name_machine(Problem& problem, const lead::Roster& roster, const fleet::Snapshot& fleet) {
   for (const lead::Entry& entry : roster.entries) {
-    if (entry.report || !problem.message.starts_with(entry.contact.name + " ")) continue;
+    if (entry.report || problem.controller != entry.contact.name) continue;
     const fleet::Standbys there{{{{canonical_addr(entry.contact.address)}, ""}}};
     for (const auto& [id, node] : fleet.nodes) {
       if (runs_a_standby(there, node)) problem.node = node.name;

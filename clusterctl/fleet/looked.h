@@ -26,7 +26,8 @@ struct Workload {
   std::string heaped_on = {};  // the member that runs all of its replicas, although it need not
   bool balanced = false;       // It runs and has a virtual address.
   bool published = false;      // It runs and has a port in the routing mesh.
-  std::vector<std::string> waits_for = {};  // the members that have its data and take no tasks
+  std::vector<std::string> waits_for = {};  // the members that it needs and that take no tasks
+  std::string cause = {};                   // a word for `reason`: "no_image", "given_up" or empty
 
   bool is_short() const { return running < wanted; }
 };

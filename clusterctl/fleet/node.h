@@ -103,6 +103,8 @@ struct Warning {
   std::string service, code, message, hint;
   std::string door;    // the door whose next report replaces it: "check", "verify" or "both"
   bool fault = false;  // No update can mend it, so it fails the job `verify` and no other.
+  // The kind of job that cures it, or "none". Only codes whose cure varies have one.
+  std::string remedy = {};
   bool operator==(const Warning&) const = default;
 };
 

@@ -176,6 +176,7 @@ static void convert(JsonFields& f, Warning& w) {
   f.required("hint", w.hint);
   f.required("door", w.door);
   f.required("fault", w.fault);
+  f.unless_empty("remedy", w.remedy);
 }
 
 static void convert(JsonFields& f, MonitorName& name) {

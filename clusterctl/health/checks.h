@@ -34,11 +34,13 @@ struct Facts {
   const std::vector<fleet::View>& views;
   const fleet::Looked& looked;
   Time now{};
-  std::set<std::string> busy = {};     // ids of the nodes that a job is changing at this moment
-  std::set<std::string> awaited = {};  // ids of the nodes of unfinished jobs that change nodes
-  std::vector<Problem> own = {};       // the problems of the daemon itself
-  std::string store_trouble = {};      // the code of the one that keeps the store from writing
-  std::optional<Time> last_work = {};  // when the last job that changes nodes has ended
+  std::set<std::string> busy = {};        // ids of the nodes that a job is changing at this moment
+  std::set<std::string> awaited = {};     // ids of the nodes of unfinished jobs that change nodes
+  std::vector<Problem> own = {};          // the problems of the daemon itself
+  std::string store_trouble = {};         // the code of the one that keeps the store from writing
+  std::optional<Time> last_work = {};     // when the last job that changes nodes has ended
+  std::set<std::string> known = {};       // the faults of the previous report (lasting_faults.h)
+  std::set<std::string> as_on_duty = {};  // ids of busy nodes that are judged by their records
 };
 
 struct Check;
@@ -59,6 +61,7 @@ struct Finding {
   std::optional<std::vector<fleet::Remedy>> remedies = {};
   bool by_hand = false;      // The remedies help only after the operator has followed the advice.
   std::string command = {};  // a remedy that is no single job
+  bool kept = false;         // A job would excuse it, but it was known before.
 };
 using Findings = std::vector<Finding>;
 
@@ -81,6 +84,7 @@ struct Check {
   bool outage = false;
   // Its remedy may succeed and not be enough. Only the fallback is offered after that.
   bool remedy_may_fall_short = false;
+  bool notifies = true;  // False if it opens no incident, however long it lasts.
 };
 
 namespace code {
@@ -132,6 +136,7 @@ inline constexpr std::string_view kUnhealthy = "Unhealthy";
 inline constexpr std::string_view kUpdatesKeptBack = "UpdatesKeptBack";
 inline constexpr std::string_view kVersionsDiffer = "VersionsDiffer";
 inline constexpr std::string_view kWaiting = "WaitingForAcceptance";
+inline constexpr std::string_view kWorkloadInterrupted = "WorkloadInterrupted";
 }  // namespace code
 
 // Returns the checks, the most urgent first.

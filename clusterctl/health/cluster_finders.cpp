@@ -15,9 +15,6 @@
 namespace clusterctl::health {
 namespace {
 
-// The scheduler needs a moment to start a task, and an image may have to be pulled first.
-constexpr int kShortForLooks = 3, kShortDuringWork = 30;
-
 const fleet::Node* node_with_id(const Facts& facts, const std::string& id) {
   const auto it = facts.fleet.nodes.find(id);
   return it == facts.fleet.nodes.end() ? nullptr : &it->second;
@@ -96,49 +93,6 @@ std::string_view address_trouble(const Carriers& carriers) {
   return any_says(fleet::cause::kAddressUnheld) || !held ? code::kAddressLost : "";
 }
 
-// Returns the nodes that a workload's tasks are stranded on, or wait for.
-std::set<const fleet::Node*> nodes_of_lost_tasks(
-    const fleet::Workloads& workloads, const fleet::Workload& service,
-    const std::map<std::string_view, const fleet::Node*>& by_member) {
-  std::set<const fleet::Node*> out;
-  for (const std::string& member : service.waits_for) {
-    if (const auto node = by_member.find(member); node != by_member.end()) out.insert(node->second);
-  }
-  for (const fleet::WorkloadTask& task : workloads.tasks) {
-    if (task.service != service.name || task.desired == "running") continue;
-    const auto node = by_member.find(task.member_id);
-    if (node != by_member.end()) out.insert(node->second);
-  }
-  return out;
-}
-
-// Returns the nodes that are in trouble, by their member id in the scheduler.
-std::map<std::string_view, const fleet::Node*> troubled_members(const Facts& facts,
-                                                                const Findings& so_far) {
-  std::map<std::string_view, const fleet::Node*> out;
-  for (const Finding& finding : so_far) {
-    if (!finding.node) continue;
-    for (const auto& [name, status] : finding.node->status.services) {
-      const catalog::Service* service = facts.catalog.service(name);
-      if (service && service->schedules) out[status.member_id] = finding.node;
-    }
-  }
-  out.erase("");
-  return out;
-}
-
-// Returns true if the service only waits for nodes that a job has in hand, or has just given back.
-bool waits_for_work(const Facts& facts, const fleet::Workload& service) {
-  if (service.waits_for.empty()) return false;
-  std::set<std::string_view> left(service.waits_for.begin(), service.waits_for.end());
-  for (const std::string& id : facts.awaited) {
-    const fleet::Node* node = node_with_id(facts, id);
-    if (!node || (!facts.busy.contains(id) && !is_on_duty(facts, *node))) continue;
-    for (const auto& [name, status] : node->status.services) left.erase(status.member_id);
-  }
-  return left.empty();
-}
-
 std::string wanted_version(const Facts& facts, const fleet::Node& node,
                            const catalog::Service& service) {
   if (const auto own = node.spec.versions.find(service.name); own != node.spec.versions.end())
@@ -195,7 +149,7 @@ void join_with_dead_machine(const Facts& facts, const Problem& problem, Finding&
         "start the machine. If it is gone for good, run clusterctl node replace {} --with NEW "
         "--force --i-have-powered-it-off and clusterctl controller rm {}; clusterctl controller "
         "token then prints the line that makes NEW a controller",
-        node->name, problem.message.substr(0, problem.message.find(' ')));
+        node->name, problem.controller);
   }
 }
 
@@ -235,38 +189,6 @@ void find_isolation(const Facts& facts, Findings& out) {
                  .node = node,
                  .message = "most nodes stopped answering it at once",
                  .since = facts.fleet.isolated_since});
-}
-
-void find_workloads(const Facts& facts, Findings& out) {
-  const auto& workloads = facts.looked.workloads;
-  const std::optional<Time>& missed = facts.looked.workloads_missed;
-  if (missed && facts.now - *missed > fleet::kManagersAge)
-    out.push_back(
-        {code::kNotSeen, nullptr, "the managers do not list the swarm's services", "", "", missed});
-  if (!workloads || facts.looked.shortages.empty() ||
-      facts.now - workloads->observed > fleet::kManagersAge)
-    return;
-  const auto troubled = troubled_members(facts, out);
-  for (const fleet::Workload& one : workloads->services) {
-    const auto known = facts.looked.shortages.find(one.name);
-    if (known == facts.looked.shortages.end() || waits_for_work(facts, one)) continue;
-    const fleet::Shortage& shortage = known->second;
-    // A shortage that was last seen before the end of a job may be that job's doing.
-    const bool by_work = !facts.busy.empty() || facts.last_work >= shortage.last;
-    const int looks = one.updating || by_work ? kShortDuringWork : kShortForLooks;
-    if ((shortage.paused && (!shortage.relapsed || by_work)) ||
-        shortage.last - shortage.first < facts.looked.interval * looks)
-      continue;
-    auto nodes = troubled.empty() ? std::set<const fleet::Node*>()
-                                  : nodes_of_lost_tasks(*workloads, one, troubled);
-    if (nodes.empty()) nodes.insert(nullptr);
-    std::string message = shortage.relapsed
-                              ? one.name + " keeps losing tasks"
-                              : fmt::format("{} runs {} of {}", one.name, one.running, one.wanted);
-    if (!shortage.reason.empty()) message += ": " + shortage.reason;
-    for (const fleet::Node* node : nodes)
-      out.push_back({code::kReplicasMissing, node, message, "", one.name, shortage.first});
-  }
 }
 
 // A job that is under way, or has just ended, spreads again what it has heaped up.

@@ -2,6 +2,7 @@
 #include <map>
 
 #include "health/finders.h"
+#include "health/lasting_faults.h"
 
 namespace clusterctl::health {
 namespace {
@@ -30,11 +31,14 @@ void find_data_risks(const Facts& facts, Findings& out) {
     out.push_back({code::kNotSeen, nullptr, workloads->data_failure});
   std::map<RiskKind, size_t> rows;
   for (const fleet::DataRisk& risk : workloads->risks) {
-    if (!settled && risk.kind != RiskKind::kStrayed) continue;
     Finding finding{code_of_risk(risk.kind), nullptr, risk.message, risk.service, risk.service};
+    finding.kept = !settled && risk.kind != RiskKind::kStrayed;
+    if (finding.kept && !(was_known(facts, finding) && has_usable_workloads(facts))) continue;
     if (++rows[risk.kind] > kRowsOfOneRisk) {
       finding.subject = "other services";
       finding.advice = "each gets a row with its command as the others are cured";
+    } else if (finding.kept) {
+      finding.advice = "the command is shown shortly after the job, which may move the service";
     } else {
       finding.command = risk.command;
       finding.advice = risk.first;

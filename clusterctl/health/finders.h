@@ -17,7 +17,7 @@ void find_old_majority(const Facts& facts, Findings& out);    // old_majority.cp
 void find_shared_chassis(const Facts& facts, Findings& out);  // shared_chassis.cpp
 void find_address(const Facts& facts, Findings& out);
 void find_isolation(const Facts& facts, Findings& out);
-void find_workloads(const Facts& facts, Findings& out);
+void find_workloads(const Facts& facts, Findings& out);  // workload_finders.cpp
 void find_heaps(const Facts& facts, Findings& out);
 void find_versions(const Facts& facts, Findings& out);
 void find_own_problems(const Facts& facts, Findings& out);

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/time.h"
+#include "health/lasting_faults.h"
 
 namespace clusterctl::health {
 namespace {
@@ -46,11 +47,19 @@ Troubles troubles_in(const Report& report) {
   return out;
 }
 
+// What was wrong with a service has not ended while that service lacks tasks.
+bool is_of_short_service(const std::string& trouble, const Facts& facts) {
+  const auto shortage = facts.looked.shortages.find(trouble.substr(trouble.rfind('/') + 1));
+  return node_of(trouble).empty() && shortage != facts.looked.shortages.end() &&
+         !shortage->second.paused && has_usable_workloads(facts);
+}
+
 // Updates the troubles of an incident. One stays while a job works on its node, which may fail.
 void forget_gone(Incident& incident, const Troubles& present, const Facts& facts,
                  const Patience& patience) {
   for (auto& [name, gone] : incident.troubles) {
-    const bool stays = present.contains(name) || facts.busy.contains(node_of(name));
+    const bool stays = present.contains(name) || facts.busy.contains(node_of(name)) ||
+                       is_of_short_service(name, facts);
     gone = stays ? std::nullopt : std::optional(gone.value_or(facts.now));
   }
   std::erase_if(incident.troubles, [&](const auto& entry) {
@@ -149,7 +158,7 @@ std::vector<News> advance(Memory& memory, const Report& report, const Facts& fac
   for (const auto& [name, row] : present) {
     const bool unseen = row->check->code == code::kNotSeen;
     const bool urgent = row->check->outage || row->level == Level::kCritical;
-    if (row->mute || (unseen && (starting || !facts.looked.off.empty())) ||
+    if (row->mute || !row->check->notifies || (unseen && (starting || !facts.looked.off.empty())) ||
         (!urgent && facts.now - row->since < patience.upkeep))
       continue;
     add_trouble(memory, name, *row, facts, patience);

@@ -155,6 +155,12 @@ constexpr WarningCheck kChecksOfWarnings[] = {
     {"security_kept_back", code::kUpdatesKeptBack},
     {"packages_unfinished", code::kPackagesUnfinished}};
 
+// A warning that an earlier release has stored names its remedy only in the hint.
+bool is_cured_by(const fleet::Warning& warning, const std::string& kind) {
+  return warning.remedy.empty() ? warning.hint.find("node " + kind) != std::string::npos
+                                : warning.remedy == kind;
+}
+
 // A patch keeps the version of each service, so it cannot install a new one.
 void offer_upgrade(Finding& finding) {
   for (const auto& [name, status] : finding.node->status.services) {
@@ -175,6 +181,7 @@ void offer_upgrade(Finding& finding) {
 }  // namespace
 
 bool is_on_duty(const Facts& facts, const fleet::Node& node) {
+  if (facts.as_on_duty.contains(node.id)) return true;
   return node.status.applied && node.status.lifecycle == fleet::Lifecycle::kAllocated &&
          !facts.busy.contains(node.id);
 }
@@ -295,11 +302,8 @@ void find_warnings(const Facts& facts, Findings& out) {
                      std::ranges::find(kChecksOfWarnings, w.code, &WarningCheck::warning);
                  row != std::end(kChecksOfWarnings)) {
         finding.code = row->check;
-        // Only the role knows whose disk it is and what installs the updates, and its hint says so.
-        // test_pruning.py and test_patch.py in tests/unit-ansible hold the roles to these words.
-        if (finding.code == code::kDiskLow && w.hint.find("node prune") != std::string::npos)
-          offer_prune(finding);
-        if (finding.code == code::kServiceUpdates && w.hint.find("node patch") == std::string::npos)
+        if (finding.code == code::kDiskLow && is_cured_by(w, "prune")) offer_prune(finding);
+        if (finding.code == code::kServiceUpdates && !is_cured_by(w, "patch"))
           offer_upgrade(finding);
       } else if (w.code == fleet::kDriftedWarning && !drift_is_told) {
         finding.code = fleet::condition::kDrifted;

@@ -9,6 +9,7 @@
 #include "base/name_ranges.h"
 #include "base/strings.h"
 #include "health/finders.h"
+#include "health/lasting_faults.h"
 #include "plan/rules/shut_down.h"
 
 namespace clusterctl::health {
@@ -231,7 +232,9 @@ std::set<std::string> Row::items() const {
 
 Report assess(const Facts& facts, const Memory& memory) {
   Report out;
-  for (Row& row : fold(find_all(facts))) {
+  Findings findings = find_all(facts);
+  keep_known_faults(facts, find_all, findings);
+  for (Row& row : fold(findings)) {
     row.since = since_of(row, memory, facts.now);
     for (Row& folded : row.folded) folded.since = row.since;
     (row.check->level == Level::kOk ? out.notes : out.rows).push_back(std::move(row));

@@ -98,6 +98,7 @@ struct Trouble {
   std::string key;   // It stays the same as long as the finding lasts.
   std::string node;  // the id, or empty
   std::string line;
+  bool stops_jobs = true;  // If false, a job only notes that it was there before its start.
 };
 
 struct RunDefaults;

@@ -200,7 +200,12 @@ std::vector<Problem> problems_of(const Roster& roster) {
   std::vector<Problem> out;
   for (const Entry& entry : roster.entries) {
     for (Flaw& flaw : flaws_of(roster, entry))
-      out.push_back({flaw.code, entry.contact.name + " " + flaw.says, std::move(flaw.hint), ""});
+      out.push_back({flaw.code,
+                     entry.contact.name + " " + flaw.says,
+                     std::move(flaw.hint),
+                     "",
+                     {},
+                     entry.contact.name});
   }
   if (roster.entries.size() < kSafeGroup) {
     out.push_back({"standby_missing",

@@ -55,6 +55,7 @@ Result<SeenService> decode_service(const std::string& name, const Json& fact, Ti
     fleet::Warning warning{name, line_of(*one, "code"), line_of(*one, "message", 500),
                            line_of(*one, "hint", 500), "verify"};
     warning.fault = get_bool(*one, "fault").value_or(false);
+    warning.remedy = line_of(*one, "remedy");
     if (contains(out.covers, warning.code)) out.warnings.push_back(std::move(warning));
   }
   return out;
@@ -94,7 +95,7 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
          get_bool(*one, "updating").value_or(false), line_of(*one, "reason", 500),
          get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on"),
          get_bool(*one, "balanced").value_or(false), get_bool(*one, "published").value_or(false),
-         members_of(*one, "waits_for")});
+         members_of(*one, "waits_for"), line_of(*one, "cause")});
   }
   for (const Json* one : objects_of(given, "tasks", kMaxTasks)) {
     out.tasks.push_back({line_of(*one, "id"), line_of(*one, "service"), count_of(*one, "slot"),

@@ -84,4 +84,4 @@ def test_few_inodes_are_a_warning_before_they_are_a_fault(tmp_path, monkeypatch,
 
 @pytest.mark.parametrize("unit, offered", [("docker.service", True), ("etcd.service", True), ("clusterctl-volplugin-etcd.service", False)])
 def test_the_hint_for_little_space_names_a_prune_only_for_its_services(tmp_path, unit, offered):
-    assert ("node prune" in DataDisk(unit, str(tmp_path)).little_space(1 << 40)[0]["hint"]) is offered
+    assert (DataDisk(unit, str(tmp_path)).little_space(1 << 40)[0]["remedy"] == "prune") is offered

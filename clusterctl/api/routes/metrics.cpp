@@ -124,7 +124,7 @@ void health_numbers(Exposition& out, const controller::Assessment& now) {
     out.sample(now.report.verdict == level ? 1 : 0, {{"verdict", word(level)}});
   std::map<std::pair<std::string_view, std::string_view>, size_t> counts;
   for (const health::Row& row : now.report.rows) {
-    counts[{row.check->code, row.mute ? "muted" : "cause"}] +=
+    counts[{row.check->code, row.mute || !row.check->notifies ? "muted" : "cause"}] +=
         std::max<size_t>(1, row.nodes().size());
     for (const health::Row& folded : row.folded)
       counts[{folded.check->code, "folded"}] += std::max<size_t>(1, folded.nodes().size());

@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "controller/health/under_work.h"
 #include "health/incidents.h"
+#include "health/lasting_faults.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -100,6 +101,7 @@ std::shared_ptr<const Assessment> Health::assess() const {
   facts.busy = std::move(work.busy);
   facts.awaited = std::move(work.awaited);
   facts.last_work = work.last_end;
+  if (const auto before = last_watched()) facts.known = health::known_faults(before->report);
   if (own_problems) facts.own = own_problems();
   if (const auto trouble = core_.store_trouble()) {
     facts.own.push_back({trouble->reason, trouble->message, trouble->hint, ""});
@@ -117,8 +119,13 @@ std::vector<job::Trouble> Health::outages() const {
     if (row.mute || !row.check->outage || row.level == health::Level::kUnknown) continue;
     for (const health::Finding& f : row.findings) {
       const std::string node = f.node ? f.node->id : "";
-      out.push_back({fmt::format("{}/{}/{}", row.key(), node, f.item), node, row.line()});
+      out.push_back({fmt::format("{}/{}/{}", row.key(), node, f.item), node, row.line(), !f.kept});
     }
+  }
+  // A shortage that is too young for a row is no doing of a job that starts now.
+  for (const auto& [name, shortage] : assessment->looked->shortages) {
+    if (shortage.failing && !shortage.paused && !shortage.waiting)
+      out.push_back({fmt::format("{}//{}", health::code::kReplicasMissing, name), "", "", false});
   }
   return out;
 }

@@ -30,6 +30,7 @@ void add_warning(fleet::WarningReport& report, const Json& entry, std::string do
                          std::move(door)};
   if (warning.message.empty() || report.warnings.size() >= kMaxWarningsOfService) return;
   warning.fault = get_bool(entry, "fault").value_or(false);
+  warning.remedy = warning_text(entry, "remedy");
   if (warning.code.empty()) warning.code = "warning";
   report.warnings.push_back(std::move(warning));
 }

@@ -11,7 +11,7 @@ namespace clusterctl::job {
 std::vector<Trouble> new_troubles(const Job& job, std::vector<Trouble> now) {
   std::erase_if(now, [&](const Trouble& trouble) {
     const NodeOutcome* n = job.outcome(trouble.node);
-    return (n && has_failed(*n)) ||
+    return !trouble.stops_jobs || (n && has_failed(*n)) ||
            (job.troubles_before && job.troubles_before->contains(trouble.key));
   });
   return now;

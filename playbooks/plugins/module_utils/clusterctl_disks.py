@@ -58,7 +58,7 @@ class DataDisk:
     def __init__(self, unit: str, folder: str) -> None:
         self.folder = os.path.realpath(folder)
         self.note = os.path.join(RECORDS, unit + ".disk.json")
-        # The daemon offers a prune for a warning whose hint names it.
+        self.remedy = "prune" if unit in PRUNED_UNITS else "none"
         self.first_step = "run clusterctl node prune, " if unit in PRUNED_UNITS else ""
 
     def remember(self) -> None:
@@ -92,7 +92,7 @@ class DataDisk:
         volume = os.statvfs(free_mb(self.folder)[1])
         if volume.f_favail >= min(AMPLE_INODES, volume.f_files // 20):
             return []
-        return [{"code": "disk_space", "message": "less than 5%% of the inodes are free in %s" % self.folder,
+        return [{"code": "disk_space", "message": "less than 5%% of the inodes are free in %s" % self.folder, "remedy": self.remedy,
                  "hint": self.first_step + "remove files there, or mount a bigger file system"}]
 
     def little_space(self, wanted_mb: int) -> List[Dict[str, Any]]:
@@ -101,7 +101,7 @@ class DataDisk:
         if free < FULL_MB:
             return [{"code": "disk_full", "broken": True, "message": "the disk of %s is full: less than %d MB are free" % (self.folder, FULL_MB), "hint": hint}]
         low = {"code": "disk_space", "message": "less than %d MB are free in %s" % (wanted_mb, self.folder), "hint": self.first_step + hint}
-        return [low] if free < wanted_mb else []
+        return [dict(low, remedy=self.remedy)] if free < wanted_mb else []
 
     def findings(self, wanted_mb: int) -> List[Dict[str, Any]]:
         return (self.lost_mount() or self.unmounted()) + (self.few_inodes() or self.little_space(wanted_mb) or self.scarce_inodes())

@@ -256,7 +256,8 @@ def left_out_warnings(fixes: List[str], upgrades: List[str], kept_back: List[str
     if fixes or upgrades:
         hints = ["clusterctl node patch --with-services installs " + first_of(fixes)] if fixes else []
         hints += ["clusterctl service upgrade installs the new version of " + first_of(upgrades)] if upgrades else []
-        found.append({"code": "service_updates", "message": "there are security updates for " + first_of(fixes + upgrades), "hint": "; ".join(hints)})
+        found.append({"code": "service_updates", "message": "there are security updates for " + first_of(fixes + upgrades), "hint": "; ".join(hints),
+                      "remedy": "patch" if fixes else "service-upgrade"})
     if kept_back:
         found.append({"code": "security_kept_back", "message": "apt keeps back the security updates of " + first_of(kept_back),
                       "hint": "they need a removal, the end of a hold or a newer version of a service; "

@@ -25,5 +25,6 @@
     distribution_is_low: "{{ distribution_tried.free_mb is defined and distribution_tried.free_mb < distribution_min_free_mb | int }}"
     distribution_low:
       code: disk_space
+      remedy: prune
       message: less than {{ distribution_min_free_mb }} MB are free in {{ distribution_folder }}
       hint: run clusterctl node prune --services distribution

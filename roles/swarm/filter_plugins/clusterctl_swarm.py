@@ -95,7 +95,7 @@ def swarm_drained(hostvars: dict, hosts: list) -> list:
 
 def swarm_all_scheduled(hostvars: dict, hosts: list) -> list:
     """Returns the hosts as C(members) of the module."""
-    return [swarm_scheduled(hostvars, name)[0] for name in hosts]
+    return [swarm_scheduled(hostvars, name)[0] for name in hosts if name in hostvars]
 
 
 def swarm_lost(lost):
@@ -189,6 +189,10 @@ def swarm_verdict(hostvars, host, has_unlock_key=False, asker=""):
     availability = mine.get("clusterctl_availability") or "active"
     if asker and not members and not seen.get("control"):
         members = judge.own_word(seen, availability)  # Managers that do not answer are no fault of each worker.
+    # The drain of another job may have paused the node for a moment. A look runs beside no job, and reports a pause that was left behind.
+    own = next((one for one in members or [] if one["id"] == seen.get("node_id")), {})
+    if not asker and own.get("paused_by_drain") and (own["availability"], availability) == ("pause", "active"):
+        availability = "pause"
     fact = verdict(seen, members, mine.get("clusterctl_role"), availability,
                    swarm_moved(seen, mine.get("clusterctl_node")), ingress[0] if ingress else None)
     return dict(fact, warnings=[NO_UNLOCK_KEY]) if seen.get("autolock") and not has_unlock_key else fact

@@ -8,16 +8,18 @@ from typing import Any, Dict, List, NamedTuple, Set
 from urllib.parse import urlencode
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_placement import at, satisfies
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
-from ansible.module_utils.swarm_service import has_failed, idle_nodes, services_of
+from ansible.module_utils.swarm_service import has_failed, has_no_node, idle_nodes, services_of
 from ansible.module_utils.swarm_spread import Spread
+from ansible.module_utils.swarm_waits import is_open
 
 MOST_SERVICES, MOST_TASKS, MOST_FILTERED, LONGEST_MESSAGE = 2000, 20000, 200, 300
 WANTED = ("ready", "accepted", "running", "complete")  # The tasks of a job are meant to complete.
 FAILED = ("failed", "rejected")
 ENDED = FAILED + ("complete", "shutdown", "orphaned", "remove")
 KEPT = ("ID", "ServiceID", "Slot", "NodeID", "DesiredState", "CreatedAt")
+NO_IMAGE = re.compile(r"No such image|pull access denied|manifest unknown|failed to resolve reference")  # the words of the engine
 
 Task = Dict[str, Any]
 
@@ -51,12 +53,16 @@ def by_service(tasks: List[Task]) -> Dict[str, List[Task]]:
     return found
 
 
+def place_of(task: Task) -> Any:
+    return task.get("Slot") or task.get("NodeID")
+
+
 def last_words(tasks: List[Task]) -> List[Task]:
     """Returns the newest ended task of each slot in which none runs. A slot of a global service is a node."""
     slots: Dict[Any, List[Task]] = {}
     for task in tasks:
         if task["DesiredState"] != "remove":
-            slots.setdefault(task.get("Slot") or task.get("NodeID"), []).append(task)
+            slots.setdefault(place_of(task), []).append(task)
     idle = (slot for slot in slots.values() if not any(state_of(task) == "running" and task["DesiredState"] in WANTED for task in slot))
     ended = ((slot, [task for task in slot if state_of(task) in ENDED]) for slot in idle)
     return [dict(past[-1], replaced=past[-1] is not slot[-1]) for slot, past in ended if past]
@@ -71,12 +77,34 @@ def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[
     wanted = len(due)
     if mode == "replicated":  # A replica that has done its work and is not to be restarted is not missing.
         wanted = max(0, spec["Mode"]["Replicated"].get("Replicas", 0) - sum(state_of(task) == "complete" and not task["replaced"] for task in past))
-    waiting = [task for task in due if state_of(task) != "running"]
+    # Nor is a task that waits out its restart delay after a clean exit.
+    done = {place_of(task) for task in past if state_of(task) == "complete"}
+    resting = [task for task in due if task["DesiredState"] == "ready" and place_of(task) in done and task.get("NodeID") not in down]
+    waiting = [task for task in due if state_of(task) != "running" and task not in resting]
     telling = [task for task in waiting if task["Status"]["Err"]] or [task for task in past if state_of(task) in FAILED] or waiting
-    return {"name": spec.get("Name", ""), "mode": mode, "running": running, "wanted": wanted,
-            "image": ((spec.get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "").partition("@")[0],
-            "updating": (service.get("UpdateStatus") or {}).get("State") in ("updating", "rollback_started"),
-            "reason": reason_of(telling[0])[:LONGEST_MESSAGE] if telling and running < wanted else "", "failing": any(map(has_failed, past))}
+    row = {"name": spec.get("Name", ""), "mode": mode, "running": running, "wanted": max(0, wanted - len(resting)),
+           "image": ((spec.get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "").partition("@")[0],
+           "updating": (service.get("UpdateStatus") or {}).get("State") in ("updating", "rollback_started"),
+           "reason": "", "failing": any(map(has_failed, past))}
+    given_up = len(due) < wanted and len(tasks) > len(due) and not row["updating"]
+    return dict(row, **why_short(reason_of(telling[0])[:LONGEST_MESSAGE] if telling else "", given_up)) if running < row["wanted"] else row
+
+
+def why_short(reason: str, given_up: bool) -> Dict[str, str]:
+    if given_up:
+        return {"reason": reason or "its restart policy allows no further task", "cause": "given_up"}
+    return {"reason": reason, "cause": "no_image"} if NO_IMAGE.search(reason) else {"reason": reason}
+
+
+def awaited_nodes(service: Dict[str, Any], tasks: List[Task], nodes: List[Dict[str, Any]]) -> Dict[str, List[str]]:
+    """If all missing tasks lack a node, they wait for the closed nodes on which the service has run, or to which it is pinned."""
+    missing = [task for task in tasks if task["DesiredState"] in WANTED and state_of(task) not in ENDED + ("running",)]
+    if not missing or not all(map(has_no_node, missing)):
+        return {}
+    allowed = [node for node in nodes if all(satisfies(node, one) for one in at(service, "Spec.TaskTemplate.Placement.Constraints") or [])]
+    closed = {node["ID"] for node in allowed if not is_open(node)}
+    awaited = closed if len(closed) == len(allowed) else closed & {task.get("NodeID") for task in tasks}
+    return {"waits_for": sorted(awaited)} if awaited else {}
 
 
 def balancing(service: Dict[str, Any]) -> Dict[str, bool]:
@@ -150,10 +178,12 @@ def workloads_of(swarm: Listing) -> Dict[str, Any]:
     down, names = down_nodes(nodes), {service["ID"]: service["Spec"]["Name"] for service in services}
     rows = [summary(service, current[service["ID"]], down) for service in services]
     rows = [dict(row, **balancing(service)) if row["running"] else row for row, service in zip(rows, services)]
+    short = {service["ID"] for row, service in zip(rows, services) if row["running"] < row["wanted"]}
+    rows = [dict(row, **awaited_nodes(service, current[service["ID"]], nodes)) if service["ID"] in short else row for row, service in zip(rows, services)]
     heaped = heaped_services(nodes, services, current)
     rows = [dict(row, heaped_on=heaped[row["name"]]) if row["name"] in heaped else row for row in rows]
     listed = [task_row(task, names.get(key, key)) for key, own in current.items()
-              for task in [one for one in own if state_of(one) not in ENDED] + [one for one in last_words(own) if state_of(one) in FAILED]]
+              for task in [one for one in own if state_of(one) not in ENDED] + [one for one in last_words(own) if key in short or state_of(one) in FAILED]]
     # Services that have all their replicas are left out first.
     kept_rows = sorted(rows, key=lambda row: row["running"] >= row["wanted"])[:MOST_SERVICES]
     kept_tasks = sorted(listed, key=lambda row: row["state"] == row["desired"])[:MOST_TASKS]

@@ -29,9 +29,10 @@ TEST_F(DataHealthTest, UnpinnedServicesAreNotesThatAlarmNobody) {
   EXPECT_EQ(report_.notes.back().findings.size(), 10U);
 }
 
-TEST_F(DataHealthTest, OnlyAServiceThatHasLeftItsDataIsReportedDuringWork) {
+TEST_F(DataHealthTest, OnlyAServiceThatHasLeftItsDataIsNewsDuringWork) {
   workloads_->risks = {{kSplit, "files", "", ""}, {kStrayed, "db", "", ""}};
   EXPECT_THAT(rows(), testing::ElementsAre("DataLeftBehind/db", "DataSplit/files"));
+  known_.clear();
   last_work_ = fleet::at(now_ - 5);
   EXPECT_THAT(rows(), testing::ElementsAre("DataLeftBehind/db"));
   last_work_.reset();
@@ -51,8 +52,9 @@ TEST_F(DataHealthTest, AWaitIsAnOutageUnlessAJobHasItsNode) {
   workloads_->services[0].waits_for = {service("w1", "swarm").member_id};
   looked_.shortages["db"] = {fleet::at(now_ - 900), fleet::at(now_), false, false, "waits"};
   EXPECT_THAT(rows(), testing::ElementsAre("ReplicasMissing"));
+  known_.clear();
   busy_ = {fleet_["w1"].id};
-  EXPECT_TRUE(rows().empty());
+  EXPECT_EQ(verdict(), "warning: db is down: it waits for w1, on which a job works");
   busy_.clear();
   fail_service("w1", "docker", "stopped");
   EXPECT_THAT(rows(), testing::ElementsAre("EngineDown(ReplicasMissing)"));

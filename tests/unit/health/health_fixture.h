@@ -8,6 +8,7 @@
 
 #include "fakes/fleet_builder.h"
 #include "health/incidents.h"
+#include "health/lasting_faults.h"
 #include "plan/plan.h"
 
 namespace clusterctl::health {
@@ -64,8 +65,9 @@ class HealthTest : public testing::Test {
     views_ = plan::observe_members(fleet_.snapshot(), catalog_);
     const Facts facts{
         fleet_.snapshot(), catalog_, views_, looked_, fleet::at(now_), busy_, busy_, own_, "",
-        last_work_};
+        last_work_,        known_};
     report_ = assess(facts, memory_);
+    known_ = known_faults(report_);
     for (const News& one : advance(memory_, report_, facts, starting))
       news_.push_back(std::string(one.type) + " " + one.message);
     return std::string(word(report_.verdict)) + ": " + report_.summary;
@@ -93,7 +95,7 @@ class HealthTest : public testing::Test {
   catalog::Catalog catalog_ = *catalog::Catalog::read(SOURCE_DIR "/playbooks/catalog.yml");
   fleet::FleetBuilder fleet_;
   fleet::Looked looked_;
-  std::set<std::string> busy_;
+  std::set<std::string> busy_, known_;
   std::vector<Problem> own_;
   std::optional<Time> last_work_;
   int64_t now_ = 0;

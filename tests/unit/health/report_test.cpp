@@ -122,6 +122,8 @@ TEST_F(HealthTest, ReplicasOnOneNodeAreAWarningUnlessWorkIsUnderWay) {
   looked_.workloads = std::make_shared<fleet::Workloads>(workloads);
   EXPECT_THAT(rows(), ElementsAre("ReplicasOnOneNode"));
   busy_ = {fleet_["w1"].id};
+  EXPECT_THAT(rows(), ElementsAre("ReplicasOnOneNode")) << "it is older than the job";
+  known_.clear();
   EXPECT_THAT(rows(), IsEmpty());
   busy_.clear();
   last_work_ = fleet::at(now_);
@@ -135,6 +137,7 @@ TEST_F(HealthTest, AShortageThatEndedWithOurOwnWorkRaisesNoAlarm) {
   looked_.shortages["db"] = {
       fleet::at(now_ - 90), fleet::at(now_ - 10), true, true, "exit 1", true};
   EXPECT_THAT(rows(), ElementsAre("ReplicasMissing"));
+  known_.clear();
   last_work_ = fleet::at(now_ - 5);
   EXPECT_THAT(rows(), IsEmpty());
 }
@@ -142,7 +145,7 @@ TEST_F(HealthTest, AShortageThatEndedWithOurOwnWorkRaisesNoAlarm) {
 TEST_F(HealthTest, ADeadMachineAndItsControllerShareOneRow) {
   silence("m1");
   fleet_["m1"].status.presence = fleet::Presence::kDisappeared;
-  own_ = {{"standby_missing", "c1 does not answer", "start it", "m1"}};
+  own_ = {{"standby_missing", "no answer from c1", "start it", "m1", {}, "c1"}};
   verdict();
   ASSERT_THAT(report_.rows, testing::SizeIs(1));
   EXPECT_THAT(rows()[0], testing::AllOf(testing::StartsWith("Disappeared("),
