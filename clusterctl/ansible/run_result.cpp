@@ -26,7 +26,7 @@ Cause cause_of(const Event& event) {
 
 bool changes_something(std::string_view door) {
   return !door.empty() && door != "check" && door != "verify" && door != "before_restart" &&
-         !door.starts_with("compare");
+         door != "check_boot" && !door.starts_with("compare");
 }
 
 }  // namespace

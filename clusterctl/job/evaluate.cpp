@@ -151,7 +151,7 @@ class Evaluation {
     const auto cause = result_.cause(name);
     read_report(id, name);
     read_labels(name, change);
-    if (is_check(stage_.def) && has_findings(name)) {
+    if ((is_check(stage_.def) || type_of(stage_.def).checks_boot) && has_findings(name)) {
       require_no_problems(id, name);  // The findings say more than the failed task.
     } else if (cause) {
       out_.failures.push_back(failure(id, *cause));

@@ -355,6 +355,7 @@ constexpr RequestField kRequestFields[] = {
      .hint = "it belongs to decommission; replace always moves the data"},
     {.name = "copy_binds", .member = &Request::copy_binds},
     {.name = "to", .member = &Request::to},
+    {.name = "skip_boot_check", .member = &Request::skip_boot_check},
 };
 // clang-format on
 

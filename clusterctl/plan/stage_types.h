@@ -85,6 +85,8 @@ struct StageType {
   bool sends_labels = false;
   // The run installs the operating system's updates.
   bool patches = false;
+  // The run fails on a machine that may not boot, and a plan asks the same by a survey.
+  bool checks_boot = false;
   // The run gives this action to the BMCs of its targets, and contacts no node (job/hooks/power.h).
   std::string_view bmc_action = {};
   // That action switches the machines off.

@@ -64,7 +64,7 @@ def test_an_operator_may_rebalance_but_no_viewer_and_no_token_with_a_scope(clust
 def test_a_job_spreads_only_the_services_that_it_has_moved_onto_the_nodes_that_are_back(workers):
     workers.double.orders(**{"*": ["runs:w1:web", "runs:w2:api", *HEAPED]})
     job = do(workers, "reboot", "w1", "w2")
-    assert stages_run(job) == ["drain", "reboot", "verify", "restore"] * 2 + ["rebalance"] and warnings_of(job, "rebalanced")
+    assert stages_run(job) == ["check-boot", "drain", "reboot", "verify", "restore"] * 2 + ["rebalance"] and warnings_of(job, "rebalanced")
     assert (told(workers, "rebalance")["clusterctl_workloads"], told(workers, "rebalance")["clusterctl_gaining"]) == (["api", "web"], ["w1", "w2"])
     assert "rebalance" not in stages_run(do(workers, "reboot", "w3")), "nothing has left w3"
     assert "rebalance" not in stages_run(do(workers, "reboot", "w1", abrupt=True))

@@ -71,7 +71,7 @@ def test_a_patch_drains_only_the_nodes_that_need_a_reboot(workers):
     job = last_job(workers)
     assert stages_run(job, "w1") == ["fetch"]
     assert stages_run(job, "m2") == stages_run(job, "w4") == ["fetch", "patch", "verify"]
-    assert stages_run(job, "w2") == ["fetch", "patch", "drain", "reboot", "verify", "restore"]
+    assert stages_run(job, "w2") == ["fetch", "patch", "check-boot", "drain", "reboot", "verify", "restore"]
     assert {workers.lifecycle(name) for name in ALL + ["w2", "w3", "w4"]} == {"Allocated"}
 
 

@@ -151,6 +151,8 @@ TABLE = [
     Row("ReplicasMissing", "no node fits a constraint", THREE_MANAGERS, [step.create_pinned_service], "db runs 0 of 1: no suitable node",
         "show: clusterctl workload ls --short", by_hand=[On("node1", "docker service update --detach --constraint-rm node.labels.disk==ssd db")],
         tidy=[On("node1", "docker service rm db")]),
+    Elsewhere("WorkloadInterrupted", "its node is in maintenance",
+              "lab/test_maintenance.py::test_a_wait_is_named_and_a_node_that_was_activated_by_hand_is_drained_again"),
     Row("NotSeen", "looks are off", STAND_IN, [step.let_days_pass], "looks are turned off", "check: clusterctl node verify *"),
 
     Row("Failed", "a commission has failed", STAND_IN, [ADD_NODE, NO_SPACE, "node commission n1"], "first: remove what made it fail",

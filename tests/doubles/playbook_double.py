@@ -18,6 +18,7 @@ from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
 from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, stop_tasks
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
+from working_double import report_working
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -304,6 +305,17 @@ class Playbook(AdoptionMixin):
         self.service_task([h for h in hosts if "ucarp" in self.services(h)], "ucarp", "handover",
                           lambda host: self.cluster.stand(host, aside, self.orders.down))
 
+    def boot_problems(self, host):
+        return [{"service": "base", "code": "cannot_boot", "message": host + " may not boot: its initrd is missing",
+                 "hint": "--skip-boot-check restarts it anyway"} for words in self.orders.all("no-initrd") if words == [host]]
+
+    def check_boot(self):
+        self.events.play("Check the boot", self.targets)
+        for host in filter(self.boot_problems, self.begin(self.targets)):
+            self.events.fact(host, "clusterctl_problems", self.boot_problems(host))
+            self.events.task("Refuse the reboot", action="ansible.builtin.fail")
+            self.events.result(host, "failed", module=False, msg=self.boot_problems(host)[0]["message"])
+
     def reboot(self):
         """Once for an order."""
         self.events.play("Reboot", self.targets)
@@ -343,6 +355,8 @@ class Playbook(AdoptionMixin):
             elif [host] in self.orders.all("firewall") and self.var(host, "clusterctl_existing"):
                 opens = "the commission opens the ports of " + ", ".join(self.var(host, "clusterctl_services"))
                 self.events.fact(host, "clusterctl_warnings", [{"code": "firewall_ports", "message": opens}])
+            for problem in self.boot_problems(host) if host in self.given.vars.get("clusterctl_booted", []) else []:
+                self.events.fact(host, "clusterctl_boot_problem", problem)
             survey_upkeep(self, host)
             preview(self, host)
             if host == self.given.vars.get("clusterctl_peer"):
@@ -377,6 +391,8 @@ class Playbook(AdoptionMixin):
             elif self.admitted(host, peer):
                 self.events.result(host, delegate=peer)
         wanted = {host: self.var(host, "clusterctl_availability", "active") for host in self.targets}
+        leaves = "clusterctl_coming_back" in self.given.vars
+        report_working(self, leaves, not leaves)
         if self.orders.has("pinned"):
             self.refuse_drains([host for host in self.alive(self.targets) if wanted[host] == "drain"], peer)
         self.events.task("Set the availability", service="swarm", door="availability", action="clusterctl_swarm")

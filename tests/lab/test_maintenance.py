@@ -6,6 +6,7 @@ import json
 import pytest
 
 import shared_cluster
+from real_cluster import create, give_image, tasks
 
 pytestmark = pytest.mark.full
 
@@ -115,4 +116,33 @@ def test_the_daemon_dies_in_the_middle_of_a_reboot(lab, c):
     assert boot_id(lab, "node4") != before
     starts = [event["run"] for event in c.events(job) if event["event"] == "start"]
     assert len(starts) == len(set(starts)), "no run twice"
+    all_is_well(lab, c)
+
+
+def test_a_kernel_without_its_initrd_keeps_the_node_in_service(lab, c):
+    files = "/boot/vmlinuz-$(uname -r) /boot/initrd.img-$(uname -r) /boot/vmlinuz-99.0"
+    lab.sh("node4", "echo x | tee " + files)
+    try:
+        assert "/boot/initrd.img-99.0 is missing" in " ".join(c.cli("node", "reboot", "node4", "--force", code=65).stderr.split())
+        assert c.do("reboot", ["node4"], state="failed")["nodes"][0]["code"] == "cannot_boot"
+    finally:
+        lab.sh("node4", "rm " + files)
+    all_is_well(lab, c)
+
+
+def test_a_wait_is_named_and_a_node_that_was_activated_by_hand_is_drained_again(lab, c):
+    give_image(lab, "node4")
+    create(lab, "db", "--constraint node.hostname==node4")
+    c.until(lambda: tasks(lab, "db") == ["node4"], 120, "db runs")
+    c.cli("node", "maintenance", "enter", "node4", "--reason", "new memory", "--owner", "ann", "--accept-downtime")
+    c.until(lambda: "db is down: it waits for node4, in maintenance (new memory, ann)" in str(c.rest("GET", "/v1/health")), 120, "the wait is named")
+    c.cli("node", "reboot", "node4")
+    lab.sh("node1", "docker node update --availability active node4")
+    c.until(lambda: tasks(lab, "db") == ["node4"], 120, "db runs again")
+    c.cli("node", "reboot", "node4", code=65)
+    c.cli("node", "reboot", "node4", "--accept-downtime")
+    assert nodes_of_swarm(lab, "node1")["node4"][0] == "drain"
+    c.cli("node", "maintenance", "exit", "node4")
+    c.until(lambda: tasks(lab, "db") == ["node4"], 120, "db is back")
+    lab.sh("node1", "docker service rm db")
     all_is_well(lab, c)

@@ -129,6 +129,8 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
   for (const ansible::Host& host : input->hosts) {
     if (questions.patched.contains(host.id))
       input->stage_vars["clusterctl_patched"].push_back(host.name);
+    if (questions.booted.contains(host.id))
+      input->stage_vars["clusterctl_booted"].push_back(host.name);
   }
   return input;
 }

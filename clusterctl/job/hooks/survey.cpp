@@ -135,9 +135,12 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
     }
     if (const Json* fact = object_fact(result, host, "clusterctl_updates"))
       out.updates[host] = updates_in(*fact);
-    if (const Json* fact = object_fact(result, host, "clusterctl_restart_problem")) {
-      out.restart_problems[host] = {line_in(*fact, "code"), line_in(*fact, "message"),
-                                    line_in(*fact, "hint"), host};
+    for (const auto& [name, problems] :
+         {std::pair{"clusterctl_restart_problem", &out.restart_problems},
+          {"clusterctl_boot_problem", &out.boot_problems}}) {
+      if (const Json* fact = object_fact(result, host, name))
+        (*problems)[host] = {line_in(*fact, "code"), line_in(*fact, "message"),
+                             line_in(*fact, "hint"), host};
     }
   }
   for (const auto& [name, findings] : {std::pair{"clusterctl_drain_findings", &out.drains},
@@ -179,7 +182,8 @@ void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::Ru
 bool was_refused(const NodeOutcome& node) {
   return !node.touched &&
          (node.code == "cannot_move" || node.code == "autolock" || node.code == plan::kLeavesData ||
-          node.code == "move_refused" || lacks_a_mount(node) || was_shut_out(node) ||
+          node.code == "move_refused" || node.code == "cannot_boot" ||
+          node.code == "drain_blocked" || lacks_a_mount(node) || was_shut_out(node) ||
           !plan::stage_type(node.stage).bmc_action.empty());
 }
 

@@ -6,6 +6,8 @@
 
 #include "fleet/placement/host.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/drain_again.h"
+#include "plan/maintenance/manager_order.h"
 #include "plan/maintenance/no_drain.h"
 #include "plan/rules/long_jobs.h"
 
@@ -21,6 +23,7 @@ NodeList Reboot::find_targets() {
   NodeList out =
       maintenance_targets(context_, {Lifecycle::kAllocated, Lifecycle::kMaintenance}, problems_);
   leave_out_dead(context_.request(), out, warnings_);
+  put_leaders_last(context_, out);
   return out;
 }
 
@@ -137,7 +140,12 @@ WayBack Reboot::take_out(const NodeList& batch) {
     if (active) way.undrained.push_back(node);
     plan_.warnings.push_back(std::move(*warning));
   }
-  if (stays) return {};
+  if (!context_.request().skip_boot_check && !context_.request().cut_power)
+    add(on_nodes("check-boot", batch));
+  if (stays) {
+    add(drain_in_maintenance(context_, batch));
+    return {};
+  }
   // A node whose power is cut although it answers may hang, so nothing runs on it before.
   if (context_.request().cut_power) way.withdrawn = way.handing = {};
   add(stages_of(context_, way));

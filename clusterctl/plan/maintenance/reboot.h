@@ -1,6 +1,7 @@
 // The planner of a reboot, on which those of a patch and a power cycle build.
-// [observe] → batches of [observe] → the way out of service → reboot → verify → the way back. A
-// node that somebody has taken into maintenance stays there. Used only during the planning call.
+// [observe] → batches of [observe] → check-boot → the way out of service → reboot → verify → the
+// way back. A node that somebody has taken into maintenance stays there.
+// Used only during the planning call.
 #pragma once
 
 #include <map>

@@ -1,4 +1,5 @@
-// A scan, power on and locate have one stage each. Power off has [observe] → shutdown or power-off.
+// A scan, power on and locate have one stage each. Power off has [observe] → [drain] → shutdown or
+// power-off.
 #include "plan/power/power.h"
 
 #include <fmt/format.h>
@@ -13,6 +14,7 @@
 #include "fleet/placement/host.h"
 #include "fleet/words.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/drain_again.h"
 #include "plan/maintenance/maintenance.h"
 #include "plan/rules/shut_down.h"
 
@@ -210,6 +212,9 @@ Result<Plan> plan_power_off(const Context& context) {
   }
   if (std::ranges::any_of(targets, [&](const Node* node) { return context.is_member(*node); }))
     plan.stages.push_back(observe_managers(context));
+  for (Stage& drain :
+       drain_in_maintenance(context, context.request().cut_power ? NodeList() : targets))
+    plan.stages.push_back(std::move(drain));
   for (const std::string way : {stage_name::kPowerOff, stage_name::kShutdown}) {
     NodeList nodes = targets;
     std::erase_if(nodes, [&](const Node* n) { return way != way_off(context.request(), *n); });

@@ -44,6 +44,8 @@ std::vector<AbsentNodes> absences_of(const Plan& plan) {
     if (ids.empty()) continue;
     if (out.empty() || kind.maintenance != MaintenanceAction::kEnter)
       out.push_back({.absence = absence_of_node(plan, ids[0]), .successor = successor});
+    if (!get_bool(stage.vars.own, "clusterctl_job_returns", true).value_or(true))
+      out.back().absence = Absence::kOpen;
     out.back().ids.insert(out.back().ids.end(), ids.begin(), ids.end());
   }
   if (out.empty()) return out;

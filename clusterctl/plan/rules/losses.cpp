@@ -116,6 +116,7 @@ class Foresight {
             !keeps_adopted_engine(request_, plan_, snapshot_.nodes.at(id)))
           note_cleanup(stage.vars.cleanup_level, name(id));
         note_restart(restart_in(catalog_, request_, stage), name(id));
+        if (survey_ && type_of(stage).checks_boot) note_boot(stage, name(id));
       }
     }
     for (const std::string& id : plan_.targets) {
@@ -224,6 +225,14 @@ class Foresight {
     restart == Restart::kYes ? problems_.add(Code::kConflict, problem) : warn(problem);
   }
 
+  // A patch may mend the machine, or need no reboot.
+  void note_boot(const Stage& stage, const std::string& node) {
+    if (!survey_->boot_problems.contains(node)) return;
+    Problem problem = survey_->boot_problems.at(node);
+    if (stage.only_if.empty()) problem.lifted_by = {"skip_boot_check"};
+    stage.only_if.empty() ? problems_.add(Code::kConflict, problem) : warn(problem);
+  }
+
   void note_tasks(bool more_room) {
     const auto sends_labels = [](const Stage& s) { return type_of(s).sends_labels; };
     if (std::ranges::any_of(plan_.stages, sends_labels) ||
@@ -274,6 +283,8 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
       if (type_of(stage).sends_labels) questions.labelled.insert(id);
       if (type_of(stage).patches && questions.patched.size() < kMostNewcomers)
         questions.patched.insert(id);
+      if (type_of(stage).checks_boot && questions.booted.size() < kMostNewcomers)
+        questions.booted.insert(id);
       if (cleans(stage) && wipes_adopted(request, node)) questions.wiped.insert(id);
       if (restarts && serves(node) && role_of(catalog, node) == fleet::Role::kManager)
         questions.restarted.insert(id);
@@ -312,10 +323,9 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   const Context context(snapshot, catalog, none);
   std::set<std::string> ids = questions.cleaned;
   ids.merge(nodes_asked_for_mounts(snapshot, questions));
-  ids.insert(questions.wiped.begin(), questions.wiped.end());
-  ids.insert(questions.restarted.begin(), questions.restarted.end());
+  for (auto some : {questions.wiped, questions.restarted, questions.patched, questions.booted})
+    ids.merge(some);
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
-  ids.insert(questions.patched.begin(), questions.patched.end());
   if (questions.previewed) {
     const std::vector<std::string>& nodes = questions.previewed->nodes;
     ids.insert(nodes.begin(), nodes.end());

@@ -32,6 +32,7 @@ struct Questions {
   std::set<std::string> labelled;             // their labels change, which may displace tasks
   std::map<std::string, fleet::Role> new_roles;  // so may a new role
   std::set<std::string> patched;                 // they get the operating system's updates
+  std::set<std::string> booted;                  // Can they boot?
   std::optional<Request> rebalance;              // What would this rebalance move?
   std::optional<Stage> previewed;                // What would this stage do?
   bool abrupt = false, change_services = false;  // the options of the drains
@@ -41,7 +42,7 @@ struct Questions {
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
            gone.empty() && newcomers.empty() && labelled.empty() && new_roles.empty() &&
-           patched.empty() && !rebalance && !previewed;
+           patched.empty() && booted.empty() && !rebalance && !previewed;
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -79,7 +80,7 @@ struct Survey {
   std::map<std::string, std::vector<std::string>> images;  // what only the level images deletes
   std::optional<std::vector<DrainFinding>> drains;         // absent if no manager could tell
   std::vector<fleet::ServiceOutlook> services;
-  std::map<std::string, Problem> restart_problems;
+  std::map<std::string, Problem> restart_problems, boot_problems;
   std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
   std::optional<std::vector<DrainFinding>> moves;   // of a rebalance; absent likewise
   std::map<std::string, Updates> updates;

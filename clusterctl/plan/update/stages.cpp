@@ -11,6 +11,7 @@
 #include "plan/drift/drift.h"
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/drain_again.h"
 #include "plan/maintenance/no_drain.h"
 #include "plan/rules/repair.h"
 
@@ -124,7 +125,8 @@ bool UpdateStages::stops_tasks(const Node& node) const {
 
 bool UpdateStages::should_drain(const Node& node) const {
   if (request_.drain == "never" || !context_.is_scheduled(node)) return false;
-  if (last_availability(node) == Availability::kDrain) return false;
+  if (last_availability(node) == Availability::kDrain)
+    return stops_tasks(node) && can_drain_again(context_, node) && !stays_undrained(context_, node);
   return request_.drain == "always" || stops_tasks(node);
 }
 

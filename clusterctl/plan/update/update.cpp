@@ -21,6 +21,7 @@
 #include "plan/drift/updated_services.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/domain_groups.h"
+#include "plan/maintenance/manager_order.h"
 #include "plan/rules/long_jobs.h"
 #include "plan/rules/majority.h"
 #include "plan/rules/offered_services.h"
@@ -222,6 +223,7 @@ void Update::sort_targets() {
     const bool votes = role_of(catalog_, *node) == Role::kManager || context_.is_member(*node);
     (votes ? managers_ : others_).push_back(node);
   }
+  put_leaders_last(context_, managers_);
   // The controller's own machine goes last among its like. Managers stay ahead of the workers.
   for (NodeList* like : {&managers_, &others_}) {
     std::ranges::stable_partition(*like, [&](const Node* node) {

@@ -101,6 +101,9 @@ argument_specs:
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
+  check_boot:
+    short_description: Report what would keep the machine from booting
+    options: *options
   reboot:
     short_description: Reboot once per request and wait for the node to return
     options: *options

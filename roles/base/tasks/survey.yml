@@ -28,6 +28,9 @@
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + base_firewall_seen | base_firewall_notices(true) + base_firewall_obstacles }}"
   when: base_firewall_seen is not skipped
 
+- name: Ask whether the machine can boot
+  ansible.builtin.import_tasks: check_boot.yml
+
 - name: List the updates that a patch would install
   base_patch:
     op: survey

@@ -13,6 +13,13 @@ const DRAINING = ["max_unavailable", ...MOVING];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
 const IN_USE = ["keep_existing", "wipe"];
 const LEAVING = [...MOVING, "copy_binds", "no_drain", "force", "powered_off", "cut_power"];
+const CONSENTS = [
+  ...DRAINING.filter(key => key !== "abrupt"),
+  "move_data",
+  "copy_binds",
+  "skip_backup",
+  "timeout",
+];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
@@ -66,10 +73,10 @@ export const ACTIONS = {
     more: ["services", ...PLACEMENT, ...ROLLING, "always"],
     offered: offers.changeable,
   },
-  reboot: { label: "Reboot", more: ["owner", ...DRAINING], offered: offers.changeable },
+  reboot: { label: "Reboot", more: ["owner", ...DRAINING, "skip_boot_check"], offered: offers.changeable },
   patch: {
     label: "Patch",
-    more: ["no_reboot", "with_services", "canary", "owner", ...DRAINING, "max_failures"],
+    more: ["no_reboot", "with_services", "canary", "owner", ...DRAINING, "max_failures", "skip_boot_check"],
     offered: offers.changeable,
   },
   "patch-services": {
@@ -99,14 +106,14 @@ export const ACTIONS = {
   "power-cycle": {
     label: "Power cycle",
     command: "node power cycle",
-    more: ["cut_power", ...DRAINING],
+    more: ["cut_power", ...DRAINING, "skip_boot_check"],
     offered: offers.mayCycle,
     danger: true,
   },
   "power-off": {
     label: "Power off",
     command: "node power off",
-    more: ["cut_power"],
+    more: ["cut_power", ...MOVING],
     offered: offers.mayPowerOff,
     danger: true,
   },
@@ -265,12 +272,13 @@ export const ACTIONS = {
   ...CONTROLLER_ACTIONS,
   ...HARDWARE_ACTIONS,
 
-  resume: { label: "Resume", command: "job resume", method: methods.continuation },
+  resume: { label: "Resume", command: "job resume", method: methods.continuation, more: CONSENTS },
   retry: {
     label: "Retry",
     command: "job retry",
     method: methods.continuation,
     fields: ["failed", "untouched"],
+    more: CONSENTS,
   },
   cancel: {
     label: "Cancel",

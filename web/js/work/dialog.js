@@ -9,7 +9,7 @@ import { closeForm, currentForm, setInput, start, titleOf } from "./form.js";
 import { previewView, refusalView } from "./preview.js";
 import { maySet } from "./rights.js";
 
-const RISKY = ["force", "allow_outage", "accept_downtime", "wipe", "leave_data"];
+const RISKY = ["force", "allow_outage", "accept_downtime", "wipe", "leave_data", "skip_boot_check"];
 const dialog = /** @type {HTMLDialogElement} */ (find("dialog"));
 /** @type {Form | null} */
 let drawn = null;

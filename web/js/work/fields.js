@@ -97,6 +97,7 @@ export const FIELDS = {
   max_unavailable: { label: "Workers down at once", hint: "1 or 10%" },
   max_failures: { label: "Stop after failures", type: "number", hint: "1" },
   canary: { label: "Pause after so many nodes", type: "number" },
+  skip_boot_check: { label: "Restart a machine although it may not boot", type: "flag" },
   no_reboot: { label: "Never reboot", type: "flag" },
   drain: {
     label: "Drain first",

@@ -94,6 +94,7 @@ class Reboot final : public OutOfService {
 
   void options(Options& o) override {
     selection(o, "reboot every commissioned node that answers");
+    flag(o, "skip_boot_check", "--skip-boot-check", "reboot a machine although it may not boot");
     leaving(o);
     general(o);
   }
@@ -127,6 +128,7 @@ class Patch final : public OutOfService {
          "also install the fixes of Docker, containerd, runc and etcd, with a drain and a reboot");
     flag(o, "no_reboot", "--no-reboot",
          "never drain or reboot; a reboot that is due becomes a health check");
+    flag(o, "skip_boot_check", "--skip-boot-check", "reboot a machine although it may not boot");
     canary(o);
     value(o, "max_failures", "--max-failures", "N",
           "start no more batches once this many nodes have failed; default: 1");

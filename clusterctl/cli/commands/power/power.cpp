@@ -49,6 +49,7 @@ class NodePower final : public SwitchCommand {
     o.argument("ACTION", action_, "off, on or cycle").choices = {"off", "on", "cycle"};
     targets(o);
     flag(o, "cut_power", "--cut-power", "do not ask the system to shut down, even if it answers");
+    flag(o, "skip_boot_check", "--skip-boot-check", "cycle a machine although it may not boot");
     max_unavailable(o);
     deadline(o);
     force(o);

@@ -1,0 +1,36 @@
+#include "plan/maintenance/drain_again.h"
+
+#include <algorithm>
+
+#include "plan/maintenance/maintenance.h"
+#include "plan/rules/majority.h"
+#include "plan/rules/shut_down.h"
+
+namespace clusterctl::plan {
+
+bool can_drain_again(const Context& context, const Node& node) {
+  const auto runs_no_tasks = [&](const auto& entry) {
+    const catalog::Service* service = context.catalog().service(entry.first);
+    return service && (service->schedules || service->disrupts == "node") &&
+           !entry.second.healthy && entry.second.cause != "availability";
+  };
+  return serves(node) && context.is_scheduled(node) &&
+         last_availability(node) == fleet::Availability::kDrain && !is_shut_down(node) &&
+         !OutagePlanner::is_lost(node) &&
+         std::ranges::none_of(node.status.services, runs_no_tasks) && context.peer({}) &&
+         !waits_for_majority(context);
+}
+
+std::vector<Stage> drain_in_maintenance(const Context& context, NodeList nodes) {
+  std::erase_if(nodes, [&](const Node* node) { return !can_drain_again(context, *node); });
+  if (nodes.empty()) return {};
+  std::vector<Stage> out = stages_of(
+      context, WayOut{.drained = nodes, .waits = context.others_take_work(ids_of(nodes))});
+  for (Stage& stage : out) {
+    stage.vars.own["clusterctl_job_returns"] = false;
+    stage.vars.own["clusterctl_coming_back"] = Json::array();
+  }
+  return out;
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,17 @@
+// Somebody may have activated a node by hand that the records call drained. So it is drained again
+// before it stops, which changes nothing otherwise. Pure; used only during the planning call.
+#pragma once
+
+#include <vector>
+
+#include "plan/context.h"
+
+namespace clusterctl::plan {
+
+// Returns false if the node or the scheduler is broken, since no drain may hold up their repair.
+bool can_drain_again(const Context& context, const Node& node);
+
+// Returns that drain for nodes that stay in maintenance, or no stage.
+std::vector<Stage> drain_in_maintenance(const Context& context, NodeList nodes);
+
+}  // namespace clusterctl::plan

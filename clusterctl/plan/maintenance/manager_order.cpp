@@ -1,0 +1,37 @@
+#include "plan/maintenance/manager_order.h"
+
+#include <algorithm>
+
+namespace clusterctl::plan {
+namespace {
+
+// The address can be steered to a finished manager, while any manager may win an election.
+enum class Duty { kNone, kHoldsAddress, kLeadsService, kLeadsScheduler };
+
+Duty duty_of(const Context& context, const Node& node) {
+  Duty out = Duty::kNone;
+  for (const auto& [name, status] : node.status.services) {
+    if (status.healthy && status.role == "holder") out = Duty::kHoldsAddress;
+  }
+  for (const fleet::View& view : context.views()) {
+    const fleet::SeenMember* member = view.of(node.id);
+    if (!member || !member->leader || !member->reachable) continue;
+    const catalog::Service* service = context.catalog().service(view.service);
+    if (service && service->schedules) return Duty::kLeadsScheduler;
+    out = Duty::kLeadsService;
+  }
+  return out;
+}
+
+}  // namespace
+
+void put_leaders_last(const Context& context, NodeList& nodes) {
+  if (!context.request().nodes.empty()) return;
+  const auto end = std::ranges::find_if(nodes, [&](const Node* node) {
+    return role_of(context.catalog(), *node) != fleet::Role::kManager && !context.is_member(*node);
+  });
+  std::ranges::stable_sort(nodes.begin(), end, {},
+                           [&](const Node* node) { return duty_of(context, *node); });
+}
+
+}  // namespace clusterctl::plan

@@ -1,0 +1,28 @@
+#!/usr/bin/python
+"""Says whether the machine can boot."""
+
+DOCUMENTATION = r"""
+module: base_boot
+short_description: Look for what would keep the machine from booting
+options:
+  name: {type: str, required: true, description: The name of the node in the message.}
+  lock_wait: {type: int, default: 0, description: Seconds to wait for a program that is installing a kernel. With 0 that kernel is not judged.}
+author: [clusterctl]
+"""
+
+RETURN = r"""
+problem: {description: "the fact clusterctl_boot_problem, or empty", type: dict, returned: always}
+"""
+
+from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
+from ansible.module_utils.base_bootable import boot_problem
+from ansible.module_utils.basic import AnsibleModule
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"name": {"type": "str", "required": True}, "lock_wait": {"type": "int", "default": 0}}, supports_check_mode=True)
+    module.exit_json(changed=False, problem=boot_problem(module, module.params["name"], module.params["lock_wait"]))
+
+
+if __name__ == "__main__":
+    main()
