@@ -124,6 +124,12 @@ causes:
     hint: "no other manager took over the virtual address: check them with clusterctl status, and run journalctl -u clusterctl-ucarp-watchdog on them to see why"
 
   # ---- the scheduler ----------------------------------------------------------------------------
+  - code: job_runs
+    text: "not drained after * s: job * still runs on"
+    hint: "nothing was stopped on {target}: allow more time with --deadline, or give that job the label clusterctl.accept-downtime=true"
+  - code: task_rejected
+    text: "not drained, because the other nodes reject"
+    hint: "give the other nodes what that service needs, or pin it to {target} and accept its downtime"
   - code: drain_blocked
     text: "not drained after * s:"
     hint: "move or stop these tasks of {target}, allow more time with --deadline, or pass --accept-downtime if they have no other place"

@@ -200,6 +200,10 @@ struct Job {
   std::map<std::string, std::string> rendered;
   // The keys of the outages that the cluster had when the job began (verdict_gate.h).
   std::optional<std::set<std::string>> troubles_before;
+  // What worked before its latest batch, as the roles have noted it, and what of that has not come
+  // back (services_gate.h).
+  SharedValue<std::map<std::string, Json>> worked;
+  std::vector<Problem> not_back;
   // The batch whose nodes rolling work has locked (locks.h). A paused job has none.
   std::optional<int> held_batch = 0;
   std::set<std::string> moved;    // the swarm's services whose tasks its drains have moved

@@ -180,6 +180,8 @@ void finding_fields(JsonFields& f, Job& job) {
   f.member_if(!job.freed.empty(), "freed").each(job.freed, problem_row);
   f.unless_empty("troubles", job.troubles_before);
   f.unless_empty("moved", job.moved);
+  f.unless_empty("worked", shared_content(f, job.worked));
+  f.member_if(!job.not_back.empty(), "not_back").each(job.not_back, problem_row);
 }
 
 void add_worker_roles(Job& job) {

@@ -13,6 +13,7 @@
 #include "job/hooks/update.h"
 #include "job/hooks/version_check.h"
 #include "job/outcome.h"
+#include "job/rolling/services_gate.h"
 #include "job/run_hosts.h"
 #include "job/undo.h"
 
@@ -68,6 +69,8 @@ constexpr std::array kResultSteps{
                }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_moves(r.job, r.stage, r.run.result); }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { record_what_works(r.job, r.stage, r.run.result); }},
     ResultStep{
         Moment::kBeforeCommit,
         [](const TakenResult& r) { note_fences(r.stage, r.run.result.complete(), r.outcome); }},

@@ -2,6 +2,8 @@
 
 from typing import Any, Dict, List
 
+from working_double import report_working
+
 
 def services_with_data(playbook: Any, host: str) -> List[str]:
     """The order is data:HOST:SERVICE, and the service's volume is named SERVICE_data."""
@@ -65,5 +67,7 @@ def keep_data(playbook: Any) -> None:
             playbook.failed.add(host)
         elif playbook.admitted(host, peer):
             playbook.events.result(host, delegate=peer)
-    if playbook.given.vars["clusterctl_data_step"] == "hold":
+    holds = playbook.given.vars["clusterctl_data_step"] == "hold"
+    report_working(playbook, holds, not holds)
+    if holds:
         refuse_left_data(playbook, playbook.alive(playbook.targets))

@@ -1,6 +1,7 @@
 """The stand-in's playbooks for labels, patches, a rebalance, and the fetch and rollback of an upgrade."""
 
 from data_double import left_data
+from working_double import report_working
 
 
 def words_of(playbook, order, host):
@@ -86,7 +87,8 @@ def fetch(playbook):
 def patch(playbook):
     playbook.events.play("Patch", playbook.targets)
     hosts = playbook.begin(playbook.targets)
-    playbook.service_task(hosts, "base", "patch", lambda host: True)
+    report_working(playbook, True, not any(updates_of(playbook, host)["needs_reboot"] for host in hosts))
+    playbook.service_task(playbook.alive(hosts), "base", "patch", lambda host: True)
     for host in playbook.alive(hosts):
         playbook.events.fact(host, "clusterctl_report", {"v": 1, "needs_reboot": updates_of(playbook, host)["needs_reboot"]})
 

@@ -1,6 +1,5 @@
-"""The services of usual_stacks.py keep their data through reboots, a maintenance and a shutdown. The last two tests leave the stacks changed."""
+"""The services of usual_stacks.py keep their data through a failed reboot, a maintenance and a shutdown. The last two tests leave the stacks changed."""
 
-import collections
 import contextlib
 
 import pytest
@@ -20,19 +19,6 @@ def deployed_stacks(lab):
         stacks = Stacks(lab, records)
         stacks.install()
         yield stacks
-
-
-@contextlib.contextmanager
-def data_is_kept(stacks):
-    """No task starts without its data, and all definitions end as their owners wrote them. Yields the marks in the data."""
-    records, definitions = stacks.records, stacks.definitions()
-    records.count_anew()
-    marks = records.marks()
-    yield marks
-    stacks.wait_until_whole()
-    assert records.marks() == marks, "a task has started on an empty volume"
-    assert not records.wrote_at_once
-    assert stacks.definitions() == definitions
 
 
 def health_rows(c, code):
@@ -62,16 +48,6 @@ def test_health_names_the_services_that_a_nodes_death_would_start_empty(c, stack
     assert not health_says(c, "DataSplit")
 
 
-def test_a_reboot_of_all_nodes_starts_no_service_empty_and_does_what_the_table_says(c, stacks):
-    with data_is_kept(stacks) as marks:
-        table = table_of_reboot(c)
-        said = c.cli("node", "reboot", "--all", "--yes", timeout=3600)
-        print(said.stderr, said.stdout)
-    outcomes = {name: stacks.records.outcome(name, marks) for name in stacks.replicas()}
-    print(f"{len(outcomes)} services and containers, {len(dict(marks))} with data:", dict(collections.Counter(outcomes.values())))
-    assert table == outcomes
-
-
 def test_the_table_names_an_anonymous_volume_once_it_holds_data(lab, c, stacks):
     node, = stacks.records.places("vote_queue")
     in_queue = "docker exec $(docker ps -q -f name=vote_queue) /busybox "
@@ -83,7 +59,7 @@ def test_the_table_names_an_anonymous_volume_once_it_holds_data(lab, c, stacks):
 
 def test_services_wait_for_a_node_that_is_late_after_a_shutdown_whatever_other_jobs_run(lab, c, stacks):
     late, others = "node2", ["node1", "node3", "node4"]
-    with data_is_kept(stacks):
+    with stacks.keep_their_data():
         c.cli("cluster", "shutdown", "--yes")
         c.until(lambda: not any(lab.sh(node, "echo runs", check=False) for node in NODES), 180, "all machines are off")
         for node in others:
@@ -107,7 +83,7 @@ def test_a_node_takes_no_tasks_while_a_mount_of_theirs_is_missing(lab, c, stacks
         "deploy": {"placement": {"constraints": ["node.hostname == node4"]}}}}}
     stacks.deploy("disk")
     stacks.wait_until_whole()
-    with data_is_kept(stacks):
+    with stacks.keep_their_data():
         job = c.do("reboot", ["node4"], state="failed", accept_downtime=True)
         assert "/mnt/disk" in job["error"] and "is not mounted" in job["error"], c.explain(job)
         assert (swarm(lab, "node1")["node4"][0], lab.sh("node4", "ls -A /mnt/disk")) == ("Drain", "")

@@ -1,10 +1,13 @@
-"""Thirty services with the shapes of public stacks, and a plain container, for three managers and a worker. The stack files are in stacks/.
+"""Thirty-three services with the shapes of public stacks, and a plain container, for three managers and a worker. The stack files are in stacks/.
 
-The four services that only one node can run accept their downtime by a label. The files say nothing else to clusterctl.
+The five services whose constraints allow only one node accept their downtime by a label. The files say nothing else to clusterctl.
 One idle program stands in for all applications. It marks the folder WRITES at its first start, and exits whenever the service NEEDS does not answer.
+It also exits at its first CRASHES starts, and if its folder has the file `broken`.
 It prints what it does and which mark it finds, and its engine sends those lines to the test by syslog.
 """
 
+import collections
+import contextlib
 import json
 import pathlib
 import re
@@ -16,6 +19,7 @@ import yaml
 
 from onlookers import Onlooker
 from slow_services import busybox_with
+from stack_clients import PAGES
 
 NODES = ["node1", "node2", "node3", "node4"]
 FILES = sorted(pathlib.Path(__file__).with_name("stacks").glob("*.yml"))
@@ -29,6 +33,7 @@ if [ -n "$WRITES" ]; then
   /busybox ln -s "$(/busybox cat /proc/sys/kernel/random/uuid)" "$WRITES/mark" 2>/dev/null
   mark=$(/busybox readlink "$WRITES/mark")
   /busybox date >>"$WRITES/starts"
+  [ ! -e "$WRITES/broken" ] && [ "$(/busybox wc -l <"$WRITES/starts")" -gt "${CRASHES:-0}" ] || exit 1
 fi
 /busybox httpd -h /www
 echo "started $mark"
@@ -61,7 +66,8 @@ class Records(Onlooker):
         self.socket.settimeout(0.2)
         self.log_options = {"syslog-address": "udp://%s:%d" % self.socket.getsockname(), "tag": "{{.Name}}"}
         self.nodes = {lab.address(node): node for node in NODES}
-        self.running, self.runs, self.interrupted, self.wrote_at_once = {}, [], set(), set()
+        self.running, self.runs, self.interrupted, self.wrote_at_once = {}, [], {}, set()
+        self.gaps = collections.defaultdict(list)  # the seconds of each time without a task; `interrupted` has the start of the last
 
     def __exit__(self, *error):
         super().__exit__(*error)
@@ -80,13 +86,16 @@ class Records(Onlooker):
         if event == "started":
             if mark and any((run.service, run.mark) == (service, mark) for run in self.running.values()):
                 self.wrote_at_once.add(service)
+            if service in self.interrupted and not self.places(service):
+                self.gaps[service].append(round(time.monotonic() - self.interrupted[service]))
             self.running[container] = Run(service, slot, self.nodes[address], mark)
             self.runs.append(self.running[container])
         elif self.running.pop(container, None) and not self.places(service):
-            self.interrupted.add(service)
+            self.interrupted[service] = time.monotonic()
 
     def count_anew(self):
-        self.runs, self.interrupted, self.wrote_at_once = list(self.running.values()), set(), set()
+        self.runs, self.interrupted, self.wrote_at_once = list(self.running.values()), {}, set()
+        self.gaps.clear()
 
     def places(self, service):
         return sorted(run.node for run in list(self.running.values()) if run.service == service)
@@ -113,6 +122,7 @@ class Stacks:
         stack = json.loads(json.dumps(self.stacks[name]))
         for service in stack["services"].values():
             service["logging"] = {"driver": "syslog", "options": self.records.log_options}
+            service["dns"] = "127.0.0.1"  # The name of a service that is down is not asked for outside.
             service.setdefault("deploy", {})["endpoint_mode"] = "dnsrr"
             service["deploy"].setdefault("labels", {})["release"] = self.release
         self.lab.feed("node1", f"IMAGE={IMAGE} IMAGE_WITH_VOLUME={IMAGE_WITH_VOLUME} docker stack deploy --resolve-image never -c - {name}",
@@ -120,21 +130,25 @@ class Stacks:
 
     def install(self):
         """Deploys everything twice, which gives each service a version to roll back to."""
-        archive = busybox_with({"serve": PROGRAM, "www/index.html": "hello\n"})
+        archive = busybox_with({"serve": PROGRAM, "www/index.html": "hello\n", **PAGES})
         for node in NODES:
             self.lab.feed(node, f"""mkdir -p /srv/alerts && docker import -c 'CMD ["/serve"]' - {IMAGE}""", archive)
             self.lab.feed(node, f"""docker import -c 'CMD ["/serve"]' -c 'VOLUME /data' - {IMAGE_WITH_VOLUME}""", archive)
         self.lab.sh("node1", "docker node update --label-add certificates=true node1; docker network create -d overlay --attachable plain")
         options = " ".join(f"--log-opt '{key}={value}'" for key, value in self.records.log_options.items())
         self.lab.sh("node2", f"docker run -d --name {CONTAINER} --restart always --network plain --log-driver syslog {options} {IMAGE}")
+        self.lab.sh("node4", f"docker tag {IMAGE} {IMAGE}-local")
+        self.set_availability("pause", "node1", "node2", "node3")
+        self.deploy("chores")
+        self.wait_until_whole("chores")
         # Two services share a volume only if they run on the same node.
-        self.set_availability("pause", "node1", "node3")
+        self.set_availability("active", "node2")
         self.deploy("chat")
         self.wait_until_whole("chat")
         self.set_availability("active", "node1", "node3")
         for release in ("1", "2"):
             self.release = release
-            for name in self.stacks:
+            for name in sorted(self.stacks, key="proxy".__eq__):  # It joins the networks of the others.
                 self.deploy(name)
             self.wait_until_whole()
 
@@ -149,6 +163,7 @@ class Stacks:
                 deploy = service.get("deploy", {})
                 nodes = len(NODES) - ("node.role == manager" in deploy.get("placement", {}).get("constraints", []))
                 found[f"{stack_name}_{name}"] = nodes if deploy.get("mode") == "global" else deploy.get("replicas", 1)
+        del found["chores_hourly"]  # It hardly ever runs.
         return found
 
     def incomplete(self, prefix):
@@ -162,6 +177,18 @@ class Stacks:
         while names := self.incomplete(prefix):
             assert time.monotonic() < end, (names, self.lab.sh("node1", "docker service ps --no-trunc " + " ".join(names), check=False))
             time.sleep(2)
+
+    @contextlib.contextmanager
+    def keep_their_data(self):
+        """No task starts without its data, and all definitions end as their owners wrote them. Yields the marks in the data."""
+        definitions = self.definitions()
+        self.records.count_anew()
+        marks = self.records.marks()
+        yield marks
+        self.wait_until_whole()
+        assert self.records.marks() == marks, f"tasks have started on an empty volume: {self.records.marks() - marks}"
+        assert not self.records.wrote_at_once
+        assert self.definitions() == definitions, {name: now for name, now in self.definitions().items() if now != definitions.get(name)}
 
     def definitions(self):
         """Returns the definition of each service, and of each node with its labels."""

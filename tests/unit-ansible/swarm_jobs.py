@@ -7,6 +7,7 @@ from ansible.module_utils.swarm_aftermath import Aftermath
 from ansible.module_utils.swarm_evacuation import Evacuation
 from ansible.module_utils.swarm_rebalance import Rebalance
 from ansible.module_utils.swarm_shutdown import Shutdown
+from ansible.module_utils.swarm_working import Working
 
 
 def members(nodes):
@@ -17,8 +18,8 @@ def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
     """Calls a step as tasks/move.yml does, until it has no more containers to stop. `tune` returns its failures."""
     params = {"members": members(nodes), "state": {}, "wait": 600, "strict": False, "abrupt": False,
               "change_services": False, "accept_downtime": False, "returns": False, "stranded": [], "services": [], "to": [], "host": "a",
-              "reported": None, "untuned": [], "tuning_failures": [], **options}
-    mover = {"evacuate": Evacuation, "account": Aftermath}.get(step, Rebalance)
+              "reported": None, "untuned": [], "tuning_failures": [], "worked": {}, "undrained": False, "patience": 90, "awaits": {}, **options}
+    mover = {"evacuate": Evacuation, "account": Aftermath, "note": Working, "compare": Working}.get(step, Rebalance)
     for _call in range(100):
         result = json.loads(json.dumps(getattr(mover(swarm, params), step)()))
         if "stop" not in result:

@@ -90,7 +90,7 @@ class Swarm:
     def stop(self, task_id, error="task: non-zero exit (143)"):
         task, = (one for one in self.tasks if one["ID"] == task_id)
         self.end(task, "failed", error)
-        self.add_task(self.services[task["ServiceID"]], task["Slot"])
+        self.restart(task)
         self.count()
 
     def workloads(self):
@@ -152,6 +152,9 @@ class Swarm:
     def end(self, task, state="shutdown", error="", desired="shutdown"):
         task.update(DesiredState=desired, Status={"State": state, "Err": error}, UpdatedAt=self.clock.stamp())
 
+    def restart(self, task):
+        self.add_task(self.services[task["ServiceID"]], task["Slot"])
+
     def fits(self, template, node):
         return all(satisfies(self.nodes[node], one) for one in at(template, "Placement.Constraints") or [])
 
@@ -171,7 +174,7 @@ class Swarm:
                 if task["NodeID"] and self.has_left(task["NodeID"]):
                     self.end(task)
                     if task["Slot"]:
-                        self.add_task(service, task["Slot"])
+                        self.restart(task)
             if "Replicated" in service["Spec"]["Mode"]:
                 self.scale(service)
                 self.update(service)

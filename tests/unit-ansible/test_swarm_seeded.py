@@ -6,7 +6,7 @@ import random
 
 import pytest
 from data_world import NFS, DataSwarm, bind, volume
-from swarm_jobs import call, put_back, table, take_out, whole_cluster
+from swarm_jobs import call, members, put_back, table, take_out, whole_cluster
 from swarm_world import Killed
 
 from ansible.module_utils.clusterctl_problem import Problem
@@ -52,14 +52,17 @@ def test_a_drain_and_a_rebalance_do_what_the_table_has_said_and_return_each_defi
     draw = random.Random(seed)
     swarm, specs = random_swarm(draw, monkeypatch)
     nodes, options = " ".join(draw.sample(NODES.split(), draw.choice([1, 1, 2]))), {"change_services": draw.random() < 0.2}
+    options["due"] = members(min(set(NODES.split()) - set(nodes.split())))
     rows, before = table(swarm, nodes, **options), {service.name: service for service in swarm.workloads()}
     if any(row["refused"] for row in rows.values()):
         with pytest.raises(Problem):
             take_out(swarm, nodes, **options)
         swarm.assert_as_deployed(*specs.values())
         return
+    worked = call(swarm, "note", nodes)["worked"]
     take_out(swarm, nodes, **options)
     put_back(swarm, nodes)
+    assert call(swarm, "compare", nodes, worked=worked)["not_back"] == []
     for name, row in rows.items():
         fewest, service = min(swarm.running[name]), before[name]
         if row["outcome"] != "loses_data":

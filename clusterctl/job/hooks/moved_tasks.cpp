@@ -1,6 +1,7 @@
 #include "job/hooks/moved_tasks.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/strings.h"
 #include "job/hooks/shutdown.h"
@@ -28,16 +29,39 @@ std::shared_ptr<const Job> start_of_maintenance(const JobEnvironment& environmen
   return environment.current(node->second.status.maintenance->job);
 }
 
-const Json* report_of_drain(const Job& job, const std::string& id) {
+bool leaves(const plan::Stage& stage) {
+  return drains(stage) || plan::holds_services(stage);
+}
+
+bool leaves_or_returns(const plan::Stage& stage) {
+  return !stage.availability.empty() || type_of(stage).ties_services;
+}
+
+// Returns true if the stage `back` ends the drain or the hold that `out` has begun.
+bool reverses(const plan::Stage& back, const plan::Stage& out) {
+  return type_of(back).ties_services ? plan::holds_services(out) : drains(out);
+}
+
+const Json* report_of_departure(const Job& job, const plan::Stage& back, const std::string& id) {
   for (const StageStatus& s : job.live_stages()) {
     const auto report = s.reports.find(id);
-    if (report != s.reports.end() && drains(s.def)) return &report->second;
+    if (report != s.reports.end() && reverses(back, s.def)) return &report->second;
   }
   return nullptr;
 }
 
 bool has_something_to_bring_back(const Json& report) {
-  return !report.value("awaits", Json()).empty() || !report.value("containers", Json()).empty();
+  return std::ranges::any_of(std::array{"awaits", "containers", "answered"},
+                             [&](const char* key) { return !report.value(key, Json()).empty(); });
+}
+
+// Returns the job that has taken the node out of service, if that is not this one.
+std::shared_ptr<const Job> earlier_job(const JobEnvironment& environment, const Job& job,
+                                       const std::string& id) {
+  if (ends_maintenance(job)) return start_of_maintenance(environment, id);
+  const NodeOutcome* n = job.outcome(id);
+  const bool resumes = n && n->was_out && !job.continuation.order.empty();
+  return resumes ? environment.current(job.continuation.continues) : nullptr;
 }
 
 // Returns true if the job or a later one is meant to put the drained nodes back into service.
@@ -49,8 +73,9 @@ bool may_restart_nodes(const Job& job) {
 Json departures(const JobEnvironment& environment, const Job& job, const StageStatus& stage) {
   Json out = Json::object();
   for (const std::string& id : stage.nodes) {
-    const auto earlier = ends_maintenance(job) ? start_of_maintenance(environment, id) : nullptr;
-    const Json* report = report_of_drain(earlier ? *earlier : job, id);
+    const auto earlier = earlier_job(environment, job, id);
+    const Json* report = earlier ? report_of_departure(*earlier, stage.def, id) : nullptr;
+    if (!report) report = report_of_departure(job, stage.def, id);
     const NodeOutcome* n = job.outcome(id);
     if (report && n) out[n->name] = *report;
   }
@@ -142,22 +167,24 @@ void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result
   if (const plan::StageType& type = type_of(stage.def);
       type.spreads || type.moves_data || type.ties_services) {
     for (const auto& [id, report] : stage.reports) add_task_warnings(job, report, "");
-    stage.reports.clear();
+    if (!type.ties_services) stage.reports.clear();
   }
-  if (stage.def.availability.empty()) return;
+  if (!leaves_or_returns(stage.def)) return;
   record_drain_warnings(job, stage, result);
   for (auto& [id, report] : stage.reports) {
     for (std::string& name : get_strings(report, "moved").value_or(std::vector<std::string>())) {
       if (job.moved.size() < kMostMovedServices) job.moved.insert(std::move(name));
     }
     report.erase("moved");
+    report.erase("warnings");
   }
   // A job keeps a report only until its node is back.
   std::erase_if(stage.reports, [&](const auto& entry) {
-    return !drains(stage.def) || !has_something_to_bring_back(entry.second);
+    return !leaves(stage.def) || !has_something_to_bring_back(entry.second);
   });
   for (const StageStatus& earlier : job.live_stages()) {
-    if (!stage.def.restores || earlier.reports.empty() || !drains(earlier.def)) continue;
+    if (!stage.def.restores || earlier.reports.empty() || !reverses(stage.def, earlier.def))
+      continue;
     auto& reports = job.stages.edit(job.index_of(earlier)).reports;
     for (const std::string& id : stage.nodes) reports.erase(id);
   }
@@ -169,10 +196,11 @@ Json variables_of_moves(const JobEnvironment& environment, const Job& job,
   if (job.request.abrupt && drains(stage.def)) out["clusterctl_abrupt"] = true;
   if (job.request.change_services && (drains(stage.def) || type_of(stage.def).spreads))
     out["clusterctl_change_services"] = true;
-  if (stage.def.availability.empty() || stage.added_to_undo || !may_restart_nodes(job)) return out;
+  if (!leaves_or_returns(stage.def) || stage.added_to_undo || !may_restart_nodes(job)) return out;
   const bool enters = plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kEnter;
   if (!enters && !ends_maintenance(job)) out["clusterctl_job_returns"] = true;
-  if (drains(stage.def)) {
+  if (leaves(stage.def)) {
+    out["clusterctl_coming_back"] = Json::array();
     const auto fleet = environment.fleet();
     for (const std::string& id : stage.nodes) {
       const auto node = fleet->nodes.find(id);

@@ -16,7 +16,7 @@ class ActionModule(DirectAction):
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         """A module can report nothing while it runs. So it returns when it has news, and is called again."""
         call = calls[0]
-        if call.arguments.get("op") not in ("evacuate", "rebalance") or internals.missing():
+        if call.arguments.get("op") not in ("evacuate", "rebalance", "note", "compare") or internals.missing():
             return super().call_on_node(calls, variables)
         arguments = dict(call.arguments, reported={})
         changes: List[str] = []

@@ -8,20 +8,26 @@ description:
   - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends there.
   - C(tune_ipvs) lets the clients that enter at this node reach another task after such a stop on any node.
   - C(list) returns the running containers that belong to no service.
-  - C(resume) starts those of O(containers) that their restart policy should have started, and names the others that do not run.
+  - C(resume) starts those of O(containers) that a restart has stopped, if that is safe, and names the others that do not run.
+  - C(compare) waits until those that worked before work again.
   - C(note) and C(resume_noted) do the same across a shutdown, and keep the list on the node.
 options:
-  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, note, resume_noted]}
+  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, compare, note, resume_noted]}
   tasks: {description: "The tasks, as C({id, name, balanced}).", type: list, elements: dict, default: []}
   containers: {description: The result of C(list)., type: list, elements: dict, default: []}
   attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default: false}
+  awaited: {description: The step C(compare) follows., type: bool, default: false}
+  host: {description: The name of this node (compare)., type: str, default: ""}
+  wait: {description: Seconds that a container may take to work (compare)., type: int, default: 90}
   socket: {description: The engine's socket., type: path, default: /var/run/docker.sock}
 author: [clusterctl]
 """
 
 RETURN = r"""
-containers: {description: "the containers, as C({id, name})", type: list, elements: dict, returned: by list}
+containers: {description: "the containers, as C({id, name, works, fleeting})", type: list, elements: dict, returned: by list}
 findings: {description: warnings about containers that do not run, type: list, elements: dict, returned: by resume}
+not_back: {description: findings about containers that do not work again, type: list, elements: dict, returned: by compare}
+missing: {description: those containers, type: list, elements: dict, returned: by compare}
 """
 
 import concurrent.futures
@@ -33,13 +39,14 @@ import time
 from typing import Any, Dict, List
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
-from ansible.module_utils.clusterctl_placement import at, listing
+from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm_ipvs import sandboxes_of, tune
+from ansible.module_utils.swarm_plain import await_plain, list_plain, resume_plain
 
 Item = Dict[str, Any]
 
@@ -48,8 +55,6 @@ QUIET_SECONDS = 2  # Swarm waits as long after it has taken a task out of its lo
 HOLD = ["INPUT", "!", "-i", "lo", "-p", "tcp", "--syn", "-j", "DROP"]
 LISTENING = "0A"
 OPEN = ("01", "03", "04", "08", "09")  # Data may still be on its way in these states of TCP.
-MOST_CONTAINERS = 200
-NETWORK_PATIENCE = 60  # seconds
 NOTE = "/var/lib/clusterctl-node/containers.json"
 
 
@@ -114,48 +119,15 @@ def tune_ipvs(module: Any, _engine: Engine) -> Item:
 
 
 def list_containers(_module: Any, engine: Engine) -> Item:
-    plain = [one for one in engine.get("/containers/json") if TASK_LABEL not in (one.get("Labels") or {}) and not is_probe(one)]
-    return {"containers": [{"id": one["Id"][:12], "name": one["Names"][0].lstrip("/")} for one in plain[:MOST_CONTAINERS]]}
-
-
-def start(engine: Engine, container_id: str, until: float) -> str:
-    """Returns the error, or "". An overlay network is not found while the engine's own attempt from the boot still waits for it."""
-    while True:
-        try:
-            engine.post("/containers/%s/start" % container_id, timeout=90)
-            return ""
-        except EngineError as error:
-            if "network" not in str(error) or time.monotonic() >= until:
-                return str(error)
-        time.sleep(2)
-
-
-def why_not_running(engine: Engine, container: Item, attended: bool, until: float, changes: List[str]) -> str:
-    """The engine cannot start a container on an overlay network while its node is drained, and does not try again."""
-    try:
-        found = engine.get("/containers/%s/json" % container["name"])
-    except EngineError as error:
-        return "it was removed" if error.status == 404 else str(error)
-    policy = at(found, "HostConfig.RestartPolicy.Name")
-    if at(found, "State.Running"):
-        return ""
-    if policy not in ("always", "unless-stopped"):
-        return "its restart policy does not start it"
-    if attended and not at(found, "State.Error"):
-        return "it was stopped"
-    problem = start(engine, found["Id"], until)
-    changes += [] if problem else ["started the container " + container["name"]]
-    return problem
+    return {"containers": list_plain(engine)}
 
 
 def resume(module: Any, engine: Engine) -> Item:
-    changes: List[str] = []
-    until = time.monotonic() + NETWORK_PATIENCE
-    reasons = [(one["name"], why_not_running(engine, one, module.params["attended"], until, changes)) for one in module.params["containers"]]
-    stopped = ["%s (%s)" % pair for pair in reasons if pair[1]]
-    finding = {"code": "containers_stopped", "message": "containers that ran before the work do not run: " + listing(stopped),
-               "hint": "start those that you need with docker start on the node"}
-    return {"changed": bool(changes), "changes": changes, "findings": [finding] if stopped else []}
+    return dict(resume_plain(engine, module.params["containers"], module.params["attended"], module.params["awaited"]))
+
+
+def compare(module: Any, engine: Engine) -> Item:
+    return dict(await_plain(engine, module.params["containers"], module.params["host"], module.params["wait"]))
 
 
 def note(module: Any, engine: Engine) -> Item:
@@ -174,12 +146,15 @@ def resume_noted(module: Any, engine: Engine) -> Item:
 
 
 def main() -> None:
-    steps = {"stop": stop, "tune_ipvs": tune_ipvs, "list": list_containers, "resume": resume, "note": note, "resume_noted": resume_noted}
+    steps = {"stop": stop, "tune_ipvs": tune_ipvs, "list": list_containers, "resume": resume, "compare": compare, "note": note, "resume_noted": resume_noted}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(steps)},
         "tasks": {"type": "list", "elements": "dict", "default": []},
         "containers": {"type": "list", "elements": "dict", "default": []},
         "attended": {"type": "bool", "default": False},
+        "awaited": {"type": "bool", "default": False},
+        "host": {"type": "str", "default": ""},
+        "wait": {"type": "int", "default": 90},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},
     })
     try:

@@ -6,15 +6,17 @@ module: swarm_storage
 short_description: Describe and check the mounts of a node's containers
 description:
   - C(read) changes nothing. C(before_drain) also remembers the mount points, and C(remember) does only that.
+  - C(survey) and C(before_drain) add the images and paths that other nodes may lack, as C(needs). C(read) says which of O(needs) this one C(lacks).
   - C(check) returns a C(problem) if one of those mount points is missing.
 options:
-  op: {description: The step., type: str, required: true, choices: [read, before_drain, remember, check]}
+  op: {description: The step., type: str, required: true, choices: [read, survey, before_drain, remember, check]}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  needs: {description: What the tasks of other nodes need., type: list, elements: str, default: []}
 author: [clusterctl]
 """
 
 RETURN = r"""
-storage: {description: the answer of read_storage in module_utils, type: dict, returned: by read and before_drain}
+storage: {description: the answer of read_storage in module_utils, type: dict, returned: "by read, survey and before_drain"}
 node_id: {description: the id of this member, type: str, returned: with C(storage)}
 problem: {description: "why the node must take no tasks, or empty", type: str, returned: by check}
 """
@@ -27,6 +29,7 @@ from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm_mount_points import missing_mounts, remember
+from ansible.module_utils.swarm_needs import lacking, read_needs
 from ansible.module_utils.swarm_storage import read_storage
 
 
@@ -36,15 +39,20 @@ def answer(module: Any, step: str) -> Dict[str, Any]:
         return {"problem": problem, "msg": problem}
     if show(module, "docker.service")[0].get("ActiveState") != "active":  # A connection would start it.
         raise EngineError("docker.service is stopped")
-    engine = Engine(timeout=8 if step == "read" else 30)
+    engine = Engine(timeout=8 if step in ("read", "survey") else 30)
     storage = read_storage(engine)
-    if step != "read":
+    if step in ("survey", "before_drain"):
+        storage["needs"] = read_needs(engine)
+    if module.params["needs"]:
+        storage["lacks"] = lacking(engine, module.params["needs"])
+    if step in ("before_drain", "remember"):
         remember(storage["mount_points"])
     return {} if step == "remember" else {"storage": storage, "node_id": at(engine.info(), "Swarm.NodeID") or ""}
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"op": {"type": "str", "required": True, "choices": ["read", "before_drain", "remember", "check"]},
+    module = AnsibleModule(argument_spec={"op": {"type": "str", "required": True, "choices": ["read", "survey", "before_drain", "remember", "check"]},
+                                          "needs": {"type": "list", "elements": "str", "default": []},
                                           "leave_data": {"type": "list", "elements": "str", "default": []}})
     try:
         module.exit_json(changed=False, **answer(module, module.params["op"]))

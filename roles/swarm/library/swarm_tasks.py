@@ -8,9 +8,10 @@ description:
   - C(evacuate) empties and drains O(members), and C(rebalance) spreads replicas. Both return early with C(stop) if containers have to be stopped on
     their nodes, and are then called again with their C(state). Before the first stop of a task behind a load balancer, they also return C(tune).
   - C(account) tells what a drain has done to the services, and C(await_return) waits for the tasks that come back with a node.
+  - C(note) returns which services work before a batch, and C(compare) waits until they work again.
   - C(predict) tells what C(rebalance) would move. C(undo) takes back all temporary changes of services.
 options:
-  op: {description: The step., type: str, required: true, choices: [evacuate, account, await_return, rebalance, predict, undo]}
+  op: {description: The step., type: str, required: true, choices: [evacuate, account, await_return, note, compare, rebalance, predict, undo]}
   members: {description: "The nodes, as C({name, addr, ids}). A rebalance stops containers only on these.", type: list, elements: dict, default: []}
   state: {description: The state that the previous call has returned., type: dict, default: {}}
   untuned: {description: The hosts whose load balancers may need tuning., type: list, elements: str, default: []}
@@ -25,6 +26,11 @@ options:
   storage: {description: "What the nodes have said about their mounts, by member id.", type: dict, default: {}}
   returns: {description: The job puts the nodes back into service (account)., type: bool, default: false}
   awaits: {description: The result of C(account) for this node (await_return)., type: dict, default: {}}
+  worked: {description: The last result of C(note) or C(compare)., type: dict, default: {}}
+  undrained: {description: The nodes restart under their tasks (note)., type: bool, default: false}
+  patience: {description: "Seconds to wait while no task is on its way (note, compare).", type: int, default: 90}
+  due: {description: "The nodes that the job will drain later, like O(members).", type: list, elements: dict, default: []}
+  ports: {description: The ports that answer at the virtual address., type: list, elements: int, default: []}
   services: {description: Only the services with these names are spread., type: list, elements: str, default: []}
   to: {description: Only these members gain tasks., type: list, elements: str, default: []}
   host: {description: The host under whose name a rebalance reports its progress., type: str, default: ""}
@@ -45,6 +51,8 @@ trouble: {description: why the rebalance was not done in time, type: str, return
 notices: {description: what has moved, type: list, elements: dict, returned: by rebalance}
 hosts: {description: "C(warnings), C(moved) and C(awaits) of each host", type: dict, returned: by account}
 warnings_about_services: {description: the services that were down or are not back, type: list, elements: dict, returned: by await_return}
+worked: {description: the note (module_utils/swarm_working.py), type: dict, returned: by note and compare}
+not_back: {description: the services that do not work again, type: list, elements: dict, returned: by note and compare}
 prediction: {description: the fact clusterctl_rebalance_findings, type: dict, returned: by predict}
 """
 
@@ -54,8 +62,10 @@ from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.swarm_aftermath import Aftermath
 from ansible.module_utils.swarm_evacuation import Evacuation
 from ansible.module_utils.swarm_rebalance import Rebalance
+from ansible.module_utils.swarm_working import Working
 
-STEPS = {"evacuate": Evacuation, "account": Aftermath, "await_return": Aftermath, "rebalance": Rebalance, "predict": Rebalance, "undo": Rebalance}
+STEPS = {"evacuate": Evacuation, "account": Aftermath, "await_return": Aftermath, "rebalance": Rebalance, "predict": Rebalance, "undo": Rebalance,
+         "note": Working, "compare": Working}
 FLAG = {"type": "bool", "default": False}
 NAMES = {"type": "list", "elements": "str", "default": []}
 ARGUMENTS = {
@@ -63,11 +73,15 @@ ARGUMENTS = {
     "members": {"type": "list", "elements": "dict", "default": []},
     "state": {"type": "dict", "default": {}},
     "wait": {"type": "int", "default": 600},
-    "strict": FLAG, "abrupt": FLAG, "change_services": FLAG, "accept_downtime": FLAG, "returns": FLAG,
+    "strict": FLAG, "abrupt": FLAG, "change_services": FLAG, "accept_downtime": FLAG, "returns": FLAG, "undrained": FLAG,
     "stranded": NAMES, "services": NAMES, "to": NAMES, "untuned": NAMES, "tuning_failures": NAMES,
     "leave_data": NAMES,
     "storage": {"type": "dict", "default": {}},
     "awaits": {"type": "dict", "default": {}},
+    "worked": {"type": "dict", "default": {}},
+    "patience": {"type": "int", "default": 90},
+    "due": {"type": "list", "elements": "dict", "default": []},
+    "ports": {"type": "list", "elements": "int", "default": []},
     "host": {"type": "str", "default": ""},
     "reported": {"type": "dict"},
     "socket": {"type": "path", "default": "/var/run/docker.sock"},

@@ -38,7 +38,7 @@ argument_specs:
       swarm_wait:
         type: int
         default: 90
-        description: Seconds to wait for each step when a node joins or leaves.
+        description: Seconds to wait for each step when a node joins or leaves, and for a service or container that keeps failing after a batch.
       swarm_verify_wait:
         type: int
         default: 30
@@ -46,7 +46,7 @@ argument_specs:
       swarm_drain_wait:
         type: int
         default: 600
-        description: Seconds that a drain or a rebalance waits for each task to move. C(--deadline) limits the whole drain instead.
+        description: Seconds that a drain or a rebalance waits for each task to move, and a batch for its tasks to start. C(--deadline) limits the whole drain instead.
       swarm_unlock_key:
         type: str
         default: ""
@@ -98,6 +98,12 @@ argument_specs:
     options: *options
   keep_data:
     short_description: Keep the services with their data while the node restarts without a drain, or end that
+    options: *options
+  note:
+    short_description: Note which services and containers work before a batch
+    options: *options
+  return:
+    short_description: Wait until they work again, and report those that do not
     options: *options
   before_restart:
     short_description: "Read-only: report a manager that would come back locked"

@@ -11,9 +11,14 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
-from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of
+from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of, state_of
+from ansible.module_utils.swarm_destinations import why_rejected
 from ansible.module_utils.swarm_foresight import foresee
+from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_mover import pause_after
+from ansible.module_utils.swarm_revival import revive_drained
+from ansible.module_utils.swarm_service import services_of
+from ansible.module_utils.swarm_waits import FORGOTTEN_SECONDS
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
 RESTART_SECONDS = 3 * 3600  # for so long, other jobs leave the wait for a node that restarts without a drain
@@ -73,6 +78,8 @@ class Scheduler(Manager):
         if self.listed()["availability"] != wanted:
             self.set_spec(entry["id"], Availability=wanted)
         if wanted != "drain" and not self.check:
+            if entry["availability"] == "drain":
+                revive_drained(waits, entry["id"])
             waits.settle([entry["id"]], self.params["wait"])
         now = entry if self.check else self.listed()
         return {"before": entry["availability"], "availability": now["availability"], "slots": slots, "notices": waits.warnings}
@@ -86,8 +93,11 @@ class Scheduler(Manager):
         elif returns:
             waits.call_back(node)
         # A paused node would not take back the tasks that wait for it.
-        if (entry["availability"], wanted) == ("drain", "pause") and returns and any(node in one.wait.get("for", []) for one in waits.read().services):
+        if (entry["availability"], wanted) != ("drain", "pause") or not returns:
+            return
+        if self.params.get("stranded") or any(node in one.wait.get("for", []) for one in waits.read().services):
             self.set_spec(node, Availability="active")
+            time.sleep(FORGOTTEN_SECONDS)
             waits.settle([node], self.params["wait"])
 
     def hold(self) -> dict:
@@ -119,7 +129,14 @@ class Scheduler(Manager):
         tasks += [t for t in here if t["ID"] not in known]
         ill = self.params.get("ill", [])
         tasks = [t for t in tasks if slot_of(t) not in ill or (t.get("NodeID") == entry["id"] and is_live(t))]
+        if any(state_of(task) == "rejected" for task in tasks):
+            self.give_up_if_rejected(entry["id"], services_of(list(services.values()), tasks, {entry["id"]}))
         return blockers(entry, tasks, services, self.params["slots"], self.params.get("stranded", []), self.params.get("accept_downtime", False))
+
+    def give_up_if_rejected(self, node: str, services: list) -> None:
+        rule = Rule(self.nodes(), services)
+        for message in filter(None, (why_rejected(rule, service, {node}, self.params["slots"]) for service in services)):
+            raise Problem(message)
 
     def vacate(self):
         """Waits until nothing is left. With `reported` it returns earlier, once what is left differs from that."""

@@ -83,6 +83,14 @@ def progress_of(replacement: dict, slot: list, node_id: str) -> str:
     return "is %s: %s" % (state, reason) if reason not in ("", state) else "is " + state
 
 
+def rejection(slot: list, others: int) -> str:
+    """Returns why waiting cannot help the slot, or "". `others` counts the nodes that may run it; swarm tries one five times before the next."""
+    ended = [task for task in slot if state_of(task) not in LIVE + ("new", "pending")][-3:]
+    if len(ended) < 3 or state_of(slot[-1]) in ("starting", "running") or any(state_of(task) != "rejected" for task in ended):
+        return ""
+    return reason_of(ended[-1]) if len({task.get("NodeID") for task in ended}) >= min(2, others) else ""
+
+
 def blockers(node, tasks, services, slots, stranded=(), accepted=False):
     """One line for each task that still runs on the node, and for each replica that left it and does not run elsewhere.
 
@@ -94,6 +102,8 @@ def blockers(node, tasks, services, slots, stranded=(), accepted=False):
     for task in tasks:
         if task.get("NodeID") != node["id"] or not is_live(task):
             continue
+        if task.get("DesiredState") in ("ready", "complete"):
+            continue  # Swarm stops neither a task that waits out its restart delay, nor a job that accepts an interruption.
         if node["state"] == "down" and task.get("DesiredState") not in WANTED:
             continue  # The scheduler has given it up, and a node that is down never reports its end.
         occupied.add(slot_of(task))

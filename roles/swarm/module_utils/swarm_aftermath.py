@@ -50,7 +50,7 @@ class Aftermath(Mover):
         if "down" in before and returns:
             down = {"code": "interrupted", "message": "%s has no running task until a node can run it again" % service.name, "hint": ""}
             return [] if self.params["returns"] else [down]
-        if not returns and len(service.healthy) < min(before["ran"] - len(before["ill"]), service.wanted):
+        if not returns and not self.params["returns"] and len(service.healthy) < min(before["ran"] - len(before["ill"]), service.wanted):
             return [shortage(service, "runs %d of %d tasks after the drain" % (len(service.healthy), service.wanted))]
         return []
 

@@ -24,6 +24,7 @@ def kept_off(service: Service, nodes: List[str], at_once: int) -> Item:
     spec = copy.deepcopy(service.spec)
     update = {"Parallelism": at_once, "FailureAction": "pause", "Monitor": 5 * 10 ** 9, "MaxFailureRatio": 0,
               "Order": "start-first" if service.starts_first else "stop-first"}
+    update.update({"Delay": int(service.update_delay * 1e9)} if service.update_delay and at_once else {})
     record = {"nodes": nodes, "update": [spec.get("UpdateConfig"), update], "placement": "Placement" in spec["TaskTemplate"]}
     placement = spec["TaskTemplate"].setdefault("Placement", {})
     placement["Constraints"] = (placement.get("Constraints") or []) + [constraint_against(node) for node in nodes]

@@ -1,16 +1,20 @@
 """Empties nodes of a swarm within the limit of each service, and drains them."""
 
+import json
 import time
 
 from typing import Dict, List, Set
 
 from ansible.module_utils.clusterctl_placement import at
-from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_line
+from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_line, is_live
 from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off
+from ansible.module_utils.swarm_destinations import unmet_need, why_rejected
 from ansible.module_utils.swarm_mounts import Rule, may_call
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
+from ansible.module_utils.swarm_runs import running_jobs
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, Item, Service, has_no_node, idle_nodes
 from ansible.module_utils.swarm_state import Watched
+from ansible.module_utils.swarm_steering import Steering, end_steering
 from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, Way, room_of, setting_for, way_of
 
 START_PATIENCE = 60  # seconds for which the drain waits for a task or an update that was under way before it began
@@ -19,21 +23,26 @@ MOST_CHANGES = 3  # A deploy can overwrite a change before it has had its effect
 
 class Evacuation(Mover):
     refusal = ""  # why the drain ends before its deadline
+    steering: Steering
 
     def evacuate(self) -> Item:
         return self.work()
 
     def step(self) -> bool:
+        end_steering(self)
         nodes = self.nodes()
         hosts = self.hosts(nodes)
         leaving = set(hosts) - idle_nodes(nodes)
         here = [task for task in self.tasks(node=sorted(leaving)) if task.get("ServiceID") and task.get("NodeID") in leaving]
         services = self.services(nodes, {task["ServiceID"] for task in here if task["DesiredState"] in WANTED} | set(self.state.get("services", {})))
         if "slots" not in self.state:
+            if self.awaits_jobs(nodes, {node: hosts[node] for node in leaving}, here, services):
+                return False
             self.state["slots"] = {hosts[node]: held_slots(here, node) for node in leaving}
         for service in services:
             self.watch(service, leaving, hosts)
-        unheld = self.note_data(Rule(nodes, services, self.changer.storage, self.changer.leave_data), leaving)
+        rule = Rule(nodes, services, self.changer.storage, self.changer.leave_data)
+        unheld = self.note_data(rule, leaving)
         if sum(len(service.on(leaving)) for service in services) != self.state.get("count"):
             self.state["count"] = sum(len(service.on(leaving)) for service in services)
             self.note_progress()
@@ -45,24 +54,47 @@ class Evacuation(Mover):
             return False
         if unheld:
             self.changer.keep(leaving)
+        moving = [one for one in services if one.replicated and self.is_guarded(one)]
+        self.steering = Steering(self, rule, [one for one in moving if one.on(leaving)], leaving)
+        for service in moving:
+            self.refusal = self.refusal or why_rejected(rule, service, leaving, set(service.slots()) - set(self.known(service)["ill"]))
+        if self.refusal:
+            return False
         rooms = {service.id: self.prepare(service, leaving, hosts) for service in services if self.is_guarded(service)}
         for node in sorted(leaving, key=hosts.__getitem__):
             if self.drain_if_ready(node, hosts[node], services, rooms):
                 leaving.remove(node)
+        if not self.stops:
+            end_steering(self)
         return not leaving and not any(service.record for service in services)
 
+    def awaits_jobs(self, nodes: List[Item], hosts: Dict[str, str], here: List[Item], services: List[Service]) -> bool:
+        """Returns True while a task runs on the hosts that will end by itself. They are paused, so that they get no further one."""
+        ids = sorted({task["ServiceID"] for task in here if task["DesiredState"] == "complete" and is_live(task)})
+        jobs = running_jobs(self.engine.get("/services", {"filters": json.dumps({"id": ids})}) if ids else [], here, services)
+        lines = ["job %s still runs on %s" % (name, hosts[node]) for name, places in sorted(jobs.items()) for node in sorted(set(places) & set(hosts))]
+        if lines:
+            self.lines = dict.fromkeys(hosts.values(), lines)
+            for node in (one for one in nodes if one["ID"] in hosts and at(one, "Spec.Availability") == "active"):
+                self.set_spec(node["ID"], Availability="pause")
+        return bool(lines)
+
     def note_data(self, rule: Rule, leaving: Set[str]) -> bool:
-        """Notes which services wait for their data. Returns True if one lacks its constraint, which a deploy may wipe at any time."""
+        """Notes which services wait for their node. Returns True if one lacks its constraint, which a deploy may wipe at any time."""
         staying = [service for service in rule.services if rule.stays(service, leaving)]
+        bound = [service for service in rule.services if service not in staying and unmet_need(rule, service, leaving)]
         for service in rule.services:
-            if service in staying:
+            # Without the constraint, the other nodes reject the task in turn until its own is back.
+            if service in bound and not self.known(service).get("waits") and not service.why_not_changed(self.params["change_services"]):
+                self.changer.hold(rule, service, rule.homes(service), leaving)
+            if service in staying + bound:
                 self.known(service)["waits"] = True
             elif service.replicated and any(other.on(leaving) and may_call(service, other) for other in staying):
                 self.known(service)["follows"] = True
         return any(not service.wait and not rule.is_pinned(service) for service in staying)
 
     def is_guarded(self, service: Service) -> bool:
-        stays = self.known(service).get("waits") or (service.id in self.params["stranded"] and not service.may_overlap)
+        stays = self.known(service).get("waits") or service.is_periodic or (service.id in self.params["stranded"] and not service.may_overlap)
         return not self.params["abrupt"] and not stays
 
     def known(self, service: Service) -> Watched:
@@ -76,10 +108,10 @@ class Evacuation(Mover):
         """Notes how the service was before the drain, and when it has no task."""
         if service.id not in self.state.setdefault("services", {}):
             slots = service.slots()
-            ill = sorted(set(service.empty_slots()) | {slot for slot, tasks in slots.items() if service.keeps_failing(tasks)})
+            ill = sorted(set(service.empty_slots()) | {slot for slot, tasks in slots.items() if service.keeps_failing(tasks) or service.is_periodic})
             self.state["services"][service.id] = {
                 "name": service.name, "ill": ill, "gap": max(0, service.missing() - len(service.empty_slots())), "closed": [], "changes": 0,
-                "ran": len(service.healthy), "hosts": sorted({hosts[task["NodeID"]] for task in service.on(leaving)})}
+                "ran": 0 if service.is_periodic else len(service.healthy), "hosts": sorted({hosts[task["NodeID"]] for task in service.on(leaving)})}
         known = self.known(service)
         if known["ran"] and service.wanted and not service.healthy:
             known.setdefault("down", time.time())
@@ -127,10 +159,15 @@ class Evacuation(Mover):
             return 0
         if not service.on(leaving) or self.is_being_updated(service):
             return 0
+        if "taken" in known and service.update_delay:
+            known["taken"] = time.time() if short else known["taken"]
+            if time.time() - known["taken"] < service.update_delay:
+                return 0
         way = self.way(service, leaving, excused)
         room = room_of(service, excused)
         if way.name == CHANGE:
             at_once = service.limit if service.starts_first else room
+            self.steering.before_moving([] if short else [service])
             if not short and self.changer.apply(service, kept_off(service, sorted(leaving), at_once)):
                 known["changed"], known["changes"] = True, known["changes"] + 1
                 known["closed"] += [CHANGE] if known["changes"] >= MOST_CHANGES else []
@@ -149,8 +186,11 @@ class Evacuation(Mover):
             return
         left = 0 if known.get("follows") or service.may_overlap else room
         tasks = [task for node in sorted(leaving) for task in service.on({node})[left:]][:max(0, room - short)]
-        if self.ask_to_stop(service, tasks, hosts) and len(tasks) == len(service.healthy):
-            known.setdefault("down", time.time())
+        if tasks and self.ask_to_stop(service, tasks, hosts):
+            self.steering.before_moving([service])
+            known["taken"] = time.time()
+            if len(tasks) == len(service.healthy):
+                known.setdefault("down", time.time())
 
     def is_on_its_way(self, service: Service, node: str) -> bool:
         """Returns True while the drain has to wait for a task that has left ahead of it."""
@@ -204,6 +244,7 @@ class Evacuation(Mover):
         if blocking or ahead or any(node in service.record.get("nodes", []) for service in services):
             return False
         self.changer.keep({node})
+        self.steering.before_moving(taken)
         self.set_spec(node, Availability="drain")
         for service in taken:
             gone = service.on({node})
@@ -216,7 +257,7 @@ class Evacuation(Mover):
 
     def give_up(self) -> Item:
         if self.refusal:
-            return {"blocked": dict.fromkeys(self.lines, self.refusal)}
+            return {"blocked": dict.fromkeys(self.lines or [one["name"] for one in self.params["members"]], self.refusal)}
         return {"blocked": {host: "not drained after %d s: %s" % (self.params["wait"], in_one_line(lines or ["its tasks have not moved"]))
                             for host, lines in self.lines.items()} or
                            {one["name"]: "not drained after %d s: its tasks have not moved" % self.params["wait"] for one in self.params["members"]}}

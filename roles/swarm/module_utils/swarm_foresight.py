@@ -8,21 +8,34 @@ from ansible.module_utils.clusterctl_placement import at, lasting_mounts, listin
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.swarm_mounts import Rule
-from ansible.module_utils.swarm_outlook import OPEN, REMOVED, Group, Options, Outlook
-from ansible.module_utils.swarm_service import Item, idle_nodes, services_of
+from ansible.module_utils.swarm_outlook import OPEN, REMOVED, RETURNS, Group, Options, Outlook
+from ansible.module_utils.swarm_runs import is_job, running_jobs
+from ansible.module_utils.swarm_service import SHORT_DELAY, Item, idle_nodes, services_of
 from ansible.module_utils.swarm_waits import MOST_FILTERED
 
 MOST_FINDINGS = 500
 REFUSALS = ("leaves_data", "cannot_move")
 
 
+def needs_history(service: Item) -> bool:
+    """Only the history of a slot shows where it has run last, how many of its restarts are used up, and whether its tasks end by themselves."""
+    policy = at(service, "Spec.TaskTemplate.RestartPolicy") or {}
+    return bool(policy.get("MaxAttempts") or policy.get("Condition") == "none" or policy.get("Delay", 0) / 1e9 > SHORT_DELAY
+                or lasting_mounts(at(service, "Spec.TaskTemplate")))
+
+
+def read_jobs(engine: Any, rule: Rule) -> Dict[str, List[str]]:
+    jobs = [one for one in engine.get("/services", timeout=60) if is_job(one)][:MOST_FILTERED]
+    tasks = engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in jobs]})}, timeout=60) if jobs else []
+    return dict(running_jobs(jobs, tasks, rule.services))
+
+
 def read_rule(engine: Any, params: Item) -> Rule:
-    """Only the history of a slot shows where it has run last, and how many of its restarts are used up."""
     def tasks(**filters: List[str]) -> List[Item]:
         return list(engine.get("/tasks", {"filters": json.dumps({key.replace("_", "-"): value for key, value in filters.items()})}, timeout=60))
 
     nodes, services = engine.get("/nodes", timeout=20), engine.get("/services", timeout=60)
-    past = [one["ID"] for one in services if at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts") or lasting_mounts(at(one, "Spec.TaskTemplate"))]
+    past = [one["ID"] for one in services if needs_history(one)]
     found = tasks(desired_state=["running", "ready"])
     for first in range(0, len(past), MOST_FILTERED):
         found += tasks(service=past[first:first + MOST_FILTERED], desired_state=["shutdown"])
@@ -45,6 +58,8 @@ def foresee(engine: Any, params: Item) -> Item:
     outlook = Outlook(rule, Options(*(bool(params.get(name)) for name in Options._fields)), names)
     removed = {node for group in groups if group.absence == REMOVED for node in group.nodes}
     ends = bool(removed) and all(key in removed for key, one in members.items() if one["role"] != "worker") and any(one["voter"] for one in members.values())
+    outlook.due = {node for group in groups if group.absence == RETURNS and not group.undrained for node in group.nodes}
+    outlook.add_jobs(read_jobs(engine, rule), {node for group in groups if not group.undrained and not group.dead for node in group.nodes})
     for group in groups if not ends else []:
         outlook.add(group)
     unseen = sorted({names[node] for group in groups if not group.dead for node in group.nodes if node not in rule.storage})

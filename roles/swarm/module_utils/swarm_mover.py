@@ -6,7 +6,7 @@ Each step follows from what the swarm lists, so a run that breaks off leaves not
 import json
 import time
 
-from typing import Dict, List, Set
+from typing import Dict, List, Optional, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_placement import at, listing
@@ -53,12 +53,12 @@ class Mover(Manager):
     def give_up(self) -> Item:
         raise NotImplementedError
 
-    def hosts(self, nodes: List[Item]) -> Dict[str, str]:
-        """Returns the names in the inventory by the ids of the nodes."""
+    def hosts(self, nodes: List[Item], others: Optional[List[Item]] = None) -> Dict[str, str]:
+        """Returns the names in the inventory by the ids of the nodes, for the step's members or for `others`."""
         members = [member(node) for node in nodes]
         by_id = {one["id"]: one for one in members}
         found = {}
-        for wanted in self.params["members"]:
+        for wanted in others or self.params["members"]:
             known = [by_id[one] for one in wanted.get("ids") or [] if one in by_id] or entries_of(wanted, members)
             found.update({entry["id"]: wanted["name"] for entry in sorted(known, key=lambda entry: entry["state"] != "ready")[:1]})
         return found
@@ -150,6 +150,7 @@ class Mover(Manager):
 
     def undo_before_giving_up(self) -> None:
         try:
+            self.changer.unpause()
             self.changer.undo_all()
         except EngineError as error:
             raise Problem("the time is up after %d s, and the swarm does not answer: %s" % (self.params["wait"], error)) from error

@@ -3,6 +3,7 @@
 from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_placement import NO_OTHER_NODE, Drain, Stuck, at, listing
+from ansible.module_utils.swarm_destinations import takers, unmet_need
 from ansible.module_utils.swarm_mounts import Place, Rule
 from ansible.module_utils.swarm_move_plan import named_volumes, why_not_moved
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, SHARED_LABEL, Item, Service
@@ -56,8 +57,9 @@ class Outlook:
         self.rule, self.options, self.names = rule, options, names or {}
         self.findings: List[Item] = []
         self.stranded: Set[str] = set()
+        self.due: Set[str] = set()  # the nodes of the groups that are still to be added
         self._drain = Drain(list(rule.nodes.values()), [dict(one.raw, Spec=one.spec) for one in rule.services],
-                            [task for one in rule.services for task in one.current], set())
+                            [task for one in rule.services if not one.is_periodic for task in one.current], set())
         self._rows: Dict[Tuple[str, str, str], Tuple[Verdict, Set[str]]] = {}
         self._residents: Dict[str, List[Service]] = {}
         for service in rule.services:
@@ -67,7 +69,14 @@ class Outlook:
     def name_of(self, node_id: str) -> str:
         return self.names.get(node_id) or str(self.rule.name_of(node_id))
 
+    def add_jobs(self, jobs: Dict[str, List[str]], drained: Set[str]) -> None:
+        for name, nodes in jobs.items():
+            if drained & set(nodes):
+                verdict = Verdict(STAYS_UP, "it is a running job, so the drain waits for its end before it stops anything", "if it may be cut off, " + ACCEPT)
+                self._rows["service", name, ""] = verdict, drained & set(nodes)
+
     def add(self, group: Group) -> None:
+        self.due -= group.nodes
         services = sorted({one for node in group.nodes for one in self._residents.get(node, [])}, key=lambda one: str(one.name))
         staying = [one for one in services if self.rule.stays(one, group.nodes)]
         stuck = self._drain.stuck_on(group.nodes)
@@ -75,7 +84,7 @@ class Outlook:
         for service in services:
             own = [one for one in stuck if one.task["ServiceID"] == service.id]
             verdict = self.of_staying(service, group, own) if service in staying else self.of_leaving(service, group, own)
-            self.note(service, self.with_lost_data(service, group, verdict), group.nodes)
+            self.note(service, self.with_lost_data(service, group, self.with_last_attempt(service, group, verdict)), group.nodes)
         for service in self.rule.companions(staying if group.absence != REMOVED else []):
             if service.loses_rollback_unasked() and not why_not_held(self.rule, service, group.nodes):
                 self.note(service, Verdict(STAYS_UP, "it is kept with its data while another service of its stack waits" + LOSES_ROLLBACK, PIN_IT), set())
@@ -167,10 +176,15 @@ class Outlook:
             stuck = [one for one in stuck if one.firm]
         if stuck and self.tasks_on(service, group):
             return self.of_stuck(service, group, stuck, "it cannot move (%s)" % stuck[0].reason)
+        if service.is_periodic:
+            return Verdict(STAYS_UP, "it runs periodically, and a drain interrupts no run that has begun")
         if not here:
             return None
         if group.undrained or group.dead:
             return Verdict(STAYS_UP, "it has tasks on other nodes") if here != service.healthy else Verdict(SHORT_GAP, "its node is not drained first")
+        need = unmet_need(self.rule, service, group.nodes)
+        if need:
+            return self.of_unmet_need(service, group, need)
         obstacle = overlap_obstacle(service, group.nodes, self.options.abrupt)
         if obstacle:
             self.find(here[0]["NodeID"], "leaves_data", "%s cannot move without its data being written twice: %s" % (service.name, obstacle[0]),
@@ -178,13 +192,34 @@ class Outlook:
             return Verdict(LOSES_DATA, obstacle[0], obstacle[1], True)
         return min((self.of_moving(service, group, node) for node in sorted({task["NodeID"] for task in here})), key=Verdict.rank)
 
+    def of_unmet_need(self, service: Service, group: Group, need: str) -> Verdict:
+        why = "no other node has its " + need
+        self.stranded.add(service.id)
+        verdict = self.of_stuck(service, group, [] if group.absence == RETURNS else [Stuck(task, why, False) for task in service.on(group.nodes)], why)
+        cure = "push the image to a registry that answers" if need.startswith("image ") else "create that path on the other nodes"
+        return verdict._replace(cure="; or ".join(filter(None, [cure, verdict.cure])))
+
+    def with_last_attempt(self, service: Service, group: Group, verdict: Optional[Verdict]) -> Optional[Verdict]:
+        """Swarm counts a drain as a restart attempt. After the last one, only a change of the definition starts the task again."""
+        if not verdict or group.dead or not service.has_no_attempt_left(group.nodes):
+            return verdict
+        obstacle = service.why_not_changed(True)
+        if obstacle:
+            why = "its restart attempts are used up, and it cannot be started again because " + obstacle
+            stuck = self.of_stuck(service, group._replace(absence=REMOVED), [Stuck(task, why, True) for task in service.on(group.nodes)], why)
+            return min(stuck._replace(cure="remove max_attempts from its restart_policy"), verdict, key=Verdict.rank)
+        cost = "; its restart attempts are used up, and starting it again overwrites its rollback version"
+        return verdict._replace(why=verdict.why + cost) if service.loses_rollback_unasked() else verdict
+
     def of_moving(self, service: Service, group: Group, node: str) -> Verdict:
         allowed, abrupt, accepts = self.options.change_services, self.options.abrupt, service.label(DOWNTIME_LABEL) == "true"
         remarks = {one.code: one for one in remarks_on(service, node, group.nodes, allowed, abrupt)}
         found = forecast([service], {"id": node, "name": self.name_of(node)}, group.nodes, allowed, abrupt)
         self.findings += [one for one in found if one["code"] != "cannot_move" or not accepts]
-        cost = "; --change-services overwrites its rollback version" if "loses_rollback" in remarks else ""
+        cost = "; --change-services overwrites its rollback version" if allowed and "loses_rollback" in remarks else ""
         gap = remarks.get("cannot_move") or remarks.get("will_interrupt")
+        if gap and service.replicated and self.due and takers(self.rule, service, group.nodes) <= self.due:
+            cost += "; it moves twice, since all nodes that can take it are still due"
         if gap:
             refused = gap.code == "cannot_move" and not accepts and not self.options.accept_downtime
             return Verdict(SHORT_GAP if service.replicated else WAITS, gap.reason + cost, gap.hint, refused)
@@ -240,6 +275,9 @@ def of_container(container: Item, group: Group) -> Verdict:
         return Verdict(LOSES_DATA, "it belongs to no service, so it leaves with its node", "move it by hand first")
     if group.absence == OPEN:
         return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
+    if container.get("stops_job"):
+        return Verdict(WAITS, "it stops with Docker, and without a restart policy or a port nothing starts it again, so the job stops there",
+                       "docker update --restart unless-stopped " + container["name"])
     if not container["restarts"]:
         return Verdict(WAITS, "it stops with Docker, and has no restart policy that starts it again",
                        "docker update --restart unless-stopped " + container["name"])

@@ -23,7 +23,7 @@ WRITERS_LABEL = "clusterctl.concurrent-writers"
 DOWNTIME_LABEL = "clusterctl.accept-downtime"
 FLAG_LABELS = (CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL, DOWNTIME_LABEL)
 DATA_LABEL = "clusterctl.data."  # With the name of a service, it marks the nodes for which that service waits.
-PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, so that a waiting task goes to another one.
+PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, so that a new task goes to another one.
 # While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the change.
 RECORD_LABEL = "clusterctl.temporary-change"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
@@ -31,6 +31,10 @@ UNFINISHED = "its last update is not finished"
 RECENT_SECONDS = 300
 PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
 OLD_TASK_SECONDS = 60  # Swarm starts a replacement after this time, even if the old task is still stopping.
+WATCH_SECONDS, LONGEST_WATCH = 5, 60  # swarm's default for update_config.monitor, and our limit for it
+AFTER_FAILURE = 15  # A task is watched for at most so much longer if the one before it has failed.
+SHORT_DELAY = 10  # seconds; a longer restart delay may be the period of a task that ends by itself
+LONGEST_DELAY = 300  # seconds of an update's delay that a drain keeps between two tasks
 KEPT_TASKS = 5  # By default, swarm keeps so many tasks of a slot.
 
 
@@ -223,6 +227,53 @@ class Service:
         longest = max(changed_at(task) - seconds_of(task["CreatedAt"]) for task in ended)
         return state_of(slot[-1]) != "running" or time.time() - changed_at(slot[-1]) < 2 * longest + PROOF_SECONDS
 
+    def is_steady(self, task: Item) -> bool:
+        """Without a health check, a task that keeps failing is running for a moment each time."""
+        age = time.time() - seconds_of(task["UpdatedAt"])
+        watch = min(LONGEST_WATCH, (at(self.spec, "UpdateConfig.Monitor") or 0) / 1e9 or WATCH_SECONDS)
+        if not watch <= age < watch + AFTER_FAILURE:
+            return age >= watch
+        before = [one for one in self.slots()[self.slot(task)][-2:-1] if has_failed(one) or state_of(one) == "complete"]
+        return all(age >= watch + changed_at(one) - seconds_of(one["CreatedAt"]) for one in before)
+
+    def ends_at_once(self, slot: List[Item]) -> bool:
+        """The two tasks before the present one have ended by themselves, with or without an error."""
+        return len(slot) > 2 and all(has_failed(task) or state_of(task) == "complete" for task in slot[-3:-1])
+
+    def dead_slots(self) -> List[List[Item]]:
+        """Returns the slots that swarm gives no further task."""
+        short = self.replicated and len({self.slot(task) for task in self.current}) < self.wanted
+        return [slot for slot in self.slots().values() if not any(task["DesiredState"] in WANTED for task in slot)] if short else []
+
+    @property
+    def restart_condition(self) -> str:
+        return str(at(self.spec, "TaskTemplate.RestartPolicy.Condition") or "any")
+
+    @property
+    def restart_delay(self) -> float:
+        return float(at(self.spec, "TaskTemplate.RestartPolicy.Delay") or 0) / 1e9
+
+    @property
+    def update_delay(self) -> float:
+        return min(float(at(self.spec, "UpdateConfig.Delay") or 0) / 1e9, LONGEST_DELAY)
+
+    @property
+    def is_periodic(self) -> bool:
+        """Its tasks end by themselves, and a timer or the restart delay starts the next. The life of a task includes that delay."""
+        if self.restart_condition != "none" and self.restart_delay <= SHORT_DELAY:
+            return False
+        lives = [changed_at(task) - seconds_of(task["CreatedAt"]) for task in self.tasks if state_of(task) == "complete"]
+        if self.restart_condition == "none":
+            return len(lives) > 1 or self.label("swarm.cronjob.enable") == "true"
+        return any(life < 2 * self.restart_delay for life in lives)
+
+    def rests(self, slot: List[Item]) -> bool:
+        """The slot's task waits out the delay after a run that has ended well."""
+        return len(slot) > 1 and slot[-1]["DesiredState"] == "ready" and state_of(slot[-2]) == "complete" and self.is_periodic
+
+    def has_no_attempt_left(self, nodes: Set[str]) -> bool:
+        return self.replicated and any(self.attempts_left(task) == 0 for task in self.on(nodes))
+
     def is_hopeless(self, slot: List[Item]) -> bool:
         return has_no_node(slot[-1]) or self.keeps_failing(slot)
 
@@ -267,9 +318,8 @@ class Service:
 
     def why_not_stopped(self, tasks: List[Item]) -> str:
         """Returns why swarm might not replace these tasks if their containers were stopped, or ""."""
-        condition = at(self.spec, "TaskTemplate.RestartPolicy.Condition") or "any"
-        if condition != "any":
-            return "its restart condition is " + condition
+        if self.restart_condition != "any":
+            return "its restart condition is " + self.restart_condition
         left = [self.attempts_left(task) for task in tasks]
         return "it has too few restart attempts left" if any(number is not None and number < 2 for number in left) else ""
 

@@ -17,7 +17,8 @@ if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
         changed: bool  # A temporary change is under way.
         changes: int  # how often it was changed
         seen: List[Any]  # the ids of its healthy tasks, and since when they have been the same
-        waits: bool  # Its tasks wait for the node that has their data.
+        waits: bool  # Its tasks wait for the node that has their data, or their image.
+        taken: float  # when it last lacked a task that this drain had stopped
         follows: bool  # It may need a service that waits, so its tasks leave first, and may fail until the node is back.
 
     class Round(TypedDict):
@@ -36,6 +37,9 @@ if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
         services: Dict[str, Watched]  # by id
         slots: Dict[str, List[str]]  # the slots that each host held before
         count: int  # the healthy tasks that are left on the hosts
+        steered: Dict[str, List[str]]  # While nodes are paused for new tasks, the ids of the earlier tasks, by the id of their service.
+        # Only the wait after a batch has this.
+        revived: List[str]  # the ids of the services that were given another try
         # Only a rebalance has these.
         planned: Dict[str, int]  # the moves that each service has left, by id
         round: Dict[str, Round]  # by id

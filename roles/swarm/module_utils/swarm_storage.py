@@ -127,9 +127,26 @@ def anonymous_data(container: Item, folders: Dict[str, str]) -> List[str]:
             and was_written(folders[mount["Name"]], container.get("Created", 0))]
 
 
+def policy_of(whole: Item) -> str:
+    return str((whole["HostConfig"].get("RestartPolicy") or {}).get("Name") or "no")
+
+
+def runs_by_itself(whole: Item) -> bool:
+    """A container in the foreground belongs to the shell, timer or unit that has started it."""
+    config = whole.get("Config") or {}
+    return policy_of(whole) != "no" or not config.get("AttachStdout") or (config.get("Labels") or {}).get("com.docker.compose.oneoff") == "False"
+
+
+def may_be_started(whole: Item) -> bool:
+    """Without a restart policy and a port, it may be a piece of work that must not run twice."""
+    lasting = policy_of(whole) != "no" or bool((whole.get("Config") or {}).get("ExposedPorts"))
+    return lasting and runs_by_itself(whole) and not whole["HostConfig"].get("AutoRemove")
+
+
 def plain_container(engine: Any, container: Item) -> Item:
-    policy = engine.get("/containers/%s/json" % container["Id"])["HostConfig"].get("RestartPolicy") or {}
-    return {"name": container["Names"][0].lstrip("/"), "restarts": policy.get("Name") in ("always", "unless-stopped"),
+    whole = engine.get("/containers/%s/json" % container["Id"])
+    return {"name": container["Names"][0].lstrip("/"), "restarts": policy_of(whole) in ("always", "unless-stopped"),
+            **({"stops_job": True} if runs_by_itself(whole) and not may_be_started(whole) else {}),
             "writes": sorted(mount.get("Name") or mount["Source"] for mount in container.get("Mounts") or [] if mount.get("RW") and mount["Type"] != "tmpfs")}
 
 
@@ -146,7 +163,7 @@ def read_storage(engine: Any) -> Item:
     mount_points:   {mount point: [service]} that tasks have used, apart from /
     anonymous:      {service: [path in the container]} of the anonymous volumes that hold data
     checked:        the services whose containers have a health check
-    containers:     [{name, restarts, writes}] of the running containers that belong to no service
+    containers:     [{name, restarts, writes}] of the running containers that belong to no service; `stops_job` marks one that nothing starts again
     """
     systems, containers = file_systems(), engine.get("/containers/json", {"all": "true"})
     volumes = (engine.get("/volumes") or {}).get("Volumes") or []

@@ -354,9 +354,9 @@ def comes_true(condition: Callable[[], bool], seconds: float) -> bool:
 
 def is_starting(rule: Rule, service: Service, waited: float) -> bool:
     homes = rule.homes(service)
-    if any(task["NodeID"] not in homes.values() for task in service.healthy):
+    if any(task["NodeID"] not in homes.values() or not service.is_steady(task) for task in service.healthy):
         return True
-    slots = [slot for slot in service.empty_slots().values() if is_open(rule.nodes.get(homes.get(slot[0]["Slot"], "")))]
+    slots = [slot for slot in service.empty_slots().values() if is_open(rule.nodes.get(homes.get(slot[0]["Slot"], ""))) and not service.rests(slot)]
     return any(waited < SCHEDULER_PATIENCE or not service.is_hopeless(slot) for slot in slots)
 
 
@@ -367,7 +367,8 @@ def is_over(rule: Rule, service: Service, back: Set[str]) -> bool:
         return True
     if (time.time() < service.wait.get("until", 0) and not back & awaited) or not all(is_open(rule.nodes[node]) for node in awaited & set(rule.nodes)):
         return False
-    running = {task["Slot"] for task in service.healthy if task["NodeID"] in homes.values()}
+    running = {task["Slot"] for task in service.healthy if task["NodeID"] in homes.values() and service.is_steady(task)}
+    running |= {slot[-1]["Slot"] for slot in service.slots().values() if service.rests(slot) and slot[-1].get("NodeID") in homes.values()}
     if not service.current and "replicas" not in service.wait:
         return all(is_open(rule.nodes.get(node)) for node in homes.values())
     return set(homes) <= running

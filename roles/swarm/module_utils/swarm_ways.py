@@ -2,14 +2,13 @@
 
 from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
-from ansible.module_utils.clusterctl_placement import at, host_ports, listing
-from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, UNFINISHED, WRITERS_LABEL, Item, Service
+from ansible.module_utils.clusterctl_placement import host_ports, listing
+from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, SHORT_DELAY, UNFINISHED, WRITERS_LABEL, Item, Service
 
 DRAIN = "drain"  # The node has no more tasks than may be missing, so swarm's own drain takes them.
 CHANGE = "change"  # A temporary constraint makes swarm replace them.
 STOP = "stop"  # Containers are stopped on the node until the drain can take the rest.
 AT_ONCE = "at once"  # The drain takes more tasks than the service's limit allows.
-SHORT_DELAY = 10  # seconds; the restart delay adds to the downtime of a container that is stopped
 
 
 class Way(NamedTuple):
@@ -32,6 +31,7 @@ def way_of(service: Service, nodes: Set[str], excused: int, allowed: bool, close
     uses_an_attempt = any(service.attempts_left(task) is not None for task in tasks)
     if not too_many and not service.starts_first and not uses_an_attempt:
         return early_way(service, tasks, closed) if early else Way(DRAIN)
+    allowed = allowed or service.has_no_attempt_left(nodes)  # Any other way would end the service.
     not_changed = "changing it has not moved its tasks" if CHANGE in closed else service.why_not_changed(allowed)
     if not not_changed:
         return Way(CHANGE)
@@ -45,8 +45,7 @@ def early_way(service: Service, tasks: List[Item], closed: Tuple[str, ...]) -> W
     """Leaving early is not worth a rollback version or a long restart delay."""
     if CHANGE not in closed and not service.why_not_changed(False):
         return Way(CHANGE)
-    delay = (at(service.spec, "TaskTemplate.RestartPolicy.Delay") or 0) / 1e9
-    return Way(DRAIN if STOP in closed or delay > SHORT_DELAY or service.why_not_stopped(tasks) else STOP)
+    return Way(DRAIN if STOP in closed or service.restart_delay > SHORT_DELAY or service.why_not_stopped(tasks) else STOP)
 
 
 def overlap_obstacle(service: Service, nodes: Set[str], abrupt: bool) -> Optional[Tuple[str, str]]:
@@ -95,7 +94,7 @@ def remarks_on(service: Service, node: str, nodes: Set[str], allowed: bool, abru
     found = [Remark("bad_label", "%s=%s" % (name, ascii(service.label(name)[:20])[1:-1]), valid) for name in service.bad_labels()]
     way = Way(DRAIN) if abrupt or not service.replicated else way_of(service, nodes, service.missing(), allowed)
     if way.name == CHANGE and service.loses_rollback_unasked():
-        found.append(Remark("loses_rollback", "its definition is changed for a while", "to keep that target, leave out --change-services"))
+        found.append(Remark("loses_rollback", "its definition is changed for a while", "to keep that target, leave out --change-services" if allowed else ""))
     here = service.on(nodes if abrupt or not service.replicated else {node})
     loses_all = len(here) == len(service.healthy) and (way.name in (DRAIN, AT_ONCE) or len(here) == 1)
     if loses_all and not (way.name == CHANGE and service.starts_first):

@@ -1,4 +1,8 @@
 ---
+- name: Note what works
+  ansible.builtin.include_tasks: note.yml
+  when: clusterctl_coming_back is defined
+
 # Without an answer, all mounts count as data.
 - name: Look at the mounts of this node
   swarm_storage:
@@ -9,9 +13,9 @@
   ignore_unreachable: true
   when: inventory_hostname in swarm_answering
 
-- name: Compare shared mounts with the other nodes
+- name: Compare mounts and images with the other nodes
   ansible.builtin.include_tasks: ask_others.yml
-  when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_uses_shares
+  when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
 
 - name: Look for what speaks against the drain
   clusterctl_swarm:
@@ -32,14 +36,6 @@
   register: swarm_foreseen
   when: clusterctl_availability == 'drain'
 
-- name: Note the containers that belong to no service
-  swarm_containers:
-    op: list
-  register: swarm_plain
-  failed_when: false
-  ignore_unreachable: true
-  when: inventory_hostname in clusterctl_coming_back | default([])
-
 - name: Move the tasks
   ansible.builtin.include_tasks: evacuate.yml
   when: clusterctl_availability == 'drain' and swarm_deadline | int > 0
@@ -52,6 +48,7 @@
     leave_data: "{{ swarm_leave_data }}"
     storage: "{{ hostvars | swarm_storage(ansible_play_hosts_all) }}"
     absence: "{{ swarm_absence }}"
+    stranded: "{{ swarm_departure.awaits | default({}) | list }}"
     # A node that is no member runs no tasks, and gets its availability when it joins. Stages that undo a drain have the deadline 0.
     if_listed: "{{ clusterctl_availability != 'active' or clusterctl_drain_deadline | default(1) | int == 0 }}"
     wait: "{{ swarm_wait }}"
@@ -85,7 +82,7 @@
 
 - name: Bring back what ran before the drain
   ansible.builtin.include_tasks: return.yml
-  when: swarm_departure | length > 0 and clusterctl_availability == 'active'
+  when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and (swarm_departure | length > 0 or 'services' in swarm_note)
 
 - name: Report
   ansible.builtin.set_fact:
@@ -94,11 +91,12 @@
       availability: "{{ swarm_set.availability }}"
       warnings: >-
         {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([]) + swarm_set.notices | default([])
-        + swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([]) }}
+        + swarm_notices }}
     clusterctl_report:
       v: 1
       moved: "{{ swarm_account.moved | default([]) }}"
       awaits: "{{ swarm_account.awaits | default({}) }}"
       containers: "{{ swarm_plain.containers | default([]) }}"
+      answered: "{{ clusterctl_answered | default({}) }}"
   vars:
     swarm_account: "{{ swarm_accounted.hosts[inventory_hostname] | default({}) }}"

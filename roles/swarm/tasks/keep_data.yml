@@ -1,4 +1,8 @@
 ---
+- name: Note what works
+  ansible.builtin.include_tasks: note.yml
+  when: clusterctl_coming_back is defined
+
 - name: Keep the services with their data, or end that
   clusterctl_swarm:
     op: "{{ clusterctl_data_step }}"
@@ -8,6 +12,14 @@
   delegate_to: "{{ swarm_through }}"
   register: swarm_kept
 
+- name: Bring back what ran before the restart
+  ansible.builtin.include_tasks: return.yml
+  when: clusterctl_data_step == 'release' and (swarm_departure | length > 0 or 'services' in swarm_note)
+
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_report: {v: 1, warnings: "{{ swarm_kept.notices }}"}
+    clusterctl_report:
+      v: 1
+      warnings: "{{ swarm_kept.notices + swarm_notices }}"
+      containers: "{{ swarm_plain.containers | default([]) }}"
+      answered: "{{ clusterctl_answered | default({}) }}"

@@ -7,6 +7,8 @@
     stranded: "{{ swarm_move.stranded | default([]) }}"
     services: "{{ swarm_move.services | default([]) }}"
     to: "{{ swarm_move.to | default([]) }}"
+    due: "{{ hostvars | swarm_all_scheduled(clusterctl_still_due | default([])) if clusterctl_still_due | default([]) | length <= 20 else [] }}"
+    ports: "{{ clusterctl_answered.ports | default([]) }}"
     host: "{{ inventory_hostname }}"
     state: "{{ swarm_moved.state | default({}) }}"
     untuned: "{{ clusterctl_untuned_ipvs | default(groups['all']) }}"

@@ -1,8 +1,8 @@
 ---
 # It follows the door survey, in which the nodes have described their mounts.
-- name: Compare shared mounts with the other nodes
+- name: Compare mounts and images with the other nodes
   ansible.builtin.include_tasks: ask_others.yml
-  when: hostvars | swarm_storage(ansible_play_hosts_all) | swarm_uses_shares
+  when: hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
 
 - name: Predict the drains
   clusterctl_swarm:

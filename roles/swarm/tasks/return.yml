@@ -1,13 +1,15 @@
 ---
-- name: Start the containers that could not start on a drained node
+# Brings back what ran before the work. In rolling work it reports what does not work again, which stops the job.
+- name: Start the containers that the work has stopped
   swarm_containers:
     op: resume
-    containers: "{{ swarm_departure.containers }}"
+    containers: "{{ swarm_containers_before }}"
     attended: "{{ not clusterctl_job_returns | default(false) }}"
+    awaited: "{{ clusterctl_worked is defined }}"
   register: swarm_resumed
   failed_when: false
   ignore_unreachable: true
-  when: swarm_departure.containers | default([]) | length > 0
+  when: swarm_containers_before | length > 0
 
 - name: Wait for the tasks that could not move
   swarm_tasks:
@@ -17,4 +19,34 @@
     wait: "{{ swarm_drain_wait }}"
   delegate_to: "{{ swarm_through }}"
   register: swarm_awaited
-  when: swarm_departure.awaits | default({}) | length > 0
+  when: swarm_departure.awaits | default({}) | length > 0 and 'services' not in swarm_note and clusterctl_availability == 'active'
+
+- name: Wait until the services work again  # noqa: run-once[task]
+  swarm_tasks:
+    op: compare
+    members: "{{ hostvars | swarm_all_scheduled(ansible_play_hosts) }}"
+    worked: "{{ swarm_note }}"
+    awaits: "{{ (clusterctl_departures | default({})).values() | selectattr('awaits', 'defined') | map(attribute='awaits') | list | combine }}"
+    leave_data: "{{ swarm_leave_data }}"
+    wait: "{{ swarm_drain_wait }}"
+    patience: "{{ swarm_wait }}"
+  delegate_to: "{{ swarm_through }}"
+  run_once: true
+  register: swarm_compared
+  when: "'services' in swarm_note"
+
+- name: Wait until the containers work again
+  swarm_containers:
+    op: compare
+    containers: "{{ swarm_containers_before }}"
+    host: "{{ inventory_hostname }}"
+    wait: "{{ swarm_wait }}"
+  register: swarm_plain_compared
+  failed_when: false
+  ignore_unreachable: true
+  when: swarm_containers_before | length > 0 and clusterctl_worked is defined
+
+- name: Report what does not work
+  ansible.builtin.set_fact:
+    clusterctl_working: "{{ hostvars | swarm_working(ansible_play_hosts, swarm_compared, swarm_note) }}"
+  when: clusterctl_worked is defined

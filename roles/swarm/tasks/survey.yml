@@ -1,7 +1,7 @@
 ---
 - name: Look at the containers and mounts of this node
   swarm_storage:
-    op: read
+    op: survey
   register: swarm_local
   failed_when: false
   when: clusterctl_drains is defined or clusterctl_gone is defined

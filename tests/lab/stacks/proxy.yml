@@ -5,6 +5,7 @@ version: "3.8"
 services:
   edge:
     image: ${IMAGE}
+    networks: [default, chat_default, chores_default, monitor_default, store_default, vote_default]
     ports:
       - {published: 8081, target: 80, mode: host}
     volumes: ["/var/run/docker.sock:/var/run/docker.sock:ro"]
@@ -51,6 +52,13 @@ services:
       replicas: 4
       placement:
         max_replicas_per_node: 1
+
+networks:
+  chat_default: {external: true}
+  chores_default: {external: true}
+  monitor_default: {external: true}
+  store_default: {external: true}
+  vote_default: {external: true}
 
 volumes:
   certificates:

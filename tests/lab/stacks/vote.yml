@@ -14,6 +14,8 @@ services:
   worker:
     image: ${IMAGE}
     environment: {NEEDS: db}
+    deploy:
+      restart_policy: {condition: on-failure, delay: 10s, max_attempts: 3, window: 120s}
 
   queue:
     image: ${IMAGE_WITH_VOLUME}

@@ -1,0 +1,149 @@
+#include "job/rolling/services_gate.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "job/locks.h"
+#include "job/rolling/conditional.h"
+
+namespace clusterctl::job {
+namespace {
+
+constexpr const char* kNotBack = "not_back";
+constexpr const char* kWorkingFact = "clusterctl_working";
+constexpr size_t kMostNotBack = 20, kMostDue = 50, kLineBytes = 600;
+
+bool is_gated(const Job& job, const StageStatus& stage) {
+  return holds_only_batches(job) && stage.def.batch > 0 && !stage.added_to_undo;
+}
+
+bool reads_note(const plan::Stage& stage) {
+  return !stage.availability.empty() || type_of(stage).ties_services || type_of(stage).patches;
+}
+
+// A patch that has found no updates for a node will not take it out of service.
+Json nodes_still_due(const Job& job, const StageStatus& stage) {
+  std::vector<std::string> managers, workers, idle;
+  const auto add = [&](const std::string& id) {
+    const NodeOutcome* n = job.outcome(id);
+    const auto role = job.work.roles.find(id);
+    if (!n || has_failed(*n) || role == job.work.roles.end() || contains(idle, id)) return;
+    auto& names = role->second == fleet::Role::kManager ? managers : workers;
+    if (names.size() < kMostDue && !contains(names, n->name)) names.push_back(n->name);
+  };
+  for (const StageStatus& s : job.live_stages()) {
+    if (s.def.batch <= stage.def.batch) continue;
+    if (s.def.batch > stage.def.batch + static_cast<int>(kMostDue)) break;
+    for (const std::string& id : s.def.nodes) {
+      if (type_of(s.def).patches && !meets_condition(job, s.def, id)) idle.push_back(id);
+      if (drains(s.def) || s.def.in_service == false) add(id);
+    }
+  }
+  for (size_t i = 0; i < std::min(job.work.later.size(), kMostDue); ++i) add(job.work.later.at(i));
+  managers.insert(managers.end(), workers.begin(), workers.end());
+  managers.resize(std::min(managers.size(), kMostDue));
+  return managers;
+}
+
+void add_missing(Job& job, const Json* fact, const std::string& node) {
+  if (!fact || !fact->is_object()) return;
+  for (const Json& one : fact->value("warnings", Json())) {
+    if (!one.is_object() || get_string(one, "code").value_or("") != kNotBack) continue;
+    const auto line = [&](const char* key) {
+      return truncate_utf8(one_line(get_string(one, key).value_or("")), kLineBytes);
+    };
+    const Problem found{kNotBack, line("message"), line("hint"), node};
+    if (job.not_back.size() < kMostNotBack &&
+        std::ranges::count(job.not_back, found.message, &Problem::message) == 0)
+      job.not_back.push_back(found);
+  }
+}
+
+// The first finding becomes the job's error, so only the others are warnings.
+void warn_of_the_others(Job& job) {
+  if (job.not_back.empty()) return;
+  std::erase_if(job.warnings, [](const Problem& w) { return w.code == kNotBack; });
+  const bool is_first_cause = job.reason.empty() && !too_many_failures(job);
+  job.warnings.insert(job.warnings.end(), job.not_back.begin() + (is_first_cause ? 1 : 0),
+                      job.not_back.end());
+}
+
+Stop stop_for_first(const Job& job) {
+  const Problem& first = job.not_back[0];
+  Stop out{kNotBack, first.message, first.hint};
+  if (job.not_back.size() > 1)
+    out.error += fmt::format("; the warnings name {} more", job.not_back.size() - 1);
+  const auto is_left = [](const NodeOutcome& n) {
+    return n.state != OutcomeState::kSucceeded && !is_left_out(n);
+  };
+  if (std::ranges::any_of(job.nodes, is_left))
+    out.hint += fmt::format("{}`clusterctl job resume {}` goes on",
+                            out.hint.empty() ? "" : "; then ", job.id);
+  return out;
+}
+
+void stop_before_batch(Job& job, const StageStatus& stage) {
+  for (const std::string& id : stage.nodes) {
+    NodeOutcome* n = job.outcome(id);
+    if (!n || !has_failed(*n)) continue;
+    n->state = OutcomeState::kRunning;
+    n->stage = n->service = n->task = n->message = n->hint = n->code = "";
+  }
+  warn_of_the_others(job);
+  Stop stop = stop_for_first(job);
+  job.reason = std::move(stop.reason);
+  job.error = std::move(stop.error);
+  job.hint = std::move(stop.hint);
+}
+
+}  // namespace
+
+Json variables_of_gate(const Job& job, const StageStatus& stage) {
+  Json out = Json::object();
+  if (!is_gated(job, stage)) return out;
+  if (reads_note(stage.def)) out["clusterctl_worked"] = job.worked.get();
+  if (drains(stage.def) || stage.def.in_service == false)
+    out["clusterctl_still_due"] = nodes_still_due(job, stage);
+  return out;
+}
+
+void record_what_works(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
+  if (!is_gated(job, stage)) return;
+  bool has_compared = false;
+  const size_t known = job.not_back.size();
+  for (const std::string& id : stage.nodes) {
+    const NodeOutcome* n = job.outcome(id);
+    if (!n) continue;
+    const Json* working = result.fact(n->name, kWorkingFact);
+    if (working && working->is_object() && working->value("worked", Json()).is_object()) {
+      job.worked = working->at("worked").get<std::map<std::string, Json>>();
+      has_compared = true;
+    }
+    add_missing(job, working, n->name);
+    if (!stage.def.restores) continue;
+    add_missing(job, result.fact(n->name, "clusterctl_scheduling"), n->name);
+    add_missing(job, result.fact(n->name, "clusterctl_report"), n->name);
+  }
+  const bool failed = stage.state == StageState::kFailed;
+  // The failure of an optional stage stops nothing by itself.
+  if (failed && stage.def.restores && stage.def.optional && reads_note(stage.def) &&
+      !has_compared && job.worked.contains("services")) {
+    job.not_back.push_back({kNotBack, "no manager has said whether the services are back",
+                            "see `clusterctl status`", ""});
+  }
+  if (job.not_back.size() == known) return;
+  if (failed && !stage.def.restores && !has_compared && job.reason.empty())
+    return stop_before_batch(job, stage);
+  warn_of_the_others(job);
+}
+
+std::optional<Stop> stop_for_missing_services(const Job& job, const StageStatus* next) {
+  if (job.not_back.empty() || !job.reason.empty()) return std::nullopt;
+  if (next && next->def.batch > 0 && !opens_batch(job, *next)) return std::nullopt;
+  if (auto earlier = too_many_failures(job)) return earlier;
+  return stop_for_first(job);
+}
+
+}  // namespace clusterctl::job

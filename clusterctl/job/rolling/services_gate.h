@@ -1,0 +1,23 @@
+// Stops a rolling job if something that worked before a batch does not work after it.
+// The roles note and compare what works; the job keeps their note between runs. Pure; any thread.
+#pragma once
+
+#include <optional>
+
+#include "ansible/events.h"
+#include "job/job.h"
+#include "job/rolling/rolling.h"
+
+namespace clusterctl::job {
+
+// Returns the note for a run that reads it, and the nodes that later batches will take.
+Json variables_of_gate(const Job& job, const StageStatus& stage);
+
+// Keeps the note of an ended run, and what it has found missing. If the run has refused to begin
+// its batch for that, the job stops at once, and its nodes are not to blame.
+void record_what_works(Job& job, const StageStatus& stage, const ansible::RunResult& result);
+
+// Returns why the job must not go on to `next`, which is null after the last stage.
+std::optional<Stop> stop_for_missing_services(const Job& job, const StageStatus* next);
+
+}  // namespace clusterctl::job

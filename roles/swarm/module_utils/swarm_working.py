@@ -1,0 +1,197 @@
+"""Notes which services work before a batch, and waits until they work again after it (docs/dev/decisions/swarm.md).
+
+The controller keeps the note between runs. It has these keys:
+
+at:         when it was made
+hosts:      the nodes of the batch
+undrained:  true if they restart under their tasks
+services:   {beginning of the id: [digest of the definition, tasks that were lacking, tasks of a global service on those nodes]}
+proven:     when all of that was seen working again
+containers: {host: the plain containers that have not come back}; the role adds it
+"""
+
+import time
+
+from typing import Any, List, Set
+
+from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_tasks import WANTED, excerpt, reason_of, state_of
+from ansible.module_utils.swarm_aftermath import interruption
+from ansible.module_utils.swarm_mounts import is_allowed_on
+from ansible.module_utils.swarm_mover import REPORT_PAUSE, Mover, pause_after
+from ansible.module_utils.swarm_revival import revive
+from ansible.module_utils.swarm_service import Item, Service, changed_at, digest_of, has_failed, has_no_node, idle_nodes, seconds_of, services_of
+
+ID_LENGTH, MOST_SERVICES = 10, 4000
+ELECTION_SECONDS = 20
+RECENT_SECONDS = 300  # For so long after a batch, what breaks may be its doing.
+
+
+def without_defaults(value: Any) -> Any:
+    """Engines differ in the empty fields that they list."""
+    if isinstance(value, dict):
+        return {key: one for key, one in ((key, without_defaults(one)) for key, one in value.items()) if one}
+    return [without_defaults(one) for one in value] if isinstance(value, list) else value
+
+
+def definition_of(service: Service) -> str:
+    """A forced restart and a new label are no change by which the owner would answer for the service."""
+    template = dict(service.spec["TaskTemplate"], ForceUpdate=0, Runtime="")
+    return str(digest_of(without_defaults({"template": template, "mode": service.spec["Mode"]})))[:6]
+
+
+def last_error(slot: List[Item]) -> str:
+    return next((reason_of(task) for task in reversed(slot[-2:]) if has_failed(task)), "")
+
+
+class Look:
+    """The swarm at one moment. `own` has the ids of the batch's nodes."""
+
+    def __init__(self, nodes: List[Item], services: List[Service], own: Set[str], note: Item) -> None:
+        self.nodes, self.services, self.own, self.note = {node["ID"]: node for node in nodes}, services, own, note
+        self.drained = {node["ID"] for node in nodes if at(node, "Spec.Availability") == "drain"}
+
+    def is_proven(self, service: Service, slot: List[Item]) -> bool:
+        running = [task for task in slot if task in service.healthy]
+        if not running or not self.note:
+            return bool(running) and (service.is_steady(running[0]) or not service.ends_at_once(slot))
+        return bool(seconds_of(running[0]["CreatedAt"]) < self.note["at"] or service.is_steady(running[0]))
+
+    def has_finished(self, slot: List[Item]) -> bool:
+        """A program also ends without an error if its engine stops."""
+        last = slot[-1]
+        stopped = self.note.get("undrained") and last.get("NodeID") in self.own and seconds_of(last["CreatedAt"]) < self.note["at"]
+        return state_of(last) == "complete" and at(last, "Spec.RestartPolicy.Condition") in ("none", "on-failure") and not stopped
+
+    def is_excused(self, service: Service, slot: List[Item]) -> bool:
+        """Other work may have drained the node that a task needs."""
+        last_node = next((task["NodeID"] for task in reversed(slot) if task.get("NodeID")), "")
+        return service.rests(slot) or self.has_finished(slot) or (not slot[-1].get("NodeID") and last_node in self.drained)
+
+    def judged_slots(self, service: Service) -> List[List[Item]]:
+        return [slot for slot in service.slots().values() if service.replicated or slot[-1]["DesiredState"] in WANTED]
+
+    def ill_slots(self, service: Service) -> List[List[Item]]:
+        return [slot for slot in self.judged_slots(service) if not self.is_proven(service, slot) and not self.is_excused(service, slot)]
+
+    def lacking(self, service: Service) -> int:
+        if "replicas" in service.wait and self.drained & set(service.wait.get("for", [])):
+            return 0
+        unborn = service.wanted - len(self.judged_slots(service)) if service.replicated else 0
+        return max(0, unborn + len(self.ill_slots(service)))
+
+    def global_tasks(self, service: Service) -> int:
+        slots = [] if service.replicated else [slot for slot in service.slots().values() if slot[-1].get("NodeID") in self.own]
+        return sum(self.is_proven(service, slot) or service.rests(slot) or bool(self.note and self.has_finished(slot)) for slot in slots)
+
+    def entry(self, service: Service) -> List[Any]:
+        return [definition_of(service), self.lacking(service), self.global_tasks(service)]
+
+    def is_short(self, service: Service) -> bool:
+        definition, lacked, here = self.note["services"].get(service.id[:ID_LENGTH], ["", 0, 0])
+        places = sum(is_allowed_on(service, self.nodes[node]) for node in self.own - self.drained)
+        return definition == definition_of(service) and (self.lacking(service) > lacked or self.global_tasks(service) < min(here, places))
+
+    def is_coming(self, service: Service) -> bool:
+        """Returns True if a task is on its first try, which may be a long download or a slow start."""
+        return any(slot[-1]["DesiredState"] in WANTED and not has_no_node(slot[-1]) and not service.ends_at_once(slot) for slot in self.ill_slots(service))
+
+    def finding(self, service: Service) -> Item:
+        slot = max(self.ill_slots(service), key=lambda tasks: str(tasks[-1]["CreatedAt"]), default=[])
+        node = next((at(self.nodes.get(task["NodeID"]), "Description.Hostname") for task in reversed(slot) if task.get("NodeID")), "")
+        cure = "`clusterctl workload ps %s` shows its tasks; repair or remove it" % service.name
+        if not slot or slot[-1]["DesiredState"] not in WANTED:
+            why = "swarm starts no further task" + (", and the last one failed on %s (%s)" % (node, last_error(slot)) if last_error(slot[-1:]) else "")
+            cure = "`docker service update --force %s` on a manager starts it" % service.name
+            cure += "; pin it to %s first, which has its data" % node if node and service.written_mounts() else ""
+        elif has_no_node(slot[-1]):
+            why = "its task is pending (%s)" % reason_of(slot[-1])
+        elif last_error(slot) or service.ends_at_once(slot):
+            why = "its task keeps failing on %s (%s)" % (node, last_error(slot) or "it ends without an error")
+            cure = "`docker service logs %s` on a manager shows why; repair or remove it" % service.name
+        else:
+            why = "its task %s%s" % ("has only just started" if slot[-1] in service.healthy else "is still " + state_of(slot[-1]), " on " + node if node else "")
+        hosts = ", ".join(one["name"] for one in self.note["hosts"][:3]) + (" and others" if len(self.note["hosts"]) > 3 else "")
+        return {"code": "not_back", "message": "%s has not come back after the work on %s: %s" % (service.name, hosts, why), "hint": cure,
+                "line": "service %s: %s" % (service.name, why)}
+
+
+class Working(Mover):
+    def look(self, note: Item) -> Look:
+        nodes, listed = self.nodes(), self.engine.get("/services", timeout=60)
+        services = services_of(listed, self.engine.get("/tasks", timeout=60) if listed else [], idle_nodes(nodes))
+        return Look(nodes, services, set(self.hosts(nodes, note.get("hosts"))), note)
+
+    def first_look(self) -> Look:
+        """In a swarm without a leader nothing is known to work, and the job may be its repair."""
+        until = time.time() + ELECTION_SECONDS
+        while time.time() < until:
+            try:
+                return self.look({})
+            except EngineError:
+                time.sleep(1)
+        return Look([], [], set(), {})
+
+    def note(self) -> Item:
+        """Returns the new note as `worked`, unless something of the last batch has broken since, or is still broken at a resume."""
+        earlier, members = self.params["worked"], self.params["members"]
+        unfinished = "proven" not in earlier and {one["name"] for one in earlier.get("hosts", [])} & {one["name"] for one in members}
+        if "services" in earlier and not unfinished and time.time() - earlier.get("proven", time.time()) < RECENT_SECONDS:
+            result = self.await_all(earlier)
+            if result.get("not_back") or "left" in result:
+                return result
+        look = self.first_look()
+        nearest = sorted(look.services, key=lambda service: not service.on(look.own))[:MOST_SERVICES]
+        entries = {service.id[:ID_LENGTH]: look.entry(service) for service in nearest if service.wanted}
+        note = {"at": time.time(), "hosts": members, "undrained": self.params["undrained"]}
+        if unfinished:  # A patch or a failed job has begun with these nodes.
+            entries.update({key: old for key, old in earlier.get("services", {}).items() if entries.get(key, old)[0] == old[0]})
+            note.update(at=earlier["at"], undrained=earlier["undrained"] or note["undrained"])
+        return {"worked": dict(note, services=entries) if entries else note, "not_back": []}
+
+    def compare(self) -> Item:
+        """`awaits` has the time at which each service that could not move has lost its last task, or 0."""
+        note = self.params["worked"]
+        result = self.await_all(note)
+        return dict(result, worked=note if result.get("not_back") or "left" in result else dict(note, proven=time.time()))
+
+    def await_all(self, note: Item) -> Item:
+        """Gives up after `patience` seconds in which nothing was on its way. Returns `left` earlier if there is news to report."""
+        called = time.time()
+        began = self.state.setdefault("began", called)
+        while not self.check:
+            look = None
+            try:
+                look = self.look(note)
+                found = self.help_along(look)
+            except EngineError as error:  # The leader may change meanwhile.
+                found = [{"code": "not_back", "message": "the swarm does not say whether its services are back: %s" % error,
+                          "hint": "see `clusterctl status`", "line": str(error)}]
+            left = {self.params["members"][0]["name"]: excerpt([one.pop("line") for one in found])}
+            if not found or time.time() >= min(began + self.params["wait"], self.state.get("progress", began) + self.params["patience"]):
+                return {"not_back": found[:20], "notices": self.ended_waits(look) if look else []}
+            if self.params["reported"] is not None and time.time() - called >= REPORT_PAUSE and (left != self.params["reported"] or time.time() - called > 10):
+                return {"state": self.state, "left": left}
+            time.sleep(pause_after(began) + len(look.services if look else []) / 200)
+        return {"not_back": [], "notices": []}
+
+    def help_along(self, look: Look) -> List[Item]:
+        """Returns a finding for each service that is short. One that swarm has given up gets one more try, once the others have started."""
+        short = [service for service in look.services if look.is_short(service)]
+        if any(map(look.is_coming, short)):
+            self.note_progress()
+        else:
+            for service in (one for one in short if one.id not in self.state.get("revived", [])):
+                dead = [slot for slot in look.ill_slots(service) if slot in service.dead_slots() and changed_at(slot[-1]) >= look.note["at"]]
+                if revive(self.changer, service, dead):
+                    self.state.setdefault("revived", []).append(service.id)
+                    self.note_progress()
+        return [look.finding(service) for service in sorted(short, key=lambda one: not any(task.get("NodeID") in look.own for task in one.tasks[-2:]))]
+
+    def ended_waits(self, look: Look) -> List[Item]:
+        if any(service.wait for service in look.services):
+            self.changer.settle(look.own)
+        awaits = self.params["awaits"]
+        back = [one for one in look.services if awaits.get(one.id) and one.healthy and not look.is_short(one)]
+        return [interruption(one, awaits[one.id]) for one in back] + self.changer.warnings

@@ -1,0 +1,26 @@
+---
+- name: Look again at the containers that had not come back
+  swarm_containers:
+    op: compare
+    containers: "{{ clusterctl_worked.containers[swarm_earlier] }}"
+    host: "{{ swarm_earlier }}"
+    wait: "{{ swarm_wait }}"
+  loop: "{{ clusterctl_worked.containers | default({}) | list | intersect(swarm_answering) }}"
+  loop_control: {loop_var: swarm_earlier}
+  delegate_to: "{{ swarm_earlier }}"
+  register: swarm_rechecked
+  failed_when: false
+  ignore_unreachable: true
+
+- name: Report what does not work
+  ansible.builtin.set_fact:
+    clusterctl_working:
+      v: 1
+      warnings: >-
+        {{ swarm_noted.not_back | default([])
+        + swarm_rechecked.results | default([]) | selectattr('not_back', 'defined') | map(attribute='not_back') | flatten }}
+
+- name: Refuse to begin
+  ansible.builtin.fail:
+    msg: "{{ clusterctl_working.warnings[0].message }}"
+  when: clusterctl_working.warnings | length > 0

@@ -1,0 +1,25 @@
+"""The stand-in's answer to whether the services work again after a batch. The order is dies:HOST:SERVICE."""
+
+from typing import Any
+
+
+def report_working(playbook: Any, notes: bool, compares: bool) -> None:
+    """Like the role, a run that `notes` first looks at the batch before, and fails if a service of that is missing."""
+    worked, hosts = playbook.given.vars.get("clusterctl_worked"), playbook.alive(playbook.targets)
+    if worked is None:
+        return
+
+    def missing(note: dict[str, Any]) -> list[dict[str, str]]:
+        return [{"code": "not_back", "message": f"{service} has not come back after the work on {host}", "hint": "repair it"}
+                for host, service in playbook.orders.all("dies") if host in note.get("hosts", [])]
+
+    refusals = missing(worked) if notes and worked.get("hosts") != hosts else []
+    note = {"hosts": hosts} if notes else worked
+    if refusals:
+        playbook.events.task("Refuse to begin", service="swarm", door="note", action="fail")
+    for host in hosts:
+        fact = {"warnings": refusals} if refusals else {"worked": note, "warnings": missing(note) if compares else []}
+        playbook.events.fact(host, "clusterctl_working", {"v": 1, **fact})
+        if refusals:
+            playbook.events.result(host, "failed", module=False, msg=refusals[0]["message"])
+            playbook.failed.add(host)
