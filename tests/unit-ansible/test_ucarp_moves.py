@@ -78,7 +78,7 @@ def test_the_address_moves_after_a_return_only_for_a_port_or_an_active_manager(m
 
 @pytest.mark.parametrize("holder, services, answered, codes", [
     ("b", [80], before(), ["not_back"]), ("", [80], before(), ["not_back"]), ("b", [], before(), []),
-    ("b", [80], before(services=published(80, placement=2)), ["port_closed"]), ("b", [], before(services=[]), ["port_closed"])])
+    ("b", [80], before(services=published(80, placement=2)), ["port_unanswered"]), ("b", [], before(services=[]), ["port_unanswered"])])
 def test_a_closed_port_stops_a_job_only_if_an_unchanged_service_publishes_it(moves, holder, services, answered, codes):
     cluster = seen(holder, services=services, **dict.fromkeys("abc", answering()))
     assert [one["code"] for one in moves.ucarp_after_work(cluster, answered, True)["findings"]] == codes
@@ -101,6 +101,6 @@ def test_an_ipv6_socket_is_read_by_its_ipv4_address(text, address):
 
 def test_a_connection_counts_until_it_is_closed():
     with socket.create_server(("127.74.0.1", 0)) as server:
-        with socket.create_connection(server.getsockname()) as client, server.accept()[0]:
-            assert open_connections("127.74.0.1") == {(*client.getsockname(), server.getsockname()[1])}
+        with socket.create_connection(server.getsockname()) as client, server.accept()[0] as served:
+            assert open_connections("127.74.0.1") == {(*client.getsockname(), served.getsockname()[1])}
         assert open_connections("127.74.0.1") == set()

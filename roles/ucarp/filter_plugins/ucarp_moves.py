@@ -121,7 +121,8 @@ class Aftermath(Managers):
             message = "%s no longer answers at the virtual address %s, which %s holds" % (subject, self.views[self.holder]["vip"], self.holder)
             hint = ("make it run on %s; clusterctl workload ps %s shows its tasks" % (self.holder, owner["name"]) if owner else
                     "if it is still needed, start its program on %s" % self.holder)
-        return {"code": "not_back" if blocks and is_wanted else "port_closed", "message": message, "hint": hint}
+        warning = {"code": "port_unanswered", "message": message, "hint": hint}
+        return dict(warning, code="not_back") if blocks and is_wanted else warning
 
 
 def ucarp_seen(results: List[Data], hostvars: Mapping[str, Any], targets: List[str], due: List[str]) -> Data:
@@ -188,7 +189,7 @@ def ucarp_move_notices(move: Data, received: Data, given: Data, seconds: int) ->
         return [{"service": "ucarp", "code": code, "message": message, "hint": hint, "once": True}]
 
     if "cut" not in given:
-        return notice("address_not_moved", "the virtual address could not leave %s: %s" % (move["host"], given.get("msg")), "clusterctl status shows its holder")
+        return notice("address_not_moved", "the virtual address could not leave %s: %s" % (move["host"], given.get("msg")), "clusterctl status shows why")
     for name, lacks in ((move["successor"], received.get("lacks", received.get("msg"))), (move["host"], given["lacks"])):
         if lacks:
             return notice("connections_not_kept", "the virtual address moved without its open connections, because %s cannot keep them: %s" % (name, lacks),

@@ -42,7 +42,7 @@ from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
 from ansible.module_utils.clusterctl_systemd import show_all
 from ansible.module_utils.ucarp_connections import Change, accepting, change_for, end_changes, forwarding
-from ansible.module_utils.ucarp_handover import SAFETY_SECONDS, new_connections_held, pass_on
+from ansible.module_utils.ucarp_handover import SAFETY_SECONDS, pass_on
 from ansible.module_utils.ucarp_network import ask, carriers, links, place
 from ansible.module_utils.ucarp_ports import WEB_PORTS, accepts, answering, container_ports, service_ports, task_ports
 from ansible.module_utils.ucarp_providers import CONFIG, RUN, applied, applied_provider
@@ -65,12 +65,12 @@ def resolved(name: str) -> str:
 
 
 @contextlib.contextmanager
-def unless_disk_is_full() -> Iterator[None]:
+def unless_disk_is_full(is_needed: bool = False) -> Iterator[None]:
     """A node with a full disk has to be drained and rebooted like any other."""
     try:
         yield
     except OSError as error:
-        if error.errno != errno.ENOSPC:
+        if is_needed or error.errno != errno.ENOSPC:
             raise
 
 
@@ -153,7 +153,7 @@ class Manager:
             keeps = self.params["connections_wait"] > 0 and not lacks
             self.note_standing(self.params["standing"])
             if holds():
-                pass_on(self.module, self.interface(), self.config, successors, contextlib.ExitStack() if keeps else new_connections_held(self.module, vip))
+                pass_on(self.module, self.interface(), self.config, successors, keeps)
             restart(self.module)
             self.changes.append("gave up %s" % vip)
             self.await_or_undo(self.not_moved, before)
@@ -198,7 +198,7 @@ class Manager:
 
     def note_standing(self, wanted: str) -> None:
         if wanted != standing():
-            with unless_disk_is_full() if wanted == DRAINED else contextlib.ExitStack():
+            with unless_disk_is_full(is_needed=wanted != DRAINED):
                 write_standing(wanted)
                 self.changes.append("takes part again" if wanted == USUAL else "stepped aside")
 

@@ -9,7 +9,7 @@ import socket
 import struct
 import time
 
-from typing import Any, ContextManager, Iterator, List, Optional
+from typing import Any, Iterator, List, Optional
 
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.ucarp_network import ADVERT_GROUP, ALL_PROTOCOLS, PACKET_ADD_MEMBERSHIP, SOL_PACKET, advert_in, ask
@@ -112,7 +112,7 @@ def send_signal(pids: List[int], number: int) -> None:
             os.kill(pid, number)
 
 
-def pass_on(module: Any, interface: str, config: Any, successors: List[str], meanwhile: ContextManager[Any]) -> None:
+def pass_on(module: Any, interface: str, config: Any, successors: List[str], keeps_connections: bool) -> None:
     """A ucarp that ends leaves the address without a holder for three seconds. After a keepalived, all other managers take it at once.
 
     So the provider is silenced while the node keeps the address, and one node is told to take over. The caller then restarts the provider.
@@ -129,7 +129,9 @@ def pass_on(module: Any, interface: str, config: Any, successors: List[str], mea
         if not advert:
             return
         try:
-            with meanwhile:
+            with contextlib.ExitStack() as meanwhile:
+                if not keeps_connections:
+                    meanwhile.enter_context(new_connections_held(module, config["vip"]))
                 send_signal(watchdog + provider, signal.SIGSTOP)
                 for mac in macs:
                     if takes_over(adverts, advert, mac, macs):
