@@ -192,3 +192,10 @@ def test_the_installed_revision_of_a_package_is_no_offer_and_needs_no_upgrade(cl
     etcd, = (row for row in cluster.get("/v1/services").ok()["services"] if row["name"] == "etcd")
     assert etcd["offered"] == []
     assert stages_run(do(cluster, "service-upgrade", services=["etcd"], version=running + "-4")) == ["verify"]
+
+
+def test_a_plan_names_the_move_of_the_address_and_a_handover_knows_that_a_drain_follows(site):
+    notes = [note for name in ("m1", "m2", "w1") for note in plan_of(site, "drain", nodes=[name]).get("notes", []) if "virtual address" in note]
+    assert notes == ["The virtual address moves from m1 to an active manager."]
+    do(site, "maintenance-enter", "m1", reason="new memory")
+    assert told(site, "handover")["clusterctl_drained_next"] == ["m1"]
