@@ -154,7 +154,7 @@ PARTS = [
          "lab/test_offline.py lab/test_slices.py lab/test_open_stack_lived.py", covers=STACK + " roles/slices/"),
     Part("lab-kernels", "lab", "lab", 20, "own kernels: mesh, cgroup v2, NFS, power cuts", "lab/test_kernels.py", alone=True,
          covers="scripts/lab.d/ roles/distribution/ roles/docker/ roles/slices/ roles/volplugin/ *disks *apparmor *ipvs playbooks/tasks/sync.yml"),
-    Part("lab-mesh", "lab", "lab", 90, "own kernels: rolling work under request load", "lab/test_mesh_maintenance.py", alone=True,
+    Part("lab-mesh", "lab", "lab", 35, "own kernels: rolling work under request load", "lab/test_mesh_maintenance.py", alone=True,
          covers="roles/swarm/ roles/ucarp/ *out_of_service"),
     Part("lab-qemu", "lab", "lab", 12, "QEMU: a real DMI table and kernel update", "lab/test_qemu.py",
          covers="scripts/lab.d/ roles/base/ playbooks/patch.yml playbooks/reboot.yml playbooks/plugins/modules/clusterctl_node.py"),

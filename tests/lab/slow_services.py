@@ -13,12 +13,13 @@ import time
 import yaml
 
 from onlookers import Onlooker
+from stack_clients import PAGES
 
 IMAGE = "127.0.0.1:9/slow:1"
 START_SECONDS = 5
 # The server's children finish their requests after it has been told to stop.
 SERVE = f"""#!/busybox sh
-trap 'echo stopping; kill $server; /busybox sleep 1; echo gone; exit 0' TERM
+trap 'echo stopping; kill $server; while [ -e /busy ]; do /busybox sleep 1; done; /busybox sleep 1; echo gone; exit 0' TERM
 echo started
 /busybox sleep {START_SECONDS} & wait $!
 /busybox httpd -f -h /www & server=$!
@@ -42,7 +43,7 @@ def busybox_with(files):
 
 def give_image(lab, *nodes):
     for node in nodes:
-        lab.feed(node, "docker import - " + IMAGE, busybox_with(FILES))
+        lab.feed(node, "docker import - " + IMAGE, busybox_with({**FILES, **PAGES}))
 
 
 class Tasks(Onlooker):

@@ -1,17 +1,20 @@
 """All rolling work under request load, through the routing mesh at the virtual address.
 
 Three managers have a kernel of their own and run the tasks. node4 is a container that serves newer packages. Each test prints its figures.
+The reboot always runs, and the seed chooses one other kind.
 """
 
 import contextlib
 
 import pytest
 
+import repetitions
 from kernel_lab import KernelLab, patient_controller
 from onlookers import Load
 from real_cluster import holders
 from site_server import Site
 from slow_services import Stack, Tasks, give_image
+from stack_clients import Client
 
 pytestmark = pytest.mark.full
 
@@ -28,6 +31,11 @@ SECONDS = 2400
 # With the usual timers, three of these nodes would do little else than heartbeats and probes, and would miss some.
 SLOW_TIMERS = ["etcd_heartbeat_ms=2000", "etcd_election_ms=20000", "ucarp_interval=20", "ucarp_check_interval=120", "ucarp_check_timeout=60",
                "ucarp_deadratio=20", "ucarp_verify_wait=90", "ucarp_handover_wait=90"]
+CHOSEN = repetitions.choose(1, ["maintenance", "update", "upgrade", "patch", "decommission"])
+
+
+def if_chosen(kind):
+    return pytest.mark.skipif(kind not in CHOSEN and not repetitions.soaking(), reason="does not apply: only --soak runs all kinds")
 
 
 @pytest.fixture(scope="module", name="lab")
@@ -133,6 +141,7 @@ def roll(c, kind, **fields):
         assert [name for name in SERVICES if "app_" + name in said] == ["pinned"], record["warnings"]
 
 
+@if_chosen("maintenance")
 def test_a_maintenance_of_each_node_fails_no_request(c, stack):
     with unnoticed(stack, "maintenance"):
         for node in NODES:
@@ -140,6 +149,7 @@ def test_a_maintenance_of_each_node_fails_no_request(c, stack):
             c.do("maintenance-exit", [node], seconds=SECONDS)
 
 
+@if_chosen("update")
 def test_an_update_of_all_engines_fails_no_request(c, stack):
     c.cli("global", "set", "docker_log_max_size=33m")
     with unnoticed(stack, "update"):
@@ -147,6 +157,7 @@ def test_an_update_of_all_engines_fails_no_request(c, stack):
     assert len(set(stack.places()["pair"])) == 2 and stack.places()["six"] == sorted(NODES * 2)
 
 
+@if_chosen("upgrade")
 def test_an_upgrade_of_all_engines_fails_no_request(lab, c, stack):
     site = Site(lab, "node4")
     version = site.newer_version("docker.io")
@@ -160,6 +171,7 @@ def boots(lab):
     return {lab.sh(node, "cat /proc/sys/kernel/random/boot_id") for node in NODES}
 
 
+@if_chosen("patch")
 def test_a_patch_that_reboots_all_nodes_fails_no_request(lab, c, stack):
     site, before = Site(lab, "node4"), boots(lab)
     site.offer_own("lab-tool", "1")
@@ -173,11 +185,14 @@ def test_a_patch_that_reboots_all_nodes_fails_no_request(lab, c, stack):
 
 def test_a_reboot_of_all_nodes_fails_no_request(lab, c, stack):
     before = boots(lab)
-    with unnoticed(stack, "reboot"):
+    with unnoticed(stack, "reboot"), Client(lab.vip, "long", stack.ports["pair"]) as long, Client(lab.vip, "stream", stack.ports["global"]) as stream:
         roll(c, "reboot", all=True)
+        print(f"\n{len(long.failures)} of {long.sent} requests of 15 s failed, and the stream broke {len(stream.failures)} times")
+    assert not long.failures
     assert not before & boots(lab)
 
 
+@if_chosen("by hand")
 def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
     """This is the baseline. Each node is active again as soon as it is empty, and the next one waits until all services are whole."""
     with measured(stack, "docker node update --availability drain"):
@@ -189,6 +204,7 @@ def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
     assert stack.tasks.fewest["first"] == 0 and stack.tasks.fewest["six"] < FEWEST["six"]
 
 
+@if_chosen("decommission")
 def test_a_decommission_of_the_addresss_holder_fails_no_request(lab, c, stack):
     wait_until_recovered(c)
     holder, = holders(lab, NODES)

@@ -56,7 +56,7 @@ def roll(c, stacks, capsys, request):
     assert restarted(lab, before) == NODES
     assert {name: table[name]["outcome"] for name in stacks.replicas()} == {name: records.outcome(name, marks) for name in stacks.replicas()}
     assert {name for name, row in table.items() if len(records.gaps[name]) > 1 + ("moves twice" in row["why"])} <= NEEDS_ANOTHER
-    undisturbed = ["slow"] + [name for name in clients if table.get(name, {}).get("outcome") == "stays_up"]
+    undisturbed = ["long"] + [name for name in clients if table.get(name, {}).get("outcome") == "stays_up"]
     assert {name: clients[name].failures for name in undisturbed if clients[name].failures} == {}
     assert len(clients["stream"].failures) == 1, "the address moves once, and a stream without an end outlasts the wait"
 
