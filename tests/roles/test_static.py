@@ -15,8 +15,8 @@ DOORS = ("check", "main", "upgrade", "verify", "cleanup", "forget")
 ROLES = sorted(path for path in (TOP / "roles").iterdir() if path.is_dir())
 PLAYBOOKS = sorted(path.stem for path in (TOP / "playbooks").glob("*.yml") if path.stem not in ("catalog", "hints"))
 FORBIDDEN = {"serial", "run_once", "throttle", "tags", "import_role", "ansible.builtin.import_role"}
-# The tasks of all drained hosts count towards the same limits, so one call has to move them all.
-RUNS_ONCE = TOP / "roles/swarm/tasks/move_once.yml"
+# The tasks of all drained hosts count towards the same limits, so one call has to move them all. A batch also has one note of what works.
+RUNS_ONCE = [TOP / f"roles/swarm/tasks/{name}.yml" for name in ("move_once", "note", "return")]
 
 
 def read(path):
@@ -110,13 +110,14 @@ def test_plays_follow_the_contract(name):
 
 def test_a_task_that_runs_once_and_ignores_unreachable_hosts_ignores_errors_too():
     """Otherwise Ansible ends the whole play."""
-    assert [task["name"] for task in read(RUNS_ONCE) if task.get("ignore_unreachable") and not task.get("ignore_errors")] == []
+    once = [task for path in RUNS_ONCE for task in read(path) if task.get("run_once")]
+    assert [task["name"] for task in once if task.get("ignore_unreachable") and not task.get("ignore_errors")] == []
 
 
 @pytest.mark.parametrize("path", task_files(), ids=lambda p: str(p.relative_to(TOP)))
 def test_forbidden_words(path):
     for mapping in mappings(read(path)):
-        assert FORBIDDEN & set(map(str, mapping)) <= ({"run_once"} if path == RUNS_ONCE else set()), path
+        assert FORBIDDEN & set(map(str, mapping)) <= ({"run_once"} if path in RUNS_ONCE else set()), path
         # With an extension the arguments are not validated, and nobody says so.
         assert not str(mapping.get("tasks_from", "")).endswith((".yml", ".yaml"))
         for name in ("ansible.builtin.shell", "shell", "ansible.builtin.raw", "raw", "ansible.builtin.service", "service"):
@@ -189,7 +190,7 @@ def is_boolean(node):
         return is_boolean(node.args[0])
     if isinstance(node, nodes.Const):
         return isinstance(node.value, bool)
-    return not isinstance(node, nodes.Filter) or node.name in ("clusterctl_first_failed", "swarm_uses_shares")
+    return not isinstance(node, nodes.Filter) or node.name in ("clusterctl_first_failed", "swarm_uses_shares", "swarm_depends_on_others")
 
 
 @pytest.mark.parametrize("condition, fine", [

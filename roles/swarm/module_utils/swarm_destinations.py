@@ -2,13 +2,14 @@
 
 import collections
 import json
+import time
 
 from typing import Dict, Iterable, List, Set
 
 from ansible.module_utils.clusterctl_placement import at, host_ports
 from ansible.module_utils.clusterctl_tasks import rejection
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
-from ansible.module_utils.swarm_service import Item, Service
+from ansible.module_utils.swarm_service import Item, Service, seconds_of
 from ansible.module_utils.swarm_waits import is_open
 
 MOST_PAUSED = 20
@@ -40,7 +41,8 @@ def why_rejected(rule: Rule, service: Service, leaving: Set[str], slots: Iterabl
         tasks = [task for task in service.slots()[key] if task not in service.on(leaving)]
         reason = rejection(tasks, len(takers(rule, service, leaving))) if tasks and len(service.healthy) == len(service.on(leaving)) else ""
         if reason:
-            return "not drained, because the other nodes reject %s (%s)%s" % (service.name, reason, "" if service.healthy else "; it is down until its node is back")
+            down = "" if service.healthy else "; it has been down for at least %d s" % (time.time() - seconds_of(tasks[-4:][0]["UpdatedAt"]))
+            return "not drained, because the other nodes reject %s (%s)%s" % (service.name, reason, down)
     return ""
 
 

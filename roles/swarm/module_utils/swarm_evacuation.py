@@ -74,7 +74,7 @@ class Evacuation(Mover):
         jobs = running_jobs(self.engine.get("/services", {"filters": json.dumps({"id": ids})}) if ids else [], here, services)
         lines = ["job %s still runs on %s" % (name, hosts[node]) for name, places in sorted(jobs.items()) for node in sorted(set(places) & set(hosts))]
         if lines:
-            self.lines = dict.fromkeys(hosts.values(), lines)
+            self.lines.update(dict.fromkeys(hosts.values(), lines))
             for node in (one for one in nodes if one["ID"] in hosts and at(one, "Spec.Availability") == "active"):
                 self.set_spec(node["ID"], Availability="pause")
         return bool(lines)

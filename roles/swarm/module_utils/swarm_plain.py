@@ -51,8 +51,9 @@ def list_plain(engine: Any) -> List[Item]:
 
 def was_stopped_by_hand(engine: Any, container: Item) -> bool:
     """Only the engine's own file tells this from a stop of the engine."""
+    path = os.path.join(engine.info()["DockerRootDir"], "containers", container["Id"], "config.v2.json")
     try:
-        return bool(json.loads(read_text(os.path.join(engine.info()["DockerRootDir"], "containers", container["Id"], "config.v2.json")))["HasBeenManuallyStopped"])
+        return bool(json.loads(read_text(path))["HasBeenManuallyStopped"])
     except (ValueError, KeyError):
         return False
 

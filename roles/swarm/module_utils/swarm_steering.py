@@ -42,8 +42,8 @@ class Steering:
 
 def end_steering(mover: Mover) -> None:
     """A task that has found no node meanwhile gets one afterwards. Until then the drain would take it for one that cannot move."""
-    known = mover.state.get("steered")
-    if known is None:
+    known = mover.state.get("steered", {})
+    if not known:
         return
 
     def new_tasks() -> List[List[Item]]:

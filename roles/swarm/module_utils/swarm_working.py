@@ -98,7 +98,7 @@ class Look:
         return any(slot[-1]["DesiredState"] in WANTED and not has_no_node(slot[-1]) and not service.ends_at_once(slot) for slot in self.ill_slots(service))
 
     def finding(self, service: Service) -> Item:
-        slot = max(self.ill_slots(service), key=lambda tasks: str(tasks[-1]["CreatedAt"]), default=[])
+        slot: List[Item] = max(self.ill_slots(service), key=lambda tasks: str(tasks[-1]["CreatedAt"]), default=[])
         node = next((at(self.nodes.get(task["NodeID"]), "Description.Hostname") for task in reversed(slot) if task.get("NodeID")), "")
         cure = "`clusterctl workload ps %s` shows its tasks; repair or remove it" % service.name
         if not slot or slot[-1]["DesiredState"] not in WANTED:
@@ -111,7 +111,7 @@ class Look:
             why = "its task keeps failing on %s (%s)" % (node, last_error(slot) or "it ends without an error")
             cure = "`docker service logs %s` on a manager shows why; repair or remove it" % service.name
         else:
-            why = "its task %s%s" % ("has only just started" if slot[-1] in service.healthy else "is still " + state_of(slot[-1]), " on " + node if node else "")
+            why = "its task %s%s" % ("has just started" if slot[-1] in service.healthy else "is still " + state_of(slot[-1]), " on " + node if node else "")
         hosts = ", ".join(one["name"] for one in self.note["hosts"][:3]) + (" and others" if len(self.note["hosts"]) > 3 else "")
         return {"code": "not_back", "message": "%s has not come back after the work on %s: %s" % (service.name, hosts, why), "hint": cure,
                 "line": "service %s: %s" % (service.name, why)}
