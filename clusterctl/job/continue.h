@@ -24,6 +24,7 @@ struct Selection {
   plan::Limits limits = {};  // These replace the limits of the old job.
   bool look = false;         // A dry run looks at the nodes and names what would be lost.
   bool by_itself = false;    // The controller resumes the job, ahead of those that are queued.
+  Json consents = Json::object();  // The new job gets these too (plan/consents.h).
 };
 
 // Fails with kConflict: not_ended, succeeded, continued or secrets_gone.

@@ -52,10 +52,7 @@ void Stepper::run_stages(std::stop_token stop) {
     }
     StageStatus* const next = job_.next_stage();
     if (!next && job_.reason.empty() && !job_.work.later.empty()) {
-      if (auto ok = plan_next_batches(job_, *c_.environment.fleet(), c_.catalog); !ok) {
-        give_up(ok.error().reason, ok.error().message);
-        job_.hint = ok.error().hint;
-      }
+      if (plan_more(stop) == Next::kDetached) return;
       continue;
     }
     if (!next) {
@@ -95,6 +92,7 @@ void Stepper::insert_rollback() {
 bool Stepper::act_on_comparison() {
   if (!has_just_compared(job_) || !awaited_.empty()) return true;
   const auto fleet = c_.environment.fleet();
+  if (!job_.held_batch) renew_before_batches(job_, *fleet, c_.catalog);  // It was paused.
   auto done = finish_up_to_date(job_, *fleet, c_.catalog);
   if (!plan_differing(job_, *fleet, c_.catalog)) {
     if (auto stop = too_many_failures(job_)) give_up(stop->reason, stop->error);
@@ -113,7 +111,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     }
     // Rolling work pauses only between batches, so that no node is left half done.
     const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
-    if (!stage.undoes() && gate && pause_wanted()) return pause(stage);
+    if (!stage.undoes() && gate && pause_wanted()) return pause(stage.def.name);
     if (!c_.environment.admit_run(job_.id))
       return pause_for(std::chrono::milliseconds(100), stop) ? Next::kContinue : Next::kDetached;
     const auto is_due = [&](const std::string& id) { return meets_condition(job_, stage.def, id); };
@@ -169,8 +167,7 @@ bool Stepper::choose_work(StageStatus& stage) {
     if (hosts.check_targets) stop = hosts.check_targets(job_, stage, *fleet);
   }
   if (stop) {
-    give_up(stop->code, stop->message);
-    job_.hint = stop->hint;
+    give_up(Stop{stop->code, stop->message, stop->hint});
     return false;
   }
   // A job keeps the playbooks that it began with, and those of an earlier release hold no services.
@@ -181,11 +178,11 @@ bool Stepper::choose_work(StageStatus& stage) {
 }
 
 // The thread ends here; the controller starts another one when the job is resumed.
-Stepper::Next Stepper::pause(const StageStatus& stage, bool by_itself) {
+Stepper::Next Stepper::pause(std::string_view before, bool by_itself) {
   job_.state = State::kPaused;
   if (holds_only_batches(job_)) job_.held_batch.reset();
   job_.pause.since = c_.clock.now();
-  (void)store({job_, {}, "job.paused", fmt::format("before {}", stage.def.name), false, by_itself});
+  (void)store({job_, {}, "job.paused", fmt::format("before {}", before), false, by_itself});
   return Next::kDetached;
 }
 

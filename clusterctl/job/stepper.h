@@ -7,6 +7,7 @@
 #include <set>
 #include <stop_token>
 #include <string>
+#include <string_view>
 
 #include "ansible/events.h"
 #include "job/environment.h"
@@ -28,7 +29,9 @@ class Stepper {
   void run_stages(std::stop_token stop);
   bool break_off(std::stop_token stop);
   Next step(StageStatus& stage, std::stop_token stop);
-  Next pause(const StageStatus& stage, bool by_itself = false);
+  Next pause(std::string_view before, bool by_itself = false);
+  std::optional<Next> pause_for_shutdown(std::string_view before);
+  Next plan_more(std::stop_token stop);
   std::optional<Next> take_out(const StageStatus& stage);
   bool choose_work(StageStatus& stage);
   Next prepare(StageStatus& stage);

@@ -9,6 +9,8 @@
 #include "job/rolling/conditional.h"
 #include "job/rolling/next_batches.h"
 #include "job/rolling/rolling.h"
+#include "job/rolling/services_gate.h"
+#include "job/rolling/shutdown_gate.h"
 #include "job/rolling/verdict_gate.h"
 #include "job/stepper.h"
 
@@ -23,6 +25,15 @@ bool has_work(const Job& job, int batch) {
   });
 }
 
+auto count_given_up(const Job& job) {
+  return std::ranges::count_if(
+      job.nodes, [](const NodeOutcome& n) { return has_failed(n) || is_left_out(n); });
+}
+
+std::string return_of_workers(const std::string& job_id) {
+  return "job " + job_id + " to bring its workers back";
+}
+
 }  // namespace
 
 // Finishes ended batches. Returns nullopt if the next stage may begin.
@@ -31,6 +42,7 @@ std::optional<Stepper::Next> Stepper::advance_batches(std::stop_token stop_token
   if (!done.empty() && !propose(std::move(done), "job.stage", outcome_counts(job_)))
     return Next::kDetached;
   put_aside_ended_batches(job_);
+  if (auto stop = stop_for_missing_services(job_, job_.next_stage())) give_up(std::move(*stop));
   const StageStatus* const next = job_.next_stage();
   if (!next) return std::nullopt;
   if (auto stop = stop_before_backup(job_, *next); stop && !cancel_reaches(*next))
@@ -41,25 +53,57 @@ std::optional<Stepper::Next> Stepper::advance_batches(std::stop_token stop_token
     return std::nullopt;
   // A cancel or a pause comes first, so that the job does not fail at the gate instead.
   if (cancel_reaches(*next) || (!next->undoes() && pause_wanted())) return std::nullopt;
+  if (const auto paused = pause_for_shutdown(next->def.name)) return paused;
   return opens ? pass_batch_gate(*next, stop_token) : take_locks(0, stop_token);
+}
+
+std::optional<Stepper::Next> Stepper::pause_for_shutdown(std::string_view before) {
+  if (!holds_only_batches(job_) || !job_.reason.empty()) return std::nullopt;
+  const bool waits = must_wait_for_start(job_, c_.present().around({}));
+  note_wait_for_start(job_, waits);
+  return waits ? std::optional(pause(before, true)) : std::nullopt;
+}
+
+// Plans further batches. It gives up no node while another job has nodes out of service, because
+// the reason may end with that job.
+Stepper::Next Stepper::plan_more(std::stop_token stop) {
+  constexpr std::string_view kNext = "its next batch";
+  if (cancel_wanted()) give_up_cancelled();
+  if (auto failed = too_many_failures(job_)) give_up(std::move(*failed));
+  if (!job_.reason.empty()) return Next::kContinue;
+  if (const auto paused = pause_for_shutdown(kNext)) return *paused;
+  const std::string other =
+      holds_only_batches(job_) ? c_.environment.other_job_with_workers(job_.id) : "";
+  if (awaited_ == return_of_workers(other))
+    return pause_wanted() ? pause(kNext) : wait_for(return_of_workers(other), stop);
+  Job planned = job_;
+  const Status ok = plan_next_batches(planned, *c_.environment.fleet(), c_.catalog);
+  if (!other.empty() && (!ok || count_given_up(planned) > count_given_up(job_)))
+    return wait_for(return_of_workers(other), stop);
+  job_ = std::move(planned);
+  if (!ok) give_up(Stop{ok.error().reason, ok.error().message, ok.error().hint});
+  return Next::kContinue;
 }
 
 std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
                                                       std::stop_token stop_token) {
   const int batch = first.def.batch;
   if (!too_many_failures(job_)) {
-    if (ends_canaries(job_)) return pause(first, true);
+    if (ends_canaries(job_)) return pause(first.def.name, true);
     if (!await_verdict(stop_token)) return Next::kDetached;
     if (!job_.reason.empty()) return std::nullopt;
+    renew_roles_of_batch(job_, batch, *c_.environment.fleet(), c_.catalog);
     if (const auto waits = has_work(job_, batch) ? take_locks(batch, stop_token) : std::nullopt)
       return waits;
+    if (const auto paused = pause_for_shutdown(first.def.name)) return paused;
   }
+  // The other job may end or begin while the budget is counted, so it is looked for twice.
+  std::string other = c_.environment.other_job_with_workers(job_.id);
   FleetCache& fleet = c_.present();
   if (auto stop = pass_gate(job_, first, fleet, c_.environment.waiting_drains())) {
-    const std::string other = stop->reason == "budget" && holds_only_batches(job_)
-                                  ? c_.environment.other_job_with_workers(job_.id)
-                                  : "";
-    if (!other.empty()) return wait_for("job " + other + " to bring its workers back", stop_token);
+    if (other.empty()) other = c_.environment.other_job_with_workers(job_.id);
+    if (stop->reason == "budget" && holds_only_batches(job_) && !other.empty())
+      return wait_for(return_of_workers(other), stop_token);
     give_up(std::move(*stop));
     return std::nullopt;
   }
@@ -80,6 +124,7 @@ std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop
     return done.error().reason == "busy" ? wait_for(done.error().message, stop) : Next::kDetached;
   }
   job_.held_batch = batch;
+  if (batch == 0) renew_before_batches(job_, *c_.environment.fleet(), c_.catalog);
   // After a wait, all that was decided before the locks is decided again.
   return std::exchange(awaited_, "").empty() ? std::nullopt : std::optional(Next::kContinue);
 }

@@ -7,6 +7,8 @@
 #include "job/hooks/backup.h"
 #include "job/hooks/node_warnings.h"
 #include "job/hooks/power.h"
+#include "job/rolling/first_cause.h"
+#include "job/rolling/shutdown_gate.h"
 #include "job/stepper.h"
 
 namespace clusterctl::job {
@@ -51,8 +53,8 @@ void Stepper::give_up(std::string reason, std::string error) {
 }
 
 void Stepper::give_up(Stop why) {
+  if (job_.reason.empty()) job_.hint = std::move(why.hint);
   give_up(std::move(why.reason), std::move(why.error));
-  job_.hint = std::move(why.hint);
 }
 
 void Stepper::fail_stage(StageStatus& stage, const Error& why) {
@@ -72,10 +74,14 @@ void Stepper::finish() {
     job_.hint = fmt::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
   std::erase_if(job_.warnings, [](const Problem& w) { return w.code == "canary"; });
+  note_wait_for_start(job_, false);
+  if (auto stop = stop_for_halted_nodes(job_)) give_up(std::move(*stop));
+  keep_first_cause(job_);
   explain_failed_backup(job_);
   warn_of_machines_left_off(job_);
   add_node_warnings(job_, *c_.environment.fleet());
   auto changes = finish_job(job_, *c_.environment.fleet(), c_.catalog, c_.clock.now());
+  hint_at_resume(job_);
   propose(std::move(changes), "job.ended",
           job_.error.empty() ? std::string(to_word(job_.state)) : job_.error);
 }

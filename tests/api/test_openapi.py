@@ -106,6 +106,12 @@ def tour_of_jobs(daemon):
     daemon.double.orders(check="differs:w1:base:wrote /etc/hosts")
     daemon.wait(daemon.submit("update", nodes=["w1", "w2"], always=False)["id"], "succeeded")
 
+    daemon.double.orders(**{"*": "updates:w1:linux-image"}, availability="pinned:w1:db.1")
+    patch = daemon.wait(daemon.submit("patch", nodes=["w1"])["id"], "failed")
+    daemon.get("/v1/health").ok()
+    daemon.double.orders(**{"*": "updates:w1:exim4"})
+    daemon.wait(daemon.send("POST", "/v1/jobs/%s/resume" % patch["id"], {"accept_downtime": True}).ok(202)["id"], "succeeded")
+
     failed = ended_badly(daemon, "w3", "fail-host:w3:docker:no space left on device")
     daemon.send("POST", "/v1/jobs/%s/retry" % failed, {"dry_run": True}).ok()
     daemon.send("POST", "/v1/jobs/%s/resume" % failed, {"dry_run": True}).ok()

@@ -50,6 +50,17 @@ def wait_for_pause(daemon, job):
     return job["id"]
 
 
+def pause_in(daemon, playbook, kind, orders=None, **request):
+    """Starts a job, asks for a pause during its first run of the playbook, and returns its id once it has paused."""
+    orders = orders or {}
+    daemon.double.orders(**{**orders, playbook: [*orders.get(playbook, []), "gate:pause"]})
+    job = daemon.submit(kind, **request)
+    daemon.double.wait_gate("pause")
+    daemon.send("POST", f"/v1/jobs/{job['id']}/pause", {}).ok(202)
+    daemon.double.open_gate("pause")
+    return wait_for_pause(daemon, job)
+
+
 def resume(daemon, job_id):
     """Returns the id of the job that goes on, which is a new one if the given one has ended."""
     answer = daemon.send("POST", f"/v1/jobs/{job_id}/resume", {})

@@ -126,7 +126,7 @@ def test_a_suite_without_a_result_fails(tree, name, text):
 def test_arguments_choose_suites_and_parts(tree):
     tree.suite()
     assert tree.rows("asan", "fuzz", "tsan", "trixie", "asan") == ["asan", "fuzz", "tsan", "trixie"]
-    assert tree.rows("api", "--full") == ["api", "api-group", "api-storm", "api-failover", "api-asan"]
+    assert tree.rows("api", "--full") == ["api", "api-group", "api-storm", "api-failover", "api-pairs", "api-asan"]
     assert tree.rows("--part", "asan", "--part", "web") == ["asan", "web"]
     assert list(plan("--full")) == list(plan("--soak")) == [part.name for part in parts.PARTS]
 

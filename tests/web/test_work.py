@@ -103,6 +103,15 @@ def test_pause_cancel_and_resume(page, cluster):
 
 
 @pytest.mark.full
+def test_the_cure_of_a_refused_drain_resumes_the_patch_with_its_downtime(page, cluster):
+    cluster.double.orders(**{"*": "updates:w1:linux-image"}, availability="pinned:w1:db.1")
+    patch = cluster.wait(cluster.submit("patch", nodes=["w1"])["id"], "failed")["id"]
+    page.open(cluster, "/nodes/w1").act("Resume job (with downtime)")
+    page.job_is("succeeded")
+    assert cluster.job("last")["continues"] == patch and cluster.job("last")["request"]["accept_downtime"]
+
+
+@pytest.mark.full
 def test_a_failure_is_found_and_repaired(page, cluster):
     cluster.double.orders(site="fail-host:w1:docker:no space left on device")
     page.open(cluster)

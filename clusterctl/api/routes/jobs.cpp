@@ -19,6 +19,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "job/job_json.h"
+#include "plan/consents.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::api {
@@ -158,6 +159,12 @@ Result<Response> pause(Controller& c, const Request& request) {
   return answer(*job, c, 202);
 }
 
+std::vector<std::string> keys_to_continue(std::vector<std::string> own) {
+  own.insert(own.end(), {"dry_run", "look", "timeout", "silence_timeout"});
+  for (std::string& name : plan::consent_names()) own.push_back(std::move(name));
+  return own;
+}
+
 Result<Response> continued(Controller& c, const Request& request, const Json& body,
                            job::Selection what) {
   const auto dry_run = get_bool(body, "dry_run");
@@ -165,6 +172,9 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
   const auto limits = plan::parse_limits(body);
   if (!limits) return fail(limits.error());
   what.limits = *limits;
+  auto consents = plan::parse_consents(body);
+  if (!consents) return fail(consents.error());
+  what.consents = std::move(*consents);
   const auto look = get_bool(body, "look");
   if (!look) return fail(look.error());
   what.look = *look && !request.identity.read_only;
@@ -181,9 +191,7 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
 Result<Response> resume(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
-  if (auto ok =
-          check_keys(*body, {"dry_run", "look", "timeout", "silence_timeout"}, "a resume request");
-      !ok)
+  if (auto ok = check_keys(*body, keys_to_continue({}), "a resume request"); !ok)
     return fail(ok.error());
   job::Selection what;
   what.resume = true;
@@ -193,9 +201,7 @@ Result<Response> resume(Controller& c, const Request& request) {
 Result<Response> retry(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
-  if (auto ok = check_keys(*body,
-                           {"failed", "untouched", "dry_run", "look", "timeout", "silence_timeout"},
-                           "a retry request");
+  if (auto ok = check_keys(*body, keys_to_continue({"failed", "untouched"}), "a retry request");
       !ok)
     return fail(ok.error());
   const auto failed = get_bool(*body, "failed"), untouched = get_bool(*body, "untouched");

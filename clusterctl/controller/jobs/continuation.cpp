@@ -12,6 +12,7 @@
 #include "controller/vars/secrets.h"
 #include "job/hooks/backup.h"
 #include "job/locks.h"
+#include "plan/consents.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
@@ -62,6 +63,7 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
     return nothing_matches(old, what);
   std::vector<std::string> ids;
   plan::Request request = old.request;
+  if (auto ok = plan::add_consents(what.consents, request); !ok) return fail(ok.error());
   // The planner of a replacement, a restore or a recovery works out what remains.
   const plan::Kind& kind = plan::kind_of(request.kind);
   const bool keeps_nodes = kind.targets == plan::Targets::kPair ||
@@ -103,6 +105,7 @@ void inherit_from(const State& now, job::Job old, const job::Selection& what, jo
   copy_job_secrets(now, old, job, change);
   job.rendered = old.rendered;
   if (what.resume) {
+    job.worked = old.worked;
     for (job::NodeOutcome& n : job.nodes.edit_all()) {
       const job::NodeOutcome* before = old.outcome(n.node);
       if (!before) continue;

@@ -17,6 +17,8 @@
 #include "controller/vars/secrets.h"
 #include "fleet/snapshot.h"
 #include "job/rolling/rolling.h"
+#include "job/rolling/shutdown_gate.h"
+#include "plan/consents.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 #include "plan/rules/losses.h"
@@ -83,7 +85,7 @@ std::optional<plan::Survey> survey_for_continuation(Core& core, const job::Job& 
 }
 
 // Adds what the remaining work of `draft` would delete or stop. An obstacle becomes a warning,
-// because a continuation has no option that could lift it, and the job checks it again anyway.
+// because the job checks it again anyway.
 void name_losses(const Core& core, const fleet::Snapshot& fleet, const plan::Request& request,
                  const job::Job& draft, const plan::Survey* survey, plan::Plan& plan) {
   // A resume builds on a node that the commission has changed, and does not wipe it again.
@@ -103,6 +105,11 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
     return fail(Code::kConflict, "not_paused",
                 fmt::format("job {} is not paused: it is {}", job.id, to_word(job.state)));
   }
+  if (job::must_wait_for_start(job, *edit.fleet())) {
+    return fail(Code::kConflict, job::kShutDown,
+                fmt::format("job {} cannot go on while the cluster is shut down", job.id),
+                "run `clusterctl cluster start` first");
+  }
   if (dry_run) return dry_run_answer(*edit.fleet(), job, remaining_plan(job, job.as_plan()));
   if (!waits) {
     job.pause.requested = false;
@@ -114,6 +121,31 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
   edit.remember_key(origin.key, origin.digest, job.id);
   if (auto done = edit.commit(); !done) return fail(done.error());
   return Accepted{std::move(job), {}, {}, false};
+}
+
+std::string digest_of_continuation(std::string_view ref, const job::Selection& what, bool dry_run) {
+  Json body{{"failed", what.failed},
+            {"untouched", what.untouched},
+            {"dry_run", dry_run},
+            {"timeout", what.limits.timeout.value_or(seconds(0)).count()},
+            {"silence_timeout", what.limits.silence_timeout.value_or(seconds(0)).count()}};
+  body.update(what.consents);
+  return request_digest(fmt::format("POST /v1/jobs/{}/{}", ref, what.resume ? "resume" : "retry"),
+                        body);
+}
+
+// Other jobs run beside a paused one, so `last` may no longer be the one that the caller means.
+Error naming_paused_job(Error refusal, const State& now, std::string_view ref) {
+  if (ref != "last" || (refusal.reason != "succeeded" && refusal.reason != "not_paused"))
+    return refusal;
+  for (auto it = now.jobs.rbegin(); it != now.jobs.rend(); ++it) {
+    const job::Job& job = *it->second;
+    if (job.state != job::State::kPaused) continue;
+    refusal.hint =
+        fmt::format("an earlier job is paused ({}): `clusterctl job resume {}`", job.title, job.id);
+    break;
+  }
+  return refusal;
 }
 
 }  // namespace
@@ -187,13 +219,7 @@ Result<job::Job> JobControl::pause(std::string_view ref, const Caller& caller) {
 Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selection& what,
                                           bool dry_run, const Caller& caller,
                                           const std::string& key) {
-  const std::string digest = request_digest(
-      fmt::format("POST /v1/jobs/{}/{}", ref, what.resume ? "resume" : "retry"),
-      {{"failed", what.failed},
-       {"untouched", what.untouched},
-       {"dry_run", dry_run},
-       {"timeout", what.limits.timeout.value_or(seconds(0)).count()},
-       {"silence_timeout", what.limits.silence_timeout.value_or(seconds(0)).count()}});
+  const std::string digest = digest_of_continuation(ref, what, dry_run);
   std::optional<plan::Survey> survey;
   if (const auto old = jobs_.find(ref)) {
     if (auto ok = check_may_steer(core_, caller, **old); !ok) return fail(ok.error());
@@ -208,18 +234,21 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
   const job::Job& old = **found;
   Origin origin{caller.name(), key, digest};
   if (what.resume && !job::is_final(old.state)) {
-    if (what.limits.timeout || what.limits.silence_timeout)
+    if (what.limits.any() || !what.consents.empty())
       return fail(Code::kConflict, "not_ended",
-                  fmt::format("job {} has not ended: it keeps its time limits", old.id),
+                  fmt::format("job {} has not ended: it keeps its {}", old.id,
+                              what.limits.any() ? "time limits" : "options"),
                   "resume it without them");
-    return withdraw_pause(edit, old, dry_run, origin);
+    auto resumed = withdraw_pause(edit, old, dry_run, origin);
+    if (!resumed) return fail(naming_paused_job(resumed.error(), *edit.state(), ref));
+    return resumed;
   }
   const auto now = edit.state();
   const auto request = continuation_request(*now, old, what);
-  if (!request) return fail(request.error());
+  if (!request) return fail(naming_paused_job(request.error(), *now, ref));
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
-  if (!plan) return fail(plan::limit_overrides(plan.error(), {}));
+  if (!plan) return fail(plan::limit_overrides(plan.error(), plan::kConsents));
   if (dry_run) {
     const job::Job draft = preview_continuation(*now, old, what, *plan);
     plan::Plan left = remaining_plan(draft, std::move(*plan));

@@ -21,6 +21,7 @@
 #include "fleet/node.h"
 #include "fleet/operation.h"
 #include "job/locks.h"
+#include "job/rolling/shutdown_gate.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
@@ -127,6 +128,10 @@ Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::
   }
   for (Problem& warning : unknown_variables(request.vars, core.variables().known))
     plan->warnings.push_back(std::move(warning));
+  for (const auto& [id, other] : now.jobs) {
+    if (auto warning = job::warning_of_rolling_work(*plan, *other))
+      plan->warnings.push_back(std::move(*warning));
+  }
   return plan;
 }
 

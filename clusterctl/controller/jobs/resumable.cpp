@@ -34,17 +34,21 @@ Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeO
               "`clusterctl node ls` shows the nodes");
 }
 
-const std::unordered_map<std::string_view, Resumable::JobStart>& Resumable::last() {
-  if (last_) return *last_;
-  last_.emplace();
+const std::unordered_map<std::string_view, Resumable::JobStart>& Resumable::last(
+    bool with_scheduling) {
+  const auto [entry, is_new] = last_.try_emplace(with_scheduling);
+  if (!is_new) return entry->second;
   for (const auto& [id, job] : now_.jobs) {
-    if (job::read_only(*job) || plan::kind_of(job->kind).only_saves || !job->started) continue;
+    const plan::Kind& kind = plan::kind_of(job->kind);
+    if (job::read_only(*job) || kind.only_saves || !job->started) continue;
+    if (!with_scheduling && (kind.sets || kind.only_moves_tasks || kind.moves_one_service))
+      continue;
     for (const job::NodeOutcome& n : job->nodes) {
-      JobStart& last = (*last_)[n.node];
+      JobStart& last = entry->second[n.node];
       last = std::max(last, JobStart{*job->started, id});
     }
   }
-  return *last_;
+  return entry->second;
 }
 
 Status Resumable::check(const job::Job& job) {
@@ -52,10 +56,12 @@ Status Resumable::check(const job::Job& job) {
   const auto left = job::nodes_to_continue(job, {true, false, false});
   if (auto ok = check_nodes_exist(job, left, *now_.fleet); !ok) return ok;
   const JobStart end{job.ended.value_or(Time{}), job.id};
+  // The hint of a failed drain advises to move tasks or data, which must not block the resume.
+  const auto& latest = last(!job::holds_only_batches(job));
   for (const job::NodeOutcome* n : left) {
-    const auto it = last().find(n->node);
+    const auto it = latest.find(n->node);
     // A job seems to have started after its own end if the clock of a new leader is behind.
-    if (it == last().end() || it->second <= end || it->second.second == job.id) continue;
+    if (it == latest.end() || it->second <= end || it->second.second == job.id) continue;
     const std::string since(it->second.second);
     return fail(
         Code::kConflict, "superseded",

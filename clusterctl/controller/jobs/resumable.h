@@ -2,6 +2,7 @@
 // One pass over all jobs serves any number of checks. An instance is not thread-safe.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,12 +37,12 @@ class Resumable {
  private:
   using JobStart = std::pair<Time, std::string_view>;  // start time and job id
 
-  const std::unordered_map<std::string_view, JobStart>& last();
+  const std::unordered_map<std::string_view, JobStart>& last(bool with_scheduling);
 
   const State& now_;
   // The last job that may have changed each node. It is built on demand; most checks do not need
-  // it.
-  std::optional<std::unordered_map<std::string_view, JobStart>> last_;
+  // it. The key says whether jobs count that only move tasks or set an availability.
+  std::map<bool, std::unordered_map<std::string_view, JobStart>> last_;
 };
 
 }  // namespace clusterctl::controller

@@ -137,10 +137,12 @@ std::string Steppers::other_job_with_workers(const std::string& job_id) const {
   const auto now = core_.state();
   for (const auto& [id, job] : now->jobs) {
     if (id == job_id || job->state != job::State::kRunning) continue;
+    const plan::Kind& kind = plan::kind_of(job->kind);
     for (const job::NodeOutcome& n : job->nodes) {
-      const auto role = job->work.roles.find(n.node);
-      const bool worker = role != job->work.roles.end() && role->second == fleet::Role::kWorker;
-      if (worker && n.begun && n.state <= job::OutcomeState::kRunning) return id;
+      // Any role counts, since a node may be between two. A removal or an activation has no
+      // batches.
+      const bool is_out = n.begun || kind.leaves || kind.sets == fleet::Availability::kActive;
+      if (is_out && n.state <= job::OutcomeState::kRunning) return id;
     }
   }
   return "";

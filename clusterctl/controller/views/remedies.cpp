@@ -9,6 +9,7 @@
 #include "fleet/lifecycle.h"
 #include "fleet/words.h"
 #include "job/hooks/power.h"
+#include "job/rolling/first_cause.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
@@ -60,9 +61,11 @@ Json update(const Case& c) {
 
 Json patch_again(const Case& c) {
   const job::NodeOutcome* outcome = c.job ? c.job->outcome(c.node.id) : nullptr;
-  if (!outcome || !plan::stage_type(outcome->stage).patches || !plan::serves(c.node) ||
-      !c.may_change())
-    return {};
+  if (!outcome || !plan::serves(c.node) || !c.may_change()) return {};
+  const auto patches = [](const job::StageStatus& s) { return type_of(s.def).patches; };
+  const bool owes_reboot =
+      job::could_not_take_out(*c.job, *outcome) && std::ranges::any_of(c.job->stages, patches);
+  if (!owes_reboot && !plan::stage_type(outcome->stage).patches) return {};
   Json out = c.request(c.job->kind);
   if (c.indispensable) out["allow_outage"] = true;
   return out;
@@ -222,6 +225,11 @@ Remedies::Remedies(const State& state, const std::vector<fleet::View>& views) : 
         if (!job::power_note(*job, n.node).empty()) cut_by_[n.node] = job.get();
       }
     }
+    if (job->state == job::State::kFailed && job->continuation.continued_by.empty()) {
+      for (const job::NodeOutcome& n : job->nodes) {
+        if (job::could_not_take_out(*job, n)) stopped_at_[n.node] = job.get();
+      }
+    }
     if (job::is_final(job->state)) continue;
     for (const job::NodeOutcome& n : job->nodes) {
       if (!n.settled) under_way_.emplace(n.node, job->kind);
@@ -251,6 +259,12 @@ const job::Job* Remedies::recovery_to_resume(const std::string& job_id) const {
   const job::Job& job = *found->second;
   const bool fits = plan::kind_of(job.kind).gives_up_managers && job::is_final(job.state);
   return fits && Resumable(state_).check(job) ? &job : nullptr;
+}
+
+const job::Job* Remedies::rolling_to_resume(const fleet::Node& node) const {
+  const auto found = stopped_at_.find(node.id);
+  return found != stopped_at_.end() && Resumable(state_).check(*found->second) ? found->second
+                                                                               : nullptr;
 }
 
 Json Remedies::offer(const std::vector<fleet::Remedy>& candidates, const fleet::Node& node,

@@ -30,6 +30,8 @@ class Remedies {
   std::string removal_to_resume(const fleet::Node& node) const;
   // Returns the job if it is a recovery or a restore that can be resumed, or else null.
   const job::Job* recovery_to_resume(const std::string& job_id) const;
+  // Returns the rolling job that has stopped before the node's restart and can be resumed, or null.
+  const job::Job* rolling_to_resume(const fleet::Node& node) const;
 
  private:
   const job::Job* removal_of(const fleet::Node& node) const;
@@ -38,6 +40,7 @@ class Remedies {
   std::set<std::string> indispensable_;  // ids of members whose service is too small to spare one
   std::set<std::string> without_majority_;  // ids of members whose service has lost its majority
   std::map<std::string_view, const job::Job*> cut_by_;  // by node id: the last removal that cut it
+  std::map<std::string_view, const job::Job*> stopped_at_;  // by node id: see rolling_to_resume
   std::set<std::pair<std::string_view, std::string_view>> under_way_;  // node id and kind of job
 };
 

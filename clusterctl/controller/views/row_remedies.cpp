@@ -11,6 +11,9 @@
 #include "base/name_ranges.h"
 #include "base/plain_names.h"
 #include "base/strings.h"
+#include "job/hooks/maintenance.h"
+#include "job/rolling/first_cause.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -43,7 +46,10 @@ std::string nodes_as_arguments(const std::vector<std::string>& names) {
 
 std::string command_of(const RowRemedy& remedy) {
   const std::string nodes = nodes_as_arguments(remedy.nodes);
-  if (remedy.offer.value("action", "") == "resume") return "clusterctl job resume " + remedy.job;
+  if (remedy.offer.value("action", "") == "resume") {
+    return fmt::format("clusterctl job resume {}{}", remedy.job,
+                       remedy.offer.contains("accept_downtime") ? " --accept-downtime" : "");
+  }
   if (!remedy.offer.contains("request"))
     return fmt::format("clusterctl node {} {}", plain_text(remedy.offer["action"]), nodes);
   if (!remedy.job.empty()) return "clusterctl job retry " + remedy.job;
@@ -107,6 +113,10 @@ std::string step_before(const Json& remedy, const health::Row& row, const health
   return job ? step_after_failure(*job, finding.node) : "";
 }
 
+bool is_cured_by_restart(const health::Row& row) {
+  return plan::kind_of(row.check->fallback.action).maintenance == plan::MaintenanceAction::kReboot;
+}
+
 // Collects the remedies of one row.
 class RowRemedies {
  public:
@@ -116,6 +126,7 @@ class RowRemedies {
   std::vector<RowRemedy> collect() {
     add_resumes(offered_, row_, remedies_);
     for (const health::Finding& finding : row_.findings) add_recovery(finding);
+    for (const health::Finding& finding : row_.findings) add_rolling_work(finding);
     for (const health::Finding& finding : row_.findings) add_request(finding);
     for (const fleet::Remedy candidate : candidates()) {
       for (const health::Finding& finding : row_.findings) add_candidate(candidate, finding);
@@ -152,6 +163,25 @@ class RowRemedies {
     if (job->state == job::State::kFailed)
       offer["after"] =
           steps_.try_emplace(job, step_after_failure(*job, finding.node)).first->second;
+    add_remedy(offered_, std::move(offer), finding, job->id);
+  }
+
+  // A new reboot or patch of the node would be refused like the job, and leave out its other nodes.
+  void add_rolling_work(const health::Finding& finding) {
+    const job::Job* job = finding.node ? remedies_.rolling_to_resume(*finding.node) : nullptr;
+    if (!job) return;
+    const bool cures = finding.code == health::code::kRebootDue
+                           ? job::is_maintenance(*job)
+                           : row_.check->fallback.action == job->kind;
+    if (finding.job != job->id && !cures) return;
+    Json offer{{"label", "Resume job"}, {"action", "resume"}};
+    if (job::needs_downtime(*job, *job->outcome(finding.node->id))) {
+      offer["label"] = "Resume job (with downtime)";
+      offer["accept_downtime"] = true;
+    } else {
+      offer["after"] =
+          steps_.try_emplace(job, step_after_failure(*job, finding.node)).first->second;
+    }
     add_remedy(offered_, std::move(offer), finding, job->id);
   }
 
@@ -260,7 +290,9 @@ Json remedies_of_row(const health::Row& row, const Remedies& remedies,
   // Nobody should be led to declare a machine dead just because no other remedy fits at the moment.
   if (out.empty() || out[0].value("request", Json::object()).contains("powered_off")) {
     out.insert(out.begin(), fallback_remedy(row, failed));
-  } else if (row.check->remedy_may_fall_short) {
+  } else if (row.check->remedy_may_fall_short ||
+             (is_cured_by_restart(row) && out[0].contains("job") &&
+              out[0]["nodes"].size() < row.nodes().size())) {
     out.push_back(fallback_remedy(row, failed));
   }
   for (Json& one : out) {

@@ -26,9 +26,11 @@ std::string state_of_node(const Context& context, const Node& node) {
   const fleet::Applied& applied = *node.status.applied;
   const Request& request = context.request();
   const bool converges = kind_of(request.kind).maintenance == MaintenanceAction::kNone;
+  // A power cycle cuts the power of a silent node without a drain.
+  const bool silence_matters = skips_dead(request) || kind_of(request.kind).switches;
   return fmt::format(
       "{} {} {} {} {} {}", is_in_operators_maintenance(node), fleet::word(applied.availability),
-      applied.host_group, join(applied.services, ","), skips_dead(request) && is_dead(node),
+      applied.host_group, join(applied.services, ","), silence_matters && is_dead(node),
       converges ? vars_fingerprint(context.snapshot(), context.catalog(), node, applied.host_group)
                 : "");
 }
@@ -119,7 +121,8 @@ std::string basis_of(const Context& context, const std::string& key) {
   std::string text;
   if (key == kBasisOfManagers) {
     for (const Node* node : context.managers())
-      text += fmt::format("{} {} ", node->id, is_in_operators_maintenance(*node));
+      text += fmt::format("{} {} {} {} ", node->id, node->name, node->spec.addr,
+                          is_in_operators_maintenance(*node));
   } else if (const auto node = context.snapshot().nodes.find(key);
              node != context.snapshot().nodes.end()) {
     text = state_of_node(context, node->second);

@@ -34,8 +34,8 @@ const fitting = ({ remedies }, node) => remedies.filter(one => !node || one.node
  * A link cannot carry variables, so a cure that has some is a retry of the job they are from.
  * @param {Remedy} remedy @param {string} node @returns {{kind: string, values: Values}}
  */
-function workOf({ request, action, job, nodes }, node) {
-  if (job) return { kind: action ?? "retry", values: { job } };
+function workOf({ request, action, job, nodes, accept_downtime }, node) {
+  if (job) return { kind: action ?? "retry", values: { job, accept_downtime } };
   const name = action ?? "";
   const { kind, ...values } = request ?? {
     kind: name,

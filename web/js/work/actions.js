@@ -18,6 +18,7 @@ const CONSENTS = [
   "move_data",
   "copy_binds",
   "skip_backup",
+  "skip_boot_check",
   "timeout",
 ];
 const PLACEMENT = ["host_group", "capabilities"];

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <map>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -102,9 +104,9 @@ class JobPause final : public Command {
  public:
   JobPause() : Command("pause", "Pause a job before its next stage or batch") {
     details =
-        "The current stage finishes first; an update finishes its current batch. A paused job\n"
-        "keeps its nodes locked and survives daemon restarts. Continue it with\n"
-        "clusterctl job resume, or end it with clusterctl job cancel.";
+        "The current stage finishes first; rolling work finishes its batch and lets other jobs\n"
+        "run, while any other job keeps its nodes locked. A pause survives daemon restarts.\n"
+        "Continue the job with clusterctl job resume, or end it with clusterctl job cancel.";
   }
   void options(Options& o) override { o.argument("JOB", id_, "job id, id prefix or active"); }
   Result<int> run(Session& session) override {
@@ -119,6 +121,23 @@ class JobPause final : public Command {
   std::string id_;
 };
 
+struct ConsentFlag {
+  const char* field;
+  const char* option;
+  const char* help;
+};
+
+constexpr std::array<ConsentFlag, 8> kConsentFlags{{
+    {"accept_downtime", "--accept-downtime", "drain even if that stops tasks that cannot move"},
+    {"change_services", "--change-services", "change services even if they lose their rollback"},
+    {"move_data", "--move-data", "move the services' volumes to nodes that stay"},
+    {"copy_binds", "--copy-binds", "copy the folders of bind mounts too"},
+    {"skip_backup", "--skip-backup", "make no backup first"},
+    {"skip_boot_check", "--skip-boot-check", "restart even a machine that may not boot"},
+    {"allow_outage", "--allow-outage", "proceed despite a refusal that offers this option"},
+    {"force", "--force", "proceed despite a refusal that offers this option"},
+}};
+
 // The base of `resume` and `retry`, which follow the job unless --detach is given.
 class Continue : public Command {
  public:
@@ -132,6 +151,12 @@ class Continue : public Command {
     o.value("--timeout", "DUR", timeout_, "override the original job's timeout, e.g. 90s, 10m, 2h");
     o.value("--silence-timeout", "DUR", silence_,
             "override the original job's limit on how long Ansible may be silent");
+    o.value("--deadline", "TIME", deadline_, "override the time limit for each drain");
+    o.value("--max-unavailable", "N|N%", budget_, "override how many workers may be down at once");
+    o.list("--leave-data", "SERVICE", leave_data_,
+           "let this service start without its data; can be repeated", true);
+    for (const ConsentFlag& flag : kConsentFlags)
+      o.flag(flag.option, consents_[flag.field], flag.help);
     o.flag("-y,--yes", yes_, "do not ask for confirmation");
   }
 
@@ -140,6 +165,12 @@ class Continue : public Command {
     if (dry_run && (plan_ || !yes_)) body["look"] = true;  // Somebody reads what it finds.
     if (!timeout_.empty()) body["timeout"] = timeout_;
     if (!silence_.empty()) body["silence_timeout"] = silence_;
+    if (!deadline_.empty()) body["deadline"] = deadline_;
+    if (!budget_.empty()) body["max_unavailable"] = budget_;
+    if (!leave_data_.empty()) body["leave_data"] = leave_data_;
+    for (const auto& [name, given] : consents_) {
+      if (given) body[name] = true;
+    }
     return session.call("POST", path_of(id_, action), std::move(body));
   }
 
@@ -179,8 +210,10 @@ class Continue : public Command {
     return say(session, job, text(job, "title"));
   }
 
-  std::string id_, timeout_, silence_;
-  Json told_;  // the warnings that the question has shown
+  std::string id_, timeout_, silence_, deadline_, budget_;
+  std::vector<std::string> leave_data_;
+  std::map<std::string, bool> consents_;  // by field
+  Json told_;                             // the warnings that the question has shown
   bool plan_ = false, detach_ = false, yes_ = false;
 };
 
