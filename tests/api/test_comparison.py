@@ -76,7 +76,7 @@ def test_the_remaining_nodes_share_batches(workers):
 
 def test_unhealthy_findings_do_not_block_the_repair(workers):
     job = update(workers, "differs:w1:base:x", "unhealthy:w2:docker", *(f"unhealthy:m{i}:etcd" for i in (1, 2, 3)))
-    assert targets(job, "site") == [["m1"], ["m2"], ["m3"], ["w1"], ["w2"]]
+    assert targets(job, "site") == [["m2"], ["m3"], ["m1"], ["w1"], ["w2"]]
 
 
 def test_the_budget_still_holds(workers):
@@ -96,7 +96,7 @@ def test_only_managers_that_differ_need_a_spare_vote(cluster, differing, reason)
 def test_a_service_that_is_no_longer_needed_is_removed(cluster):
     cluster.send("PATCH", "/v1/globals", {"vars": {"vip_provider": "external"}}).ok()
     job = update(cluster)
-    assert targets(job, "cleanup") == targets(job, "site") == [["m1"], ["m2"], ["m3"]]
+    assert targets(job, "cleanup") == targets(job, "site") == [["m2"], ["m3"], ["m1"]]
     assert job["nodes"][0]["differences"] == [{"service": "", "message": "ucarp is no longer needed"}]
 
 

@@ -334,6 +334,7 @@ def test_a_drain_that_fails_reboots_nothing(cluster):
     assert cluster.cli("node", "reboot", "w1").returncode == 1
     in_service(cluster, "w1")
     assert cluster.double.calls("reboot") == []
+    assert not conditions(cluster, "w1"), "the node is not at fault, so no update is advised"
 
 
 def test_the_daemon_dies_in_a_reboot(cluster):

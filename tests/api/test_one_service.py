@@ -129,7 +129,7 @@ def test_an_early_error_leaves_the_node_as_it_was(cluster):
 
 @pytest.mark.full
 def test_a_retry_keeps_the_service(cluster):
-    cluster.double.orders(site="fail-host:m1:etcd")
+    cluster.double.orders(site="fail-host:m2:etcd")
     job = cluster.submit("update", services=["etcd"])
     cluster.wait(job["id"], "failed")
     cluster.double.orders()

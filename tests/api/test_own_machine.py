@@ -92,7 +92,7 @@ def test_three_controllers_reboot_their_machines_and_the_leader_steps_down_befor
         do(three, "verify")
         assert three.leader().name == "c1"
         job = three.wait(three.submit("reboot", all=True)["id"], "succeeded", seconds=240)
-        assert rebooted(three) == (["w1", "m1", "m2", "m3"] if cloned else ["m2", "m3", "w1", "m1"])
+        assert rebooted(three) == (["w1", "m2", "m3", "m1"] if cloned else ["m2", "m3", "w1", "m1"])
         last = [stage["run"] for stage in job["stages"] if stage["name"] == "reboot"][-1]
         ordered_by, = (call for call in three.double.calls("reboot") if call["env"]["CLUSTERCTL_RUN_ID"] == last)
         assert ordered_by["env"]["CLUSTERCTL_RUN_DIR"].startswith(str(three.first.directory)) == cloned, "clones cannot tell whose machine it is"

@@ -99,7 +99,7 @@ def test_rule_5_power_off_needs_maintenance_and_asks_first(cluster, ucs):
     do(cluster, "maintenance-enter", "m1")
     assert cluster.cli("node", "power", "off", "m1").returncode == 64, "it needs a confirmation"
     assert cluster.cli("node", "power", "off", "m1", "--yes").returncode == 0
-    assert stages(cluster.job("last")) == ["observe", "shutdown"] and cluster.node("m1")["status"]["machine"]["power"] == "off"
+    assert stages(cluster.job("last")) == ["observe", "drain", "shutdown"] and cluster.node("m1")["status"]["machine"]["power"] == "off"
     assert "power cycle" not in cluster.cli("status").stdout
     for words in ("locate m1", "locate m1 --off", "power on m1", "maintenance exit m1"):
         assert cluster.cli("node", *words.split()).returncode == 0, words

@@ -178,8 +178,8 @@ def test_update_rolls_over_everything(workers):
     done = workers.cli("node", "update", "--yes", "--max-unavailable", "2", "--var", "docker_version=24")
     assert done.returncode == 0, done.stdout + done.stderr
     seen = rounds(workers, before)
-    assert seen[0] == ("check", ["m1", "m2", "m3", "w1", "w2", "w3", "w4"])
-    assert [targets for name, targets in seen if name == "site"] == [["m1"], ["m2"], ["m3"], ["w1", "w2"], ["w3", "w4"]]
+    assert seen[0] == ("check", ["m2", "m3", "m1", "w1", "w2", "w3", "w4"])
+    assert [targets for name, targets in seen if name == "site"] == [["m2"], ["m3"], ["m1"], ["w1", "w2"], ["w3", "w4"]]
     batch = [("availability", ["w1", "w2"]), ("site", ["w1", "w2"]), ("verify", ["w1", "w2"]), ("availability", ["w1", "w2"])]
     begin = seen.index(batch[0])
     assert seen[begin:begin + 4] == batch

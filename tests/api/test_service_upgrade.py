@@ -36,7 +36,7 @@ def test_one_service_gets_another_version_everywhere(cluster):
     assert versions(cluster, "docker") == {"24.0.7": 4}
     changed = [entry for entry in ledger(cluster)[begun:] if entry["door"] not in ("check", "fetch", "verify", "backup", "handover")]
     assert {(entry["service"], entry["door"]) for entry in changed} == {("docker", "upgrade")}, "the others are left alone"
-    assert [entry["host"] for entry in changed] == ["m1", "m2", "m3", "w1"], "managers one by one, then workers"
+    assert [entry["host"] for entry in changed] == ["m2", "m3", "m1", "w1"], "managers one by one, then workers"
     calls = cluster.double.calls()[since:]
     assert all(narrowed(call) == ["docker"] for call in calls if call["playbook"] in ("upgrade", "verify"))
     assert "site" not in [call["playbook"] for call in calls]
@@ -58,12 +58,12 @@ def test_a_node_that_comes_later_gets_the_version(cluster):
 
 @pytest.mark.full
 def test_what_fails_is_wanted_as_it_was_and_can_be_gone_on_with(cluster):
-    cluster.double.orders(upgrade="fail-host:m2:docker:no space left on device")
+    cluster.double.orders(upgrade="fail-host:m3:docker:no space left on device")
     done = upgrade(cluster, "docker", "--version", "24.0.7")
     assert done.returncode == 1 and "no space left on device" in done.stdout
     assert versions(cluster, "docker") == {"24.0.7": 1, "20.10.24": 3}
     wanted = {name: cluster.node(name)["spec"]["versions"] for name in ("m1", "m2", "m3", "w1")}
-    assert wanted == {"m1": {"docker": "24.0.7"}, "m2": {}, "m3": {}, "w1": {}}
+    assert wanted == {"m1": {}, "m2": {"docker": "24.0.7"}, "m3": {}, "w1": {}}
     assert "docker_version" not in cluster.get("/v1/globals").ok()["vars"]
     assert reasons(cluster, "Drifted") == {}, "what is done stays"
     cluster.double.orders()

@@ -136,10 +136,10 @@ def test_the_job_stops_if_the_cluster_gets_worse(workers):
 @pytest.mark.parametrize("service, version, cleanup", [("docker", "24.0.7", "rolled back"), ("etcd", "3.4.30", "rolled back"), ("etcd", "3.5.1", "")])
 def test_a_failed_node_gets_its_version_back_where_the_service_allows_it(cluster, service, version, cleanup):
     before = versions(cluster, service)
-    cluster.double.orders(verify=f"unhealthy:m1:{service}:it does not start")
+    cluster.double.orders(verify=f"unhealthy:m2:{service}:it does not start")
     assert upgrade(cluster, service, "--version", version).returncode == 1
     assert last_job(cluster)["nodes"][0]["cleanup"] == cleanup
-    assert (versions(cluster, service) == before, cluster.lifecycle("m1")) == ((True, "Allocated") if cleanup else (False, "Maintenance"))
+    assert (versions(cluster, service) == before, cluster.lifecycle("m2")) == ((True, "Allocated") if cleanup else (False, "Maintenance"))
 
 
 @pytest.mark.full
@@ -148,6 +148,6 @@ def test_nodes_are_upgraded_in_their_maintenance_and_the_last_one_sets_the_versi
         assert "docker_version" not in cluster.get("/v1/globals").ok()["vars"]
         cluster.wait(cluster.submit("maintenance-enter", nodes=[name])["id"], "succeeded")
         assert upgrade(cluster, "docker", name, "--version", "24.0.7").returncode == 0
-        assert "drain" not in stages_run(last_job(cluster), name) and cluster.lifecycle(name) == "Maintenance"
+        assert "drain" in stages_run(last_job(cluster), name) and cluster.lifecycle(name) == "Maintenance"
         cluster.wait(cluster.submit("maintenance-exit", nodes=[name])["id"], "succeeded")
     assert cluster.get("/v1/globals").ok()["vars"]["docker_version"] == "24.0.7" and reasons(cluster, "Drifted") == {}

@@ -223,7 +223,7 @@ void Update::sort_targets() {
     const bool votes = role_of(catalog_, *node) == Role::kManager || context_.is_member(*node);
     (votes ? managers_ : others_).push_back(node);
   }
-  put_leaders_last(context_, managers_);
+  if (order() == "node") put_leaders_last(context_, managers_);
   // The controller's own machine goes last among its like. Managers stay ahead of the workers.
   for (NodeList* like : {&managers_, &others_}) {
     std::ranges::stable_partition(*like, [&](const Node* node) {

@@ -69,7 +69,7 @@ class Ipmi(Driver):
             if line_with(pattern, output):
                 return problem(line_with(pattern, output))
         if line_with(r"cipher|invalid \w+ algorithm", output):
-            return self.bmc.refused("it does not accept cipher suite %d" % self.bmc.cipher_suite, "most BMCs want 3 or 17")
+            return Problem("bmc_refused", self.bmc.refused("it does not accept cipher suite %d" % self.bmc.cipher_suite).what, "most BMCs want 3 or 17")
         return self.bmc.unreachable(self.bmc.words(output.strip().rpartition("\n")[2]) or "ipmitool gave no reason")
 
     def answer(self, process: "subprocess.Popen[bytes]", command: str) -> str:

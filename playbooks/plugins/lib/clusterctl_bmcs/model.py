@@ -117,8 +117,8 @@ class Bmc:
     def busy(self, said: Any) -> Problem:
         return Problem("bmc_busy", "%s is busy (%s)" % (self.name, self.words(said)), "end other logins there, or try again later")
 
-    def refused(self, said: Any, advice: str = "") -> Problem:
-        return Problem("bmc_refused", "%s has refused: %s" % (self.name, self.words(said) or "it gave no reason"), advice)
+    def refused(self, said: Any) -> Problem:
+        return Problem("bmc_refused", "%s has refused: %s" % (self.name, self.words(said) or "it gave no reason"))
 
     def garbled(self, what: str) -> Lost:
         return Lost("%s has answered %s" % (self.name, what), "check that %s://%s is right" % (self.protocol, self.address))

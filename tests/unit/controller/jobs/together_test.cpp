@@ -60,8 +60,9 @@ class TogetherTest : public ControllerTest {
     store_ = std::move(counting);
     settings_.max_parallel_runs = kWorkers + 2;
     start();
-    for (const char* stage : {"check", "observe", "site", "verify", "pause", "drain", "reboot",
-                              "restore", "undo", "activate", "return", "handover", "takeback"})
+    for (const char* stage :
+         {"check", "observe", "site", "verify", "pause", "drain", "check-boot", "reboot", "restore",
+          "undo", "activate", "return", "handover", "takeback"})
       runs_.scripts[stage];  // threads only read them
     add_four();
     for (int i = 2; i <= kWorkers; ++i)

@@ -160,8 +160,9 @@ TEST_F(MaintenanceTest, RebootGoesThroughMaintenance) {
   const Plan p =
       accepted({{"kind", "reboot"}, {"nodes", {"w1", "m1", "w2"}}, {"max_unavailable", 2}});
   EXPECT_EQ(stages(p),
-            "observe m1,m2,m3; handover m1; drain m1; observe m1,m2,m3; reboot m1; verify m1; "
-            "takeback m1; restore m1; drain w1,w2; reboot w1,w2; verify w1,w2; restore w1,w2");
+            "observe m1,m2,m3; check-boot m1; handover m1; drain m1; observe m1,m2,m3; "
+            "reboot m1; verify m1; takeback m1; restore m1; "
+            "check-boot w1,w2; drain w1,w2; reboot w1,w2; verify w1,w2; restore w1,w2");
 }
 
 TEST_F(MaintenanceTest, AWholeFleetIsRebootedInTurns) {
@@ -197,12 +198,13 @@ TEST_F(MaintenanceTest, TheLastPlaceIsNotRebootedUnasked) {
   }
 }
 
-TEST_F(MaintenanceTest, RebootInMaintenanceOnlyReboots) {
+TEST_F(MaintenanceTest, RebootInMaintenanceDrainsAgainAndRestoresNothing) {
   in_maintenance("w1");
-  EXPECT_EQ(stages(accepted({{"kind", "reboot"}, {"nodes", {"w1"}}})), "reboot w1; verify w1");
+  EXPECT_EQ(stages(accepted({{"kind", "reboot"}, {"nodes", {"w1"}}})),
+            "check-boot w1; drain w1; reboot w1; verify w1");
   fleet_["w1"].status.maintenance->kind = "reboot";  // one that broke off: gone on with
   EXPECT_EQ(stages(accepted({{"kind", "reboot"}, {"nodes", {"w1"}}})),
-            "drain w1; reboot w1; verify w1; restore w1");
+            "check-boot w1; drain w1; reboot w1; verify w1; restore w1");
 }
 
 }  // namespace
