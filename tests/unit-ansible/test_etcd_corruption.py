@@ -146,3 +146,15 @@ def test_no_member_is_removed_unless_a_majority_has_the_same_data(members):
         etcd_corruption.end_corruption(members.node("m1"), members.endpoints["m2"])
     assert not etcd_corruption.end_corruption(members.node("m3"), members.endpoints["m2"]), "the stopped member starts first"
     assert members.listed() == NAMES and members.client.alarms(members.endpoints["m1"])
+
+
+@pytest.mark.full
+def test_verify_starts_etcdctl_only_for_its_own_status_and_for_failures(members, monkeypatch):
+    own, other, stopped = members.endpoints.values()
+    members.stop("m3")
+    monkeypatch.setattr(etcd_grpc.Client, "status", lambda _self, _endpoint: "by etcdctl")
+    monkeypatch.setattr(etcd_grpc.Client, "members", lambda _self, _endpoint: "by etcdctl")
+    monkeypatch.setattr(etcd_grpc.VerifyClient, "quickly", lambda _self: members.client)
+    client = etcd_grpc.VerifyClient(SETTINGS, lambda: own)
+    assert client.status(other)["member"] in [one["id"] for one in client.members(own)]
+    assert client.status(own) == client.status(stopped) == client.members(stopped) == "by etcdctl"

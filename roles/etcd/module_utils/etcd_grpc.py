@@ -162,3 +162,24 @@ class GrpcClient(Client):
             raise Problem("%s refuses to list the members" % endpoint)
         return [{"id": dict(one)[1], "name": "".join(texts(one, 2)), "peer_urls": texts(one, 3), "client_urls": texts(one, 4),
                  "learner": bool(dict(one).get(5))} for one in entries]
+
+
+class VerifyClient(Client):
+    """Reads the lists of members and the status of other members without etcdctl, which still does all else and explains each failure."""
+
+    def __init__(self, settings: Dict[str, Any], own: Callable[[], str]) -> None:
+        super().__init__(settings)
+        self.own = own
+
+    def quickly(self) -> GrpcClient:
+        return GrpcClient(self.s, "", lambda _seconds: 1)
+
+    def status(self, endpoint: str) -> Any:
+        found = None if endpoint == self.own() else self.quickly().status(endpoint)
+        return found if found and "error" not in found else super().status(endpoint)
+
+    def members(self, endpoint: str) -> Any:
+        try:
+            return self.quickly().members(endpoint)
+        except Problem:
+            return super().members(endpoint)

@@ -18,6 +18,7 @@ from ansible.module_utils.etcd_client import in_parallel
 from ansible.module_utils.etcd_cluster import peer_endpoints
 from ansible.module_utils.etcd_corruption import corruption_problem, is_corrupt
 from ansible.module_utils.etcd_data import DamagedLog
+from ansible.module_utils.etcd_grpc import VerifyClient
 from ansible.module_utils.etcd_names import hexadecimal
 from ansible.module_utils.etcd_quota import applied_quota, has_no_space, quota_findings
 from ansible.module_utils.etcd_releases import hangs_up
@@ -26,6 +27,7 @@ from ansible.module_utils.etcd_releases import hangs_up
 def verify(node):
     fact = {"v": 1, "version": "", "healthy": False, "message": ""}
     fact["changes"] = use_applied_settings(node)
+    node.client = VerifyClient(node.s, lambda: node.endpoint)
     judged(node, fact)
     fact["warnings"] += running_unit(node.module, node.s["unit"]).findings()
     return {"fact": fact, "authority": read_text(node.s["ca"]), "changed": False}
