@@ -1,5 +1,5 @@
-// A job excuses what it may have caused, but not a fault that was reported before. Such a fault
-// stays until the records or a look show that it is gone. Pure; any thread.
+// Keeps the faults in the report that were known before a job began.
+// They stay until the records or a look show that they are gone. Pure; any thread.
 #pragma once
 
 #include <set>

@@ -1,5 +1,5 @@
-// The fields of a request that a resume or a retry may add, because the hints of failures name
-// them. Pure; any thread.
+// The fields of a request that a resume or a retry may add.
+// The hints of failures name them. Pure; any thread.
 #pragma once
 
 #include <string>

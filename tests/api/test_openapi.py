@@ -140,7 +140,7 @@ def tour_of_jobs(daemon):
 
 def tour_of_work(daemon):
     daemon.double.orders(hardware={"w1": {"serial": "OTHER", "uuid": "4c4c4544-0042-4810-8051-b4c04f564d32"}},
-                         verify=["certificate:w1:docker:2030-01-01T00:00:00Z", "warning:w1:docker:mtu:the MTU is too large"])
+                         verify=["certificate:w1:docker:2030-01-01T00:00:00Z", "warning:w1:docker:disk_space:little space is free"])
     daemon.wait(daemon.submit("verify", nodes=["w1"])["id"], "succeeded")
     assert daemon.node("w1")["status"]["warnings"] and daemon.get("/v1/status").ok()["warnings"]
     daemon.ask("POST", "/v1/nodes/w1/confirm-hardware").ok()

@@ -203,7 +203,8 @@ class Playbook(AdoptionMixin):
             fact.update(healthy=False, inactive=True, message="%s is inactive" % service)
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
-        fact["warnings"] = [warning for warning in self.warnings("warning", host) if warning["service"] == service]
+        fact["warnings"] = [dict(warning, remedy="none") if warning["code"] == "disk_space" else warning
+                            for warning in self.warnings("warning", host) if warning["service"] == service]
         if service == "base" and self.orders.has("offered"):
             fact["offered"] = {words[0]: words[1:] for words in self.orders.all("offered")}
             fact["installed"] = dict(self.orders.all("installed"))

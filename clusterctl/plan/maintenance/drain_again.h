@@ -1,5 +1,5 @@
-// Somebody may have activated a node by hand that the records call drained. So it is drained again
-// before it stops, which changes nothing otherwise. Pure; used only during the planning call.
+// Drains a node again before it stops, in case somebody has activated it by hand.
+// Pure; used only during the planning call.
 #pragma once
 
 #include <vector>

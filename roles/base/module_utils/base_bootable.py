@@ -69,7 +69,8 @@ def initrd_obstacles(release: str, running: str, is_debian: bool) -> List[Obstac
 def kernel_obstacles(module: Any) -> List[Obstacle]:
     """Containers, and machines that get their kernel from a hypervisor or the network, do not boot from /boot."""
     running, is_debian = os.uname().release, exists("/etc/debian_version")
-    releases = [path.rpartition("/vmlinuz-")[2] for path in glob.glob(ROOT + "/boot/vmlinuz-[1-9]*") if not re.search(r"\.(old|bak|sig|signed|dpkg-\w+)$", path)]
+    releases = [path.rpartition("/vmlinuz-")[2] for path in glob.glob(ROOT + "/boot/vmlinuz-[1-9]*")
+                if not re.search(r"\.(old|bak|sig|signed|dpkg-\w+)$", path)]
     by_grub = not is_container() and re.search(r"BOOT_IMAGE=(\(\S*\))?(/boot)?/vmlinuz-", text_of("/proc/cmdline")) and text_of(MENUS[0])
     if running not in releases and not by_grub:
         return []
