@@ -23,7 +23,7 @@ def test_work_takes_a_node_out_of_the_load_balancers_first(balanced):
         return [stage["name"] for stage in plan["stages"] if stage["changes"]]
 
     assert planned("maintenance-enter") == ["withdraw", "drain"]
-    assert planned("reboot") == ["check-boot", "withdraw", "drain", "reboot", "takeback", "restore"]
+    assert planned("reboot") == ["withdraw", "drain", "reboot", "takeback", "restore"]
     assert planned("service-upgrade", services=["docker"], version="24.0") == ["withdraw", "drain", "upgrade", "takeback", "restore"]
     assert planned("decommission") == ["move-data", "withdraw", "drain", "cleanup"]
 
