@@ -15,7 +15,7 @@
         ucarp_awaiting: "{{ ucarp_managers_seen | ucarp_awaited(ucarp_answered, ucarp_returns) }}"
       when:
         - ucarp_awaiting | length > 0
-        - "'not_back' not in (clusterctl_scheduling.warnings | default(clusterctl_report.warnings) | default([])) | map(attribute='code')"
+        - "'not_back' not in (clusterctl_working.warnings | default(clusterctl_scheduling.warnings) | default([])) | map(attribute='code')"
 
     - name: Move the address, and look again
       ansible.builtin.include_tasks: "{{ ucarp_file }}"
