@@ -65,7 +65,7 @@
     # What an earlier drain has left without a place does not hold up the restart of its node.
     accept_downtime: >-
       {{ clusterctl_accept_downtime | default(false) | bool
-      or (clusterctl_coming_back is defined and swarm_set.before == 'drain' and swarm_set.slots | length == 0) }}
+      or (clusterctl_coming_back is defined and swarm_moved.state.slots[inventory_hostname] | default([]) | length == 0) }}
     wait: "{{ swarm_deadline }}"
     waited: "{{ swarm_moved.waited | default(0) }}"
   delegate_to: "{{ swarm_through }}"
