@@ -26,6 +26,7 @@ def seen(*history, node=None, constraints=()):
 @pytest.mark.parametrize("ended, desired, wanted", [("complete", "ready", 0), ("failed", "ready", 1), ("complete", "running", 1)])
 def test_a_task_is_not_missed_during_its_delay_after_a_clean_exit(ended, desired, wanted):
     assert seen(("shutdown", ended, "", "id-w1"), (desired, "ready", "", "id-w1"))["wanted"] == wanted
+    assert seen(("shutdown", ended, "", "id-w1"), ("shutdown", "shutdown", "", "id-w1"), (desired, "ready", "", "id-m1"))["wanted"] == wanted
 
 
 def test_a_service_that_swarm_has_given_up_lists_its_last_task():

@@ -2,7 +2,7 @@
 
 import pytest
 from failing_world import FailingSwarm
-from swarm_jobs import call, members, put_back, scheduler, table, take_out
+from swarm_jobs import call, members, put_back, scheduler, table, take_out, whole_cluster
 from swarm_world import Killed, definition
 
 from ansible.module_utils.clusterctl_engine import EngineError
@@ -125,6 +125,22 @@ def test_a_task_whose_image_no_other_node_has_waits_for_its_node(swarm, previous
     swarm.assert_as_deployed(spec)
 
 
+def test_a_task_whose_image_no_other_node_has_waits_for_a_restart_without_a_drain(swarm):
+    swarm.create(definition(replicas=1), "a")
+    scheduler(swarm, "a", storage=lacking_image(swarm, "b c")).hold()
+    swarm.crash("web", 1)
+    assert [task["NodeID"] for task in swarm.tasks] == ["a", "a"] and swarm.workload("web").wait
+
+
+@pytest.mark.parametrize("crashes", [0, 3])
+def test_a_start_ends_the_wait_of_a_database_even_if_the_shutdown_took_its_last_attempt(swarm, crashes):
+    spec = swarm.add("db", "a", **THREE_ATTEMPTS)
+    swarm.crash("db", crashes)
+    whole_cluster(swarm, "stop")
+    assert whole_cluster(swarm, "start")["findings"] == []
+    swarm.assert_as_deployed(spec)
+
+
 def test_a_task_goes_straight_to_the_node_that_has_its_image(swarm):
     swarm.create(definition(replicas=1), "a", "v0")
     take_out(swarm, "a", storage=lacking_image(swarm, "b"))
@@ -165,6 +181,15 @@ def test_a_task_that_waits_out_its_restart_delay_holds_up_nothing(swarm, placeme
     swarm.rest("hourly")
     assert "periodically" in table(swarm, "a")["hourly"]["why"]
     assert missing(reboot(swarm, "a", lambda: scheduler(swarm, "a", slots=["hourly.1"], wait=1).vacate())) == []
+
+
+def test_a_periodic_task_that_swarm_has_replaced_during_its_delay_is_not_missing(swarm):
+    swarm.create(definition("hourly", 1, RestartPolicy={"Delay": 3600 * 10 ** 9}), "b")
+    swarm.rest("hourly")
+    worked = call(swarm, "note", "a")["worked"]
+    swarm.tasks.append(dict(swarm.tasks[-1], ID="t9", NodeID="c"))
+    swarm.end(swarm.tasks[-2])
+    assert missing(call(swarm, "compare", "a", worked=worked)) == []
 
 
 def test_a_drain_stops_nothing_before_a_running_job_has_ended(swarm):

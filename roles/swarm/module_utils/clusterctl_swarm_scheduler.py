@@ -12,8 +12,8 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of, state_of
-from ansible.module_utils.swarm_destinations import why_rejected
-from ansible.module_utils.swarm_foresight import foresee
+from ansible.module_utils.swarm_destinations import hold_for_need, unmet_need, why_rejected
+from ansible.module_utils.swarm_foresight import foresee, read_rule
 from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_mover import pause_after
 from ansible.module_utils.swarm_revival import revive_drained
@@ -104,7 +104,11 @@ class Scheduler(Manager):
         """Keeps the services with their data while the members restart without a drain."""
         waits = self.waits()
         if not self.check:
-            waits.keep(self.listed_ids(), RESTART_SECONDS)
+            nodes = self.listed_ids()
+            waits.keep(nodes, RESTART_SECONDS)
+            rule = read_rule(self.engine, self.params)
+            for service in (one for one in rule.services if unmet_need(rule, one, nodes)):
+                hold_for_need(waits, rule, service, nodes, False, RESTART_SECONDS)
         return {"notices": waits.warnings}
 
     def release(self) -> dict:

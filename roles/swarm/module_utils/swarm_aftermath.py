@@ -68,7 +68,7 @@ class Aftermath(Mover):
                     raise
                 time.sleep(PAUSE)
                 continue
-            short = [one for one in services if (one.missing() if one.replicated else not one.on(own))]
+            short = [one for one in services if not one.is_periodic and (one.missing() if one.replicated else not one.on(own))]
             coming = [one for one in short if not settled or not all(map(one.is_hopeless, one.empty_slots().values()))]
             if late or not coming:
                 self.changer.settle(own)

@@ -10,7 +10,7 @@ from ansible.module_utils.clusterctl_placement import at, host_ports
 from ansible.module_utils.clusterctl_tasks import rejection
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
 from ansible.module_utils.swarm_service import Item, Service, seconds_of
-from ansible.module_utils.swarm_waits import is_open
+from ansible.module_utils.swarm_waits import Waits, is_open
 
 MOST_PAUSED = 20
 FULLER, SPARE_TASKS = 1.5, 2  # The finished nodes may get so much fuller than the fullest node is now.
@@ -33,6 +33,12 @@ def unmet_need(rule: Rule, service: Service, leaving: Set[str]) -> str:
     """Returns a need of the service if none of the other nodes can start it, or else ""."""
     lacks = list(lacks_by_node(rule, service, leaving).values()) if service.replicated and service.on(leaving) else []
     return lacks[0][0] if lacks and all(lacks) else ""
+
+
+def hold_for_need(waits: Waits, rule: Rule, service: Service, leaving: Set[str], allowed: bool, seconds: int = 0) -> None:
+    """The constraint is not worth a rollback version. Without it, the other nodes reject the task in turn until its own is back."""
+    if not service.wait and not rule.is_pinned(service) and not service.why_not_changed(allowed):
+        waits.hold(rule, service, rule.homes(service), leaving, seconds)
 
 
 def why_rejected(rule: Rule, service: Service, leaving: Set[str], slots: Iterable[str]) -> str:

@@ -8,7 +8,7 @@ from typing import Dict, List, Set
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_line, is_live
 from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off
-from ansible.module_utils.swarm_destinations import unmet_need, why_rejected
+from ansible.module_utils.swarm_destinations import hold_for_need, unmet_need, why_rejected
 from ansible.module_utils.swarm_mounts import Rule, may_call
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
 from ansible.module_utils.swarm_runs import running_jobs
@@ -84,9 +84,8 @@ class Evacuation(Mover):
         staying = [service for service in rule.services if rule.stays(service, leaving)]
         bound = [service for service in rule.services if service not in staying and unmet_need(rule, service, leaving)]
         for service in rule.services:
-            # Without the constraint, the other nodes reject the task in turn until its own is back.
-            if service in bound and not self.known(service).get("waits") and not service.why_not_changed(self.params["change_services"]):
-                self.changer.hold(rule, service, rule.homes(service), leaving)
+            if service in bound and not self.known(service).get("waits"):
+                hold_for_need(self.changer, rule, service, leaving, self.params["change_services"])
             if service in staying + bound:
                 self.known(service)["waits"] = True
             elif service.replicated and any(other.on(leaving) and may_call(service, other) for other in staying):

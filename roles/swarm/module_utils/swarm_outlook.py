@@ -34,6 +34,7 @@ class Group(NamedTuple):
     undrained: bool = False  # They restart under their tasks.
     dead: bool = False
     successor: str = ""  # the node that takes over their labels
+    restarts: bool = False  # The job restarts them, even if they stay in maintenance.
 
 
 class Verdict(NamedTuple):
@@ -180,11 +181,11 @@ class Outlook:
             return Verdict(STAYS_UP, "it runs periodically, and a drain interrupts no run that has begun")
         if not here:
             return None
-        if group.undrained or group.dead:
-            return Verdict(STAYS_UP, "it has tasks on other nodes") if here != service.healthy else Verdict(SHORT_GAP, "its node is not drained first")
         need = unmet_need(self.rule, service, group.nodes)
         if need:
             return self.of_unmet_need(service, group, need)
+        if group.undrained or group.dead:
+            return Verdict(STAYS_UP, "it has tasks on other nodes") if here != service.healthy else Verdict(SHORT_GAP, "its node is not drained first")
         obstacle = overlap_obstacle(service, group.nodes, self.options.abrupt)
         if obstacle:
             self.find(here[0]["NodeID"], "leaves_data", "%s cannot move without its data being written twice: %s" % (service.name, obstacle[0]),
@@ -273,13 +274,13 @@ class Outlook:
 def of_container(container: Item, group: Group) -> Verdict:
     if group.absence == REMOVED:
         return Verdict(LOSES_DATA, "it belongs to no service, so it leaves with its node", "move it by hand first")
-    if group.absence == OPEN:
+    if group.absence == OPEN and not group.restarts:
         return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
     if container.get("stops_job"):
         return Verdict(WAITS, "it stops with Docker, and without a restart policy or a port nothing starts it again, so the job stops there",
                        "docker update --restart unless-stopped " + container["name"])
     if not container["restarts"]:
-        return Verdict(WAITS, "it stops with Docker, and has no restart policy that starts it again",
+        return Verdict(WAITS, "it has no restart policy, so clusterctl starts it when its node is back, unless it runs in the foreground",
                        "docker update --restart unless-stopped " + container["name"])
     return Verdict(WAITS, "it belongs to no service, so it stops with Docker", "make it a service")
 

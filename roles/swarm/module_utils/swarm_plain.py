@@ -49,13 +49,13 @@ def list_plain(engine: Any) -> List[Item]:
     return found
 
 
-def was_stopped_by_hand(engine: Any, container: Item) -> bool:
+def was_stopped_by_hand(engine: Any, container: Item, in_doubt: bool = False) -> bool:
     """Only the engine's own file tells this from a stop of the engine."""
     path = os.path.join(engine.info()["DockerRootDir"], "containers", container["Id"], "config.v2.json")
     try:
         return bool(json.loads(read_text(path))["HasBeenManuallyStopped"])
     except (ValueError, KeyError):
-        return False
+        return in_doubt
 
 
 def start(engine: Any, container_id: str, until: float) -> str:
@@ -75,9 +75,9 @@ def why_not_running(engine: Any, container: Item, attended: bool, until: float, 
     found = inspect(engine, container["name"])
     if not found or at(found, "State.Running"):
         return "" if found else "it was removed"
-    if at(found, "HostConfig.RestartPolicy.Name") not in ("always", "unless-stopped") and (attended or not is_a_server(container, found)):
+    if at(found, "HostConfig.RestartPolicy.Name") not in ("always", "unless-stopped") and not is_a_server(container, found):
         return "its restart policy does not start it"
-    if not at(found, "State.Error") and (attended or was_stopped_by_hand(engine, found)):
+    if not at(found, "State.Error") and was_stopped_by_hand(engine, found, attended):
         return "it was stopped"
     problem = start(engine, found["Id"], until)
     changes += [] if problem else ["started the container " + container["name"]]

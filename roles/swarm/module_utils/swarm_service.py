@@ -268,8 +268,8 @@ class Service:
         return any(life < 2 * self.restart_delay for life in lives)
 
     def rests(self, slot: List[Item]) -> bool:
-        """The slot's task waits out the delay after a run that has ended well."""
-        return len(slot) > 1 and slot[-1]["DesiredState"] == "ready" and state_of(slot[-2]) == "complete" and self.is_periodic
+        """The slot's task waits out the delay between two runs. Swarm may have replaced it meanwhile."""
+        return slot[-1]["DesiredState"] == "ready" and self.is_periodic
 
     def has_no_attempt_left(self, nodes: Set[str]) -> bool:
         return self.replicated and any(self.attempts_left(task) == 0 for task in self.on(nodes))

@@ -10,8 +10,9 @@ from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
-from ansible.module_utils.clusterctl_tasks import is_live
+from ansible.module_utils.clusterctl_tasks import is_live, state_of
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
+from ansible.module_utils.swarm_revival import revive
 from ansible.module_utils.swarm_service import Service, has_no_node, idle_nodes, services_of
 
 Item = Dict[str, Any]
@@ -121,8 +122,10 @@ class Shutdown(Manager):
         waits = self.waits()
         waits.undo_all()
         self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members() if node["name"] not in self.params["unfit"]})
+        for service in self.services():
+            revive(waits, service, [slot for slot in service.dead_slots() if state_of(slot[-1]) == "shutdown"])
         waits.settle()
-        short = [service for service in self.await_tasks() if service.missing()]
+        short = [service for service in self.await_tasks() if service.missing() and not service.is_periodic]
         waiting = [service for service in waits.settle() if service.missing()]
         findings = [finding("not_back", "these services lack tasks after the start: " + listing([one.name for one in short]),
                             "clusterctl workload ps says why")] if short else []
@@ -142,7 +145,7 @@ class Shutdown(Manager):
                     raise
                 continue
             waited = time.monotonic() - began
-            coming = [slot for service in services for slot in service.empty_slots().values()
+            coming = [slot for service in services if not service.is_periodic for slot in service.empty_slots().values()
                       if not service.keeps_failing(slot) and not (has_no_node(slot[-1]) and waited >= HOPELESS_SECONDS)]
             if not coming or waited >= START_SECONDS:
                 return services

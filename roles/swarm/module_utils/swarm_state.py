@@ -39,7 +39,7 @@ if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
         count: int  # the healthy tasks that are left on the hosts
         steered: Dict[str, List[str]]  # While nodes are paused for new tasks, the ids of the earlier tasks, by the id of their service.
         # Only the wait after a batch has this.
-        revived: List[str]  # the ids of the services that were given another try
+        revived: List[List[Any]]  # the id of each service that was given another try, and whether others were still starting
         # Only a rebalance has these.
         planned: Dict[str, int]  # the moves that each service has left, by id
         round: Dict[str, Round]  # by id

@@ -16,8 +16,8 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_changes import Changes, with_record
 from ansible.module_utils.swarm_mounts import Rule, consent_for, has_data_per_slot, is_allowed_on
 from ansible.module_utils.swarm_move_record import moving_services
-from ansible.module_utils.swarm_service import (CHANGE_LABEL, DATA_LABEL, LEAVE_LABEL, PAUSED_LABEL, RECORD_LABEL, Item, Service, constraint_against,
-                                                data_constraint, idle_nodes, record_of, seconds_of, services_of)
+from ansible.module_utils.swarm_service import (AFTER_FAILURE, CHANGE_LABEL, DATA_LABEL, LEAVE_LABEL, LONGEST_WATCH, PAUSED_LABEL, RECORD_LABEL, Item, Service,
+                                                constraint_against, data_constraint, idle_nodes, record_of, seconds_of, services_of)
 
 MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 TRIES = 20
@@ -260,7 +260,8 @@ class Waits(Changes):
         while any(service.wait for service in rule.services):
             rule, waited = self.read_unmoved(), time.time() - began
             due = [one for one in rule.services if one.wait and (not back or back & {*one.wait.get("for", []), *rule.homes(one).values()})]
-            if waited >= patience or not any(is_starting(rule, service, waited) for service in due):
+            young = waited < patience + LONGEST_WATCH + AFTER_FAILURE and any(not one.is_steady(task) for one in due for task in one.healthy)
+            if not young and (waited >= patience or not any(is_starting(rule, service, waited) for service in due)):
                 break
             time.sleep(0.3)
         over = [service for service in rule.services if service.wait and is_over(rule, service, back)]
@@ -354,7 +355,7 @@ def comes_true(condition: Callable[[], bool], seconds: float) -> bool:
 
 def is_starting(rule: Rule, service: Service, waited: float) -> bool:
     homes = rule.homes(service)
-    if any(task["NodeID"] not in homes.values() or not service.is_steady(task) for task in service.healthy):
+    if any(task["NodeID"] not in homes.values() for task in service.healthy):
         return True
     slots = [slot for slot in service.empty_slots().values() if is_open(rule.nodes.get(homes.get(slot[0]["Slot"], ""))) and not service.rests(slot)]
     return any(waited < SCHEDULER_PATIENCE or not service.is_hopeless(slot) for slot in slots)

@@ -99,7 +99,8 @@ class Look:
 
     def finding(self, service: Service) -> Item:
         slot: List[Item] = max(self.ill_slots(service), key=lambda tasks: str(tasks[-1]["CreatedAt"]), default=[])
-        node = next((at(self.nodes.get(task["NodeID"]), "Description.Hostname") for task in reversed(slot) if task.get("NodeID")), "")
+        telling = [task for task in slot[-2:] if has_failed(task)] or slot
+        node = next((at(self.nodes.get(task["NodeID"]), "Description.Hostname") for task in reversed(telling) if task.get("NodeID")), "")
         cure = "`clusterctl workload ps %s` shows its tasks; repair or remove it" % service.name
         if not slot or slot[-1]["DesiredState"] not in WANTED:
             why = "swarm starts no further task" + (", and the last one failed on %s (%s)" % (node, last_error(slot)) if last_error(slot[-1:]) else "")
@@ -108,7 +109,7 @@ class Look:
         elif has_no_node(slot[-1]):
             why = "its task is pending (%s)" % reason_of(slot[-1])
         elif last_error(slot) or service.ends_at_once(slot):
-            why = "its task keeps failing on %s (%s)" % (node, last_error(slot) or "it ends without an error")
+            why = "its task %s on %s (%s)" % ("keeps failing" if service.ends_at_once(slot) else "has failed", node, last_error(slot) or "exit code 0")
             cure = "`docker service logs %s` on a manager shows why; repair or remove it" % service.name
         else:
             why = "its task %s%s" % ("has just started" if slot[-1] in service.healthy else "is still " + state_of(slot[-1]), " on " + node if node else "")
@@ -177,16 +178,19 @@ class Working(Mover):
         return {"not_back": [], "notices": []}
 
     def help_along(self, look: Look) -> List[Item]:
-        """Returns a finding for each service that is short. One that swarm has given up gets one more try, once the others have started."""
+        """Returns a finding for each service that is short. One that swarm has given up gets another try once the others have started.
+
+        If that takes long, it also gets one before.
+        """
         short = [service for service in look.services if look.is_short(service)]
-        if any(map(look.is_coming, short)):
+        coming = any(map(look.is_coming, short))
+        if coming:
             self.note_progress()
-        else:
-            for service in (one for one in short if one.id not in self.state.get("revived", [])):
-                dead = [slot for slot in look.ill_slots(service) if slot in service.dead_slots() and changed_at(slot[-1]) >= look.note["at"]]
-                if revive(self.changer, service, dead):
-                    self.state.setdefault("revived", []).append(service.id)
-                    self.note_progress()
+        for service in short if not coming or time.time() - self.state["began"] >= self.params["patience"] else []:
+            dead = [slot for slot in look.ill_slots(service) if slot in service.dead_slots() and changed_at(slot[-1]) >= look.note["at"]]
+            if [service.id, coming] not in self.state.get("revived", []) and revive(self.changer, service, dead):
+                self.state.setdefault("revived", []).append([service.id, coming])
+                self.note_progress()
         return [look.finding(service) for service in sorted(short, key=lambda one: not any(task.get("NodeID") in look.own for task in one.tasks[-2:]))]
 
     def ended_waits(self, look: Look) -> List[Item]:

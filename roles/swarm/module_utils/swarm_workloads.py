@@ -77,8 +77,8 @@ def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[
     wanted = len(due)
     if mode == "replicated":  # A replica that has done its work and is not to be restarted is not missing.
         wanted = max(0, spec["Mode"]["Replicated"].get("Replicas", 0) - sum(state_of(task) == "complete" and not task["replaced"] for task in past))
-    # Nor is a task that waits out its restart delay after a clean exit.
-    done = {place_of(task) for task in past if state_of(task) == "complete"}
+    # Nor is a task that waits out its restart delay after a clean exit, even if swarm has replaced it since.
+    done = {place_of(task) for task in last_words([task for task in tasks if state_of(task) != "shutdown"]) if state_of(task) == "complete"}
     resting = [task for task in due if task["DesiredState"] == "ready" and place_of(task) in done and task.get("NodeID") not in down]
     waiting = [task for task in due if state_of(task) != "running" and task not in resting]
     telling = [task for task in waiting if task["Status"]["Err"]] or [task for task in past if state_of(task) in FAILED] or waiting

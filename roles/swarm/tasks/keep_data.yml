@@ -3,11 +3,24 @@
   ansible.builtin.include_tasks: note.yml
   when: clusterctl_coming_back is defined
 
+- name: Look at what the tasks of this node need
+  swarm_storage:
+    op: survey
+  register: swarm_local
+  failed_when: false
+  ignore_unreachable: true
+  when: inventory_hostname in clusterctl_coming_back | default([])
+
+- name: Compare mounts and images with the other nodes
+  ansible.builtin.include_tasks: ask_others.yml
+  when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
+
 - name: Keep the services with their data, or end that
   clusterctl_swarm:
     op: "{{ clusterctl_data_step }}"
     members: "{{ hostvars | swarm_all_scheduled(ansible_play_hosts_all) }}"
     leave_data: "{{ swarm_leave_data }}"
+    storage: "{{ hostvars | swarm_storage(ansible_play_hosts_all) }}"
     wait: "{{ 10 if clusterctl_data_step == 'hold' else clusterctl_drain_deadline | default(swarm_wait) }}"
   delegate_to: "{{ swarm_through }}"
   register: swarm_kept
