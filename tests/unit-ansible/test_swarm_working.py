@@ -190,6 +190,7 @@ def test_a_periodic_task_that_swarm_has_replaced_during_its_delay_is_not_missing
     swarm.tasks.append(dict(swarm.tasks[-1], ID="t9", NodeID="c"))
     swarm.end(swarm.tasks[-2])
     assert missing(call(swarm, "compare", "a", worked=worked)) == []
+    assert scheduler(swarm, "b", slots=[], wait=1).vacate() == {}
 
 
 def test_a_drain_stops_nothing_before_a_running_job_has_ended(swarm):

@@ -131,7 +131,8 @@ class Scheduler(Manager):
         known = set(t["ID"] for t in tasks)
         # What runs on of a service that was removed meanwhile.
         tasks += [t for t in here if t["ID"] not in known]
-        ill = self.params.get("ill", [])
+        periodic = [one for one in services_of(list(services.values()), tasks, set()) if one.is_periodic]
+        ill = self.params.get("ill", []) + [slot for service in periodic for slot in service.slots()]
         tasks = [t for t in tasks if slot_of(t) not in ill or (t.get("NodeID") == entry["id"] and is_live(t))]
         if any(state_of(task) == "rejected" for task in tasks):
             self.give_up_if_rejected(entry["id"], services_of(list(services.values()), tasks, {entry["id"]}))

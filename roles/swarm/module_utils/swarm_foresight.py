@@ -54,7 +54,7 @@ def foresee(engine: Any, params: Item) -> Item:
                  for entry in [members[key] for key in one.get("ids") or [] if key in members] or entries_of(one, list(members.values()))}
         names.update(found)
         groups.append(Group(set(found), wanted[0].get("absence") or params.get("absence", OPEN), all(one.get("undrained") for one in wanted),
-                            bool(wanted[0].get("dead")), wanted[0].get("successor", ""), params.get("absence") == RETURNS))
+                            bool(wanted[0].get("dead")), wanted[0].get("successor", "")))
     outlook = Outlook(rule, Options(*(bool(params.get(name)) for name in Options._fields)), names)
     removed = {node for group in groups if group.absence == REMOVED for node in group.nodes}
     ends = bool(removed) and all(key in removed for key, one in members.items() if one["role"] != "worker") and any(one["voter"] for one in members.values())

@@ -34,7 +34,6 @@ class Group(NamedTuple):
     undrained: bool = False  # They restart under their tasks.
     dead: bool = False
     successor: str = ""  # the node that takes over their labels
-    restarts: bool = False  # The job restarts them, even if they stay in maintenance.
 
 
 class Verdict(NamedTuple):
@@ -90,8 +89,9 @@ class Outlook:
             if service.loses_rollback_unasked() and not why_not_held(self.rule, service, group.nodes):
                 self.note(service, Verdict(STAYS_UP, "it is kept with its data while another service of its stack waits" + LOSES_ROLLBACK, PIN_IT), set())
         for node in group.nodes:
+            drained = at(self.rule.nodes[node], "Spec.Availability") == "drain"
             for container in self.rule.storage.get(node, {}).get("containers") or []:
-                self._rows["container", container["name"], node] = of_container(container, group), {node}
+                self._rows["container", container["name"], node] = of_container(container, group, drained), {node}
 
     def note(self, service: Service, verdict: Optional[Verdict], nodes: Set[str]) -> None:
         if verdict:
@@ -271,10 +271,11 @@ class Outlook:
         return sorted(named_volumes([service.raw for service in self.rule.services], filled, self.rule.leave_data))
 
 
-def of_container(container: Item, group: Group) -> Verdict:
+def of_container(container: Item, group: Group, drained: bool = False) -> Verdict:
+    """A node that is `drained` already is mostly in a plan for its restart."""
     if group.absence == REMOVED:
         return Verdict(LOSES_DATA, "it belongs to no service, so it leaves with its node", "move it by hand first")
-    if group.absence == OPEN and not group.restarts:
+    if group.absence == OPEN and not drained:
         return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
     if container.get("stops_job"):
         return Verdict(WAITS, "it stops with Docker, and without a restart policy or a port nothing starts it again, so the job stops there",
