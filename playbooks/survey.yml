@@ -36,6 +36,13 @@
       loop: "{{ clusterctl_doors_left }}"
       loop_control: {loop_var: clusterctl_left_door}
 
+    - name: Compare what the tasks need
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: predict_needs
+      loop: "{{ clusterctl_services | clusterctl_schedulers if clusterctl_drains is defined else [] }}"
+      loop_control: {loop_var: clusterctl_service}
+
     - name: Predict the drains
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"

@@ -82,9 +82,9 @@ def test_a_drain_stops_nothing_while_a_job_runs_on_the_node(lab, c, stacks):
     lab.sh("node1", f"docker service create -d --no-resolve-image --name import --mode replicated-job --constraint node.hostname==node4 {IMAGE}")
     c.until(lambda: lab.sh("node4", "docker ps -q -f name=import"), 60, "the job runs")
     with stacks.keep_their_data():
-        said = " ".join(c.cli("node", "reboot", "node4", "--yes", "--deadline", "10s", code=None).stderr.split())
+        said = c.cli("node", "reboot", "node4", "--yes", "--deadline", "10s", code=None)
     lab.sh("node1", "docker service rm import")
-    assert "job import still runs on node4" in said and not stacks.records.interrupted
+    assert "job import still runs on node4" in " ".join((said.stdout + said.stderr).split()) and not stacks.records.interrupted
 
 
 def test_an_upgrade_of_docker_with_keepalived_does_what_the_table_says(c, stacks, site, capsys):

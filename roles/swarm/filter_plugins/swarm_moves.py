@@ -14,6 +14,7 @@ def swarm_ill_slots(state: Dict[str, Any]) -> List[str]:
 def swarm_storage(hostvars: Dict[str, Any], hosts: List[str]) -> Dict[str, Any]:
     """Returns what these hosts, and those that they have asked, have said about their mounts, by member id."""
     results = [one for name in hosts for one in [hostvars[name].get("swarm_local") or {}, *(hostvars[name].get("swarm_others") or {}).get("results", [])]]
+    results += [hostvars[name].get("swarm_offered") or {} for name in hosts]
     found: Dict[str, Any] = {}
     for result in (one for one in results if one.get("node_id")):
         found[result["node_id"]] = {**found.get(result["node_id"], {}), **result["storage"]}

@@ -93,6 +93,9 @@ argument_specs:
   survey:
     short_description: "Read-only: describe the node's mounts, and predict new labels and a rebalance"
     options: *options
+  predict_needs:
+    short_description: "Read-only: say which images and paths of the other nodes' tasks this node lacks"
+    options: *options
   predict_drains:
     short_description: "Read-only: predict what the planned drains and removals do to each service"
     options: *options
