@@ -4,7 +4,7 @@ import contextlib
 import json
 import time
 
-from typing import Any, Dict, List, Tuple
+from typing import Any, Dict, List, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
@@ -21,6 +21,7 @@ UNIT = "docker.service"
 ASK_SECONDS = 4  # A manager that still believes in its dead leader answers nothing for 20 s, not even /info.
 FORCE_SECONDS = 60  # The engine waits up to 20 s for other requests, 15 s for its manager to stop, and 20 s for the election.
 STOP_SECONDS = 25
+GOSSIP_PORT, GOSSIP_SECONDS = 7946, 30
 KEY_HINT = "set the variable swarm_unlock_key to the swarm's unlock key"
 # After it has forced the cluster, the engine merges the request's settings into the swarm's. Empty ones would switch autolock off and could
 # rotate the swarm's authority, whereas these cannot be merged, so all settings stay as they are.
@@ -36,6 +37,17 @@ def force_with_same_settings(engine: Any, addresses: Dict[str, str], seconds: in
     except EngineError as error:
         if KEEP_SETTINGS not in str(error):
             raise
+
+
+def gossip_sockets() -> Set[str]:
+    """Returns the inodes of the sockets that listen for the other nodes of the overlay networks."""
+    rows = [line.split() for name in ("tcp", "tcp6") for line in read_text("/proc/net/" + name).splitlines()[1:]]
+    return {row[9] for row in rows if row[1].endswith(":%04X" % GOSSIP_PORT) and row[3] == "0A"}
+
+
+def has_lost_its_networks(before: Set[str]) -> bool:
+    """A busy engine may end the networking of its old swarm after the new one has begun. It then starts no task on an overlay until a restart."""
+    return bool(before and still_wrong(lambda: "" if gossip_sockets() - before else "closed", GOSSIP_SECONDS, 0.2) and not gossip_sockets())
 
 
 class Survivor:
@@ -122,8 +134,9 @@ class Survivor:
         try:
             if usable != found:
                 self.folder.write_key(usable)
+            listening = gossip_sockets()
             wrong = "the engine is restarted first" if restart else self.initialise(addresses)
-            if wrong:
+            if wrong or has_lost_its_networks(listening):
                 self.restart_outside_swarm()
                 if self.has_uncommitted_entries():
                     commit_all(self.folder.newest_segment())
