@@ -158,7 +158,8 @@ KEYS = {
 }
 
 
-@pytest.mark.parametrize("key", KEYS)
+# A new authority for etcd would take too long for every commit, so only the tour on Debian 12 makes one.
+@pytest.mark.parametrize("key", [key for key in KEYS if key != "etcd-ca" or product.RELEASE == "bookworm"])
 def test_a_rotation_replaces_the_key_and_restarts_no_container(cluster, app, key):
     digest = f"key=$({KEYS[key]}); echo \"$key\" | sha256sum"
     keys, containers = cluster.on_each(digest, MANAGERS), app.containers(NODES)
