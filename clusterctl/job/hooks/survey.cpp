@@ -183,7 +183,8 @@ bool was_refused(const NodeOutcome& node) {
   return !node.touched &&
          (node.code == "cannot_move" || node.code == "autolock" || node.code == plan::kLeavesData ||
           node.code == "move_refused" || node.code == "cannot_boot" ||
-          node.code == "drain_blocked" || lacks_a_mount(node) || was_shut_out(node) ||
+          node.code == "drain_blocked" || node.code == "job_runs" || node.code == "task_rejected" ||
+          lacks_a_mount(node) || was_shut_out(node) ||
           !plan::stage_type(node.stage).bmc_action.empty());
 }
 

@@ -16,7 +16,7 @@ namespace {
 
 // The hints of these causes name options.
 bool advises_options(const NodeOutcome& node) {
-  constexpr std::array<std::string_view, 3> kCodes{plan::kLeavesData, "drain_blocked",
+  constexpr std::array<std::string_view, 4> kCodes{plan::kLeavesData, "drain_blocked", "job_runs",
                                                    "cannot_boot"};
   return std::ranges::count(kCodes, node.code) > 0;
 }

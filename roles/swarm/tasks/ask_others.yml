@@ -5,7 +5,7 @@
   swarm_storage:
     op: read
     needs: "{{ swarm_seen_here | swarm_needs }}"
-  loop: "{{ (swarm_answering | difference(ansible_play_hosts_all) | sort)[:None if swarm_seen_here | swarm_uses_shares else 6] }}"
+  loop: "{{ (swarm_answering | difference(ansible_play_hosts_all) | sort)[: None if swarm_seen_here | swarm_uses_shares else 6] }}"
   loop_control: {loop_var: swarm_other}
   vars:
     swarm_seen_here: "{{ hostvars | swarm_storage(ansible_play_hosts_all) }}"
