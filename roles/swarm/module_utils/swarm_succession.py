@@ -115,6 +115,10 @@ class Succession(Manager):
         """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""
         self.renew_tokens()
         old = self.old_managers()
+        if not self.is_saved_machine() and any(member(node)["addr"] == self.params["address"] for node in old):
+            self.notices.append({"code": "same_member_id", "hint": "boot it without a network first, and run docker swarm leave --force there",
+                                 "message": "if %s boots, it may start the tasks of %s on its own volumes, because both have one member id"
+                                            % (self.saved_name or "the saved manager", self.params["name"])})
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
             self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = self.records.labels_of(node)
         keep_labels(self.engine, dict(self.kept))
