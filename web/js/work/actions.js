@@ -13,8 +13,8 @@ const DRAINING = ["max_unavailable", ...MOVING];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
 const IN_USE = ["keep_existing", "wipe"];
 const LEAVING = [...MOVING, "copy_binds", "no_drain", "force", "powered_off", "cut_power"];
-const SKIPPING = ["skip_backup", "skip_boot_check"];
-const CONSENTS = [...DRAINING.filter(key => key !== "abrupt"), "move_data", "copy_binds", ...SKIPPING, "timeout"];
+const PERMITS = ["move_data", "copy_binds", "skip_backup", "skip_boot_check"];
+const CONSENTS = [...DRAINING.filter(key => key !== "abrupt"), ...PERMITS, "timeout"];
 const PLACEMENT = ["host_group", "capabilities"];
 
 /**
