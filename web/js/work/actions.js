@@ -68,10 +68,22 @@ export const ACTIONS = {
     more: ["services", ...PLACEMENT, ...ROLLING, "always"],
     offered: offers.changeable,
   },
-  reboot: { label: "Reboot", more: ["owner", ...DRAINING, "skip_boot_check"], offered: offers.changeable },
+  reboot: {
+    label: "Reboot",
+    more: ["owner", ...DRAINING, "skip_boot_check"],
+    offered: offers.changeable,
+  },
   patch: {
     label: "Patch",
-    more: ["no_reboot", "with_services", "canary", "owner", ...DRAINING, "max_failures", "skip_boot_check"],
+    more: [
+      "no_reboot",
+      "with_services",
+      "canary",
+      "owner",
+      ...DRAINING,
+      "max_failures",
+      "skip_boot_check",
+    ],
     offered: offers.changeable,
   },
   "patch-services": {
