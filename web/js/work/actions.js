@@ -11,6 +11,7 @@ const USUAL = ["timeout", "vars", "keep_on_failure"];
 const MOVING = ["deadline", "accept_downtime", "abrupt", "change_services", "leave_data"];
 const DRAINING = ["max_unavailable", ...MOVING];
 const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
+const BOOTING = [...DRAINING, "skip_boot_check"];
 const IN_USE = ["keep_existing", "wipe"];
 const LEAVING = [...MOVING, "copy_binds", "no_drain", "force", "powered_off", "cut_power"];
 const PERMITS = ["move_data", "copy_binds", "skip_backup", "skip_boot_check"];
@@ -68,22 +69,10 @@ export const ACTIONS = {
     more: ["services", ...PLACEMENT, ...ROLLING, "always"],
     offered: offers.changeable,
   },
-  reboot: {
-    label: "Reboot",
-    more: ["owner", ...DRAINING, "skip_boot_check"],
-    offered: offers.changeable,
-  },
+  reboot: { label: "Reboot", more: ["owner", ...BOOTING], offered: offers.changeable },
   patch: {
     label: "Patch",
-    more: [
-      "no_reboot",
-      "with_services",
-      "canary",
-      "owner",
-      ...DRAINING,
-      "max_failures",
-      "skip_boot_check",
-    ],
+    more: ["no_reboot", "with_services", "canary", "owner", ...BOOTING, "max_failures"],
     offered: offers.changeable,
   },
   "patch-services": {
@@ -113,7 +102,7 @@ export const ACTIONS = {
   "power-cycle": {
     label: "Power cycle",
     command: "node power cycle",
-    more: ["cut_power", ...DRAINING, "skip_boot_check"],
+    more: ["cut_power", ...BOOTING],
     offered: offers.mayCycle,
     danger: true,
   },
