@@ -47,7 +47,7 @@ Troubles troubles_in(const Report& report) {
   return out;
 }
 
-// What was wrong with a service has not ended while that service lacks tasks.
+// The incident of a service stays open while that service lacks tasks.
 bool is_of_short_service(const std::string& trouble, const Facts& facts) {
   const auto shortage = facts.looked.shortages.find(trouble.substr(trouble.rfind('/') + 1));
   return node_of(trouble).empty() && shortage != facts.looked.shortages.end() &&

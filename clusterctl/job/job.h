@@ -200,10 +200,9 @@ struct Job {
   std::map<std::string, std::string> rendered;
   // The keys of the outages that the cluster had when the job began (verdict_gate.h).
   std::optional<std::set<std::string>> troubles_before;
-  // What worked before its latest batch, as the roles have noted it, and what of that has not come
-  // back (services_gate.h).
+  // The roles' note of the services that worked before the latest batch (services_gate.h).
   SharedValue<std::map<std::string, Json>> worked;
-  std::vector<Problem> not_back;
+  std::vector<Problem> not_back;  // the services, containers and ports that are missing after it
   // The batch whose nodes rolling work has locked (locks.h). A paused job has none.
   std::optional<int> held_batch = 0;
   std::set<std::string> moved;    // the swarm's services whose tasks its drains have moved

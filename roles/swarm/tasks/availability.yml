@@ -62,7 +62,7 @@
     slots: "{{ swarm_set.slots + swarm_moved.state.slots[inventory_hostname] | default([]) }}"
     ill: "{{ swarm_moved.state | swarm_ill_slots }}"
     stranded: "{{ swarm_foreseen.stranded }}"
-    # What an earlier drain has left without a place does not hold up the restart of its node.
+    # A task that an earlier drain has left without a place does not hold up the restart of its node.
     accept_downtime: >-
       {{ clusterctl_accept_downtime | default(false) | bool
       or (clusterctl_coming_back is defined and swarm_moved.state.slots[inventory_hostname] | default([]) | length == 0) }}

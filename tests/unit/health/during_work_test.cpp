@@ -1,4 +1,4 @@
-// What the verdict and the incidents say while a job runs or a node is in maintenance.
+// Tests the verdict and the incidents while a job runs or a node is in maintenance.
 #include "health/health_fixture.h"
 
 namespace clusterctl::health {
