@@ -279,7 +279,7 @@ def of_container(container: Item, group: Group, drained: bool = False) -> Verdic
         return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
     if container.get("stops_job"):
         return Verdict(WAITS, "it stops with Docker, and without a restart policy or a port nothing starts it again, so the job stops there",
-                       "docker update --restart unless-stopped " + container["name"])
+                       "let it finish first; or, if it may run twice, docker update --restart unless-stopped " + container["name"])
     if not container["restarts"]:
         return Verdict(WAITS, "it has no restart policy, so clusterctl starts it when its node is back, unless it runs in the foreground",
                        "docker update --restart unless-stopped " + container["name"])

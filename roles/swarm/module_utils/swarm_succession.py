@@ -116,7 +116,8 @@ class Succession(Manager):
         self.renew_tokens()
         old = self.old_managers()
         if not self.is_saved_machine() and any(member(node)["addr"] == self.params["address"] for node in old):
-            self.notices.append({"code": "same_member_id", "hint": "boot it without a network first, and run docker swarm leave --force there",
+            self.notices.append({"code": "same_member_id",
+                                 "hint": "boot it without a network and run docker swarm leave --force, which deletes its copy of the old swarm",
                                  "message": "if %s boots, it may start the tasks of %s on its own volumes, because both have one member id"
                                             % (self.saved_name or "the saved manager", self.params["name"])})
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
