@@ -1,5 +1,7 @@
 """What worked before a batch works again after it, and a drain looks before it stops a task."""
 
+from unittest.mock import Mock
+
 import pytest
 from failing_world import FailingSwarm
 from swarm_jobs import call, members, put_back, scheduler, table, take_out, whole_cluster
@@ -48,6 +50,16 @@ def test_a_database_that_keeps_failing_after_the_boot_is_named_early_and_stays_w
 def test_a_service_on_another_node_that_breaks_during_the_batch_is_named(swarm):
     swarm.create(definition("app", 1), "b")
     assert missing(reboot(swarm, "a", lambda: (swarm.crashes.update(app=1), swarm.settle()))) == ["app"]
+
+
+@pytest.mark.parametrize("undrained, seen, code", [(False, False, "not_back"), (True, True, "not_back"), (True, False, "not_compared")])
+def test_a_silent_swarm_stops_the_next_batch_unless_that_may_be_its_repair(swarm, monkeypatch, undrained, seen, code):
+    swarm.create(definition(), "a b")
+    worked = reboot(swarm, "a")["worked"] if seen else {}
+    swarm.clock.sleep(600)
+    monkeypatch.setattr(swarm, "get", Mock(side_effect=EngineError("the swarm does not have a leader", 503)))
+    result = call(swarm, "note", "b", worked=worked, undrained=undrained)
+    assert [one["code"] for one in result["not_back"] + result.get("unseen", [])] == [code]
 
 
 def test_a_service_that_was_broken_before_blocks_nothing(swarm):

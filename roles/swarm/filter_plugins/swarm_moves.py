@@ -29,13 +29,32 @@ def swarm_depends_on_others(storage: Dict[str, Any]) -> bool:
     return swarm_uses_shares(storage) or bool(swarm_needs(storage))
 
 
-def swarm_working(hostvars: Dict[str, Any], hosts: List[str], compared: Dict[str, Any], note: Dict[str, Any]) -> Dict[str, Any]:
-    """Returns the fact clusterctl_working after a batch. A question that was asked and not answered counts as a fault."""
-    def findings(result: Dict[str, Any], what: str) -> List[Dict[str, str]]:
-        unknown = {"code": "not_back", "message": "it is not known whether %s are back: %s" % (what, result.get("msg", "no answer")),
-                   "hint": "see `clusterctl status`"}
-        return [] if not result or (result.get("skipped") and not result.get("unreachable")) else list(result.get("not_back", [unknown]))
+def was_asked(result: Dict[str, Any]) -> bool:
+    return bool(result and (not result.get("skipped") or result.get("unreachable")))
 
+
+def findings(result: Dict[str, Any], what: str) -> List[Dict[str, str]]:
+    """A question that was asked and not answered counts as a fault."""
+    unknown = {"code": "not_back", "message": "it is not known whether %s are back: %s" % (what, result.get("msg", "no answer")),
+               "hint": "see `clusterctl status`"}
+    return list(result.get("not_back", [unknown])) if was_asked(result) else []
+
+
+def swarm_still_missing(results: List[Dict[str, Any]], hosts: List[str]) -> List[Dict[str, str]]:
+    """Returns the findings of a second look at the containers of these hosts. A host without a result is down."""
+    by_host = {one["swarm_earlier"]: one for one in results}
+    return [one for name in hosts for one in findings(by_host.get(name, {"unreachable": True}), "the containers of " + name)]
+
+
+def swarm_unlisted(result: Dict[str, Any]) -> List[Dict[str, str]]:
+    """The restart of a node whose engine does not answer goes on, because it is the usual repair."""
+    notice = {"code": "not_compared", "hint": "see `docker ps --all` on the node",
+              "message": "the node does not list its containers, so their return is not checked: " + result.get("msg", "no answer")}
+    return [notice] if was_asked(result) and "containers" not in result else []
+
+
+def swarm_working(hostvars: Dict[str, Any], hosts: List[str], compared: Dict[str, Any], note: Dict[str, Any]) -> Dict[str, Any]:
+    """Returns the fact clusterctl_working after a batch."""
     plain = {name: hostvars[name].get("swarm_plain_compared") or {} for name in hosts}
     return {"v": 1, "worked": dict(compared.get("worked", note), containers={name: one["missing"] for name, one in plain.items() if one.get("missing")}),
             "warnings": findings(compared, "the services") + [one for name in hosts for one in findings(plain[name], "the containers of " + name)]}
@@ -66,4 +85,5 @@ class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"swarm_ill_slots": swarm_ill_slots, "swarm_stranded": swarm_stranded, "swarm_tuning_failures": swarm_tuning_failures,
                 "swarm_storage": swarm_storage, "swarm_uses_shares": swarm_uses_shares, "swarm_lacking_mounts": swarm_lacking_mounts,
-                "swarm_needs": swarm_needs, "swarm_depends_on_others": swarm_depends_on_others, "swarm_working": swarm_working}
+                "swarm_needs": swarm_needs, "swarm_depends_on_others": swarm_depends_on_others, "swarm_working": swarm_working,
+                "swarm_still_missing": swarm_still_missing, "swarm_unlisted": swarm_unlisted}

@@ -45,6 +45,10 @@ def last_error(slot: List[Item]) -> str:
     return next((reason_of(task) for task in reversed(slot[-2:]) if has_failed(task)), "")
 
 
+def silence(question: str, error: EngineError) -> Item:
+    return {"code": "not_back", "message": "the swarm does not say %s: %s" % (question, error), "hint": "see `clusterctl status`"}
+
+
 class Look:
     """The swarm at one moment. `own` has the ids of the batch's nodes."""
 
@@ -124,15 +128,15 @@ class Working(Mover):
         services = services_of(listed, self.engine.get("/tasks", timeout=60) if listed else [], idle_nodes(nodes))
         return Look(nodes, services, set(self.hosts(nodes, note.get("hosts"))), note)
 
-    def first_look(self) -> Look:
-        """In a swarm without a leader nothing is known to work, and the job may be its repair."""
-        until = time.time() + ELECTION_SECONDS
-        while time.time() < until:
+    def first_look(self, seconds: int) -> Look:
+        until = time.time() + seconds
+        while True:
             try:
                 return self.look({})
             except EngineError:
-                time.sleep(1)
-        return Look([], [], set(), {})
+                if time.time() >= until:
+                    raise
+            time.sleep(1)
 
     def note(self) -> Item:
         """Returns the new note as `worked`, unless something of the last batch has broken since, or is still broken at a resume."""
@@ -142,14 +146,21 @@ class Working(Mover):
             result = self.await_all(earlier)
             if result.get("not_back") or "left" in result:
                 return result
-        look = self.first_look()
+        # A restart without a drain may be the repair of a swarm that this job has never seen working.
+        repairs, notices = self.params["undrained"] and (unfinished or "services" not in earlier), []
+        try:
+            look = self.first_look(ELECTION_SECONDS if repairs else self.params["patience"])
+        except EngineError as error:
+            if not repairs:
+                return {"not_back": [silence("which services work", error)]}
+            look, notices = Look([], [], set(), {}), [dict(silence("which services work, so their return is not checked", error), code="not_compared")]
         nearest = sorted(look.services, key=lambda service: not service.on(look.own))[:MOST_SERVICES]
         entries = {service.id[:ID_LENGTH]: look.entry(service) for service in nearest if service.wanted}
         note = {"at": time.time(), "hosts": members, "undrained": self.params["undrained"]}
         if unfinished:  # A patch or a failed job has begun with these nodes.
             entries.update({key: old for key, old in earlier.get("services", {}).items() if entries.get(key, old)[0] == old[0]})
             note.update(at=earlier["at"], undrained=earlier["undrained"] or note["undrained"])
-        return {"worked": dict(note, services=entries) if entries else note, "not_back": []}
+        return {"worked": dict(note, services=entries) if entries else note, "not_back": [], "unseen": notices}
 
     def compare(self) -> Item:
         """`awaits` has the time at which each service that could not move has lost its last task, or 0."""
@@ -167,8 +178,7 @@ class Working(Mover):
                 look = self.look(note)
                 found = self.help_along(look)
             except EngineError as error:  # The leader may change meanwhile.
-                found = [{"code": "not_back", "message": "the swarm does not say whether its services are back: %s" % error,
-                          "hint": "see `clusterctl status`", "line": str(error)}]
+                found = [dict(silence("whether its services are back", error), line=str(error))]
             left = {self.params["members"][0]["name"]: excerpt([one.pop("line") for one in found])}
             if not found or time.time() >= min(began + self.params["wait"], self.state.get("progress", began) + self.params["patience"]):
                 return {"not_back": found[:20], "notices": self.ended_waits(look) if look else []}

@@ -18,7 +18,7 @@
       v: 1
       warnings: >-
         {{ swarm_noted.not_back | default([])
-        + swarm_rechecked.results | default([]) | selectattr('not_back', 'defined') | map(attribute='not_back') | flatten }}
+        + swarm_rechecked.results | default([]) | swarm_still_missing(clusterctl_worked.containers | default({}) | list) }}
 
 - name: Refuse to begin
   ansible.builtin.fail:

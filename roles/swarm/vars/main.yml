@@ -9,6 +9,6 @@ swarm_absence: "{{ 'returns' if clusterctl_job_returns | default(false) else 're
 swarm_answering: "{{ clusterctl_task_hosts | default(groups['all']) }}"
 swarm_note: "{{ swarm_noted.worked | default(clusterctl_worked | default({})) }}"
 swarm_notices: >-
-  {{ swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([])
-  + (swarm_compared.notices | default([]) if inventory_hostname == ansible_play_hosts[0] else []) }}
+  {{ swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([]) + swarm_plain | default({}) | swarm_unlisted
+  + (swarm_noted.unseen | default([]) + swarm_compared.notices | default([]) if inventory_hostname == ansible_play_hosts[0] else []) }}
 swarm_containers_before: "{{ swarm_departure.containers | default(swarm_plain.containers | default([])) }}"
