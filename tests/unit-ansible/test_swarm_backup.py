@@ -70,7 +70,7 @@ def test_the_checksum_and_the_cipher_match_their_published_vectors():
     assert crc32c(0, b"123456789") == 0xE3069283
     key = bytes.fromhex("1b27556473e985d462cd51197a9a46c76009549eac6474f206c4ee0844f68389")
     nonce = bytes.fromhex("69696ee955b62b73cd62bda875fc73d68219e0036b7a0b37")
-    assert swarm_secretbox.key_stream(key, nonce, 16)[:16].hex() == "eea6a7251c1e72916d11c2cb214d3c25"
+    assert swarm_secretbox.key_streams(key, [(nonce, 16)])[0][:16].hex() == "eea6a7251c1e72916d11c2cb214d3c25"
     key = bytes.fromhex("85d6be7857556d337f4452fe42d506a80103808afb0db2fd4abff6af4149f51b")
     assert swarm_secretbox.tag_of(key, b"Cryptographic Forum Research Group").hex() == "a8061dc1305136c6c22b8baf0c0127a9"
 

@@ -26,6 +26,10 @@ WRONG_KEY = "the swarm has autolock on, and swarm_unlock_key is not the key of t
 UNKNOWN_LOCK = "the swarm has autolock on, and this manager's key is locked in a way that clusterctl cannot open (FIPS mode, or Docker before 18.06)"
 
 
+class UnknownCipher(Problem):
+    """The data may be sound, but only the engine can decrypt it."""
+
+
 def is_locked(pem: str) -> bool:
     return bool(re.search(r"^(-----BEGIN |Proc-Type: 4,)ENCRYPTED", pem, re.M))
 
@@ -57,9 +61,9 @@ def private_key(locked: bytes, secret: bytes) -> bytes:
         leaves = der_leaves(locked)
         (salt, rounds), (cipher, vector, data) = leaves[2:4], leaves[-3:]
     except (IndexError, ValueError):
-        raise Problem(UNKNOWN_LOCK) from None
+        raise UnknownCipher(UNKNOWN_LOCK) from None
     if cipher != AES_256_CBC:
-        raise Problem(UNKNOWN_LOCK)
+        raise UnknownCipher(UNKNOWN_LOCK)
     key = hashlib.pbkdf2_hmac("sha256" if HMAC_SHA256 in leaves else "sha1", secret, salt, int.from_bytes(rounds, "big"), 32)
     padded = aes_cbc_decrypt(key, vector, data)
     try:
@@ -74,7 +78,7 @@ def private_key(locked: bytes, secret: bytes) -> bytes:
 def open_raft_key(header: str, secret: bytes) -> str:
     record = protobuf(base64.b64decode(header))
     if record.get(1) != SECRETBOX:
-        raise Problem(UNKNOWN_LOCK)
+        raise UnknownCipher(UNKNOWN_LOCK)
     try:
         key = unseal(secret, record[3], record[2])
     except ValueError:
