@@ -21,7 +21,7 @@ std::map<std::string, fs::path> packages_in(const fs::path& folder) {
   std::error_code ec, ignored;
   for (fs::directory_iterator it(folder, ec), end; !ec && it != end; it.increment(ec)) {
     const std::string name = it->path().stem().string();
-    const size_t mark = name.rfind("+deb");
+    const size_t mark = name.rfind('+');
     if (!name.starts_with("clusterctl_") || mark == std::string::npos) continue;
     if (it->path().extension() != ".deb" || !it->is_regular_file(ignored)) continue;
     fs::path& newest = out[name.substr(mark + 1)];

@@ -11,7 +11,7 @@
 namespace clusterctl::api {
 
 struct PackageOffer {
-  fs::path folder;  // holds clusterctl_<version>+deb<release>_<architecture>.deb
+  fs::path folder;  // holds clusterctl_<version>+<system>_<architecture>.deb
   // Returns the TLS listener's key for curl's --pinnedpubkey, or "" without such a listener.
   std::function<std::string()> key_pin;
 };

@@ -19,6 +19,7 @@ def daemon_with_packages(stopped):
     (folder / "clusterctl_1+deb11_amd64.deb").write_text("older")
     os.utime(folder / "clusterctl_1+deb11_amd64.deb", (1, 1))
     (folder / "clusterctl_2+deb11_amd64.deb").write_bytes(CONTENT)
+    (folder / "clusterctl_2+20270101+ubuntu20.04_amd64.deb").write_text("for Ubuntu")
     (folder / "other_2+deb10_amd64.deb").write_text("another program")
     stopped.config["listen"]["tls"] = True
     stopped.config["join"] = {"packages": str(folder)}
@@ -55,17 +56,20 @@ def test_the_line_fails_and_runs_nothing_when_the_pin_is_stale(offering):
 
 
 def test_a_machine_of_another_release_is_told_what_to_do(offering, tmp_path):
-    for tool in ("sh", "curl", "id", "mktemp", "chmod", "rm", "dpkg"):
+    for tool in ("sh", "curl", "id", "mktemp", "chmod", "rm", "dpkg", "apt-get", "sed", "uname", "tr", "cut"):
         (tmp_path / tool).symlink_to("/usr/bin/" + tool)
     done = paste(pasted_line(offering), str(tmp_path))
     assert done.returncode == 65
-    assert re.fullmatch(r"error: the controller has no package for Debian \w+ on \w+\nhint: .*scripts/package.*\n", done.stderr)
+    assert re.fullmatch(r"error: the controller has no package for .+ on \w+\nhint: .*scripts/package.*\n", done.stderr)
 
 
 def test_the_newest_package_of_a_system_arrives_whole(offering):
     connection = offering.connection("tls")
     connection.request("GET", "/v1/join/package?system=deb11_amd64")
     assert connection.getresponse().read() == CONTENT
+    connection = offering.connection("tls")
+    connection.request("GET", "/v1/join/package?system=ubuntu20.04_amd64")
+    assert connection.getresponse().read() == b"for Ubuntu"
     for system in ("deb10_amd64", "../token", ""):
         offering.get("/v1/join/package?system=" + system, via="tls").problem(404, "no_package")
 

@@ -21,7 +21,7 @@ def built_package(tmp_path_factory):
 @pytest.mark.speed
 @pytest.mark.full
 def test_what_the_package_holds(package, tmp_path):
-    assert re.fullmatch(r"7\.1\+deb\w+", output("dpkg-deb", "-f", package, "Version"))
+    assert re.fullmatch(r"7\.1\+(deb\w+|[a-z]+[\d.]+)", output("dpkg-deb", "-f", package, "Version"))
     needs, recommends = (output("dpkg-deb", "-f", package, field) for field in ("Depends", "Recommends"))
     assert "libsqlite3" in needs and "ansible" not in needs and "ansible-core" in recommends
     root = tmp_path / "root"

@@ -21,8 +21,9 @@ tl::unexpected<Error> no_etcd(const std::string& why) {
 }
 
 Result<std::string> apt_get(const std::vector<std::string>& arguments) {
-  std::vector<std::string> argv{"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-qqy",
-                                "-o",  "DPkg::Lock::Timeout=300"};
+  std::vector<std::string> argv{
+      "env", "DEBIAN_FRONTEND=noninteractive", "NEEDRESTART_SUSPEND=1", "apt-get", "-qqy",
+      "-o",  "DPkg::Lock::Timeout=300"};
   argv.insert(argv.end(), arguments.begin(), arguments.end());
   return run_program(std::move(argv), "", kAptWait);
 }
@@ -39,7 +40,7 @@ Status install_etcd_package() {
   return fail(Code::kRefused, "no_etcd",
               "apt-get cannot install etcd-server: " +
                   (cause == std::string::npos ? said : said.substr(cause + 3)),
-              "this machine has to reach a Debian mirror; then run this command again");
+              "this machine has to reach its package mirror; then run this command again");
 }
 
 }  // namespace
