@@ -151,6 +151,33 @@ def test_a_restore_gives_the_saved_managers_labels_and_pinned_services_to_no_oth
     assert labels(new) == {"node1": {"disk": "one"}, "node2": {}} and get(new, "/swarm")["Spec"] == settings
 
 
+@pytest.mark.parametrize("version", VERSIONS)
+def test_the_saved_manager_is_refused_when_it_boots_after_a_restore_on_its_peer(start, version):
+    saved, peer = start(version), start(version)
+    saved.sh("docker swarm init --advertise-addr eth0; yes | docker network rm ingress")
+    join(peer, saved)
+    old_ids, archive = {node["ID"] for node in get(saved, "/nodes")}, save(saved)
+    saved.crash_engine()
+    peer.sh("docker swarm leave --force")
+    restore(peer, archive)
+    saved.restart_engine()
+    until(lambda: "was removed from swarm" in (saved.folder / "dockerd.log").read_text(), "the saved manager is refused")
+    node, = get(peer, "/nodes")
+    assert node["ID"] not in old_ids and node["Description"]["Hostname"] == "node2" and not peer.sh("docker network ls -q -f scope=swarm")
+
+
+def test_the_backup_of_a_restored_manager_is_restored_on_it_with_the_same_id(start):
+    old, new = start(VERSIONS[1]), start(VERSIONS[1])
+    found(old)
+    archive = save(old)
+    old.switch_off()
+    restore(new, archive)
+    ids, archive = new.sh("docker node ls -q"), save(new)
+    new.sh("docker swarm leave --force")
+    restore(new, archive)
+    assert new.sh("docker node ls -q") == ids
+
+
 def test_a_restore_on_the_saved_machine_keeps_its_labels(start):
     manager = start(VERSIONS[1])
     found(manager)

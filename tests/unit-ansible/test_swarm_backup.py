@@ -114,10 +114,10 @@ def test_the_restored_manager_gets_its_own_address(folder, tmp_path):
     new, key = tmp_path / "new", key_file(False)
     swarm_restore.unpack(copied(folder), str(new), key)
     assert sorted(str(path.relative_to(new)) for path in new.rglob("*") if path.is_file()) == [swarm_save.KEY, SEGMENT]
-    swarm_restore.move_member(str(new), key, "192.0.2.9:2377")
+    swarm_restore.SavedManager(str(new), key).move_vote("nodeid", "192.0.2.9:2377")
     with open(new / SEGMENT, "rb") as handle:
         added, committed = (protobuf(swarm_wal.record_of(handle.fileno(), frame)[3]) for frame in swarm_wal.whole_frames(handle.fileno())[-2:])
-    assert (added[1], added[2], added[3], committed) == (1, 4, 3, state(3)[1])
+    assert (added[1], added[2], added[3], committed) == (1, 4, 4, state(4)[1])
     box = protobuf(added[4])
     assert protobuf(protobuf(swarm_secretbox.unseal(LOG_KEY, box[3], box[2]))[4]) == {1: 77, 2: b"nodeid", 3: b"192.0.2.9:2377"}
 

@@ -195,12 +195,12 @@ def test_what_a_killed_rebalance_has_scaled_is_undone(swarm, posts):
     assert swarm.services["web"]["Spec"] == swarm.services["web"]["PreviousSpec"] == definition()
 
 
-def test_containers_on_a_node_that_does_not_answer_again_still_count_as_missing():
+def test_containers_on_a_node_that_does_not_answer_again_still_count_as_missing(plugin):
     results = [{"swarm_earlier": "a", "not_back": []}, {"swarm_earlier": "b", "unreachable": True, "skipped": True, "msg": "timeout"}]
     assert [one["message"] for one in plugin("filter", "swarm_moves").swarm_still_missing(results, ["a", "b", "c"])] == [
         "it is not known whether the containers of b are back: timeout", "it is not known whether the containers of c are back: no answer"]
 
 
 @pytest.mark.parametrize("result, warned", [({}, False), ({"skipped": True}, False), ({"containers": []}, False), ({"msg": "no engine"}, True)])
-def test_a_node_that_was_asked_for_its_containers_in_vain_gets_a_warning(result, warned):
+def test_a_node_that_was_asked_for_its_containers_in_vain_gets_a_warning(plugin, result, warned):
     assert bool(plugin("filter", "swarm_moves").swarm_unlisted(result)) == warned

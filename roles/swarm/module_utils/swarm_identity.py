@@ -14,12 +14,25 @@ from ansible.module_utils.clusterctl_transfer import discard, new_file
 KEY, CERTIFICATE, AUTHORITY = ("certificates/swarm-" + name for name in ("node.key", "node.crt", "root-ca.crt"))
 
 
-def swarm_id_in(folder: str) -> str:
-    """Returns the id of the swarm that has issued the node's certificate, or "". A manager without a majority does not tell it."""
+def subject_part(folder: str, part: str) -> str:
     command = X509 + ["-in", os.path.join(folder, CERTIFICATE), "-noout", "-subject"]
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
-    found = re.search(r"\bO ?= ?(\w+)", done.stdout.decode(errors="replace"))
+    found = re.search(r"\b%s ?= ?(\w+)" % part, done.stdout.decode(errors="replace"))
     return found.group(1) if found else ""
+
+
+def swarm_id_in(folder: str) -> str:
+    """Returns the id of the swarm that has issued the node's certificate, or "". A manager without a majority does not tell it."""
+    return subject_part(folder, "O")
+
+
+def member_id_in(folder: str) -> str:
+    return subject_part(folder, "CN")
+
+
+def for_openssl(key: bytes) -> bytes:
+    """OpenSSL refuses the swarm's own headers."""
+    return re.sub(rb"(?m)^(kek|raft)-.*\n", b"", key).replace(b"-----\n\n", b"-----\n")
 
 
 def passphrase_of(unlock_key: str) -> bytes:
@@ -34,8 +47,8 @@ def check_key(folder: str, key: bytes, unlock_key: str) -> None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     path = new_file("node.key")
     try:
-        with open(path, "wb") as handle:  # OpenSSL refuses the swarm's own headers.
-            handle.write(re.sub(rb"(?m)^(kek|raft)-.*\n", b"", key).replace(b"-----\n\n", b"-----\n"))
+        with open(path, "wb") as handle:
+            handle.write(for_openssl(key))
         context.load_cert_chain(os.path.join(folder, CERTIFICATE), path, lambda: passphrase_of(unlock_key))
     except ssl.SSLError as error:
         raise Problem("the manager's key does not fit its certificate or the unlock key (%s)" % (error.reason or error)) from error

@@ -4,7 +4,6 @@ The files go to an engine that runs and is in no swarm, which then forces a new 
 that needs no restart and accepts an expired certificate.
 """
 
-import base64
 import contextlib
 import glob
 import json
@@ -28,14 +27,12 @@ from ansible.module_utils.clusterctl_swarm_lock import Lock
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_transfer import discard
-from ansible.module_utils.etcd_data import protobuf
-from ansible.module_utils.swarm_identity import CERTIFICATE, KEY
-from ansible.module_utils.swarm_node_key import SECRETBOX, is_locked, without_lock
-from ansible.module_utils.swarm_save import ABOUT, SEGMENTS
-from ansible.module_utils.swarm_secretbox import seal
+from ansible.module_utils.swarm_identity import CERTIFICATE, KEY, member_id_in
+from ansible.module_utils.swarm_new_member import SavedManager
+from ansible.module_utils.swarm_node_key import is_locked, without_lock
+from ansible.module_utils.swarm_save import ABOUT
 from ansible.module_utils.swarm_succession import Succession
 from ansible.module_utils.swarm_survivor import force_with_same_settings
-from ansible.module_utils.swarm_wal import append_change, message, own_member
 
 # The note lies in the swarm's folder, so it goes when the node leaves the swarm.
 NOTE = "clusterctl-restored.json"
@@ -84,19 +81,6 @@ def unpack(path: str, folder: str, key: str) -> None:
     write_private(os.path.join(folder, KEY), key.encode())
 
 
-def move_member(folder: str, key: str, address: str) -> str:
-    """Returns the manager's id. A forced cluster keeps its old address and sends all nodes there, unless an entry adds the member again."""
-    header, segments = re.search(r"(?m)^raft-dek: (.*)$", key), glob.glob(os.path.join(glob.escape(folder), SEGMENTS))
-    if not header or not segments:
-        raise Problem("the archive of the swarm lacks the log or its key")
-    with open(max(segments), "r+b") as handle:
-        raft_id, node_id = own_member(handle.fileno())
-        change = message({1: 0, 2: 0, 3: raft_id, 4: message({1: raft_id, 2: node_id, 3: address.encode()})})  # id, "add", member, its record
-        nonce = os.urandom(24)
-        append_change(handle, message({1: SECRETBOX, 2: seal(protobuf(base64.b64decode(header.group(1)))[2], nonce, change), 3: nonce}))
-    return str(node_id.decode())
-
-
 def has_expired(certificate: str) -> bool:
     done = subprocess.run(X509 + ["-in", certificate, "-noout", "-checkend", "0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
     return b"will expire" in done.stdout
@@ -130,8 +114,7 @@ class Restorer(Manager):
         write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"]}, durable=True)
         try:
             unpack(archive, folder, key)
-            own_id = move_member(folder, key, with_port(self.params["address"], self.params["port"]))
-            notices = self.force_new_cluster(about, folder, own_id)
+            notices = self.force_new_cluster(about, folder, key)
         except BaseException:
             with contextlib.suppress(Problem, EngineError, OSError):
                 self.start_over(folder)
@@ -162,10 +145,12 @@ class Restorer(Manager):
         if os.path.isdir(folder):
             empty(folder)
 
-    def force_new_cluster(self, about: Dict[str, Any], folder: str, own_id: str) -> List[Dict[str, Any]]:
+    def force_new_cluster(self, about: Dict[str, Any], folder: str, key: str) -> List[Dict[str, Any]]:
         """Returns warnings."""
-        succession = Succession(self.engine, self.params, about, own_id)
-        succession.changes = self.changes
+        saved, succession = SavedManager(folder, key), Succession(self.engine, self.params, about, member_id_in(folder))
+        own_id = succession.saved_id if succession.is_saved_machine() else saved.add_member() or succession.saved_id
+        succession.own_id, succession.changes = own_id, self.changes
+        saved.move_vote(own_id, with_port(self.params["address"], self.params["port"]))
         self.changes.append("started the swarm from the backup")
         force_with_same_settings(self.engine, Node(self.engine, self.params).addresses(), self.params["wait"] + 60)
         succession.disown()

@@ -1,6 +1,6 @@
 """Removes the old managers from a restored swarm, and takes from the new manager what belongs to the machine that was saved.
 
-The new manager has the member id of the saved one. With that machine's labels, it would start pinned services on its own volumes.
+On another machine, the new manager has a new member id. Only without the key of the swarm's CA does it have to take over the saved one.
 """
 
 import re
@@ -25,11 +25,11 @@ Item = Dict[str, Any]
 class Succession(Manager):
     """`about` is the description in the archive."""
 
-    def __init__(self, engine: Any, params: Item, about: Item, own_id: str) -> None:
+    def __init__(self, engine: Any, params: Item, about: Item, saved_id: str) -> None:
         super().__init__(engine, params)
-        self.about, self.own_id = about, own_id
+        self.about, self.saved_id, self.own_id = about, saved_id, saved_id
         self.own_names = {params["name"], engine.info()["Name"]}
-        self.saved_name = params["saved_by"] or self.recorded_name(own_id) or about.get("name", "")
+        self.saved_name = params["saved_by"] or self.recorded_name(saved_id) or about.get("name", "")
         self.records = Records(about.get("records", {}), params["records"])
         self.kept: Dict[str, Labels] = {}
         self.notices: List[Item] = []
@@ -39,6 +39,12 @@ class Succession(Manager):
 
     def is_saved_machine(self) -> bool:
         return bool(self.saved_name in self.own_names if self.saved_name else self.about.get("addr") == self.params["address"])
+
+    def shares_its_id(self) -> bool:
+        return self.own_id == self.saved_id and not self.is_saved_machine()
+
+    def name_of(self, node: Item) -> str:
+        return str((self.saved_name if node["ID"] == self.saved_id else self.recorded_name(node["ID"])) or member(node)["name"])
 
     def disown(self) -> None:
         """This has to come first, because swarm replaces the saved manager's tasks within seconds. A later stage ends the drain."""
@@ -52,7 +58,8 @@ class Succession(Manager):
             self.engine.post(path + "/update", dict(node["Spec"], Labels={}, Availability="drain"), {"version": node["Version"]["Index"]})
             return True
 
-        self.wait_for("the swarm to take the saved manager's labels back", changed)
+        if self.own_id == self.saved_id:
+            self.wait_for("the swarm to take the saved manager's labels back", changed)
         self.notices += self.wait_for("the swarm to keep its services with their data", lambda: [self.keep_data()])[0]
 
     def renew(self, node: Item, **values: str) -> bool:
@@ -115,13 +122,13 @@ class Succession(Manager):
         """The tokens of the backup may have been replaced since for a reason, and the lost machines know them."""
         self.renew_tokens()
         old = self.old_managers()
-        if not self.is_saved_machine() and any(member(node)["addr"] == self.params["address"] for node in old):
+        if self.shares_its_id() and old:
             self.notices.append({"code": "same_member_id",
                                  "hint": "boot it without a network and run docker swarm leave --force, which deletes its copy of the old swarm",
                                  "message": "if %s boots, it may start the tasks of %s on its own volumes, because both have one member id"
                                             % (self.saved_name or "the saved manager", self.params["name"])})
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
-            self.kept[self.recorded_name(node["ID"]) or member(node)["name"]] = self.records.labels_of(node)
+            self.kept[self.name_of(node)] = self.records.labels_of(node)
         keep_labels(self.engine, dict(self.kept))
         for node in old:
             self.drop(member(node))
@@ -142,16 +149,16 @@ class Succession(Manager):
         if self.is_saved_machine() and len(self.nodes()) == 1:
             return []
         lost = {node["ID"]: member(node)["name"] for node in self.old_managers()}
-        if not self.is_saved_machine():
+        if self.shares_its_id():
             lost[self.own_id] = self.about.get("name") or self.saved_name or "the saved manager"
         return list(before_removal(self.waits(), lost, True, {self.own_id}))
 
     def pin_by_name(self) -> None:
-        """A constraint on the member id would now choose this machine."""
+        """The saved machine returns with another member id."""
         if self.is_saved_machine():
             return
-        by_id = re.compile(r"\s*node\.id\s*==\s*%s\s*" % re.escape(self.own_id), re.IGNORECASE)
-        by_name = "node.hostname == " + (self.about.get("name") or self.saved_name or self.own_id)
+        by_id = re.compile(r"\s*node\.id\s*==\s*%s\s*" % re.escape(self.saved_id), re.IGNORECASE)
+        by_name = "node.hostname == " + (self.about.get("name") or self.saved_name or self.saved_id)
         changer = Changes(self.engine, self.changes)
         changer.use_newest_api()
         for service in self.engine.get("/services", timeout=60):
@@ -166,6 +173,6 @@ class Succession(Manager):
                 return bool(changer.write(now, now["Spec"]))
 
             self.wait_for("the swarm to change the service " + service["Spec"]["Name"], written)
-            self.notices.append({"code": "pinned_by_name", "hint": "change its stack file too, or the next deploy starts it on the wrong machine",
-                                 "message": "%s was pinned to the member id that %s has taken over, and now has the constraint %s"
-                                            % (service["Spec"]["Name"], self.params["name"], by_name)})
+            self.notices.append({"code": "pinned_by_name", "hint": "change its stack file too, or the next deploy undoes that",
+                                 "message": "%s was pinned to the member id of the lost manager, and now has the constraint %s"
+                                            % (service["Spec"]["Name"], by_name)})

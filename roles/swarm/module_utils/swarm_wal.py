@@ -12,7 +12,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_data import protobuf
 from ansible.module_utils.etcd_wal import CHECKSUM, COMMIT, DATA, ENTRY, INDEX, METADATA, STATE, TERM, TYPE, Frame, frames_of, record_of
 
-MEMBERSHIP = 1  # An entry of this type changes the members.
+ORDINARY, MEMBERSHIP = 0, 1  # the types of entries
 
 # The first `size` bytes of the segment and then `ending` make a log in which all entries up to `last_index` are committed.
 Tail = NamedTuple("Tail", [("size", int), ("ending", bytes), ("last_index", int)])
@@ -95,22 +95,21 @@ def commit_all(path: str) -> None:
         os.fsync(handle.fileno())
 
 
-def own_member(descriptor: int) -> Tuple[int, bytes]:
-    """Returns the raft id and the node id of the manager whose log this is."""
+def own_raft_id(descriptor: int) -> int:
+    """The member id beside it is that of the manager which began the log. A restore does not change it."""
     for frame in frames_of(descriptor)[:3]:
         record = record_of(descriptor, frame)
         if record.get(TYPE) == METADATA:
-            member = protobuf(record[DATA])
-            return member[1], member[2]
+            return int(protobuf(record[DATA])[1])
     raise Problem("the swarm's write-ahead log does not name its manager")
 
 
-def append_change(handle: BinaryIO, payload: bytes) -> None:
-    """Appends a committed change of the members to a segment that nobody else writes."""
+def append_entry(handle: BinaryIO, kind: int, payload: bytes) -> None:
+    """Appends a committed entry to a segment that nobody else writes."""
     frames = whole_frames(handle.fileno())
     state, index = last_state_and_index(handle.fileno(), frames)
     index = max(index, state.get(COMMIT, 0)) + 1
-    entry = message({1: MEMBERSHIP, 2: state.get(TERM, 0), INDEX: index, 4: payload})
+    entry = message({1: kind, 2: state.get(TERM, 0), INDEX: index, 4: payload})
     checksum = record_of(handle.fileno(), frames[-1]).get(CHECKSUM, 0)
     handle.truncate(frames[-1].end)
     handle.seek(frames[-1].end)

@@ -1,5 +1,5 @@
 ---
-# A worker that was a manager at the time of the backup may have the id that the new manager takes.
+# A worker that was a manager at the time of the backup may have the id that the new manager takes if it cannot get a new one.
 - name: Send the calls to the old managers to the new one
   swarm_data:
     op: redirect
