@@ -8,20 +8,13 @@ import shared_cluster
 from real_cluster import holders, leader
 from site_server import Site
 from stack_clients import clients_of
-from usual_stacks import CONTAINER, IMAGE, NODES, Records, Stacks
+from usual_stacks import CONTAINER, IMAGE, NODES, deployed_stacks
 
 pytestmark = pytest.mark.full
 
 lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
+stacks_fixture = pytest.fixture(deployed_stacks, scope="module", name="stacks")
 NEEDS_ANOTHER = {"vote_worker"}  # The table judges each service by itself.
-
-
-@pytest.fixture(scope="module", name="stacks")
-def deployed_stacks(lab):
-    with Records(lab) as records:
-        stacks = Stacks(lab, records)
-        stacks.install()
-        yield stacks
 
 
 @pytest.fixture(scope="module", name="site")

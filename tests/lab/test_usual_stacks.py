@@ -6,19 +6,12 @@ import pytest
 
 import shared_cluster
 from real_cluster import swarm
-from usual_stacks import IMAGE, NODES, Records, Stacks
+from usual_stacks import IMAGE, NODES, deployed_stacks
 
 pytestmark = pytest.mark.full
 
 lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
-
-
-@pytest.fixture(scope="module", name="stacks")
-def deployed_stacks(lab):
-    with Records(lab) as records:
-        stacks = Stacks(lab, records)
-        stacks.install()
-        yield stacks
+stacks_fixture = pytest.fixture(deployed_stacks, scope="module", name="stacks")
 
 
 def health_rows(c, code):

@@ -195,3 +195,10 @@ class Stacks:
         services = json.loads(self.lab.sh("node1", "docker service inspect $(docker service ls -q)"))
         nodes = json.loads(self.lab.sh("node1", "docker node inspect $(docker node ls -q)"))
         return {**{one["Spec"]["Name"]: one["Spec"] for one in services}, **{one["Description"]["Hostname"]: one["Spec"] for one in nodes}}
+
+
+def deployed_stacks(lab):
+    with Records(lab) as records:
+        stacks = Stacks(lab, records)
+        stacks.install()
+        yield stacks
