@@ -1,5 +1,6 @@
 // Finds what is wrong with the cluster as a whole. A finding names each node that causes it.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

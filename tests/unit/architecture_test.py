@@ -43,7 +43,7 @@ THIRD_PARTY = {
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],
-    "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "store/sealed_value.cpp", "http/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
+    "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "backup/content_md5.cpp", "store/sealed_value.cpp", "http/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
     "spdlog/*": ["base/log.cpp"],
     "iconv.h": ["base/text_file.cpp"],
     "nlohmann/*": ["base/json.h"],
@@ -290,6 +290,11 @@ def test_a_planted_violation_is_found(rule, files, expected, tmp_path):
 
 def test_every_rule_has_a_planted_violation():
     assert {rule for rule, _, _ in PLANTED} == set(RULES)
+
+
+def test_each_user_of_fmt_join_includes_the_header_that_newer_versions_need():
+    texts = {path.name: path.read_text() for path in TOP.rglob("*.cpp") if "fmt::join" in path.read_text()}
+    assert [name for name, text in texts.items() if "<fmt/ranges.h>" not in text] == []
 
 
 def test_no_loop_walks_over_a_snapshot_that_nobody_holds():

@@ -12,7 +12,7 @@ SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/setup"
 def apt(**versions):
     """Returns stand-ins for a system with no package, which offers version 99 of all but these."""
     cases = "".join(f"{name.replace('_', '-')}) version='{version}';; " for name, version in versions.items())
-    return {"dpkg-query": "exit 1", "apt-get": 'echo "apt-get $*"', "update-rc.d": "",
+    return {"dpkg-query": "exit 1", "apt-get": 'echo "apt-get $*"',
             "apt-cache": f"shift; for name; do case $name in {cases}*) version=1:99;; esac; echo $name:; echo \"  Candidate: $version\"; done"}
 
 
@@ -25,7 +25,7 @@ def setup_on_a_system(tmp_path):
         for name in ("awk", "chmod", "fold", "grep", "rm", "sed", "sort"):
             (tmp_path / name).symlink_to(shutil.which(name))
         (tmp_path / "os-release").write_text('ID={0}\nVERSION_ID={1}\nPRETTY_NAME="{0} {1}"\n'.format(*system.split()))
-        script = SCRIPT.read_text().replace("/etc/os-release", f"{tmp_path}/os-release").replace("/usr/sbin/", f"{tmp_path}/")
+        script = SCRIPT.read_text().replace("/etc/", f"{tmp_path}/").replace("/usr/sbin/", f"{tmp_path}/")
         done = subprocess.run(["/bin/bash", "-c", script], env={"PATH": str(tmp_path)}, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         return done.returncode, done.stdout.split(), done.stderr.splitlines()
     return run
@@ -34,6 +34,14 @@ def setup_on_a_system(tmp_path):
 def test_debian_gets_its_packages_without_a_warning(run):
     code, installed, said = run("debian 13", apt())
     assert (code, said) == (0, []) and {"g++", "docker.io", "docker-cli"} <= set(installed)
+
+
+def test_a_new_server_without_an_init_script_is_disabled(run, tmp_path):
+    wanted = tmp_path / "systemd/system/multi-user.target.wants"
+    wanted.mkdir(parents=True)
+    for name in ("etcd.service", "nginx.service"):
+        (wanted / name).touch()
+    assert run("debian 14", apt())[0] == 0 and [path.name for path in wanted.iterdir()] == ["nginx.service"]
 
 
 def test_ubuntu_gets_what_it_offers_and_is_called_untested_once(run):
