@@ -311,6 +311,9 @@ causes:
       ["client version * is too new", "is too new. maximum supported api version", "requires api version", "client version * is too old",
        "engine * is too old", "engine is too old"]
     hint: "the Docker engine of {node} is too old: raise docker_version, or remove the version pin"
+  - code: containerd_not_restarted
+    text: "unsupported shim version"
+    hint: "the containerd that runs on {node} is older than the installed one: clusterctl node update {node} restarts it"
   - code: engine_not_running
     text: ["cannot connect to the docker daemon", "is the docker daemon running", "the engine does not answer", "docker.sock"]
     hint: "the Docker engine is not running on {node}: systemctl status docker and journalctl -u docker show why"

@@ -349,6 +349,8 @@ std::vector<Row> services() {
        "docker.service did not start: tocommit(41) is out of range [lastIndex(0)]. Was the raft "
        "log corrupted, truncated, or lost?",
        "", kNone, "tocommit"},
+      {"containerd_not_restarted", t, "failed to start shim: unsupported shim version (3)", "",
+       kNone, "unsupported shim version"},
       {"engine_too_old", t,
        "Error response from daemon: client version 1.45 is too new. Maximum supported API version "
        "is 1.41",
