@@ -51,6 +51,12 @@
 #   forbids        {service: [names]}: may not be on the same node
 #   backup_live_from  the version from which the door `backup` stops nothing, whatever the key `backup` says
 #   formerly       digests of earlier entries (tests/unit/plan/drift/drift_test.cpp): nodes that were made by them have not drifted
+# engine_faults.<code>   known faults of Docker, for plans, health, the choice of a version and the role swarm. A change causes no drift
+#   versions       ranges, each with its first and last faulty version; a short last one includes all that begin with it
+#   mended         the version to upgrade to. A fault without one is only listed in docs/support.md
+#   effect, source what follows "Docker VERSION" in a message, and where the fault is reported
+#   only_mixed     true: it only shows between a faulty engine and a sound one
+#   loses_data_from  from a snapshot of so many bytes on, no manager joins a faulty leader, and no manager among several gets such a version
 
 host_groups:
   service-master: {manager: true, capabilities: [ucp-controller]}
@@ -79,6 +85,34 @@ defaults:
   registry_provider: dtr
   vip_provider: ucarp
   etcd_provider: clusterctl
+
+engine_faults:
+  garbled_snapshots:
+    versions: [["29.1.0", "29.4"]]
+    mended: "29.5.0"
+    effect: garbles a snapshot of over 4 MiB that it sends to another manager
+    source: moby/moby#52441
+    loses_data_from: 3670016
+  encrypted_overlays:
+    versions: [["25.0.13", "25.0.14"], ["28.2.2", "28.2"], ["29.0.0", "29.2.0"]]
+    mended: "29.2.1"
+    effect: passes no traffic on encrypted overlay networks to versions without this fault
+    source: moby/moby#51951
+    only_mixed: true
+  cut_connections:
+    versions: [["29.0.0", "29.1.4"]]
+    mended: "29.1.5"
+    effect: may cut the routing mesh's open connections to a task that begins to stop
+    source: moby/moby#51843
+  rejected_tasks:
+    versions: [["29.6.0", "29.6"]]
+    mended: "29.7.0"
+    effect: may reject a task whose image is on the node if the registry refuses the pull
+    source: moby/moby#53212
+  unknown_names:
+    versions: [["29.0.0", "29.7.2"]]
+    effect: may not resolve the names of services after a node was cut off briefly
+    source: moby/moby#53142
 
 services:
   base:

@@ -117,6 +117,7 @@ Result<fleet::ServiceStatus> decode_service_fact(const Json& fact, Time observed
     if (out.offered && out.offered->contains(service) && version.is_string())
       out.installed[service] = truncate_utf8(one_line(version.get<std::string>()), kMaxWord);
   }
+  out.snapshot_bytes = std::max<int64_t>(0, get_int(fact, "snapshot_bytes").value_or(0));
   const auto ends = text(fact, "certificate_ends");
   if (!ends) return fail(ends.error());
   if (!ends->empty()) {

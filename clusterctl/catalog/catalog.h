@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/json.h"
+#include "catalog/engine_faults.h"
 #include "catalog/service.h"
 #include "fleet/node.h"
 #include "fleet/placement/registry_capabilities.h"
@@ -48,6 +49,7 @@ class Catalog {
   const fleet::RegistryCapabilities& registry() const { return registry_; }
   // Returns the allowed values of each restricted variable.
   const std::map<std::string, std::vector<std::string>>& choices() const { return choices_; }
+  const std::vector<EngineFault>& engine_faults() const { return engine_faults_; }
 
   // Returns `given`, or the group's default capabilities if it is empty. The functions below expect
   // this result.
@@ -91,6 +93,7 @@ class Catalog {
   std::map<std::string, std::vector<std::string>> choices_;
   std::vector<Service> services_;
   std::vector<std::string> leaders_;
+  std::vector<EngineFault> engine_faults_;
   Json defaults_ = Json::object();
   std::string version_;
 };

@@ -14,8 +14,8 @@
 namespace clusterctl::catalog {
 namespace {
 
-const std::vector<std::string> kTopKeys{"host_groups", "capabilities", "choices",
-                                        "defaults",    "leaders",      "services"};
+const std::vector<std::string> kTopKeys{"host_groups", "capabilities", "choices",      "defaults",
+                                        "leaders",     "services",     "engine_faults"};
 const std::vector<std::string> kGroupKeys{"manager", "capabilities", "vars"};
 
 // The default for older catalogs that have no `capabilities`. The playbooks' filter plugin has the
@@ -173,7 +173,12 @@ class Reader {
       return in(what_, "services", fine.error());
     for (const std::string& name : order) out.services_.push_back(services[name]);
     if (auto fine = read_leaders(document, out); !fine) return fail(fine.error());
-    out.version_ = sha256_hex(dump_json(document) + "\n" + join(order, ",")).substr(0, 16);
+    auto faults = get_object(document, "engine_faults").and_then(read_engine_faults);
+    if (!faults) return in(what_, "engine_faults", faults.error());
+    out.engine_faults_ = std::move(*faults);
+    Json applied = document;
+    applied.erase("engine_faults");  // They change nothing on a node.
+    out.version_ = sha256_hex(dump_json(applied) + "\n" + join(order, ",")).substr(0, 16);
     return out;
   }
 

@@ -95,6 +95,7 @@ struct ServiceStatus {
   // The machine's own service lists the versions that its repositories have of each service.
   std::optional<std::map<std::string, std::vector<std::string>>> offered = std::nullopt;
   std::map<std::string, std::string> installed = {};  // It comes with `offered`: package versions.
+  int64_t snapshot_bytes = 0;  // the size of a swarm manager's newest snapshot
   bool operator==(const ServiceStatus&) const = default;
 };
 

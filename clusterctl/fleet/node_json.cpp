@@ -80,6 +80,7 @@ static void convert(JsonFields& f, ServiceStatus& s) {
   f.unless_empty("looked", s.looked);
   f.unless_empty("offered", s.offered);
   f.unless_empty("installed", s.installed);
+  f.unless_empty("snapshot_bytes", s.snapshot_bytes);
 }
 
 static void convert(JsonFields& f, Hardware& h) {

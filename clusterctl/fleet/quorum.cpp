@@ -175,6 +175,23 @@ std::optional<Problem> check_step(const StepCase& c) {
   return std::nullopt;
 }
 
+std::optional<Problem> check_election(const View& view, const std::string& node) {
+  const std::vector<std::string> without_data = view.without_data();
+  // A member that differs from a leader without the data may have the only good copy.
+  const bool others_have_it = without_data.size() < view.members.size() &&
+                              (without_data.size() == 1 || !contains(without_data, view.leader()));
+  if (without_data.empty() || (others_have_it && contains(without_data, node))) return std::nullopt;
+  return Problem{
+      "quorum",
+      fmt::format("{} must keep running: the data of {} is incomplete on {}, and would be lost "
+                  "under such a leader",
+                  node.empty() ? "the managers" : node, view.service, brief_names(without_data)),
+      others_have_it
+          ? fmt::format("`clusterctl node demote {}` first", name_arguments(without_data))
+          : "`clusterctl health` says what to do",
+      node};
+}
+
 Count after(Step step, Count c) {
   switch (step) {
     case Step::kFirst:

@@ -26,9 +26,10 @@ constexpr int majority(int total) {
 struct Count {
   int total = 0;
   int reachable = 0;
+  bool lacks_data = false;  // A reachable member lacks the data, and any election may choose it.
   // Returns how many more members may fail without losing the majority; negative if it is lost.
   int margin() const { return reachable - majority(total); }
-  int tolerates() const { return std::max(0, margin()); }
+  int tolerates() const { return lacks_data ? 0 : std::max(0, margin()); }
   bool operator==(const Count&) const = default;
 };
 
@@ -39,6 +40,7 @@ struct SeenMember {
   std::string id;  // member id in the service
   bool reachable = false;
   bool leader = false;
+  bool lacks_data = false;  // It answers and votes, but its own copy of the data is incomplete.
 };
 
 struct View {
@@ -48,8 +50,9 @@ struct View {
 
   Count count() const;
   const SeenMember* of(std::string_view node_id) const;
-  std::string leader() const;                // name, or empty
-  std::vector<std::string> missing() const;  // names of members that do not answer
+  std::string leader() const;                     // name, or empty
+  std::vector<std::string> missing() const;       // names of members that do not answer
+  std::vector<std::string> without_data() const;  // names
 };
 
 // Builds the view from the best reported member list. In this order, it prefers nodes in service to
@@ -119,6 +122,9 @@ std::string majority_hint(std::vector<std::string> missing, const std::vector<st
 
 // Returns nullopt if the step is safe, or else a problem "quorum" with the counts and a hint.
 std::optional<Problem> check_step(const StepCase& c);
+// Refuses to stop or remove the member `node` while an election could choose one without the data.
+// An empty name stands for all members.
+std::optional<Problem> check_election(const View& view, const std::string& node);
 // Returns the count after the step, or during it for kDisrupt.
 Count after(Step step, Count count);
 

@@ -19,6 +19,7 @@ inline constexpr std::string_view kStorageEmpty = "storage_empty";
 inline constexpr std::string_view kStartFailed = "start_failed";
 inline constexpr std::string_view kStartBlocked = "start_blocked";
 inline constexpr std::string_view kDataLost = "data_lost";
+inline constexpr std::string_view kDataIncomplete = "data_incomplete";
 inline constexpr std::string_view kBadIdentity = "bad_identity";
 inline constexpr std::string_view kLocked = "locked";
 inline constexpr std::string_view kDataDisk = "data_disk";

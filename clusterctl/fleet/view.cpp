@@ -147,12 +147,18 @@ bool may_list_as_voter(const Snapshot& snapshot, const std::string& service,
   });
 }
 
+bool has_incomplete_data(const Node& node, const std::string& service) {
+  const ServiceStatus* own = report(node, service);
+  return own && own->cause == cause::kDataIncomplete;
+}
+
 bool answers(const Node& node, const std::string& service, Time seen) {
   if (node.status.presence == Presence::kDisappeared) return false;
   const ServiceStatus* own = report(node, service);
   // Looks renew the reports of all members in turn, so their order says nothing.
   if (own && own->looked) return !own->members.empty();
-  if (!own || own->healthy || own->observed < seen) return true;
+  if (!own || own->healthy || own->observed < seen || has_incomplete_data(node, service))
+    return true;
   // A member can stop during a run, after its peers have asked it. One that still runs lists the
   // members, whatever else is wrong with it.
   return own->observed == seen && !own->members.empty();
@@ -198,7 +204,8 @@ std::vector<CorrectedReport> without_votes(const Snapshot& snapshot,
 Count View::count() const {
   const auto reachable = std::count_if(members.begin(), members.end(),
                                        [](const SeenMember& m) { return m.reachable; });
-  return {static_cast<int>(members.size()), static_cast<int>(reachable)};
+  return {static_cast<int>(members.size()), static_cast<int>(reachable),
+          std::ranges::any_of(members, &SeenMember::lacks_data)};
 }
 
 const SeenMember* View::of(std::string_view node_id) const {
@@ -223,6 +230,14 @@ std::vector<std::string> View::missing() const {
   return out;
 }
 
+std::vector<std::string> View::without_data() const {
+  std::vector<std::string> out;
+  for (const SeenMember& m : members) {
+    if (m.lacks_data) out.push_back(m.name);
+  }
+  return out;
+}
+
 View observe(const Snapshot& snapshot, const std::string& service,
              const std::function<bool(const Node&)>& is_manager) {
   View view;
@@ -236,7 +251,8 @@ View observe(const Snapshot& snapshot, const std::string& service,
       const Node* node = voters.node_of(m);
       const bool reachable = m.reachable && (!node || answers(*node, service, seen->observed));
       view.members.push_back({node ? node->id : "", node ? node->name : stranger(m), m.id,
-                              reachable, m.leader && reachable});
+                              reachable, m.leader && reachable,
+                              reachable && node && has_incomplete_data(*node, service)});
     }
   } else {
     for (const auto& [id, node] : snapshot.nodes) {

@@ -115,6 +115,17 @@ void advise_unlock(const fleet::Snapshot& fleet, Finding& finding) {
   finding.request = {{"kind", "unlock"}};
 }
 
+// The usual advice is a demotion, which needs a leader with the data.
+void advise_new_copy(const std::vector<fleet::View>& views, Finding& finding) {
+  const auto view = std::ranges::find(views, finding.item, &fleet::View::service);
+  if (view == views.end() || !check_election(*view, finding.node->name)) return;
+  finding.advice = view->members.size() == 1 ? "do not restart it, because only its memory has the "
+                                               "data; promote another node, then demote this one"
+                                             : "the leader is among them, so another may have the "
+                                               "only good copy; see docs/recovery.md";
+  finding.command = "clusterctl node ls";
+}
+
 bool has_closed_port(const Finding& finding) {
   return std::ranges::any_of(finding.node->status.warnings, [&](const fleet::Warning& w) {
     return w.fault && w.code == kClosedPort && w.service == finding.item;
@@ -127,6 +138,7 @@ void explain_cause(const fleet::Snapshot& fleet, const catalog::Catalog& catalog
                    const std::vector<fleet::View>& views, std::string cause, Finding& finding) {
   namespace word = fleet::cause;
   if (cause == word::kLocked) return advise_unlock(fleet, finding);
+  if (cause == word::kDataIncomplete) return advise_new_copy(views, finding);
   const std::string owner = owner_of_data(catalog, finding.item);
   const Others others = other_members(views, owner, *finding.node);
   if (others == Others::kNone && (cause == word::kDataLost || cause == word::kNotMember)) {

@@ -20,6 +20,7 @@ void find_isolation(const Facts& facts, Findings& out);
 void find_workloads(const Facts& facts, Findings& out);  // workload_finders.cpp
 void find_heaps(const Facts& facts, Findings& out);
 void find_versions(const Facts& facts, Findings& out);
+void find_faulty_engines(const Facts& facts, Findings& out);  // engine_finders.cpp
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
 void find_failed_copy(const Facts& facts, Findings& out);  // backup_finders.cpp

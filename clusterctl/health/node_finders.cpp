@@ -102,13 +102,13 @@ class ServiceJudge {
   bool is_excused(const std::string& service, const fleet::ServiceStatus& status) const {
     if (status.cause == cause::kNoMajority && lost_.contains(service)) return true;
     if (status.cause == cause::kAddressUnheld || status.cause == cause::kAddressShared) return true;
-    const bool own_fault = status.cause == cause::kStopped || status.cause == cause::kDiskFull ||
-                           status.cause == cause::kNotMember || status.cause == cause::kLocked ||
-                           status.cause == cause::kDataDisk || status.cause == cause::kQuotaFull ||
-                           cause::prevents_start(status.cause) || status.cause == cause::kStorage ||
-                           status.cause == cause::kStorageEmpty ||
-                           status.cause == cause::kCorrupt ||
-                           (status.cause == cause::kSlow && !stumbling_);
+    const bool own_fault =
+        status.cause == cause::kStopped || status.cause == cause::kDiskFull ||
+        status.cause == cause::kNotMember || status.cause == cause::kLocked ||
+        status.cause == cause::kDataDisk || status.cause == cause::kQuotaFull ||
+        cause::prevents_start(status.cause) || status.cause == cause::kStorage ||
+        status.cause == cause::kStorageEmpty || status.cause == cause::kCorrupt ||
+        status.cause == cause::kDataIncomplete || (status.cause == cause::kSlow && !stumbling_);
     // Whatever builds on the cluster fails on the sound nodes too, until a leader is elected.
     return !own_fault && (stumbling_ || !lost_.empty()) &&
            (status.looked || !status.members.empty());
@@ -126,6 +126,7 @@ class ServiceJudge {
       if (status.cause == cause::kStopped || status.cause == cause::kStorageEmpty)
         return code::kRegistryDown;
     }
+    if (status.cause == cause::kDataIncomplete) return code::kManagerLacksData;
     if (status.cause == cause::kSlow) return code::kSlow;
     if (status.cause == cause::kDiskFull) return code::kDiskFull;
     if (status.cause == cause::kQuotaFull) return code::kQuotaFull;

@@ -61,6 +61,7 @@ void keep_what_is_missing(ServiceStatus& seen, const ServiceStatus& stored) {
   if (seen.version.empty()) seen.version = stored.version;
   if (seen.endpoint.empty()) seen.endpoint = stored.endpoint;
   if (!seen.certificate_ends) seen.certificate_ends = stored.certificate_ends;
+  if (!seen.healthy && seen.snapshot_bytes == 0) seen.snapshot_bytes = stored.snapshot_bytes;
   // The recorded id is needed to remove a member that has left or broken.
   if (!seen.healthy || seen.member_id.empty()) seen.member_id = stored.member_id;
 }

@@ -19,9 +19,9 @@ USAGE_SECONDS = 12
 PAUSE = 1
 LONGEST_LINE = 16 * 1024 * 1024 - 1024
 CAUSES = ("stopped", "not_member", "no_majority", "disk_full", "quota_full", "address_unheld", "address_shared", "slow", "storage", "storage_empty",
-          "start_failed", "start_blocked", "data_lost", "bad_identity", "locked", "data_disk", "corrupt", "corrupt_peer", "corrupt_disputed")
+          "start_failed", "start_blocked", "data_lost", "data_incomplete", "bad_identity", "locked", "data_disk", "corrupt", "corrupt_peer", "corrupt_disputed")
 DROP_INS = ("/etc/systemd/system/%s.d/*.conf", "/run/systemd/system/%s.d/*.conf", "/etc/systemd/system.control/%s.d/*.conf")
-FIELDS = ("version", "endpoint", "member_id", "role", "members", "certificate_ends", "inactive")
+FIELDS = ("version", "endpoint", "member_id", "role", "members", "certificate_ends", "snapshot_bytes", "inactive")
 
 
 def crash(service: str, error: BaseException) -> Fact:

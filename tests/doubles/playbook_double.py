@@ -201,6 +201,10 @@ class Playbook(AdoptionMixin):
         if (host, service) in self.orders.about("stopped"):
             fact.pop("members", None)
             fact.update(healthy=False, inactive=True, message="%s is inactive" % service)
+        if (host, service) in self.orders.about("incomplete"):
+            fact.update(healthy=False, cause="data_incomplete", message="its own copy of the swarm's data is unusable")
+        if (host, service) in self.orders.about("snapshot"):
+            fact["snapshot_bytes"] = int(self.orders.about("snapshot")[(host, service)])
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
         fact["warnings"] = [dict(warning, remedy="none") if warning["code"] == "disk_space" else warning

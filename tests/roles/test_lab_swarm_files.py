@@ -6,12 +6,14 @@ import hashlib
 import itertools
 import json
 import shutil
+import sys
 import time
 
 import pytest
 
 import debian_engines
 from bare_engines import Machine, Switch, until
+from harness import TOP
 
 pytestmark = pytest.mark.full
 
@@ -267,3 +269,48 @@ def test_rotations_replace_the_tokens_the_ca_and_the_unlock_key(start, version):
     assert key != old_key
     restart_and_unlock(manager, key)
     assert content(manager)["swarm"]["Spec"] == dict(before["Spec"], CAConfig=dict(before["Spec"]["CAConfig"], ForceRotate=1))
+
+
+CHURN = """(n=0; while :; do n=$((n + 1)); echo x | docker secret create s$n -; docker network create -d overlay n$n
+docker service update --detach --label-add turn=$n web; docker secret rm s$n; docker network rm n$n; done || :) </dev/null >/dev/null 2>&1 &"""
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_follower_is_verified_and_saved_while_the_swarm_keeps_changing(start, version):
+    leader, follower = start(version), start(version)
+    found(leader)
+    leader.sh("head -c 400000 /dev/urandom | docker config create large -")
+    join(follower, leader)
+    assert follower.module("swarm_data", op="save")["report"]["verified"] == {"services": 1, "secrets": 1, "configs": 2, "networks": 2, "nodes": 2}
+    leader.sh(CHURN)
+    until(lambda: get(leader, "/services/web")["Spec"]["Labels"], "the swarm changes")
+    for _ in range(6):
+        assert follower.module("swarm_own_data")["fault"] == {}
+        assert follower.module("swarm_data", op="save")["report"]["verified"]["services"] == 1
+
+
+@pytest.mark.parametrize("pattern", ["snap-v3-encrypted/*.snap", "wal-v3-encrypted/*.wal"])
+def test_a_damaged_file_fails_verify_the_backup_and_the_restore(start, pattern):
+    old, new = start(VERSIONS[1]), start(VERSIONS[1])
+    found(old)
+    old.sh("docker swarm update --snapshot-interval 10000")
+    assert old.module("swarm_own_data")["fault"] == {}
+    old.sh(f"for file in /var/lib/docker/swarm/raft/{pattern}; do echo damaged | dd of=$file bs=1 seek=1000 conv=notrunc; done")
+    assert old.module("swarm_own_data")["fault"]["cause"] == "data_incomplete"
+    assert "would not restore the swarm" in old.module("swarm_data", op="save", check=False)["msg"]
+    archive = save(old, cold=True, unlock_key=unlock_key(old))
+    old.switch_off()
+    assert "restore an older backup" in restore(new, archive, check=False)["msg"] and new.state() == "inactive"
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_recovery_renews_the_expired_certificate_of_the_only_manager(start, version):
+    manager = start(version)
+    manager.sh("docker swarm init --advertise-addr eth0; echo sesame | docker secret create word -")
+    manager.run(sys.executable, "-B", TOP / "tests/roles/expire_swarm_certificate.py", "/var/lib/docker/swarm")
+    manager.restart_engine()
+    standing = manager.module("swarm_recovery", op="assess", address=manager.address)["standing"]
+    assert (standing["state"], standing["has_data"], standing["leader"]) == ("expired", True, False)
+    manager.module("swarm_recovery", op="force", address=manager.address)
+    manager.restart_engine()
+    until(lambda: manager.sh("docker secret ls --format '{{.Name}}'", check=False) == "word", "the swarm is back")

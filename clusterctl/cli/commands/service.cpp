@@ -85,12 +85,14 @@ Status refresh_offers(Session& session) {
   return {};
 }
 
-// Returns the versions on offer, the newest first, or null if the nodes have not told them.
+// Returns the versions to choose from, the best first, or null if the nodes have not told them.
 Result<Json> offers_of(Session& session, const std::string& name) {
   const auto services = session.get_all("/v1/services", {}, "services");
   if (!services) return fail(services.error());
   for (const Json& service : *services) {
-    if (text(service, "name") == name) return field(service, "offered");
+    if (text(service, "name") != name) continue;
+    return service.contains("recommended") ? Json::array({service["recommended"]})
+                                           : field(service, "offered");
   }
   return fail(Code::kNotFound, "unknown_service",
               fmt::format("no node has the service {}", clean(name)),
@@ -241,7 +243,7 @@ class ServiceUpgrade final : public RollingCommand {
     value(o, "host_group", "-g,--host-group", "GROUP", "upgrade only the nodes of this host group");
     value(o, "version", "--version", "VERSION",
           "new version or version prefix; 24.0 means any 24.0.x; default: the newest that service "
-          "ls offers");
+          "ls offers, avoiding engines that can lose data");
     flag(o, "skip_backup", "--skip-backup", "do not back up the service's data first");
     canary(o);
     batches(o);

@@ -166,6 +166,8 @@ Json services_view(const State& state, const catalog::Catalog& catalog) {
     if (t.offered && t.packages.size() == 1)  // What all nodes have, or had before, is no offer.
       t.offered->erase(std::ranges::find(*t.offered, *t.packages.begin()), t.offered->end());
     if (t.offered) row["offered"] = *t.offered;
+    if (t.offered && !t.offered->empty() && service.disrupts == "node")
+      row["recommended"] = catalog::recommended_engine(catalog.engine_faults(), *t.offered);
     for (const fleet::View& view : views) {
       if (view.service != service.name || view.members.empty()) continue;
       const fleet::Count c = view.count();

@@ -206,7 +206,7 @@ class RecoveryJudge {
     NodeList holders, locked, stopped;
     for (const Node* node : seen_.living()) {
       const Assessment& assessment = seen_.of(*node, service);
-      if (!assessment.has_data) continue;
+      if (!assessment.has_data || assessment.state == "expired") continue;
       holders.push_back(node);
       if (assessment.state == "locked") locked.push_back(node);
       if (assessment.state == "stopped") stopped.push_back(node);
@@ -216,7 +216,9 @@ class RecoveryJudge {
     const size_t able = holders.size() + static_cast<size_t>(further);
     const size_t total = std::max(own.voters.size(), seen_.living().size() + seen_.silent().size());
     if (2 * able <= total || context_.request().force) return;
-    std::string remedy = "check the network between them with `clusterctl node verify`";
+    std::string remedy = total == 1
+                             ? "`clusterctl status` says why it does not start"
+                             : "check the network between them with `clusterctl node verify`";
     if (!stopped.empty()) remedy = fleet::start_hint(names_of(stopped));
     if (!locked.empty()) remedy = "`clusterctl node unlock` unlocks " + some_names(locked);
     refuse({"majority_alive",
@@ -259,7 +261,8 @@ std::string assessment_line(const ManagerReports& seen, const Node& node) {
   std::vector<std::string> parts;
   for (const std::string& service : seen.services()) {
     const Assessment& s = seen.of(node, service);
-    const std::string state = s.leader ? "" : s.state == "running" ? "no leader" : s.state;
+    std::string state = s.leader ? "" : s.state == "running" ? "no leader" : s.state;
+    if (state == "expired") state = "its certificate has expired";
     parts.push_back(!s.has_data ? fmt::format("no data of {}", service)
                                 : fmt::format("{} term {}, index {}{}", service, s.term, s.index,
                                               state.empty() ? "" : " (" + state + ")"));

@@ -156,6 +156,11 @@ Result<Plan> plan_shutdown(const Context& context) {
                 is_shut_down(context.snapshot()) ? "`clusterctl cluster start` starts the cluster"
                                                  : "`clusterctl status` says why");
   }
+  for (const fleet::View& view : context.views()) {
+    if (const auto risk = check_election(view, ""); risk && !context.request().force)
+      return fail(Code::kConflict, "quorum", risk->message,
+                  risk->hint + "; --force accepts the risk");
+  }
   Plan plan = maintenance_plan(context, targets, "shut down");
   if (context.peer({}) && cluster.is_manager(*targets[0])) {
     add_stop_of_tasks(context, cluster, targets, plan);

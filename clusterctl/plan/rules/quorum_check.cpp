@@ -93,6 +93,7 @@ class QuorumSimulation {
     for (const std::string& name : along_) {
       if (name != node.name) c.along.push_back(name);
     }
+    if (step == fleet::Step::kRemove || step == fleet::Step::kDisrupt) guard_election(node);
     // Only the first refused step is reported.
     if (auto problem = check_step(c); problem && !stopped_) {
       report(c, std::move(*problem));
@@ -116,6 +117,13 @@ class QuorumSimulation {
   const Count& count() const { return count_; }
 
  private:
+  void guard_election(const Node& node) {
+    auto problem = check_election(view_, node.name);
+    if (!problem || stopped_) return;
+    problems_.push_back(std::move(*problem));
+    stopped_ = true;
+  }
+
   // Services of the managers that refuse a step for the same reason share one problem.
   void report(StepCase c, Problem problem) {
     const catalog::Service* service = context_.catalog().service(view_.service);

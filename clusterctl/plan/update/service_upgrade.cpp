@@ -14,7 +14,6 @@
 #include "plan/kinds.h"
 #include "plan/request_rules.h"
 #include "plan/rules/offered_services.h"
-#include "plan/rules/tested_engines.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -56,7 +55,6 @@ class ServiceUpgrade {
     if (problems_.empty()) check_installed(*plan);
     if (!problems_.empty()) return problems_.refuse("nothing is upgraded");
     finish(*plan);
-    if (service_->disrupts == "node") warn_of_encrypted_overlays(context_, name_, *plan);
     back_up_before_upgrade(context_, *plan);
     return plan;
   }

@@ -195,7 +195,14 @@ def swarm_verdict(hostvars, host, has_unlock_key=False, asker=""):
         availability = "pause"
     fact = verdict(seen, members, mine.get("clusterctl_role"), availability,
                    swarm_moved(seen, mine.get("clusterctl_node")), ingress[0] if ingress else None)
-    return dict(fact, warnings=[NO_UNLOCK_KEY]) if seen.get("autolock") and not has_unlock_key else fact
+    fact = dict(fact, warnings=[NO_UNLOCK_KEY]) if seen.get("autolock") and not has_unlock_key else fact
+    held = mine.get("swarm_held") or {}
+    return judge.with_own_data(fact, held.get("fault", {}), held.get("snapshot_bytes", 0))
+
+
+def swarm_engine_faults(column: str) -> list:
+    """Returns the catalog's faults of engines that have this column."""
+    return [fault for fault in (_filters().read_catalog().get("engine_faults") or {}).values() if fault.get(column)]
 
 
 def swarm_stale_entries(hostvars: dict, host: str) -> list:
@@ -231,6 +238,6 @@ class FilterModule(object):
             "swarm_peer": swarm_peer, "swarm_witness": swarm_witness, "swarm_entry": swarm_entry, "swarm_lost": swarm_lost,
             "swarm_scheduled": swarm_scheduled, "swarm_moved": swarm_moved, "swarm_copy_of": swarm_copy_of, "swarm_own": swarm_own,
             "swarm_problems": swarm_problems, "swarm_pool_problems": swarm_pool_problems, "swarm_verdict": swarm_verdict,
-            "swarm_drained": swarm_drained, "swarm_all_scheduled": swarm_all_scheduled,
+            "swarm_drained": swarm_drained, "swarm_all_scheduled": swarm_all_scheduled, "swarm_engine_faults": swarm_engine_faults,
             "swarm_stale_entries": swarm_stale_entries, "swarm_possible_members": swarm_possible_members, "swarm_newcomers": swarm_newcomers,
         }

@@ -157,6 +157,7 @@ options:
     type: bool
     default: false
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  faults: {description: The faults of engines that lose data (admit)., type: list, elements: dict, default: []}
   storage: {description: "What the nodes have said about their mounts, by member id.", type: dict, default: {}}
   absence: {description: Whether the job brings the drained members back., type: str, choices: [returns, open, removed], default: open}
   gone: {description: Members that are removed without a drain (predict)., type: list, elements: dict, default: []}
@@ -210,6 +211,7 @@ addr: {description: the address that the node told the swarm when it joined, typ
 members: {description: the members as this manager sees them, type: list, elements: dict, returned: by status on a manager}
 ingress_subnets: {description: "subnets of the ingress network; null without such a network", type: list, elements: str, returned: by status on a manager}
 admitted: {description: names of the members that have their role, type: list, elements: str, returned: by admit_all}
+promoted: {description: whether the node has got its vote in this step, type: bool, returned: by admit}
 probed: {description: the managers and whether their ports answer, type: list, elements: dict, returned: by status on a manager without a leader}
 listed: {description: false, type: bool, returned: by schedule if the node is no member}
 autolock: {description: whether the swarm has autolock on, type: bool, returned: by status on a manager}
@@ -283,6 +285,7 @@ def main():
             accept_downtime=dict(type="bool", default=False),
             accept_no_place=dict(type="bool", default=False),
             leave_data=dict(type="list", elements="str", default=[]),
+            faults=dict(type="list", elements="dict", default=[]),
             storage=dict(type="dict", default={}),
             absence=dict(type="str", choices=["returns", "open", "removed"], default="open"),
             gone=dict(type="list", elements="dict", default=[]),

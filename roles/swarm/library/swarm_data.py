@@ -30,6 +30,7 @@ options:
   saved_by: {type: str, default: "", description: The name of the node that was saved (restore).}
   leave_data: {description: The services that may start without their data (restore)., type: list, elements: str, default: []}
   new_managers: {type: list, elements: str, default: [], description: The names of all new managers (restore).}
+  faults: {type: list, elements: dict, default: [], description: The faults of engines that lose data (restore).}
   node_id: {type: str, default: "", description: The worker's id (roll).}
   recorded: {type: str, default: "", description: The id that the controller has for the worker (reconnect).}
   manager: {type: dict, default: {}, description: The result of C(roll).}
@@ -62,6 +63,7 @@ def main() -> None:
         "gossip_port": {"type": "int", "default": 7946},
         "begun": texts, "managers": texts, "shunned": texts, "new_managers": texts, "leave_data": texts,
         "members": {"type": "list", "elements": "dict", "default": []},
+        "faults": {"type": "list", "elements": "dict", "default": []},
         "manager": {"type": "dict", "default": {}},
         "records": {"type": "dict", "default": {}},
         "socket": {"type": "path", "default": "/var/run/docker.sock"},

@@ -12,6 +12,8 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.swarm_engine_faults import refuse_loss
+from ansible.module_utils.swarm_folder import SwarmFolder
 from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
 from ansible.module_utils.swarm_left_data import before_change, before_removal
 from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
@@ -84,6 +86,8 @@ class Manager(Swarm):
             return own if own and own["state"] == "ready" else None
 
         own = self.wait_for("%s (%s) to be ready" % (p["name"], p["node_id"]), ready)
+        if p["role"] == "manager" and not own["voter"] and p.get("faults"):
+            self.refuse_faulty_leader()
         if p["older"] or p.get("names"):
             self.inherit_labels(own["id"])
         for old in self.members():
@@ -106,7 +110,15 @@ class Manager(Swarm):
             self.await_writes(own["id"])
         with contextlib.suppress(EngineError):  # A wait that is not ended here does no harm, and the next job ends it.
             self.waits().settle([own["id"]], p["wait"])
-        return {"member": admitted}
+        return {"member": admitted, "promoted": admitted["voter"] and not own["voter"]}
+
+    def refuse_faulty_leader(self) -> None:
+        """All managers take their snapshots at the same interval, so this one's stands for the leader's."""
+        size = SwarmFolder(self.engine.info()["DockerRootDir"]).snapshot_bytes()
+        for node in self.nodes():
+            if (node.get("ManagerStatus") or {}).get("Leader"):
+                version = ((node.get("Description") or {}).get("Engine") or {}).get("EngineVersion", "")
+                refuse_loss(self.params["faults"], version, size, "upgrade the managers to %s or later before you add one")
 
     def guard_change(self, waits: Waits, node_id: str, values: dict) -> None:
         """A machine for which a recovery has kept labels returns to its own services, although its old id may be another node's by now."""

@@ -23,6 +23,15 @@ class SwarmFolder:
     def newest_segment(self) -> str:
         return max(glob.glob(os.path.join(glob.escape(self.log_folder), "*.wal")))
 
+    def newest_snapshot(self) -> str:
+        return max(glob.glob(os.path.join(glob.escape(self.path), "raft", "snap-v3-encrypted", "*.snap")), default="")
+
+    def snapshot_bytes(self) -> int:
+        try:
+            return os.path.getsize(self.newest_snapshot())
+        except OSError:
+            return 0
+
     def start_settings(self) -> Dict[str, Any]:
         return dict(read_note(self.start_file) or read_note(self.hidden_start_file))
 

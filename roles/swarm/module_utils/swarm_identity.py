@@ -35,6 +35,19 @@ def for_openssl(key: bytes) -> bytes:
     return re.sub(rb"(?m)^(kek|raft)-.*\n", b"", key).replace(b"-----\n\n", b"-----\n")
 
 
+def has_expired(certificate: str) -> bool:
+    done = subprocess.run(X509 + ["-in", certificate, "-noout", "-checkend", "0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
+    return b"will expire" in done.stdout
+
+
+def check_authority(folder: str) -> None:
+    """No engine starts a swarm without the certificate of its CA."""
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(os.path.join(folder, AUTHORITY))
+    except OSError as error:
+        raise Problem("%s is missing or damaged: copy it from another node" % os.path.join(folder, AUTHORITY)) from error
+
+
 def passphrase_of(unlock_key: str) -> bytes:
     try:
         return base64.b64decode(unlock_key.strip().rpartition("-")[2] + "==")

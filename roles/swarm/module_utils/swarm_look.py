@@ -7,9 +7,10 @@ from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_swarm import Swarm, probed_manager
 from ansible.module_utils.look_engine import LookEngine, answering_engine
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
+from ansible.module_utils.swarm_folder import SwarmFolder
 from ansible.module_utils.swarm_overlay import try_overlay
 from ansible.module_utils.swarm_storage import read_storage
-from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict
+from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict, with_own_data
 from ansible.module_utils.swarm_workloads import list_swarm, workloads_of
 
 DEFAULTS = {"swarm_port": 2377}
@@ -87,6 +88,16 @@ def judged(node: Node, seen: Seen) -> Fact:
     return dict(found, patience=0 if found["healthy"] or found.get("cause") or seen["state"] == "locked" else PATIENCE)
 
 
+def with_snapshot(node: Node, engine: LookEngine, found: Fact) -> Fact:
+    """Only verify also reads the log, and compares the objects."""
+    folder = SwarmFolder(engine.info()["DockerRootDir"])
+    if not found.get("members") or not folder.newest_snapshot():
+        node.memory.pop("snapshot fault", None)
+        return found
+    from ansible.module_utils.swarm_snapshot_watch import watched_fault  # Workers do without it, and its import takes time.
+    return dict(with_own_data(found, watched_fault(node, engine, folder), folder.snapshot_bytes()))
+
+
 def look(node: Node) -> Fact:
     engine, is_manager = answering_engine(node), node.request.get("role") == "manager"
     try:
@@ -105,7 +116,7 @@ def look(node: Node) -> Fact:
         voters = probed_voters(node, seen["node_id"], remotes if waits else [])
         if waits or lacks_majority(voters):
             return without_leader(voters, seen["message"], member_id=seen["node_id"], version=seen["version"])
-    return judged(node, seen)
+    return with_snapshot(node, engine, judged(node, seen))
 
 
 def overlay(node: Node) -> Dict[str, Any]:

@@ -10,12 +10,10 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import tarfile
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_certificate import X509
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_machine import read_text
@@ -27,10 +25,12 @@ from ansible.module_utils.clusterctl_swarm_lock import Lock
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_transfer import discard
-from ansible.module_utils.swarm_identity import CERTIFICATE, KEY, member_id_in
+from ansible.module_utils.swarm_engine_faults import refuse_loss
+from ansible.module_utils.swarm_identity import CERTIFICATE, KEY, has_expired, member_id_in
 from ansible.module_utils.swarm_new_member import SavedManager
-from ansible.module_utils.swarm_node_key import is_locked, without_lock
-from ansible.module_utils.swarm_save import ABOUT
+from ansible.module_utils.swarm_node_key import UnknownCipher, is_locked, without_lock
+from ansible.module_utils.swarm_save import ABOUT, store_in
+from ansible.module_utils.swarm_store import Damaged
 from ansible.module_utils.swarm_succession import Succession
 from ansible.module_utils.swarm_survivor import force_with_same_settings
 
@@ -81,11 +81,6 @@ def unpack(path: str, folder: str, key: str) -> None:
     write_private(os.path.join(folder, KEY), key.encode())
 
 
-def has_expired(certificate: str) -> bool:
-    done = subprocess.run(X509 + ["-in", certificate, "-noout", "-checkend", "0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
-    return b"will expire" in done.stdout
-
-
 def major(version: str) -> int:
     found = re.match(r"\d+", version)
     return int(found.group()) if found else 0
@@ -110,6 +105,7 @@ class Restorer(Manager):
             raise Problem("this machine holds another swarm; `docker swarm leave --force` on it deletes that")
         self.refuse_rivals(about)
         key = opened_key(archive, about.get("unlock_key") or self.params["unlock_key"])
+        self.refuse_unusable(archive, key)
         self.start_over(folder)
         write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"]}, durable=True)
         try:
@@ -138,6 +134,18 @@ class Restorer(Manager):
         if major(version) < major(about["version"]) and not p["force"]:
             raise Problem("the backup comes from Docker %s, and %s would drop the settings that it does not know: set docker_version, or add --force"
                           % (about["version"], version))
+
+    def refuse_unusable(self, archive: str, key: str) -> None:
+        try:
+            size = store_in(archive, key).size()
+        except UnknownCipher:
+            return
+        except Damaged as problem:
+            if self.params["force"]:
+                return
+            raise Problem("the swarm's data in this backup is unusable: %s; restore an older backup, or let the engine try with --force" % problem) from None
+        if len(self.params["new_managers"]) > 1:
+            refuse_loss(self.params["faults"], self.status_now()["version"], size, "set docker_version to %s or later, or restore on one manager only")
 
     def start_over(self, folder: str) -> None:
         if self.status_now()["state"] != "inactive":

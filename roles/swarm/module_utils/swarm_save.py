@@ -21,14 +21,16 @@ from ansible.module_utils.clusterctl_machine import read_bytes
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_transfer import outgoing
-from ansible.module_utils.swarm_identity import KEY, check_key, swarm_id_in
-from ansible.module_utils.swarm_node_key import is_locked
+from ansible.module_utils.swarm_comparison import Behind, Differs, Listing
+from ansible.module_utils.swarm_identity import KEY, check_authority, check_key, swarm_id_in
+from ansible.module_utils.swarm_node_key import UnknownCipher, is_locked, without_lock
+from ansible.module_utils.swarm_own_data import SETTLING_SECONDS
 from ansible.module_utils.swarm_records import saved_records
+from ansible.module_utils.swarm_store import SEGMENTS, SNAPSHOTS, Damaged, Files, Store, read_store
 from ansible.module_utils.swarm_wal import Tail, tail_of
 
 ABOUT = "clusterctl-backup.json"
-SEGMENTS = "raft/wal-v3-encrypted/*.wal"
-SETTLED = ("certificates/swarm-*", "raft/snap-v3-encrypted/*.snap", "docker-state.json")
+SETTLED = ("certificates/swarm-*", SNAPSHOTS, "docker-state.json")
 
 
 class Moved(Problem):
@@ -84,19 +86,32 @@ def copy_once(folder: str, path: str, about: Dict[str, Any]) -> None:
                 add(archive, name, before[name][1] if before[name] else os.fstat(handle.fileno()).st_size, handle)
 
 
+def store_in(path: str, key: str) -> Store:
+    with tarfile.open(path, "r:gz") as archive:
+        return read_store(Files(archive.getnames(), archive.extractfile), key)
+
+
 class Saver(Swarm):
+    listed: Optional[Listing] = None  # All tries share it, or a manager might never catch up with a busy swarm.
+
     def save(self) -> Dict[str, Any]:
         folder = self.folder()
         if not folder:
             if self.params["cold"]:
                 return {"path": "", "report": {"files": []}}
             raise Problem("this node holds no data of a swarm's manager")
-        until = time.time() + self.params["wait"]
+        until, doubted = time.time() + self.params["wait"], False
         with outgoing("swarm.tar.gz") as path:
             while True:
                 try:
                     return {"path": path, "report": self.attempt(folder, path)}
-                except (Moved, FileNotFoundError) as error:
+                except (Damaged, Differs) as error:
+                    if doubted:
+                        raise Problem("the copy of this manager's data would not restore the swarm: %s; `clusterctl node verify` finds the managers "
+                                      "that have the data" % error) from error
+                    doubted = True
+                    time.sleep(min(SETTLING_SECONDS, self.params["wait"]))
+                except (Moved, Behind, FileNotFoundError) as error:
                     if time.time() >= until:
                         raise Problem("no consistent copy was made in %d s: %s" % (self.params["wait"], error)) from error
                 time.sleep(0.3)
@@ -111,17 +126,23 @@ class Saver(Swarm):
         about = self.ask_disk(folder) if self.params["cold"] else self.ask_swarm()
         about["records"] = saved_records(self.params.get("records", {}))
         key = read_bytes(os.path.join(folder, KEY))
-        about["autolock"] = about.get("autolock") or is_locked(key.decode())
+        about["autolock"] = about.get("autolock") or is_locked(key.decode(errors="replace"))
         try:
             check_key(folder, key, about["unlock_key"])
-        except Problem as problem:
+        except (Problem, FileNotFoundError) as problem:
             if not self.params["cold"]:
                 raise Moved(str(problem)) from problem  # A rotation has not reached this manager yet.
             about["unlock_key"] = ""
+        if self.listed:
+            check_authority(folder)
         copy_once(folder, path, about)
         if read_bytes(os.path.join(folder, KEY)) != key:
             raise Moved("the manager keeps replacing its key")
         public = {name: about[name] for name in ("version", "cluster_id", "node_id", "addr", "autolock") if name in about}
+        if self.listed:
+            with contextlib.suppress(UnknownCipher):
+                store = store_in(path, without_lock(key.decode(), about["unlock_key"]))
+                public.update(verified=self.listed.compare(store), data_bytes=store.size())
         return dict(public, files=["swarm.tar.gz"])
 
     def ask_disk(self, folder: str) -> Dict[str, Any]:
@@ -133,10 +154,10 @@ class Saver(Swarm):
     def ask_swarm(self) -> Dict[str, Any]:
         """The leader answers these questions, so `index` is a change that the copy must contain."""
         now, swarm = self.status_now(), self.engine.get("/swarm")
-        objects = [swarm] + [one for kind in ("/nodes", "/services", "/secrets", "/configs") for one in self.engine.get(kind) or []]
+        self.listed = self.listed or Listing(self.engine)
         return {"v": 1, "version": now["version"], "cluster_id": swarm["ID"], "node_id": now["node_id"], "addr": now["addr"], "name": now["name"],
                 "autolock": now["autolock"], "unlock_key": self.engine.get("/swarm/unlockkey")["UnlockKey"] if now["autolock"] else "",
                 # Only an earlier release of clusterctl reads this.
                 "ca_rotations": (swarm["Spec"].get("CAConfig") or {}).get("ForceRotate", 0),
                 "managers": [member["addr"] for member in now["members"] if member["voter"]],
-                "index": max(one["Version"]["Index"] for one in objects)}
+                "index": max(self.listed.index, swarm["Version"]["Index"])}

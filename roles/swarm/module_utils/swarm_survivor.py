@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import time
 
 from typing import Any, Dict, List, Set, Tuple
@@ -13,7 +14,9 @@ from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.etcd_wal import accepting, position
+from ansible.module_utils.swarm_identity import CERTIFICATE, has_expired
 from ansible.module_utils.swarm_node_key import without_lock
+from ansible.module_utils.swarm_own_data import snapshot_fault
 from ansible.module_utils.swarm_redirect import Redirects
 from ansible.module_utils.swarm_wal import commit_all, tail_of
 
@@ -92,11 +95,17 @@ class Survivor:
         running = self.running([voter["addr"] for voter in voters] + self.params["addresses"])
         standing = dict(position(self.folder.log_folder), state=state, voters=voters, running=running, leader=self.has_majority(listed, running),
                         address=host_of(self.addresses()["AdvertiseAddr"]))
+        if not listed and self.has_expired():
+            standing["state"] = "expired"
         try:
-            self.usable_key()
+            if snapshot_fault(self.folder, self.usable_key()):
+                standing["has_data"] = False
         except Problem as problem:
             standing.update(problem=str(problem), hint=KEY_HINT)
         return {"standing": standing}
+
+    def has_expired(self) -> bool:
+        return bool(has_expired(os.path.join(self.folder.path, CERTIFICATE)))
 
     def usable_key(self) -> str:
         return str(without_lock(read_text(self.folder.key_file), self.params["unlock_key"]))
@@ -107,6 +116,8 @@ class Survivor:
         state, listed = self.ask()
         if not self.has_majority(listed, self.running([voter["addr"] for voter in listed])):
             self.force_new_cluster(self.addresses(), restart=state != "running" or self.would_drop_a_change())
+        if still_wrong(lambda: "expired" if self.has_expired() else "", self.params["wait"]):
+            raise Problem("the manager has not renewed its expired certificate: see `journalctl -u docker`")
         return {}
 
     def has_uncommitted_entries(self) -> bool:

@@ -13,7 +13,7 @@ ERRORS = (
     (re.compile("no space left|permission denied|read-only file system|input/output error"), "", ""),
     (re.compile("address already in use"), "start_blocked", ""),
     (DAMAGED_TASKS, "start_failed", "its tasks.db is damaged: "),
-    (re.compile(r"\bWAL\b|\bwal(pb)?: |\bsnap: "), "data_lost", ""),
+    (re.compile(r"\bWAL\b|\bwal(pb)?: |\bsnap: |raft node: (proto: |unexpected EOF)"), "data_lost", ""),
     (re.compile("loading TLS certificate"), "bad_identity", ""),
 )
 
@@ -99,3 +99,14 @@ def verdict(seen: Dict[str, Any], members: Optional[List[Member]], wanted_role: 
     if message and not cause and lacks_majority(seen.get("probed") or []):
         cause = "no_majority"
     return dict(fact, healthy=not message, message=message, **({"cause": cause} if cause else {}))
+
+
+def with_own_data(fact: Dict[str, Any], fault: Dict[str, str], snapshot_bytes: int) -> Dict[str, Any]:
+    """Adds what swarm_own_data has found. Unusable data outranks the other faults of a running manager, because it forbids elections."""
+    fact = dict(fact, snapshot_bytes=snapshot_bytes) if snapshot_bytes else fact
+    if fault.get("cause") and fact.get("cause") != "data_lost" or fault.get("message") and fact["healthy"]:
+        return dict(fact, healthy=False, **fault)
+    if fault.get("unread") and fact["healthy"]:
+        return dict(fact, warnings=fact.get("warnings", []) + [{"code": "data_unread", "hint": "verify the node again",
+                                                                "message": "the manager's own data could not be checked: " + fault["unread"]}])
+    return fact

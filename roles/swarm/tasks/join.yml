@@ -89,9 +89,31 @@
         name: "{{ swarm_here.name }}"
         address: "{{ clusterctl_node.address }}"
         role: "{{ clusterctl_role }}"
+        faults: "{{ 'loses_data_from' | swarm_engine_faults }}"
         availability: "{{ clusterctl_availability }}"
         wait: "{{ swarm_wait }}"
       delegate_to: "{{ swarm_peer or inventory_hostname }}"
+      register: swarm_admitted
+
+    - name: Wait until the new manager has the swarm's data itself
+      swarm_own_data:
+        wait: "{{ swarm_wait }}"
+      register: swarm_received
+      when: swarm_admitted.promoted | default(false)
+
+    - name: Take the vote from a manager without the data
+      clusterctl_swarm:
+        op: demote
+        members:
+          - {ids: ["{{ swarm_admitted.member.id }}"]}
+        wait: "{{ swarm_wait }}"
+      delegate_to: "{{ swarm_peer or inventory_hostname }}"
+      when: swarm_received.fault.message is defined
+
+    - name: Report what the manager lacked
+      ansible.builtin.fail:
+        msg: "the node cannot be a manager, because {{ swarm_received.fault.message }}; see `journalctl -u docker` there and on the leader"
+      when: swarm_received.fault.message is defined
 
     - name: Take the entry with the old address away
       clusterctl_swarm:

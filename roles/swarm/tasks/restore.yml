@@ -27,6 +27,7 @@
     port: "{{ swarm_port }}"
     managers: "{{ hostvars | swarm_addresses(clusterctl_managers) }}"
     members: "{{ clusterctl_lost | default([]) | swarm_lost }}"
+    faults: "{{ 'loses_data_from' | swarm_engine_faults }}"
     leave_data: "{{ swarm_leave_data }}"
     records: "{{ clusterctl_records | default({}) }}"
     wait: "{{ swarm_wait }}"

@@ -5,6 +5,12 @@
     wait: "{{ 0 if swarm_seen is defined else clusterctl_look_wait | default(swarm_verify_wait) }}"
   register: swarm_seen
 
+- name: Compare the manager's own data with the leader's
+  swarm_own_data:
+    wait: "{{ clusterctl_look_wait | default(swarm_verify_wait) }}"
+  register: swarm_held
+  when: swarm_seen.members | length > 0
+
 - name: Wait for the views of the managers
   ansible.builtin.meta: noop
 

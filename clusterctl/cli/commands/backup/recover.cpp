@@ -78,7 +78,7 @@ class ClusterRecover final : public JobCommand {
            "confirm that the dead managers are off, and stay off until they are wiped");
     o.flag("--cut-power", cut_power_,
            "with --from: instead of that, let their BMCs switch them off and prove it");
-    flag(o, "skip_backup", "--skip-backup", "with --from: do not save the survivor's data first");
+    flag(o, "skip_backup", "--skip-backup", "do not save the surviving manager's data first");
     o.value("--identity", "FILE", identity_file_, "the age key file that opens the backup");
     o.value("--passphrase-file", "FILE", passphrase_file_,
             "the file whose first line opens the backup; default: ask on the terminal");

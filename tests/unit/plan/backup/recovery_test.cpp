@@ -86,6 +86,14 @@ TEST_F(RecoveryTest, RebuildsOnlyTheServiceThatCannotBeStarted) {
   EXPECT_EQ(refusal("m3"), "bad_survivor") << "it would split the swarm";
 }
 
+TEST_F(RecoveryTest, RebuildsTheOnlyManagerOnceItsCertificateHasExpired) {
+  lose_all_but(1, {"m1"});
+  of("m1", "etcd").leader = true;
+  EXPECT_EQ(refusal("m1"), "majority_alive");
+  of("m1", "swarm").state = "expired";
+  EXPECT_EQ(refusal("m1"), "");
+}
+
 TEST_F(RecoveryTest, RefusesWhatIsNoLostMajority) {
   lose_all_but(3, {"m3"});
   EXPECT_EQ(refusal("m1"), "no_survivor");
