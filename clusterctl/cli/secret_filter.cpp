@@ -29,6 +29,14 @@ bool names_a_secret(std::string_view name) {
   return std::ranges::any_of(kSecretWords, [&](auto word) { return small.find(word) != kNowhere; });
 }
 
+// In a text, the last part of a name such as DB_PASS is reason enough.
+bool ends_like_a_secret(std::string_view name) {
+  const size_t cut = name.find_last_of("_-");
+  const std::string last = lower(name.substr(cut + 1));
+  return contains({"pass", "pw", "pwd", "pin"}, last) ||
+         (cut != kNowhere && contains({"key", "auth"}, last));
+}
+
 // A version, an address, a path or a choice is such a word. A URL or a command line is not.
 bool is_single_word(const Json& value) {
   if (!value.is_string()) return value.is_primitive();
@@ -97,9 +105,42 @@ size_t value_after(const std::string& text, size_t name, size_t name_end) {
   return assigns || (text[name] == '-' && !between.empty()) ? value : kNowhere;
 }
 
+// A value after a quote reaches to the next one that is not escaped.
+size_t end_of_argument(const std::string& text, size_t value) {
+  const char quote = text[value - 1];
+  if (quote != '"' && quote != '\'') return end_of_value(text, value, " \t\r\n");
+  size_t end = value;
+  while (end < text.size() && text[end] != quote && text[end] != '\n')
+    end += text[end] == '\\' ? 2 : 1;
+  return std::min(end, text.size());
+}
+
+// Cuts the password in `curl -u NAME:PASSWORD`, also where the words are the entries of a list.
+void cut_logins(std::string& text) {
+  for (const std::string_view option : {"-u", "-U", "--user", "--proxy-user"}) {
+    for (size_t at = 0; (at = text.find(option, at)) != kNowhere; at += option.size()) {
+      const size_t login = text.find_first_not_of("\\\"',= ", at + option.size());
+      if (login == kNowhere || (at > 0 && is_in_name(text[at - 1]))) continue;
+      const size_t colon = end_of_value(text, login, ": \t\r\n"),
+                   end = end_of_argument(text, login);
+      if (colon < end && text[colon] == ':') text.replace(colon + 1, end - colon - 1, kHiddenMark);
+    }
+  }
+}
+
+// Returns the text as it stands between these quotes in JSON or Python.
+std::string escaped_for(char quote, std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    if (c == quote || c == '\\') out += '\\';
+    out += c;
+  }
+  return out;
+}
+
 // Cuts the values of names such as "password", and long hexadecimal words such as the daemon's own
 // token. The digest of an image stays.
-void cut_by_names(std::string& text) {
+void cut_by_names(std::string& text, const std::set<std::string, std::less<>>& names) {
   constexpr size_t kShortestHexToken = 40;
   for (size_t at = 0; at < text.size(); ++at) {
     size_t end = at;
@@ -114,12 +155,9 @@ void cut_by_names(std::string& text) {
     const size_t value = word.empty() || end == text.size() ? kNowhere : value_after(text, at, end);
     // The audit's "token:ci" names a caller.
     const bool is_caller = word == "token" && value == end + 1 && text[end] == ':';
-    if (value != kNowhere && !is_caller && names_a_secret(word)) {
-      const char before = text[value - 1];
-      const std::string ends =
-          before == '"' || before == '\'' ? std::string{before, '\n'} : " \t\r\n";
-      text.replace(value, end_of_value(text, value, ends) - value, kHiddenMark);
-    }
+    if (value != kNowhere && !is_caller &&
+        (names_a_secret(word) || ends_like_a_secret(word) || names.contains(word)))
+      text.replace(value, end_of_argument(text, value) - value, kHiddenMark);
     at = end;
   }
 }
@@ -129,7 +167,10 @@ void cut_by_names(std::string& text) {
 void SecretFilter::remember_text(std::string_view text) {
   // A report holds addresses anyway.
   if (text.size() < kShortestSecret || is_ip(text.substr(0, text.find('/')))) return;
-  by_beginning_[std::string(text.substr(0, kShortestSecret))].emplace(text);
+  const std::string json = escaped_for('"', text), python = escaped_for('\'', text);
+  for (const std::string& form :
+       {std::string(text), json, python, escaped_for('"', json), escaped_for('"', python)})
+    by_beginning_[form.substr(0, kShortestSecret)].insert(form);
 }
 
 void SecretFilter::remember(const Json& value) {
@@ -158,8 +199,14 @@ void SecretFilter::hide(Json& value) {
 void SecretFilter::hide_variables(Json& vars) {
   for (auto it = vars.begin(); it != vars.end(); ++it) {
     const bool is_open = field(field(variables_, it.key()), "secret") == false;
+    if (!variables_.contains(it.key())) names_.insert(it.key());
     if (!is_open || !is_single_word(*it)) hide(*it);
   }
+}
+
+bool SecretFilter::may_miss_former_value(const std::string& name, const Json& shown) const {
+  return field(field(variables_, name), "secret") != true &&
+         (shown.is_null() || shown == kHiddenMark);
 }
 
 void SecretFilter::hide_in_answer(Json& value) {
@@ -222,7 +269,8 @@ std::string SecretFilter::text(std::string_view text) const {
   out = mask_tokens(without_known_values(out));
   cut_urls(out);
   cut_marked_tokens(out);
-  cut_by_names(out);
+  cut_logins(out);
+  cut_by_names(out, names_);
   return out;
 }
 

@@ -24,6 +24,10 @@ class SecretFilter {
   // Leaves only numbers, paths and single words of the daemon's configuration, and a URL's host.
   void hide_in_configuration(Json& value, const std::string& key = "");
 
+  // Returns true if a log may show a value that this variable no longer has. The daemon filters
+  // those that a role declares secret. `shown` is the present value after hide_in_answer().
+  bool may_miss_former_value(const std::string& name, const Json& shown) const;
+
   std::string text(std::string_view text) const;
   // Applies text() to every string.
   void clean(Json& value) const;
@@ -36,6 +40,7 @@ class SecretFilter {
   std::string without_known_values(std::string_view text) const;
 
   Json variables_;
+  std::set<std::string, std::less<>> names_;  // of the hidden variables that no role declares
   std::unordered_map<std::string, std::set<std::string, std::greater<>>> by_beginning_;
 };
 

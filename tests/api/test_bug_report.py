@@ -17,10 +17,12 @@ from joining import new_token
 # Each secret has the word "planted", so that one search finds any of them.
 VARIABLES = {
     "registry_password": "planted-registry", "swarm_unlock_key": "SWMKEY-1-planted/unlock", "harmless_name": "planted-unknown", "pin": 918273645,
-    "backup_passphrase": "planted-passphrase-of-the-backups",
+    "backup_passphrase": "planted-passphrase-of-the-backups", "quoted": 'a"b\\planted',
     "env": {"https_proxy": "http://ann:planted-proxy@proxy.example.com:3128"}, "notes": ["planted-list"],
     "registry_storage_settings": {"bucket": "images", "accesskey": "planted-access", "secretkey": "planted-s3"}, "docker_version": "20.10"}
-JOURNAL = """\
+JOURNAL = r"""
+db_pass=planted-former license_key: planted-licence {"DB_PASS": "a\"planted"} harmless_name=planted-changed
+curl -u admin:planted-curl ["curl", "--user", "admin:planted-listed"] said "a\"b\\planted" twice
 started as usual
 the proxy refused planted-proxy and planted-environment
 cannot post to http://127.0.0.1:1/hooks/planted-hook or https://other.example.com/planted-path?key=planted-query
@@ -103,6 +105,23 @@ def test_a_report_lists_what_a_viewer_or_a_stopped_daemon_cannot_give(cluster):
     cluster.config_file.write_text("ansible: {env: [planted-secret\n")
     files = report(cluster, journal="")
     assert "configuration.json: " in files["README"] and "journal.txt: " in files["README"] and "planted" not in "".join(files.values())
+
+
+def test_a_log_whose_secrets_cannot_be_known_is_left_out(cluster):
+    cluster.send("PATCH", "/v1/globals", {"vars": {"licence": "planted-former"}}).ok()
+    cluster.double.orders(verify=["echo", "fail:2"])
+    job = cluster.wait(cluster.submit("verify")["id"], "failed")["id"]
+    assert "planted-former" in cluster.get(f"/v1/jobs/{job}/log").body
+    token = cluster.directory / "operator"
+    token.touch(0o600)
+    token.write_text(cluster.send("POST", "/v1/tokens", {"name": "ann", "role": "operator"}).ok(201)["token"])
+    files = report(cluster, "--server", f"http://127.0.0.1:{cluster.port}", "--token-file", str(token))
+    assert "planted" not in "".join(files.values()) and "read-variables" in files["README"] and "Secrets are left out" not in files["README"]
+    cluster.send("PATCH", "/v1/globals", {"vars": {"docker_version": "20.10"}}).ok()
+    assert f"job-{job}.log" in report(cluster)
+    cluster.send("PATCH", "/v1/globals", {"vars": {"licence": "another"}}).ok()
+    files = report(cluster)
+    assert "planted" not in "".join(files.values()) and "licence has changed since" in files["README"]
 
 
 def test_a_report_overwrites_nothing(daemon):

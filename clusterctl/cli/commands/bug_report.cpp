@@ -15,6 +15,12 @@ constexpr const char* kReportNotice =
     "Secrets are left out, but the report holds names, addresses, labels, serial numbers and "
     "logs. Read it before you pass it on.";
 
+const char* notice_of(const BugReport& report) {
+  if (report.knows_variables) return kReportNotice;
+  return "The variables could not be read, so a message may still quote a secret. The report also "
+         "holds names, addresses, labels and serial numbers. Read it before you pass it on.";
+}
+
 // Returns a name such as "clusterctl-report-20261229-204508.tar".
 std::string report_name(Time now) {
   std::string time = format_time(now).substr(0, 19);
@@ -35,7 +41,7 @@ std::string report_readme(const BugReport& report, Time now) {
       "*** stands for a hidden value. system.json, configuration.json and journal.txt\n"
       "are those of the machine on which the command ran. nodes.txt lists the nodes,\n"
       "and nodes.json has the records of some, those with trouble first.\n\n",
-      format_time(now), kReportNotice);
+      format_time(now), notice_of(report));
   for (const std::string& line : missing_lines(report)) out += line + "\n";
   return out;
 }
@@ -82,12 +88,13 @@ class BugReportCommand final : public Command {
       return fail(ok.error());
     }
     if (session.structured()) {
-      session.data({{"file", file_}, {"missing", missing_lines(report)}});
+      session.data(
+          {{"file", file_}, {"missing", missing_lines(report)}, {"notice", notice_of(report)}});
       return kExitOk;
     }
     for (const std::string& line : missing_lines(report)) session.note(line);
     session.line(session.names_only() ? clean(file_) : "wrote " + clean(file_));
-    if (!session.names_only()) session.line(kReportNotice);
+    if (!session.names_only()) session.line(notice_of(report));
     return kExitOk;
   }
 

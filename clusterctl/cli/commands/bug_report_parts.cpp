@@ -108,6 +108,7 @@ class BugReportCollector {
       ask(one.file, one.path, one.option ? Query{{one.option, one.value}} : Query{});
     ask_for_nodes();
     ask_for_failed_jobs();
+    ask_about_variables();
     Json settings;
     if (local) {
       settings = read_configuration(config);
@@ -175,6 +176,42 @@ class BugReportCollector {
     }
   }
 
+  // A daemon without roles lists no rights.
+  void ask_about_variables() {
+    const auto get = [&](const char* path) {
+      return unless_silent([&] { return session_.get(path); }).value_or(Json());
+    };
+    const Json rights = field(get("/v1/me"), "rights");
+    revisions_ = field(get("/v1/revisions"), "revisions");
+    knows_variables_ = !silence_ && documents_.contains("globals.json") &&
+                       (rights.is_null() || contains(texts(rights), "read-variables"));
+  }
+
+  // Returns why the values that the job's roles may have printed are not known, or "".
+  std::string why_not_filtered(const Json& job, const SecretFilter& filter) const {
+    if (!knows_variables_)
+      return "secrets cannot be taken out of logs without the right read-variables";
+    const Json& globals = field(documents_.at("globals.json"), "vars");
+    for (const Json& revision : revisions_) {
+      if (text(revision, "time") <= text(job, "created")) continue;
+      for (const std::string& name : texts(field(revision, "globals"))) {
+        if (filter.may_miss_former_value(name, field(globals, name)))
+          return fmt::format("{} has changed since, so its former value cannot be taken out", name);
+      }
+    }
+    return "";
+  }
+
+  void drop_unfiltered_logs(const SecretFilter& filter) {
+    for (const auto& [name, job] : documents_) {
+      const std::string log = fs::path(name).replace_extension("log");
+      const std::string why = texts_.contains(log) ? why_not_filtered(job, filter) : "";
+      if (why.empty()) continue;
+      texts_.erase(log);
+      missing_[why].push_back(log);
+    }
+  }
+
   Result<std::string> read_log(const std::string& id) {
     const client::Request request{
         "GET", "/v1/jobs/" + id + "/log", {{"tail", std::to_string(kLogLines)}}, std::nullopt, {}};
@@ -211,7 +248,9 @@ class BugReportCollector {
     if (const auto nodes = documents_.find("nodes.json"); nodes != documents_.end())
       nodes->second.get_ref<Json::array_t&>().resize(
           std::min(nodes->second.size(), kMostDetailedNodes));
+    drop_unfiltered_logs(filter);
     BugReport out;
+    out.knows_variables = knows_variables_;
     for (auto& [name, document] : documents_)
       out.files[name] = bounded_document(std::move(document), filter);
     for (auto& [name, content] : texts_) {
@@ -229,6 +268,8 @@ class BugReportCollector {
   std::map<std::string, Json> documents_;
   std::map<std::string, std::string> texts_;
   std::map<std::string, std::vector<std::string>> missing_;
+  Json revisions_;
+  bool knows_variables_ = false;
   std::optional<Error> silence_;
 };
 

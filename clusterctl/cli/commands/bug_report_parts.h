@@ -14,6 +14,7 @@ namespace clusterctl::cli {
 struct BugReport {
   std::map<std::string, std::string> files;                 // by name
   std::map<std::string, std::vector<std::string>> missing;  // the names of files, by the cause
+  bool knows_variables = false;  // Their values could be read, and so be taken out of the texts.
 };
 
 // It never fails: what it cannot get is listed in `missing`. `config` is the daemon's file.
