@@ -10,6 +10,7 @@
 #include "backup/save_process.h"
 #include "cli/app.h"
 #include "daemon/installation.h"
+#include "daemon/record_check.h"
 #include "daemon/serve.h"
 #include "daemon/serve_arguments.h"
 #include "discover/dialogue.h"
@@ -48,7 +49,7 @@ int run_etcd(int argc, char** argv) {
 
 // An internal command that the daemon starts to back up its state.
 int run_backup(int, char**) {
-  return clusterctl::backup::run_backup_child();
+  return clusterctl::backup::run_backup_child(clusterctl::daemon::check_records);
 }
 
 // Opens /dev/null on each closed standard stream. Otherwise the next file opened would get that
@@ -87,6 +88,6 @@ int main(int argc, char** argv, char** env) {
     std::fprintf(stderr, "error: standard output is closed; nothing was done\nhint: >/dev/null\n");
     return clusterctl::kExitOutput;
   }
-  return clusterctl::cli::run(argc, argv, env, CLUSTERCTL_VERSION,
-                              clusterctl::daemon::this_build());
+  return clusterctl::cli::run(argc, argv, env, CLUSTERCTL_VERSION, clusterctl::daemon::this_build(),
+                              clusterctl::daemon::check_records);
 }

@@ -64,6 +64,11 @@ static void convert(JsonFields& f, ApiToken& t) {
   const bool read_scope =
       f.field_if(!t.grant.scope.empty(), "scope", t.grant.scope).in() != nullptr;
   if (read_scope) f.member("role").must_exist();
+  // Without this, a record that has lost one of the two would pass for another token.
+  std::string limited_by = t.grant.scope.empty() ? "role" : "scope";
+  JsonFields limit = f.field_if(has_role && f.is_record(), "limited_by", limited_by);
+  limit.one_of({"role", "scope"});
+  if (limit.in()) f.member(limited_by == "scope" ? "scope" : "role").must_exist();
   // A program that knows no roles must take such a token for less than it is.
   bool read_only = t.read_only || (f.is_record() ? has_role : t.grant.only_reads());
   f.required("read_only", read_only);

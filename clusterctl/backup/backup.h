@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "backup/age.h"
+#include "backup/record_check.h"
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/json.h"
@@ -40,6 +41,7 @@ struct SaveRequest {
   AgeLock lock = {};       // empty: the archive is not encrypted
   fs::path work_dir = {};  // for the store's copy, if not the state directory
   std::vector<ClusterArchive> cluster_archives = {};
+  RecordCheck check_records = nullptr;
 };
 
 struct Saved {
@@ -58,6 +60,7 @@ struct RestoreRequest {
   AgeKeys keys = {};                                // for an encrypted archive
   // It writes the cluster's archive of this name to a new file. Without it, none is fetched.
   std::function<Status(const std::string&, const fs::path&)> fetch = nullptr;
+  RecordCheck check_records = nullptr;
 };
 
 struct Restored {

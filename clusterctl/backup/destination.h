@@ -32,6 +32,13 @@ struct Listing {
   std::set<std::string> folders;
 };
 
+// What a destination has returned of a file.
+struct FileContent {
+  std::string sha256;
+  std::string head;  // the first kHeadBytes
+};
+inline constexpr size_t kHeadBytes = 32 << 10;
+
 // A name is "FILE" or "FOLDER/FILE". Every failure has the reason "destination_failed".
 class Destination {
  public:
@@ -45,6 +52,8 @@ class Destination {
   virtual Status put(const std::string& name, const fs::path& file, const std::string& sha256) = 0;
   // Writes the new file `file`. The caller removes it after a failure.
   virtual Status get(const std::string& name, const fs::path& file) = 0;
+  // Reads the whole file, and needs no room on a disk.
+  virtual Result<FileContent> read(const std::string& name) = 0;
   // It succeeds if there is no such file.
   virtual Status remove(const std::string& name) = 0;
 };
@@ -52,6 +61,13 @@ class Destination {
 inline constexpr std::string_view kPartialMark = ".partial-";
 inline constexpr std::string_view kClusterEnding = ".tar.age";
 inline constexpr std::string_view kControllerEnding = ".controller.tar.age";
+
+inline std::string controller_file_of(const std::string& id) {
+  return id + std::string(kControllerEnding);
+}
+inline std::string cluster_file_of(const std::string& id) {
+  return id + std::string(kClusterEnding);
+}
 
 // Returns true if the text has a scheme, and so is not the path of a folder.
 bool is_destination_url(std::string_view text);

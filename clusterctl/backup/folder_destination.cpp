@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "backup/archive.h"
+#include "base/digest.h"
 #include "base/ids.h"
 #include "base/time.h"
 
@@ -29,6 +30,7 @@ struct FolderCall {
   std::atomic<uint64_t> progress{0};
   std::atomic<bool> abandoned{false}, ended{false};
   Listing listing;
+  FileContent content;
 };
 
 // Words the failure of the last system call.
@@ -86,6 +88,23 @@ Status put_into_folder(const fs::path& from, const fs::path& to, FolderCall& cal
   return done;
 }
 
+Status read_from_folder(const fs::path& file, FolderCall& call) {
+  // Otherwise this machine's cache would answer in place of the disk.
+  if (const Fd in(::open(file.c_str(), O_RDONLY | O_CLOEXEC)); in.valid())
+    ::posix_fadvise(in.get(), 0, 0, POSIX_FADV_DONTNEED);
+  Sha256Stream digest;
+  const Status read = read_in_pieces(file, [&](std::string_view piece) -> Status {
+    if (call.abandoned) return destination_failed("the reading was given up", "");
+    ++call.progress;
+    digest.add(piece);
+    call.content.head += piece.substr(0, kHeadBytes - call.content.head.size());
+    return {};
+  });
+  if (!read) return destination_failed(read.error().message, "check the folder and its disk");
+  call.content.sha256 = digest.finish();
+  return {};
+}
+
 Status list_folder(const fs::path& folder, FolderCall& call) {
   std::error_code ec, gone;
   for (fs::directory_iterator it(folder, ec), end; !ec && it != end; it.increment(ec)) {
@@ -132,6 +151,13 @@ class FolderDestination final : public Destination {
     return watch([from = top_ / name, file](FolderCall& call) {
       return copy_to_new_file(from, file, call);
     });
+  }
+
+  Result<FileContent> read(const std::string& name) override {
+    const Status done =
+        watch([file = top_ / name](FolderCall& call) { return read_from_folder(file, call); });
+    if (!done) return fail(done.error());
+    return std::move(last_->content);
   }
 
   Status remove(const std::string& name) override {

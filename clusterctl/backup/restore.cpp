@@ -13,6 +13,7 @@
 #include "backup/contents.h"
 #include "backup/new_paths.h"
 #include "backup/places.h"
+#include "backup/store_copy.h"
 #include "base/json_fields.h"
 #include "base/strings.h"
 #include "store/sealed_store.h"
@@ -108,6 +109,7 @@ class Restorer {
     done = unpack(in);
     if (done) done = check_store();
     if (done) done = read_sealing_keys();
+    if (done) done = check_records();
     if (done) done = fetch_cluster_archives();
     if (done) done = place_state();
     // The configuration comes last, because the service cannot start without it.
@@ -164,6 +166,12 @@ class Restorer {
       return damaged_archive(to_.archive, "it lacks the key that seals its store");
     ring_ = std::move(*ring);
     return {};
+  }
+
+  Status check_records() const {
+    return check_records_of(
+        scratch_ / "state" / kStoreFile, ring_, to_.check_records, scratch_,
+        "restore an older backup, or add --allow-damaged and correct the record");
   }
 
   Status fetch_cluster_archives() {

@@ -12,17 +12,21 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <functional>
 #include <optional>
 
+#include "backup/content_md5.h"
 #include "base/curl_handles.h"
 #include "base/digest.h"
+#include "base/pause.h"
 #include "base/strings.h"
 
 namespace clusterctl::backup {
 namespace {
 
 constexpr size_t kLargestS3Answer = 8 << 20;
-constexpr int kMostS3Pages = 100;
+constexpr int kMostS3Pages = 100, kMostS3Tries = 4;
+constexpr std::chrono::milliseconds kPauseAfterS3Failure{200};
 constexpr long kSlowestBytesPerSecond = 1024;
 constexpr const char* kDefaultRegion = "us-east-1";
 
@@ -34,7 +38,7 @@ constexpr std::pair<std::string_view, const char*> kS3Hints[] = {
     {"NoSuchKey", "write the URL as https://HOST/BUCKET, and check that the file is there"},
     {"RequestTimeTooSkewed", "set the clock of this machine or of the server"},
     {"AuthorizationHeaderMalformed", "give the bucket's region with --region"},
-    {"PermanentRedirect", "name the server of the bucket's region in the URL"},
+    {"SlowDown", "the server is overloaded; try again later"},
     {"EntityTooLarge", "this server takes no file of that size; use a folder"},
     {"QuotaExceeded", "free some space there, or lower --keep-copies"},
     {"XMinioStorageFull", "free some space there, or lower --keep-copies"},
@@ -70,11 +74,14 @@ struct S3Request {
   std::string what;  // completes "cannot …"
   std::string url;
   std::string sha256 = sha256_hex("");
-  int upload = -1, download = -1;
+  int upload = -1;
   curl_off_t upload_bytes = 0;
+  std::string md5 = {};
+  std::function<Status(std::string_view)> download = nullptr;
 
   // The transfer sets these.
   CURL* handle = nullptr;
+  long status = 0;
   std::string answer = {};
   Status written = {};
 };
@@ -87,8 +94,8 @@ long status_of_s3(CURL* handle) {
 
 size_t receive_from_s3(char* data, size_t, size_t size, void* context) {
   S3Request& request = *static_cast<S3Request*>(context);
-  if (request.download >= 0 && status_of_s3(request.handle) == 200) {
-    request.written = write_all(request.download, {data, size});
+  if (request.download && status_of_s3(request.handle) == 200) {
+    request.written = request.download({data, size});
     return request.written ? size : 0;
   }
   request.answer.append(data, size);
@@ -135,7 +142,8 @@ class S3Destination final : public Destination {
     struct stat info{};
     if (!in.valid() || ::fstat(in.get(), &info) != 0)
       return destination_failed(errno_error("read", file).message, "");
-    S3Request request{"PUT", "write to", url_of(name), sha256, in.get(), -1, info.st_size};
+    S3Request request{"PUT", "write to", url_of(name), sha256, in.get(), info.st_size};
+    request.md5 = content_md5(file);
     return send(request);
   }
 
@@ -143,9 +151,23 @@ class S3Destination final : public Destination {
     const Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!out.valid()) return destination_failed(errno_error("create", file).message, "");
     S3Request request{"GET", fmt::format("read {} from", name), url_of(name)};
-    request.download = out.get();
+    request.download = [&](std::string_view piece) { return write_all(out.get(), piece); };
     if (auto ok = send(request); !ok || ::fsync(out.get()) == 0) return ok;
     return destination_failed(errno_error("write", file).message, "");
+  }
+
+  Result<FileContent> read(const std::string& name) override {
+    FileContent out;
+    Sha256Stream digest;
+    S3Request request{"GET", fmt::format("read {} from", name), url_of(name)};
+    request.download = [&](std::string_view piece) {
+      digest.add(piece);
+      out.head += piece.substr(0, kHeadBytes - out.head.size());
+      return Status();
+    };
+    if (auto ok = send(request); !ok) return fail(ok.error());
+    out.sha256 = digest.finish();
+    return out;
   }
 
   Status remove(const std::string& name) override {
@@ -189,10 +211,24 @@ class S3Destination final : public Destination {
     if (!settings_.ca.empty()) curl_easy_setopt(h, CURLOPT_CAINFO_BLOB, &authority);
   }
 
+  // S3 expects its clients to repeat a request that gets 500 or 503.
   Status send(S3Request& request) {
+    for (int tries = 1;; ++tries) {
+      Status done = send_once(request);
+      if (request.status < 500 || tries == kMostS3Tries ||
+          !pause_for(tries * kPauseAfterS3Failure, settings_.stop))
+        return done;
+      request.answer.clear();
+      if (request.upload >= 0) ::lseek(request.upload, 0, SEEK_SET);
+    }
+  }
+
+  Status send_once(S3Request& request) {
     char error[CURL_ERROR_SIZE] = {};
     const CurlList headers(
         curl_slist_append(nullptr, ("x-amz-content-sha256: " + request.sha256).c_str()));
+    if (headers && !request.md5.empty())
+      curl_slist_append(headers.get(), ("Content-MD5: " + request.md5).c_str());
     const CurlEasy easy(curl_easy_init());
     CURL* const h = request.handle = easy.get();
     if (!h) return failed(request, "libcurl cannot be started", "");
@@ -210,9 +246,10 @@ class S3Destination final : public Destination {
       curl_easy_setopt(h, CURLOPT_READDATA, &request);
     }
     const CURLcode code = curl_easy_perform(h);
+    request.status = status_of_s3(h);
     if (!request.written)
       return failed(request, request.written.error().message, "check the disk of this machine");
-    if (const long status = status_of_s3(h); status >= 300) return refused(request, status);
+    if (request.status >= 300) return refused(request);
     if (code == CURLE_OK) return {};
     if (code == CURLE_OPERATION_TIMEDOUT)
       return failed(request, "the server does not answer in time", "check it and the network");
@@ -223,12 +260,19 @@ class S3Destination final : public Destination {
   }
 
   // The rest of the answer is not shown, since it may quote the request.
-  tl::unexpected<Error> refused(const S3Request& request, long status) const {
+  tl::unexpected<Error> refused(const S3Request& request) const {
     const std::string_view word = element_of(request.answer, "Code");
     const auto* const row =
         std::ranges::find(kS3Hints, word, [](const auto& r) { return r.first; });
-    return failed(request, trim(fmt::format("the server answers {} {}", status, word)),
-                  row == std::end(kS3Hints) ? "see the log of that server" : row->second);
+    std::string why = trim(fmt::format("the server answers {} {}", request.status, word));
+    if (row != std::end(kS3Hints)) return failed(request, why, row->second);
+    // A redirection is not followed, because the key was given for this server only.
+    const bool redirects = request.status < 400;
+    const std::string_view more = element_of(request.answer, redirects ? "Endpoint" : "Message");
+    if (!more.empty()) why += fmt::format("{} {}", redirects ? " to" : ":", more);
+    return failed(request, why,
+                  redirects ? "name the server of the bucket's region in the URL, and give --region"
+                            : "see the log of that server");
   }
 
   const S3Address address_;

@@ -156,6 +156,10 @@ Status add_state_and_keys(ArchiveWriter& out, const SaveRequest& request, const 
   if (!scratch) return fail(scratch.error());
   const auto copy = copy_store(request.config, state_dir, *scratch);
   if (!copy) return fail(copy.error());
+  Status read =
+      check_records_of(copy->file, copy->keys, request.check_records, *scratch,
+                       "no backup was made; see \"A damaged record\" in docs/troubleshooting.md");
+  if (!read) return read;
   StoreCopy state = *copy;
   for (const NamedFile& file : named_files(config)) {
     // A token that has a place of its own is saved only with the keys.

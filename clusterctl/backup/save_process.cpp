@@ -97,10 +97,11 @@ Status save_in_child(const fs::path& program, const SaveRequest& request,
   return fail(Code::kUnavailable, "backup_failed", why.empty() ? "its process was killed" : why);
 }
 
-int run_backup_child() {
+int run_backup_child(RecordCheck check_records) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // The next daemon clears the folder that this one writes in.
-  const auto saved =
-      read_file(path_of_descriptor(kRequestDescriptor)).and_then(read_save_request).and_then(save);
+  auto request = read_file(path_of_descriptor(kRequestDescriptor)).and_then(read_save_request);
+  if (request) request->check_records = check_records;
+  const auto saved = request.and_then(save);
   if (saved) return kExitOk;
   (void)write_all(STDERR_FILENO, saved.error().line() + "\n");
   return exit_code(saved.error().code);

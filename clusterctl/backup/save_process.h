@@ -14,6 +14,6 @@ Status save_in_child(const fs::path& program, const SaveRequest& request,
                      const std::stop_token& stop);
 
 // Implements `clusterctl run-backup`, and returns its exit code.
-int run_backup_child();
+int run_backup_child(RecordCheck check_records);
 
 }  // namespace clusterctl::backup

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
+
 #include "backup/contents.h"
 #include "backup/places.h"
 #include "lead/member.h"
@@ -109,6 +111,23 @@ Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
     done.error().hint = "name the daemon's configuration with --config, or put the key back";
     if (ring.size() == before || i == kRingTries) return fail(done.error());
   }
+}
+
+Status check_records_of(const fs::path& file, const store::Ring& ring, RecordCheck check,
+                        const fs::path& scratch, std::string hint) {
+  if (!check) return {};
+  const fs::path duplicate = scratch / "checked.db";
+  if (std::error_code ec; !fs::copy_file(file, duplicate, ec)) {
+    errno = ec.value();
+    return fail(errno_error("write", duplicate));
+  }
+  const auto raw = store::open_sqlite_store(duplicate);
+  if (!raw) return fail(raw.error());
+  store::SealingKeys keys({}, ring);
+  const auto sealed = store::SealedStore::open(**raw, keys);
+  Status read = sealed ? check(**sealed) : fail(sealed.error());
+  if (read || read.error().reason != "damaged") return read;
+  return fail(Code::kRefused, "damaged", read.error().message, std::move(hint));
 }
 
 }  // namespace clusterctl::backup

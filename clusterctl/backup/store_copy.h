@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "backup/record_check.h"
 #include "base/files.h"
 #include "store/file_records.h"
 #include "store/sealing_keys.h"
@@ -20,5 +21,10 @@ struct StoreCopy {
 // Writes the copy into the empty folder `scratch`. `config` is empty if the daemon has none.
 Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
                              const fs::path& scratch);
+
+// Runs `check`, unless it is null, on a duplicate of the SQLite store `file`. The duplicate stays
+// in the folder `scratch`. A damaged record gets `hint`.
+Status check_records_of(const fs::path& file, const store::Ring& ring, RecordCheck check,
+                        const fs::path& scratch, std::string hint);
 
 }  // namespace clusterctl::backup

@@ -2,20 +2,21 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "backup/set_index.h"
 #include "base/ids.h"
 #include "base/strings.h"
+#include "base/time.h"
 
 namespace clusterctl::backup {
 namespace {
 
-std::vector<std::string> controller_backups_in(const Listing& listing) {
-  std::vector<std::string> out;
-  for (auto it = listing.files.rbegin(); it != listing.files.rend(); ++it) {
-    if (!it->first.ends_with(kControllerEnding)) continue;
-    std::string id = it->first.substr(0, it->first.size() - kControllerEnding.size());
-    if (ulid_time(id)) out.push_back(std::move(id));
-  }
-  return out;
+std::string describe_newest_set(Destination& there, const StoredBackups& stored) {
+  const std::string& id = stored.ids.front();
+  return fmt::format("newest: {}Z; cluster's data: {}",
+                     format_time(ulid_time(id).value_or(Time{})).substr(0, 16),
+                     stored_data_of(there, stored, id).state);
 }
 
 // A cluster's folder is NAME-ID. Others are not entered, since they may be large or closed.
@@ -27,20 +28,32 @@ bool could_be_cluster_folder(const std::string& name) {
 
 }  // namespace
 
+StoredData stored_data_of(Destination& there, const StoredBackups& stored, const std::string& id) {
+  const auto index =
+      read_set_index(there, stored.folder, stored.listing, id).value_or(std::nullopt);
+  if (!index) return {ids_in(stored.listing, kClusterEnding).empty() ? "none" : "unknown"};
+  if (index->cluster_backups.empty()) return {"none"};
+  const bool whole = std::ranges::all_of(index->cluster_backups, [&](const std::string& one) {
+    return stored.listing.files.contains(cluster_file_of(one));
+  });
+  return {whole ? "present" : "missing", index->cluster_backups};
+}
+
 Result<StoredBackups> find_stored_backups(Destination& there, const std::string& url) {
   const auto top = there.list("");
   if (!top) return fail(top.error());
-  StoredBackups out{"", controller_backups_in(*top)};
+  StoredBackups out{"", ids_in(*top, kControllerEnding), *top};
   std::vector<std::string> places;
   if (!out.ids.empty()) return out;
   for (const std::string& folder : top->folders) {
     if (!could_be_cluster_folder(folder)) continue;
     const auto listing = there.list(folder);
     if (!listing) return fail(listing.error());
-    std::vector<std::string> ids = controller_backups_in(*listing);
+    std::vector<std::string> ids = ids_in(*listing, kControllerEnding);
     if (ids.empty()) continue;
-    out = {folder + "/", std::move(ids)};
-    places.push_back(url + (url.ends_with('/') ? "" : "/") + folder);
+    out = {folder + "/", std::move(ids), *listing};
+    places.push_back(fmt::format("{}{}{} ({})", url, url.ends_with('/') ? "" : "/", folder,
+                                 describe_newest_set(there, out)));
   }
   if (places.size() == 1) return out;
   if (places.empty()) {
@@ -49,7 +62,7 @@ Result<StoredBackups> find_stored_backups(Destination& there, const std::string&
   }
   return fail(Code::kInvalid, "ambiguous",
               fmt::format("{} holds the backups of {} clusters", url, places.size()),
-              "name one of them: " + join(places, " "));
+              "name one of them: " + join(places, ", "));
 }
 
 Result<std::string> choose_stored_backup(const StoredBackups& stored, const std::string& ref) {

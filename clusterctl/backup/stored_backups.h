@@ -11,7 +11,15 @@ namespace clusterctl::backup {
 struct StoredBackups {
   std::string folder;            // empty, or with a slash at the end
   std::vector<std::string> ids;  // the newest first; there is at least one
+  Listing listing;
 };
+
+// What a destination holds of the cluster's data for one backup of the controller.
+struct StoredData {
+  std::string state;  // "present", "missing", "none", or "unknown" for a set without an index
+  std::vector<std::string> ids = {};
+};
+StoredData stored_data_of(Destination& there, const StoredBackups& stored, const std::string& id);
 
 // Looks at the top of the destination, and else in its folders. It refuses to choose between two
 // clusters. Errors call the destination `url`.

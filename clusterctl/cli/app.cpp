@@ -186,6 +186,7 @@ Result<int> run_command(Command& command, const Dependencies& d, const Globals& 
   Session session{d.terminal, *rest, d.timer, tree, d.version, format_of(g), g.quiet, color};
   session.today = d.today;
   session.build = d.build;
+  session.check_records = d.check_records;
   session.connect = connect;
   session.env = d.env;
   session.given = g.given;
@@ -253,11 +254,13 @@ int run(const std::vector<std::string>& args, const Dependencies& d) {
   return exit_code(code.error().code);
 }
 
-int run(int argc, char** argv, char** env, const std::string& version, const Build& build) {
+int run(int argc, char** argv, char** env, const std::string& version, const Build& build,
+        backup::RecordCheck check_records) {
   const auto terminal = make_system_terminal();
   client::SystemTimer timer;
   Dependencies d{*terminal, {}, version, client::make_curl_client, timer};
   d.build = build;
+  d.check_records = check_records;
   for (char** e = env; e && *e; ++e) {
     const std::string_view entry(*e);
     const size_t equals = entry.find('=');

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/record_check.h"
 #include "base/build.h"
 #include "base/clock.h"
 #include "base/files.h"
@@ -28,11 +29,13 @@ struct Dependencies {
   fs::path root = "/";  // root of the local file system
   std::function<Time()> today = [] { return SystemClock().now(); };
   Build build = {};
+  backup::RecordCheck check_records = nullptr;
 };
 
 // Runs one command. `args` does not include the program's name.
 int run(const std::vector<std::string>& args, const Dependencies& dependencies);
 // Runs one command with the process's terminal and libcurl; main() calls this.
-int run(int argc, char** argv, char** env, const std::string& version, const Build& build);
+int run(int argc, char** argv, char** env, const std::string& version, const Build& build,
+        backup::RecordCheck check_records);
 
 }  // namespace clusterctl::cli

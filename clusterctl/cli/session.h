@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/record_check.h"
 #include "base/build.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -50,6 +51,7 @@ struct Session {
   // Returns the wall-clock time, used to show ages.
   std::function<Time()> today = [] { return SystemClock().now(); };
   Build build{};  // of the client
+  backup::RecordCheck check_records = nullptr;
 
   bool structured() const { return format == Format::kJson || format == Format::kYaml; }
   bool names_only() const { return quiet || format == Format::kName; }

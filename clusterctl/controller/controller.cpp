@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "base/json_fields.h"
 #include "controller/adopt/adoptions.h"
 #include "controller/apply/plans.h"
 #include "controller/audit.h"
+#include "controller/backup/copies.h"
 #include "controller/backup/folder.h"
 #include "controller/cluster_settings.h"
 #include "controller/health/full_looks.h"
@@ -26,6 +26,7 @@
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "controller/state/edit.h"
+#include "controller/state/records.h"
 #include "controller/state/ssh_keys.h"
 #include "controller/state/term.h"
 #include "controller/tokens.h"
@@ -48,18 +49,6 @@ void pause_restored_jobs(const State& restored, Change& change) {
   }
 }
 
-// The records `cluster` and `globals` may be absent only while no other record depends on them.
-Status check_no_record_is_lost(const State& state) {
-  const bool used = !state.fleet->nodes.empty() || !state.jobs.empty() || !state.tokens.empty() ||
-                    !state.revisions.empty();
-  if (used && state.fleet->cluster.id.empty()) return damaged_record("cluster", "it is missing");
-  for (const auto& [number, revision] : state.revisions) {
-    if (state.globals_revision == 0 && !revision->globals.empty())
-      return damaged_record("globals", "it is missing");
-  }
-  return {};
-}
-
 // Commits the start event. The very first start also creates the cluster record.
 Status record_start(Edit& edit) {
   if (edit.state()->fleet->cluster.id.empty()) {
@@ -70,11 +59,17 @@ Status record_start(Edit& edit) {
     edit.change.cluster = cluster;
   }
   raise_term_at_start(edit);
+  // The record of an earlier release gets the field by which a lost role or scope is noticed.
+  const auto state = edit.state();
+  for (const auto& [id, token] : state->tokens) {
+    if (!token.grant.roles.empty()) edit.change.tokens[id] = token;
+  }
   edit.change.add_event("daemon.started", "", "",
                         fmt::format("{} nodes, {} jobs", edit.state()->fleet->nodes.size(),
                                     edit.state()->jobs.size()));
   if (edit.core().settings().restored) {
     pause_restored_jobs(*edit.state(), edit.change);
+    hold_copies_after_restore(edit);
     edit.change.audit.push_back(
         {.who = "daemon",
          .act = "state-restore",

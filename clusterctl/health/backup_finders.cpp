@@ -1,12 +1,14 @@
-// This file finds the backups and copies that are older than the schedule promises.
+// This file finds the backups and copies that are late or have a former key.
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "base/time.h"
+#include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
 #include "health/finders.h"
 #include "plan/backup/backup.h"
+#include "plan/backup/good_backups.h"
 
 namespace clusterctl::health {
 namespace {
@@ -30,13 +32,33 @@ void find_clear_backups(const Facts& facts, Findings& out) {
   }
 }
 
+void find_former_keys(const Facts& facts, Findings& out) {
+  for (const std::string& service : plan::services_with_former_key(facts.fleet, facts.catalog)) {
+    out.push_back({code::kBackupTooOld, nullptr,
+                   fmt::format("the newest backup of {} has a former key", service), "", service});
+    out.back().advice = "make a new one, and keep that key until then";
+  }
+}
+
+Finding failed_copy(const fleet::CopyProgress& copy) {
+  Finding out{code::kBackupNotCopied, nullptr, copy.trouble};
+  out.by_hand = copy.restored || !copy.foreign.empty();
+  if (out.by_hand) out.advice = "make sure that no other controller of this cluster is in use";
+  if (!copy.foreign.empty()) out.command = "clusterctl cluster backups copy --take-over";
+  return out;
+}
+
 }  // namespace
 
 void find_failed_copy(const Facts& facts, Findings& out) {
   const fleet::BackupPolicy& policy = fleet::backups_of(facts.fleet).policy;
   const fleet::CopyProgress& copy = policy.copy;
   if (!policy.controller) return;
-  if (!copy.trouble.empty()) return out.push_back({code::kBackupNotCopied, nullptr, copy.trouble});
+  if (!copy.trouble.empty()) return out.push_back(failed_copy(copy));
+  if (!copy.copied_key.empty() && copy.copied_key != fleet::present_backup_key(facts.fleet)) {
+    return out.push_back({code::kBackupNotCopied, nullptr,
+                          "no backup with the new key has reached " + policy.to.url});
+  }
   const bool leaves = !policy.to.url.empty();
   const Time last = std::max(leaves ? copy.copied.value_or(Time{}) : copy.made, copy.since);
   if (!policy.every || facts.now - last <= fleet::allowed_backup_age(policy)) return;
@@ -50,6 +72,7 @@ void find_failed_copy(const Facts& facts, Findings& out) {
 void find_old_backups(const Facts& facts, Findings& out) {
   const fleet::BackupPolicy& policy = fleet::backups_of(facts.fleet).policy;
   if (!policy.to.url.empty()) find_clear_backups(facts, out);
+  find_former_keys(facts, out);
   if (!policy.every) return;
   const std::chrono::seconds allowed = fleet::allowed_backup_age(policy);
   // A new schedule gets the time for its first backup, unless that has already gone wrong.

@@ -1,10 +1,48 @@
 """Helpers for the tests of copied backups."""
 
+import contextlib
 import pathlib
+import sqlite3
 import subprocess
+
+import pytest
 
 import s3_double
 from harness import Daemon, wait_for
+
+POLICY = ("cluster", "backup-policy")
+COPY = ("cluster", "backups", "copy")
+
+
+@pytest.fixture(name="key")
+def key_file(tmp_path):
+    (tmp_path / "public").write_text(make_key(tmp_path / "key.txt"))
+    return tmp_path / "key.txt"
+
+
+@pytest.fixture(name="s3")
+def s3_server(tmp_path):
+    with s3_double.Server(tmp_path) as server:
+        yield server
+        server.shutdown()
+
+
+@pytest.fixture(name="place")
+def empty_folder(tmp_path):
+    (tmp_path / "place").mkdir()
+    return tmp_path / "place"
+
+
+def recipient(key):
+    return ["--recipient", key.with_name("public").read_text()]
+
+
+def copy_to(daemon, key, *options):
+    """Returns the cluster's folder at that place."""
+    run(daemon, 0, *POLICY, *recipient(key), "--to", *options)
+    copy = settled(daemon)
+    assert copy["trouble"] == ""
+    return copy["folder"]
 
 
 def run(daemon, code, *words):
@@ -34,25 +72,31 @@ def settled(daemon):
     return progress(daemon)
 
 
-def start_backup(daemon):
-    daemon.wait(daemon.submit("backup")["id"], "succeeded")
+def start_backup(daemon, **request):
+    daemon.wait(daemon.submit("backup", **request)["id"], "succeeded")
     return daemon.get("/v1/backups/latest").ok()["id"]
 
 
-def back_up_and_copy(daemon):
+def back_up_and_copy(daemon, **request):
     """Returns the names of the set's two files."""
-    made = start_backup(daemon)
+    made = start_backup(daemon, **request)
     wait_for(lambda: made in progress(daemon)["backups"], "the copy of the backup")
     return [made + ".tar.age", daemon.get("/v1/backups/controller").ok()["file"]]
 
 
 def names(folder):
-    return sorted(path.name for path in folder.iterdir())
+    """Leaves out the indexes of the sets."""
+    return sorted(path.name for path in folder.iterdir() if path.suffix != ".json")
 
 
 def check_of(daemon):
     """Returns the text of `health` if it names the copy, and else an empty one."""
     return " ".join(daemon.cli("health").stdout.split()) if "BackupNotCopied" in daemon.get("/v1/health").body else ""
+
+
+def edit_store(daemon, statement):
+    with contextlib.closing(sqlite3.connect(daemon.state_dir / "clusterctl.db", isolation_level=None)) as store:
+        assert store.execute(statement).rowcount > 0
 
 
 def lose(daemon: Daemon):

@@ -1,8 +1,10 @@
 """A small S3 server on loopback, for the copies of backups.
 
-It checks signatures and digests. It has one bucket in memory, and knows no policies, versions, multipart uploads or limits of time.
+It checks signatures and digests, and demands Content-MD5 as a bucket with Object Lock does.
+It has one bucket in memory, and knows no policies, versions, multipart uploads or limits of time.
 """
 
+import base64
 import hashlib
 import hmac
 import http.server
@@ -37,7 +39,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def refuse(self, status, code):
-        self.answer(status, f"<Error><Code>{code}</Code></Error>".encode())
+        self.answer(status, f"<Error><Code>{code}</Code><Message>the reason</Message><Endpoint>other.example.com</Endpoint></Error>".encode())
 
     def fault_of_signature(self, path, query, body):
         """Builds the canonical request from the parsed one, as Amazon's specification does."""
@@ -74,12 +76,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.server.hanging.set()
             self.close_connection = True
             self.rfile.read()  # It ends when the client gives up.
-        elif fault := self.fault_of_signature(path, query, body) or self.server.refuses.get(self.command):
+        elif fault := self.fault_of_signature(path, query, body) or (key and self.server.refuses.get(self.command)):
             self.refuse(403, fault)
         elif bucket != BUCKET:
             self.refuse(404, "NoSuchBucket")
+        elif self.server.next_answers.get(self.command):
+            self.refuse(*self.server.next_answers[self.command].pop())
+        elif self.command == "PUT" and self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+            self.refuse(400, "InvalidRequest")
         elif self.command == "PUT":
-            objects[key] = body
+            objects[key] = body[::-1] if self.server.garbles else body
             self.answer(200)
         elif self.command == "DELETE":
             objects.pop(key, None)
@@ -98,7 +104,9 @@ class Server(http.server.ThreadingHTTPServer):
     def __init__(self, directory: pathlib.Path):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects: dict[str, bytes] = {}
-        self.refuses: dict[str, str] = {}  # the code of the error, by method
+        self.refuses: dict[str, str] = {}  # the code of the error for objects, by method
+        self.next_answers: dict[str, list[tuple[int, str]]] = {}  # status and code, by method; each is given once
+        self.garbles = False
         self.secret_key, self.region = SECRET_KEY, "us-east-1"
         self.hangs_on, self.hanging = "", threading.Event()  # a pattern for "METHOD KEY"
         self.ca_file, key = directory / "s3.crt", directory / "s3.key"

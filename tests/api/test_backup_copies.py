@@ -12,43 +12,11 @@ import group
 import s3_double
 from callers import holder
 from conftest import add_fleet
-from copying import back_up_and_copy, check_of, lose, make_key, names, progress, run, s3_options, settled, start_backup, trial
+from copying import COPY, POLICY, back_up_and_copy, check_of, copy_to, lose, make_key, names, progress, recipient, run, s3_options, settled, start_backup, trial
+from copying import empty_folder, key_file, s3_server  # pylint: disable=unused-import
 from harness import BINARY, Daemon, wait_for
 
 pytestmark = pytest.mark.skipif(not shutil.which("age"), reason="the program age is not installed")
-POLICY = ("cluster", "backup-policy")
-COPY = ("cluster", "backups", "copy")
-
-
-@pytest.fixture(name="key")
-def key_file(tmp_path):
-    (tmp_path / "public").write_text(make_key(tmp_path / "key.txt"))
-    return tmp_path / "key.txt"
-
-
-@pytest.fixture(name="s3")
-def s3_server(tmp_path):
-    with s3_double.Server(tmp_path) as server:
-        yield server
-        server.shutdown()
-
-
-@pytest.fixture(name="place")
-def empty_folder(tmp_path):
-    (tmp_path / "place").mkdir()
-    return tmp_path / "place"
-
-
-def recipient(key):
-    return ["--recipient", key.with_name("public").read_text()]
-
-
-def copy_to(daemon, key, *options):
-    """Returns the cluster's folder at that place."""
-    run(daemon, 0, *POLICY, *recipient(key), "--to", *options)
-    copy = settled(daemon)
-    assert copy["trouble"] == ""
-    return copy["folder"]
 
 
 def test_controller_and_cluster_come_back_from_s3_alone(cluster, s3, key):
@@ -59,7 +27,7 @@ def test_controller_and_cluster_come_back_from_s3_alone(cluster, s3, key):
     access = [s3.url + "/site/", *s3_options(s3), "--region", "eu-west-1"]
     run(cluster, 0, *POLICY, "--every", "1h", *recipient(key), "--to", *access)
     made, = wait_for(lambda: progress(cluster)["backups"], "the scheduled backup to be copied")
-    assert all(data.startswith(b"age-encryption.org/v1") for data in s3.objects.values() if data)
+    assert all(data.startswith(b"age-encryption.org/v1") for name, data in s3.objects.items() if data and not name.endswith(".json"))
     seen = "".join(cluster.get(path).body for path in ("/v1/backups/policy", "/v1/audit", "/v1/events?since=1", "/v1/globals")) + cluster.log()
     assert s3_double.SECRET_KEY not in seen and "secret key changed" in seen and "backup.copied" in seen
     assert not [path for path in cluster.state_dir.glob("clusterctl.db*") if s3_double.SECRET_KEY.encode() in path.read_bytes()]
@@ -73,7 +41,7 @@ def test_controller_and_cluster_come_back_from_s3_alone(cluster, s3, key):
     assert cluster.get("/v1/backups/latest").ok()["state"] == "ok"
     assert [job["state"] for job in cluster.get("/v1/jobs?kind=backup").ok()["jobs"]] == ["succeeded"]
     (cluster.state_dir / "cluster-backups" / f"{made}.tar.age").unlink()
-    said = run(cluster, 0, "cluster", "recover", "--from-backup", made, "n[1-3]", "--identity", key, "--i-have-powered-it-off", "--yes")
+    said = run(cluster, 0, "cluster", "recover", "--from-backup", "latest", "n[1-3]", "--identity", key, "--i-have-powered-it-off", "--yes")
     assert "is fetched from " + s3.url in said and sorted(cluster.double.members()) == ["n1", "n2", "n3", "w1"]
     assert f"backup {made} belongs to it" in run(cluster, 0, *COPY)
 
@@ -92,6 +60,8 @@ def test_a_place_that_does_not_work_is_refused_and_changes_nothing(daemon, s3, k
             (65, "No such file", [place / "none", "--allow-same-disk"]), (64, "full path", ["here"])]:
         said = run(daemon, code, *POLICY, *recipient(key), "--to", *options)
         assert words in said and "hunter2" not in said
+    assert "create the bucket" in run(daemon, 65, *POLICY, *recipient(key), "--to", s3.url + "x", *good, "--plan")
+    assert "own disk" in run(daemon, 65, *POLICY, *recipient(key), "--to", place, "--plan")
     run(daemon, 0, *POLICY, *recipient(key), "--to", place, "--allow-same-disk", "--plan")
     assert daemon.get("/v1/backups/policy").ok() == before and names(place) == []
     assert "no destination" in run(daemon, 65, *COPY)
@@ -117,6 +87,7 @@ def test_old_copies_expire_and_those_of_others_stay(cluster, key, place, tmp_pat
 
     said = trial(cluster, 64, place, "--identity", key)
     assert "2 clusters" in said and str(ours) in said and str(theirs) in said
+    assert "data: present" in said and "data: none" in said and said.count("newest: ") == 2
     assert kept[2][:26] in trial(cluster, 0, ours, "--identity", key)
     assert run(cluster, 0, "restore", ours, "--list", "-q").split() == [name[:26] for name in (kept[3], kept[1], foreign)]
     assert kept[0][:26] in trial(cluster, 0, ours, "--identity", key, "--backup", kept[1][:12])
@@ -130,7 +101,7 @@ def test_old_copies_expire_and_those_of_others_stay(cluster, key, place, tmp_pat
 def test_a_failed_copy_is_a_health_check_until_its_remedy_has_run(cluster, s3, key):
     start_backup(cluster)
     copy_to(cluster, key, s3.url, *s3_options(s3))
-    assert "is not encrypted, so it is not copied" in cluster.get("/v1/health").body and len(s3.objects) == 1
+    assert "is not encrypted, so it is not copied" in cluster.get("/v1/health").body and len(s3.objects) == 2
     s3.refuses["PUT"] = "QuotaExceeded"
     made = start_backup(cluster)
     said = wait_for(lambda: check_of(cluster), "the check")
@@ -141,7 +112,17 @@ def test_a_failed_copy_is_a_health_check_until_its_remedy_has_run(cluster, s3, k
     assert not check_of(cluster) and progress(cluster)["backups"] == [made] and "BackupTooOld" not in cluster.get("/v1/health").body
     s3.objects.clear()
     cluster.restart()
-    wait_for(lambda: len(s3.objects) == 2, "the lost files to be written again")
+    wait_for(lambda: len(s3.objects) == 3, "the lost files to be written again")
+
+
+def test_a_busy_server_is_asked_again_and_other_answers_are_explained(daemon, s3, key):
+    copy_to(daemon, key, s3.url, *s3_options(s3))
+    s3.next_answers = {"PUT": [(503, "SlowDown"), (500, "InternalError")], "GET": [(503, "SlowDown")]}
+    assert "warning: none of the cluster's data" in run(daemon, 0, *COPY) and not any(s3.next_answers.values())
+    for answers, words in [([(503, "SlowDown")] * 4, "overloaded"), ([(307, "TemporaryRedirect")], "to other.example.com"),
+                           ([(400, "Novel")], "400 Novel: the reason")]:
+        s3.next_answers["PUT"] = answers
+        assert words in run(daemon, 65, *COPY)
 
 
 def test_a_copy_that_is_cut_off_is_finished_by_the_next_daemon(cluster, s3, key):
@@ -227,7 +208,7 @@ def test_a_folder_that_is_full_or_not_mounted_gets_no_file(daemon, key, place):
 
 @pytest.mark.full
 def test_a_server_that_hangs_is_overdue_and_then_a_failure(daemon, s3, key):
-    copy_to(daemon, key, s3.url, *s3_options(s3), "--every", "2s")
+    copy_to(daemon, key, s3.url, *s3_options(s3), "--every", "2s", "--keep", "all")
     s3.hangs_on = "PUT"
     assert "no new backup has reached" in wait_for(lambda: check_of(daemon), "the check")
     wait_for(lambda: "does not answer in time" in progress(daemon)["trouble"], "the failure", 120)
@@ -264,5 +245,5 @@ def test_the_next_leader_finishes_the_copy_and_expires_those_of_the_last(s3, key
         s3.hangs_on = ""
         wait_for(lambda: progress(three)["backups"] == [made], "the next leader's copy", 120)
         own = three.get("/v1/backups/controller").ok()["file"]
-        assert sorted(s3.objects) == sorted(f"{folder}/{name}" for name in (made + ".tar.age", own))
+        wait_for(lambda: set(s3.objects) == {f"{folder}/{name}" for name in (made + ".tar.age", own, own[:26] + ".json")}, "the old copies to go")
         assert made in trial(three.leader(), 0, s3.url, *s3_options(s3), "--identity", key)

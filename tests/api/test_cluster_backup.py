@@ -265,8 +265,8 @@ def test_a_failing_schedule_starts_one_job_and_is_a_health_check(cluster):
     cluster.restart().wait(cluster.submit("verify", nodes=["w1"])["id"])
     assert len(cluster.get("/v1/jobs?kind=backup").ok()["jobs"]) == 1
     cluster.double.orders()
-    policy(cluster, every="1s", keep=2).ok()
-    wait_for(lambda: events(cluster, "backup.removed"), "the third backup to displace the first")
+    policy(cluster, every="1s", keep="all").ok()
+    wait_for(lambda: len(listed(cluster)) > 1, "the second scheduled backup")
     assert policy(cluster, every="off").ok()["next"] is None and not old_backups(cluster)
 
 

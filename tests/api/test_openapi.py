@@ -140,7 +140,7 @@ def tour_of_jobs(daemon):
 
 def tour_of_work(daemon):
     daemon.double.orders(hardware={"w1": {"serial": "OTHER", "uuid": "4c4c4544-0042-4810-8051-b4c04f564d32"}},
-                         verify=["certificate:w1:docker:2030-01-01T00:00:00Z", "warning:w1:docker:disk_space:little space is free"])
+                         verify=["certificate:w1:docker:2030-01-01T00:00:00Z", "snapshot:w1:swarm:9", "warning:w1:docker:disk_space:little space is free"])
     daemon.wait(daemon.submit("verify", nodes=["w1"])["id"], "succeeded")
     assert daemon.node("w1")["status"]["warnings"] and daemon.get("/v1/status").ok()["warnings"]
     daemon.ask("POST", "/v1/nodes/w1/confirm-hardware").ok()
@@ -190,6 +190,8 @@ def tour_of_backups(daemon):
         daemon.get(path).ok()
     assert daemon.get("/v1/backups/latest/archive").status == 200
     daemon.send("POST", "/v1/backups/latest/check", {}).ok()
+    daemon.get("/v1/status").ok()
+    daemon.send("PATCH", "/v1/backups/policy?dry_run=true", {"keep": 1}).ok()
     daemon.send("PATCH", "/v1/backups/policy", {"keep": 5}).ok()
     daemon.send("POST", "/v1/backups/expire", {"keep": 1}).ok()
     daemon.ask("DELETE", "/v1/backups/latest").ok(204)
@@ -199,6 +201,7 @@ def tour_of_backups(daemon):
     daemon.wait(daemon.submit("backup")["id"], "succeeded")
     daemon.send("POST", "/v1/backups/copy", {}).ok()
     wait_for(lambda: not daemon.get("/v1/backups/policy").ok()["copy"]["pending"], "the copy")
+    daemon.send("PATCH", "/v1/backups/policy?dry_run=true", {"keep_copies": 1}).ok()
     daemon.get("/v1/backups/controller").ok()
     daemon.send("POST", "/v1/backups/latest/retrieve", {}).ok()
     assert daemon.get("/v1/backups/controller/archive").status == 200

@@ -103,6 +103,7 @@ def test_a_released_backup_of_the_cluster_is_restored(archive, stopped):
     stopped.start().add("n1", addr="192.0.2.91")
     stopped.double.orders(down=["m1"])
     stopped.wait(stopped.submit("observe")["id"])
+    assert stopped.get("/v1/backups/latest").ok()["verified"] is False
     stopped.wait(stopped.submit("restore", nodes=["n1"], from_backup="latest", powered_off=True)["id"], "succeeded")
     assert [stopped.lifecycle(name) for name in ("m1", "n1", "w1")] == ["Decommissioned", "Allocated", "Allocated"]
 

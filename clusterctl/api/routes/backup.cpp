@@ -1,5 +1,7 @@
 // These routes list, check, fetch, copy, expire and remove the backups of the cluster's data, and
 // keep their policy. A job of the kind `backup` makes one.
+#include "plan/backup/backup.h"
+
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -12,9 +14,11 @@
 #include "base/time.h"
 #include "controller/audit.h"
 #include "controller/backup/copies.h"
+#include "controller/backup/copy_check.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/policy_change.h"
 #include "controller/backup/upkeep.h"
+#include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
 #include "http/body.h"
 #include "http/paging.h"
@@ -125,8 +129,10 @@ Result<Response> answer_backup_retrieval(controller::Core& core, const Request& 
 Result<Response> answer_backup_check(controller::Core& core, const Request& r) {
   const auto body = http::json_body(r, true);
   if (!body) return fail(body.error());
-  if (auto ok = check_keys(*body, {"identity", "passphrase"}, "the request"); !ok)
+  if (auto ok = check_keys(*body, {"identity", "passphrase", "copy"}, "the request"); !ok)
     return fail(ok.error());
+  const auto reads_copy = get_bool(*body, "copy", true);
+  if (!reads_copy) return fail(reads_copy.error());
   Json keys = Json::object();
   for (const auto& [field, variable] : {std::pair{"identity", fleet::kBackupIdentity},
                                         std::pair{"passphrase", fleet::kBackupPassphrase}}) {
@@ -136,8 +142,17 @@ Result<Response> answer_backup_check(controller::Core& core, const Request& r) {
   }
   const auto checked = controller::check_backup(core, r.param("b"), keys, caller_of(r));
   if (!checked) return fail(checked.error());
-  return Response::json({{"backup", fleet::backup_view(checked->backup)},
-                         {"content_checked", checked->content_checked}});
+  const auto snapshot = core.fleet();
+  Json out{
+      {"backup", fleet::backup_view(checked->backup)},
+      {"content_checked", checked->content_checked},
+      {"former_key", fleet::has_former_key(checked->backup, fleet::present_backup_key(*snapshot),
+                                           fleet::backups_of(*snapshot).policy)}};
+  if (*reads_copy) {
+    const controller::CheckedCopy copy = controller::check_copy(core, checked->backup.id);
+    out["copy"] = {{"state", copy.state}, {"problem", copy.problem}, {"set", copy.set}};
+  }
+  return Response::json(out);
 }
 
 Result<Response> answer_backup_expiry(controller::Core& core, const Request& r) {
@@ -172,8 +187,13 @@ Result<Response> show_backup_policy(controller::Core& core, const Request&) {
 }
 
 Result<Response> answer_copy_request(controller::Core& core, const Request& r) {
-  if (auto ok = check_empty_object(r); !ok) return fail(ok.error());
-  if (auto ok = controller::ask_for_copy(core, caller_of(r)); !ok) return fail(ok.error());
+  const auto body = http::json_body(r, true);
+  if (!body) return fail(body.error());
+  if (auto ok = check_keys(*body, {"take_over"}, "the request"); !ok) return fail(ok.error());
+  const auto take_over = get_bool(*body, "take_over");
+  if (!take_over) return fail(take_over.error());
+  if (auto ok = controller::ask_for_copy(core, *take_over, caller_of(r)); !ok)
+    return fail(ok.error());
   return show_backup_policy(core, r);
 }
 
@@ -184,7 +204,15 @@ Result<Response> answer_policy_change(controller::Core& core, const Request& r) 
   if (!dry_run) return fail(dry_run.error());
   const auto policy = controller::change_backup_policy(core, *body, *dry_run, caller_of(r));
   if (!policy) return fail(policy.error());
-  return Response::json(fleet::backup_policy_view(*policy, core.fleet()->globals));
+  const auto snapshot = core.fleet();
+  Json out = fleet::backup_policy_view(*policy, snapshot->globals);
+  if (*dry_run) {
+    const plan::Request none;
+    const auto services = plan::services_with_data(plan::Context(*snapshot, core.catalog(), none));
+    const auto expiring = fleet::foresee_expiry(*snapshot, *policy, services, core.clock().now());
+    out["deletes"] = {{"backups", expiring.backups}, {"sets", expiring.sets}};
+  }
+  return Response::json(out);
 }
 
 }  // namespace

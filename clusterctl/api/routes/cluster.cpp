@@ -12,6 +12,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/problem.h"
+#include "plan/backup/good_backups.h"
 
 namespace clusterctl::api {
 namespace {
@@ -32,6 +33,8 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
     problem["remedies"] = Json::array();
     out["problems"].push_back(std::move(problem));
   }
+  if (fields.wants("backup"))
+    out["backup"] = plan::backup_status_view(*c.core().fleet(), c.core().catalog());
   if (fields.wants("health")) out["health"] = controller::health_view(*c.health().assess());
   return fields.apply(std::move(out));
 }

@@ -62,7 +62,10 @@ class StatusCommand final : public Command {
  private:
   Result<std::string> shown(Session& session) const {
     if (!session.structured()) {
-      const auto status = session.get("/v1/status", {{"fields", kStatusFields}});
+      auto status = session.get("/v1/status", {{"fields", std::string(kStatusFields) + ",backup"}});
+      // An earlier release refuses a field that it does not know.
+      if (!status && status.error().message.ends_with("\"backup\""))
+        status = session.get("/v1/status", {{"fields", kStatusFields}});
       if (status && field(*status, "health").is_object())
         return status_text(session.view_width() > 0 ? for_terminal(*status) : *status,
                            screen(session), session.color);

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "cli/cells.h"
 #include "cli/text.h"
 #include "cli/views/fleet_health.h"
 #include "cli/views/health_view.h"
@@ -141,6 +142,15 @@ std::string oldest_observation(const Json& services, Time now) {
   return ago(oldest, now);
 }
 
+std::string good_backup_text(const Json& backup, Time now) {
+  std::string problem = text(backup, "problem");
+  if (field(backup, "time").is_null()) return problem;
+  const std::string read = relative_time(field(backup, "read_back"), now);
+  const std::string more = read.empty() ? problem : "its copy was read back " + read;
+  return fmt::format("made and verified {}{}{}", relative_time(field(backup, "time"), now),
+                     more.empty() ? "" : "; ", more);
+}
+
 }  // namespace
 
 StatusRow status_row(const Json& row, Time now, int width, bool color) {
@@ -209,6 +219,8 @@ Lines status_overview(const Json& status, Time now, int width) {
   Lines out = wrap_text("Nodes:    ", lifecycle_counts(field(status, "nodes")), margins);
   append_lines(out,
                wrap_text("VIP:      ", address_holders(field(status, "vip"), health), margins));
+  if (const Json& backup = field(status, "backup"); backup.is_object())
+    append_lines(out, wrap_text("Backup:   ", good_backup_text(backup, now), margins));
   const std::string age = health.is_known() ? facts_age(field(status, "health"))
                                             : oldest_observation(field(status, "services"), now);
   append_lines(out, wrap_text("Observed: ", age, margins));

@@ -6,6 +6,7 @@
 
 #include "backup/cluster_archive.h"
 #include "backup/new_paths.h"
+#include "backup/set_index.h"
 #include "base/digest.h"
 #include "controller/backup/folder.h"
 
@@ -27,12 +28,14 @@ tl::unexpected<Error> local_files_failed(const Error& why) {
               "check the disk of the state directory");
 }
 
-Status write_and_delete_test_file(backup::Destination& there, const fleet::BackupPolicy& policy,
-                                  const fs::path& file, const std::string& sha256) {
+Status write_and_delete_test_file(const Core& core, backup::Destination& there,
+                                  const fleet::BackupPolicy& policy) {
+  const std::string text = "clusterctl wrote this file to test the destination of its backups.\n";
   const std::string name = policy.to.folder + "/" + kTestFile;
   if (auto ok = there.make_folder(policy.to.folder); !ok) return ok;
-  if (auto ok = there.put(name, file, sha256); !ok) return ok;
+  if (auto ok = put_text(core, there, name, text); !ok) return ok;
   const auto listing = there.list(policy.to.folder);
+  const auto content = there.read(name);
   Status removed = there.remove(name);
   if (!listing) return fail(listing.error());
   if (!listing->files.contains(kTestFile)) {
@@ -40,6 +43,7 @@ Status write_and_delete_test_file(backup::Destination& there, const fleet::Backu
         fmt::format("{} does not list a file that was just written", policy.to.url),
         "name the bucket in the URL's path, and not in its host");
   }
+  if (!content) return fail(content.error());
   if (removed || policy.keep_copies.value_or(policy.keep) == 0) return {};
   removed.error().hint += "; with --keep-copies all, nothing needs to be deleted";
   return removed;
@@ -56,13 +60,43 @@ Status download_backup(const Core& core, const State& state, const fleet::Backup
   if (!scratch) return local_files_failed(scratch.error());
   const fs::path file = *scratch / wanted.file;
   if (auto ok = (*there)->get(to.folder + "/" + wanted.file, file); !ok) return ok;
-  if (backup::sha256_of_file(file) != wanted.sha256) {
+  if (!wanted.sha256.empty() && backup::sha256_of_file(file) != wanted.sha256) {
     return fail(Code::kConflict, "backup_damaged",
                 fmt::format("the copy of backup {} at {} is damaged", wanted.id, to.url),
                 "use another backup");
   }
   if (::rename(file.c_str(), backup_path(core, wanted).c_str()) == 0) return {};
   return local_files_failed(errno_error("write", backup_path(core, wanted)));
+}
+
+// No record has its digest, so it is unchecked until a key opens it.
+Result<fleet::Backup> import_backup(Core& core, const std::string& ref, Error unknown,
+                                    const Caller& caller) {
+  const auto state = core.state();
+  const fleet::BackupDestination& to = fleet::backups_of(*state->fleet).policy.to;
+  if (to.url.empty() || unknown.code != Code::kNotFound) return fail(std::move(unknown));
+  const auto there =
+      backup::open_destination(destination_settings(core, to, destination_secret(*state)));
+  const auto listing = there ? (*there)->list(to.folder) : fail(there.error());
+  if (!listing) return fail(listing.error());
+  fleet::Backups stored;
+  for (const std::string& id : backup::ids_in(*listing, backup::kClusterEnding)) {
+    fleet::Backup& one = stored.all[id];
+    one.id = id;
+    one.file = backup::cluster_file_of(id);
+    one.bytes = listing->files.at(one.file);
+  }
+  const auto wanted = fleet::find_backup(stored, ref);
+  if (!wanted) return fail(wanted.error());
+  // `latest` may be a backup whose file is lost. Its record has the digest.
+  if (fleet::backups_of(*state->fleet).all.contains((*wanted)->id))
+    return retrieve_backup(core, (*wanted)->id, caller);
+  if (auto ok = download_backup(core, *state, **wanted); !ok) return fail(ok.error());
+  Edit edit(core, caller);
+  const auto snapshot = scan_backups(edit);
+  const auto found = fleet::find_backup(fleet::backups_of(*snapshot), (*wanted)->file);
+  if (!found) return fail(found.error());
+  return **found;
 }
 
 }  // namespace
@@ -92,20 +126,49 @@ Status try_destination(const Core& core, const fleet::BackupPolicy& policy,
                        const std::string& secret) {
   const auto there = backup::open_destination(destination_settings(core, policy.to, secret));
   if (!there) return fail(there.error());
-  const std::string text = "clusterctl wrote this file to test the destination of its backups.\n";
+  return write_and_delete_test_file(core, **there, policy);
+}
+
+Status put_text(const Core& core, backup::Destination& there, const std::string& name,
+                const std::string& text) {
   backup::NewPaths paths;
   const auto scratch = scratch_for_copies(core, paths);
-  const Status made =
-      scratch ? create_file(*scratch / kTestFile, text, 0600) : fail(scratch.error());
+  const Status made = scratch ? create_file(*scratch / "text", text, 0600) : fail(scratch.error());
   if (!made) return local_files_failed(made.error());
-  return write_and_delete_test_file(**there, policy, *scratch / kTestFile, sha256_hex(text));
+  return there.put(name, *scratch / "text", sha256_hex(text));
+}
+
+std::string describe_bad_copy(const std::string& file, const fleet::BackupDestination& to) {
+  return fmt::format("the copy of {} at {} is damaged or missing", file, to.url);
+}
+
+Status update_copy_progress(Core& core, const fleet::BackupDestination& to,
+                            const ProgressChange& change) {
+  Edit edit(core, Caller::daemon("backups"));
+  const fleet::BackupPolicy before = fleet::backups_of(*edit.fleet()).policy;
+  if (!before.controller || before.to != to)
+    return fail(Code::kConflict, "busy", "the policy for backups has changed");
+  fleet::BackupPolicy after = before;
+  change(after.copy, edit.change);
+  if (after == before && edit.change.events.empty()) return {};
+  edit.change.backup_policy = std::move(after);
+  return edit.commit();
+}
+
+void hold_copies_after_restore(Edit& edit) {
+  fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
+  if (policy.to.url.empty() && policy.copy.writer.empty()) return;
+  policy.copy.writer.clear();
+  policy.copy.take_over = false;
+  policy.copy.restored = !policy.to.url.empty();
+  edit.change.backup_policy = std::move(policy);
 }
 
 fs::path controller_backup_path(const Core& core, const std::string& id) {
-  return core.settings().backups_dir / "controller" / (id + std::string(backup::kControllerEnding));
+  return core.settings().backups_dir / "controller" / backup::controller_file_of(id);
 }
 
-Status ask_for_copy(Core& core, const Caller& caller) {
+Status ask_for_copy(Core& core, bool take_over, const Caller& caller) {
   Edit edit(core, caller);
   fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
   if (!policy.controller) {
@@ -113,6 +176,8 @@ Status ask_for_copy(Core& core, const Caller& caller) {
                 "set one with `clusterctl cluster backup-policy --to PLACE`");
   }
   ++policy.copy.asked;
+  policy.copy.restored = false;
+  policy.copy.take_over = take_over;
   edit.change.backup_policy = std::move(policy);
   return edit.commit();
 }
@@ -121,7 +186,7 @@ Result<fleet::Backup> retrieve_backup(Core& core, const std::string& ref, const 
   if (core.settings().trial) return fail(Edit(core, caller).commit().error());  // It is refused.
   const auto snapshot = scan_backups(core);
   const auto found = fleet::find_backup(fleet::backups_of(*snapshot), ref);
-  if (!found) return fail(found.error());
+  if (!found) return import_backup(core, ref, found.error(), caller);
   fleet::Backup wanted = **found;
   if (fleet::backups_of(*snapshot).policy.to.url.empty() || wanted.copied || !wanted.encrypted) {
     return fail(Code::kConflict, "no_destination",

@@ -5,35 +5,27 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
 
 #include "backup/cluster_archive.h"
 #include "backup/save_process.h"
+#include "base/ids.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "controller/backup/copies.h"
+#include "controller/backup/copy_folder.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/opening.h"
 #include "controller/backup/upkeep.h"
+#include "fleet/backup/keys.h"
 #include "fleet/backup/sets.h"
+#include "plan/backup/good_backups.h"
 
 namespace clusterctl::controller {
 namespace {
 
-// The record must stay small. A set that it has forgotten stays at the destination.
-constexpr size_t kMostRememberedSets = 2100;
-
-std::string controller_file_of(const std::string& id) {
-  return id + std::string(backup::kControllerEnding);
-}
-
-std::string cluster_file_of(const std::string& id) {
-  return id + std::string(backup::kClusterEnding);
-}
-
 std::vector<std::string> files_of_set(const fleet::BackupSet& set) {
-  std::vector<std::string> out{controller_file_of(set.id)};
-  for (const std::string& id : set.cluster_backups) out.push_back(cluster_file_of(id));
+  std::vector<std::string> out{backup::controller_file_of(set.id), backup::index_file_of(set.id)};
+  for (const std::string& id : set.cluster_backups) out.push_back(backup::cluster_file_of(id));
   return out;
 }
 
@@ -47,49 +39,37 @@ backup::ClusterArchive archive_of(const fleet::Backup& saved) {
 class CopyRound {
  public:
   CopyRound(Core& core, const ControllerPaths& paths, const fleet::BackupPolicy& policy,
-            backup::Destination* there, const std::stop_token& stop)
+            CopyFolder* there, const std::stop_token& stop)
       : core_(core), paths_(paths), policy_(policy), there_(there), stop_(stop) {}
 
-  bool run() {
+  bool run(bool reads) {
     scan_backups(core_);
     const Status reached = policy_.to.url.empty() ? Status() : look();
     // A backup host may fetch the controller's backup, so it is made even if the destination fails.
     Status done = save_controller();
     if (done) done = reached;
-    if (done && there_) done = deliver();
+    if (done && there_) done = deliver(reads);
+    if (done) done = check_one_key();
+    if (done && there_) done = expire(true);
     return !stop_.stop_requested() && finish(done) && done;
   }
 
  private:
   fleet::CopyProgress progress() const { return fleet::backups_of(*core_.fleet()).policy.copy; }
 
-  // Stores the progress of this round. It refuses if the destination has changed meanwhile.
-  Status update(const std::function<void(fleet::CopyProgress&, Change&)>& change) const {
-    Edit edit(core_, Caller::daemon("backups"));
-    const fleet::BackupPolicy before = fleet::backups_of(*edit.fleet()).policy;
-    if (!before.controller || before.to != policy_.to)
-      return fail(Code::kConflict, "busy", "the policy for backups has changed");
-    fleet::BackupPolicy after = before;
-    change(after.copy, edit.change);
-    if (after == before) return {};
-    edit.change.backup_policy = std::move(after);
-    return edit.commit();
+  Status update(const ProgressChange& change) const {
+    return update_copy_progress(core_, policy_.to, change);
   }
 
-  // Lists the destination, and brings the records into line with it.
-  Status look() {
+  // Lists the destination, brings the records into line with it, and says if it may be written.
+  Status look() const {
     if (!there_) return backup::destination_failed("the destination is not valid", "set it again");
-    auto listing = there_->list(policy_.to.folder);
-    if (!listing) return fail(listing.error());
-    files_ = std::move(listing->files);
-    return update([&](fleet::CopyProgress& copy, Change&) {
-      for (fleet::BackupSet& set : copy.written) {
-        set.copied = files_.contains(controller_file_of(set.id));
-        std::erase_if(set.cluster_backups, [&](const std::string& id) {
-          return set.copied && !files_.contains(cluster_file_of(id));
-        });
-      }
+    if (auto ok = there_->list(progress()); !ok) return ok;
+    Status stored = update([&](fleet::CopyProgress& copy, Change&) {
+      if (copy.writer.empty()) copy.writer = random_base32(12);
+      there_->update(copy);
     });
+    return stored ? check_may_write(fleet::backups_of(*core_.fleet()).policy) : stored;
   }
 
   Result<backup::SaveRequest> request_for(const fleet::BackupSet& set, const State& state) const {
@@ -120,15 +100,18 @@ class CopyRound {
     // A restore takes the set with the highest id, even if the clock was set back.
     if (!before.newest.id.empty()) core_.ids().keep_above(before.newest.id);
     if (!before.written.empty()) core_.ids().keep_above(before.written.back().id);
-    const fleet::BackupSet set{core_.ids().ulid(), fleet::cluster_backups_for_set(*state->fleet)};
+    if (there_ && before.take_over && !there_->sets().empty())
+      core_.ids().keep_above(there_->sets().front());
+    fleet::BackupSet set{core_.ids().ulid(), fleet::cluster_backups_for_set(*state->fleet)};
+    fleet::complete_set(set, fleet::backups_of(*state->fleet));
     const auto request = request_for(set, *state);
     if (!request) return fail(request.error());
     remove_local_files();
-    Status done = check_backup_space(core_, 2 * before.bytes);
+    Status done = check_backup_space(core_, 3 * before.bytes);
     // The backup then holds its own entry, so a restored controller deletes it in its turn.
     if (done && there_) done = remember(set);
     if (done) done = backup::save_in_child(paths_.program, *request, stop_);
-    if (done) done = store_newest(set, *request);
+    if (done) done = store_newest(set, *request, fleet::present_backup_key(*state->fleet));
     remove_local_files();
     if (done) return done;
     (void)forget({set.id});
@@ -136,7 +119,8 @@ class CopyRound {
     return done;
   }
 
-  Status store_newest(const fleet::BackupSet& set, const backup::SaveRequest& request) const {
+  Status store_newest(const fleet::BackupSet& set, const backup::SaveRequest& request,
+                      const std::string& key) const {
     const auto digest = backup::sha256_of_file(request.archive);
     if (!digest) return fail(digest.error());
     return update([&](fleet::CopyProgress& copy, Change&) {
@@ -144,7 +128,8 @@ class CopyRound {
       copy.newest = set;
       copy.made = request.now;
       copy.bytes = fs::file_size(request.archive, ec);
-      copy.sha256 = *digest;
+      copy.sha256 = copy.newest.sha256[set.id] = *digest;
+      copy.key = key;
     });
   }
 
@@ -171,48 +156,112 @@ class CopyRound {
     });
   }
 
-  Status deliver() {
+  Status deliver(bool reads) {
     const fleet::CopyProgress copy = progress();
-    (void)expire(false);  // It makes room if the operator has lowered the number of copies.
-    const auto snapshot = core_.fleet();
-    const fleet::Backups& backups = fleet::backups_of(*snapshot);
-    std::map<std::string, uint64_t> sizes{{controller_file_of(copy.newest.id), copy.bytes}};
-    for (const std::string& id : copy.newest.cluster_backups) {
-      const auto saved = fleet::find_backup(backups, id);
-      if (!saved) return fail(saved.error());
-      sizes[(*saved)->file] = (*saved)->bytes;
-      if (auto ok = put_cluster_backup(**saved); !ok) return ok;
+    const std::vector<SetFile> files = archives_of_set(core_, copy.newest);
+    const auto has = [&](const SetFile& file) { return has_full_size(file); };
+    if (!reads && fleet::was_read_back(copy, copy.newest.id) && std::ranges::all_of(files, has))
+      return {};
+    for (const fleet::BackupSet& set : copy.written) {
+      for (const std::string& file : files_of_set(set)) (void)there_->remove(file, false);
     }
-    const fs::path own = controller_backup_path(core_, copy.newest.id);
-    Status done = has(own.filename(), copy.bytes) ? Status() : put(own, copy.sha256);
-    if (done) done = look();
-    if (!done) return done;
-    for (const auto& [file, bytes] : sizes) {
-      if (has(file, bytes)) continue;
+    make_room(copy);
+    for (const SetFile& file : files) {
+      Status done =
+          file.id == copy.newest.id ? there_->put_index(copy.newest, copy.writer) : Status();
+      if (done) done = deliver_file(file);
+      if (!done) return done;
+    }
+    if (auto ok = look(); !ok) return ok;
+    if (!unread_) return unread_;
+    if (const auto late = std::ranges::find_if_not(files, has); late != files.end()) {
       return backup::destination_failed(
-          fmt::format("{} has not arrived at {}", file, policy_.to.url), "check the destination");
+          fmt::format("{} has not arrived at {}", late->name, policy_.to.url),
+          "check the destination");
     }
     if (auto ok = note_copied(); !ok) return ok;
-    return expire(true);
+    return put_missing_indexes();
   }
 
-  bool has(const std::string& file, uint64_t bytes) const {
-    const auto found = files_.find(file);
-    return found != files_.end() && found->second == bytes;
+  bool has_full_size(const SetFile& file) const {
+    const auto snapshot = core_.fleet();
+    const fleet::Backups& backups = fleet::backups_of(*snapshot);
+    const uint64_t bytes =
+        backups.all.contains(file.id) ? backups.all.at(file.id).bytes : backups.policy.copy.bytes;
+    const auto found = there_->files().find(file.name);
+    return found != there_->files().end() && found->second == bytes;
   }
 
-  Status put(const fs::path& file, const std::string& sha256) const {
-    return there_->put(policy_.to.folder + "/" + file.filename().string(), file, sha256);
+  // Reads a copy and stores the verdict.
+  Result<bool> read_back(const SetFile& file) const {
+    auto intact = there_->is_intact(file);
+    if (!intact) return intact;
+    const Status stored = update([&](fleet::CopyProgress& copy, Change& change) {
+      const std::vector<fleet::BackupSet> before = copy.written;
+      fleet::note_state_of_copy(copy, file.id, *intact);
+      if (!*intact && copy.written != before)
+        change.add_event("backup.damaged", "", "", describe_bad_copy(file.name, policy_.to));
+    });
+    if (!stored) return fail(stored.error());
+    return intact;
   }
 
-  Status put_cluster_backup(const fleet::Backup& saved) const {
-    if (has(saved.file, saved.bytes)) return {};
-    const auto digest = check_backup_file(core_, saved);
-    if (digest) return put(backup_path(core_, saved), *digest);
-    // Once the damage is on record, the next set has an older backup.
-    (void)check_backup(core_, saved.id, Json::object(), Caller::daemon("backups"));
-    return fail(digest.error());
+  // A destination that cannot be read still gets its files, but the round fails.
+  Status deliver_file(const SetFile& file) {
+    auto intact = read_back(file);
+    const bool asked = policy_.copy.asked != policy_.copy.answered;
+    if (!intact.value_or(has_full_size(file) && !asked)) {
+      if (!is_intact_here(file)) {
+        // Once the damage is on record, the next set has an older backup.
+        (void)check_backup(core_, file.id, Json::object(), Caller::daemon("backups"));
+        if (!intact) return fail(intact.error());
+        return backup::destination_failed(
+            fmt::format("{} is intact neither here nor at {}", file.name, policy_.to.url),
+            "make a new backup with `clusterctl cluster backup`");
+      }
+      if (auto ok = there_->put(file); !ok) return ok;
+      intact = read_back(file);
+    }
+    if (!intact) unread_ = fail(intact.error());
+    if (intact.value_or(true)) return {};
+    // A restore must not take a set that is known to be damaged.
+    if (file.id == progress().newest.id && keep() > 0) (void)there_->remove(file.name, true);
+    return backup::destination_failed(
+        fmt::format("{} returns {} with other content than was written", policy_.to.url, file.name),
+        "check its disks, or choose another destination");
   }
+
+  // The operator may have lowered the number of copies because the destination is full. Sets go
+  // before the new one has arrived only if the newest that is there proves intact.
+  void make_room(const fleet::CopyProgress& copy) const {
+    if (fleet::expired_sets(copy.written, keep()).empty() || !check_one_key()) return;
+    const auto last = std::find_if(copy.written.rbegin(), copy.written.rend(),
+                                   [](const fleet::BackupSet& set) { return set.copied; });
+    const auto is_intact = [&](const SetFile& file) {
+      return !file.sha256.empty() && read_back(file).value_or(false);
+    };
+    if (std::ranges::all_of(archives_of_set(core_, *last), is_intact)) (void)expire(false);
+  }
+
+  // Earlier releases wrote none.
+  Status put_missing_indexes() const {
+    const fleet::CopyProgress copy = progress();
+    for (const fleet::BackupSet& set : copy.written) {
+      if (!set.copied || there_->files().contains(backup::index_file_of(set.id))) continue;
+      if (auto ok = there_->put_index(set, copy.writer); !ok) return ok;
+    }
+    return {};
+  }
+
+  Status check_one_key() const {
+    const auto services = plan::services_with_former_key(*core_.fleet(), core_.catalog());
+    if (services.empty()) return {};
+    return fail(Code::kConflict, "backup_key_wrong",
+                fmt::format("the newest backup of {} has a former key", join(services, ", ")),
+                "make a new one with `clusterctl cluster backup`");
+  }
+
+  int keep() const { return policy_.keep_copies.value_or(policy_.keep); }
 
   Status note_copied() const {
     return update([&](fleet::CopyProgress& copy, Change& change) {
@@ -226,6 +275,8 @@ class CopyRound {
       }
       copy.newest.copied = true;
       copy.copied = copy.made;
+      copy.read_back = core_.clock().now();
+      copy.copied_key = copy.key;
       std::ranges::replace_if(
           copy.written, [&](const fleet::BackupSet& set) { return set.id == copy.newest.id; },
           copy.newest);
@@ -233,10 +284,9 @@ class CopyRound {
   }
 
   // With `unfinished`, the sets that have never arrived go too.
-  Status expire(bool unfinished) {
+  Status expire(bool unfinished) const {
     const fleet::CopyProgress copy = progress();
-    const int keep = policy_.keep_copies.value_or(policy_.keep);
-    std::set<std::string> gone = fleet::expired_sets(copy.written, keep), needed;
+    std::set<std::string> gone = fleet::expired_sets(copy.written, keep()), needed;
     std::vector<std::string> known;
     for (const fleet::BackupSet& set : copy.written) {
       if (unfinished && !set.copied) gone.insert(set.id);
@@ -246,25 +296,21 @@ class CopyRound {
       }
     }
     for (const std::string& file : files_of_set(copy.newest)) needed.insert(file);
+    // A set without a record or an index may need any of the cluster's backups that is older.
+    std::string unknown;
+    for (const std::string& id : there_->sets()) {
+      if (std::ranges::count(copy.written, id, &fleet::BackupSet::id) == 0)
+        unknown = std::max(unknown, id);
+    }
+    for (const fleet::BackupSet& set : copy.written) {
+      for (const std::string& id : set.cluster_backups) {
+        if (id < unknown) needed.insert(backup::cluster_file_of(id));
+      }
+    }
     for (const std::string& file : known) {
-      const bool whole = keep > 0 && !needed.contains(file);
-      if (auto ok = remove(file, whole); !ok) return ok;
+      if (auto ok = there_->remove(file, keep() > 0 && !needed.contains(file)); !ok) return ok;
     }
     return forget(gone);
-  }
-
-  // Removes what a killed copy of this file has left, and with `whole` the file itself.
-  Status remove(const std::string& file, bool whole) {
-    const std::string partial = file + std::string(backup::kPartialMark);
-    for (auto it = files_.lower_bound(file); it != files_.end() && it->first.starts_with(file);) {
-      if (!it->first.starts_with(partial) && !(whole && it->first == file)) {
-        ++it;
-        continue;
-      }
-      if (auto ok = there_->remove(policy_.to.folder + "/" + it->first); !ok) return ok;
-      it = files_.erase(it);
-    }
-    return {};
   }
 
   Status finish(const Status& done) const {
@@ -274,22 +320,25 @@ class CopyRound {
       if (copy.trouble.empty() && !done) change.add_event("backup.failed", "", "", trouble);
       copy.trouble = trouble;
       copy.answered = policy_.copy.asked;
+      if (copy.answered == copy.asked) copy.take_over = false;
     });
   }
 
   Core& core_;
   const ControllerPaths& paths_;
   const fleet::BackupPolicy& policy_;  // as it was when the round began
-  backup::Destination* const there_;
+  CopyFolder* const there_;
   const std::stop_token& stop_;
-  std::map<std::string, uint64_t> files_;  // what the cluster's folder at the destination holds
+  Status unread_;  // why a copy could not be read back
 };
 
 }  // namespace
 
 bool copy_backups(Core& core, const ControllerPaths& paths, const fleet::BackupPolicy& policy,
-                  backup::Destination* there, const std::stop_token& stop) {
-  return CopyRound(core, paths, policy, there, stop).run();
+                  backup::Destination* there, bool reads, const std::stop_token& stop) {
+  if (!there) return CopyRound(core, paths, policy, nullptr, stop).run(reads);
+  CopyFolder folder(core, *there, policy.to);
+  return CopyRound(core, paths, policy, &folder, stop).run(reads);
 }
 
 }  // namespace clusterctl::controller

@@ -10,8 +10,9 @@
 namespace clusterctl::controller {
 
 // Stores the outcome in the policy's progress, and returns false if a step has failed. `there` is
-// the destination of `policy`, or null.
+// the destination of `policy`, or null. A new set is always read back, and with `reads` an old
+// one too.
 bool copy_backups(Core& core, const ControllerPaths& paths, const fleet::BackupPolicy& policy,
-                  backup::Destination* there, const std::stop_token& stop);
+                  backup::Destination* there, bool reads, const std::stop_token& stop);
 
 }  // namespace clusterctl::controller

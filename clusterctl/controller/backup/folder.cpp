@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/names.h"
 #include "base/strings.h"
+#include "fleet/backup/keys.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -158,9 +159,13 @@ std::shared_ptr<const fleet::Snapshot> scan_backups(Edit& edit) {
   const auto before = edit.state();
   if (edit.core().settings().backups_dir.empty()) return before->fleet;
   const fleet::Backups& known = fleet::backups_of(*before->fleet);
+  const std::string key = fleet::present_backup_key(*before->fleet);
   for (const auto& [id, backup] : known.all) {
-    if (auto now = rescanned_backup(edit.core(), backup); now != backup)
-      edit.change.backups[id] = std::move(now);
+    auto now = rescanned_backup(edit.core(), backup);
+    // Earlier releases did not note the key. Assuming the present one shows the next change.
+    if (now && now->encrypted && !now->copied && now->key.empty())
+      now->key = key.empty() ? fleet::kOtherKey : key;
+    if (now != backup) edit.change.backups[id] = std::move(now);
   }
   add_copied_backups(edit, known);
   if (edit.change.backups.empty()) return before->fleet;

@@ -13,6 +13,8 @@
 #include "controller/backup/folder.h"
 #include "controller/backup/opening.h"
 #include "controller/backup/upkeep.h"
+#include "fleet/backup/keys.h"
+#include "fleet/backup/policy.h"
 #include "job/hooks/backup.h"
 #include "plan/backup/restore_hosted.h"
 #include "plan/kinds.h"
@@ -146,6 +148,11 @@ class BackupPacker {
     backup::AgeLock lock{fleet::backups_of(*state->fleet).policy.recipients, ""};
     if (lock.recipients.empty()) lock.passphrase = keys->passphrase;
     backup.encrypted = !lock.empty();
+    const auto stored = backup_keys(*state, Json::object());
+    const bool of_policy =
+        !lock.recipients.empty() || (stored && stored->passphrase == lock.passphrase);
+    if (backup.encrypted)
+      backup.key = of_policy ? fleet::present_backup_key(*state->fleet) : fleet::kOtherKey;
     backup.file = backup.id + (backup.encrypted ? ".tar.age" : ".tar");
     const fs::path made = work_ / "packed" / backup.file;
     Status done = make_empty_folder(made.parent_path());
@@ -171,8 +178,10 @@ class BackupPacker {
                           fleet::describe_backup(backup) + " is made, without volumes");
     if (backup.cause == fleet::BackupCause::kSchedule) {
       fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
-      policy.succeeded = job_.created;
       policy.tries = 0;
+      // The backup for a new key does not move the schedule.
+      if (job_.created >= fleet::next_backup_time(policy).value_or(Time::max()))
+        policy.succeeded = job_.created;
       if (job_.request.services.empty()) policy.trouble.clear();
       edit.change.backup_policy = std::move(policy);
     }

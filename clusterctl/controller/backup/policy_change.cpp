@@ -7,6 +7,7 @@
 
 #include "backup/age.h"
 #include "controller/backup/copies.h"
+#include "controller/backup/copy_folder.h"
 #include "controller/state/permission.h"
 #include "fleet/backup/policy.h"
 #include "fleet/backup/sets.h"
@@ -54,6 +55,7 @@ void restart_copies(const fleet::BackupPolicy& before, bool asks, Time now,
                     fleet::BackupPolicy& after) {
   if (after.to.url != before.to.url || after.controller != before.controller) {
     after.copy = {};
+    after.copy.writer = before.copy.writer;
     after.copy.asked = after.copy.answered = before.copy.asked;
     if (after.controller) after.copy.since = now;
     asks = true;
@@ -90,14 +92,33 @@ Result<WantedPolicy> wanted_policy(const Core& core, const State& state, const J
   return WantedPolicy{std::move(*policy), std::move(*secret)};
 }
 
+// Returns the policy with the sets that the daemon will find at its destination.
+Result<fleet::BackupPolicy> with_sets_there(const Core& core, const WantedPolicy& wanted) {
+  fleet::BackupPolicy policy = wanted.policy;
+  const auto there = backup::open_destination(destination_settings(core, policy.to, wanted.secret));
+  if (!there) return fail(there.error());
+  if (!backup::is_destination_url(policy.to.url)) {
+    const auto top = (*there)->list("");
+    if (!top) return fail(top.error());
+    if (!top->folders.contains(policy.to.folder)) return policy;
+  }
+  CopyFolder folder(core, **there, policy.to);
+  if (auto ok = folder.list(policy.copy); !ok) return fail(ok.error());
+  folder.update(policy.copy);
+  if (auto ok = check_may_write(policy); !ok) policy.copy.trouble = ok.error().line();
+  return policy;
+}
+
 }  // namespace
 
 Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
                                                  const Caller& caller) {
   auto wanted = wanted_policy(core, *core.state(), patch, caller);
   if (!wanted) return fail(wanted.error());
-  if (dry_run) return wanted->policy;
-  if (sets_destination(patch) && !wanted->policy.to.url.empty() && !core.settings().trial) {
+  const bool tries =
+      sets_destination(patch) && !wanted->policy.to.url.empty() && !core.settings().trial;
+  if (dry_run) return tries ? with_sets_there(core, *wanted) : wanted->policy;
+  if (tries) {
     if (auto ok = try_destination(core, wanted->policy, wanted->secret); !ok)
       return fail(ok.error());
   }

@@ -7,8 +7,8 @@
 
 namespace clusterctl::controller {
 
-// Returns the policy after the change. A destination that the patch sets is tried first, unless it
-// is a dry run.
+// Returns the policy after the change. A destination that the patch sets is tried first. A dry run
+// only lists it.
 Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
                                                  const Caller& caller);
 

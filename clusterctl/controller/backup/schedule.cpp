@@ -9,6 +9,7 @@
 #include "controller/jobs/job_queue.h"
 #include "fleet/backup/policy.h"
 #include "plan/backup/backup.h"
+#include "plan/backup/good_backups.h"
 #include "plan/kinds.h"
 #include "plan/rules/shut_down.h"
 
@@ -16,12 +17,6 @@ namespace clusterctl::controller {
 namespace {
 
 constexpr std::chrono::seconds kBackupScanInterval{30};
-
-bool backup_is_under_way(const State& state) {
-  return std::ranges::any_of(state.jobs, [](const auto& entry) {
-    return !job::is_final(entry.second->state) && plan::kind_of(entry.second->kind).only_saves;
-  });
-}
 
 // Narrows the request to the services that can be backed up now, and returns why others cannot.
 std::string leave_out_refused(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -45,12 +40,24 @@ std::string leave_out_refused(const fleet::Snapshot& snapshot, const catalog::Ca
   return join(reasons, "; ");
 }
 
-// Returns false if no job was queued.
+bool is_backup_due(const fleet::BackupPolicy& policy, Time now) {
+  return now >= fleet::next_backup_time(policy).value_or(Time::max());
+}
+
+// Returns true if a backup of these services, or of all, would replace one with a former key.
+bool renews_key(Edit& edit, const std::vector<std::string>& services = {}) {
+  return std::ranges::any_of(
+      plan::services_with_former_key(*edit.fleet(), edit.core().catalog()),
+      [&](const std::string& name) { return services.empty() || contains(services, name); });
+}
+
+// Returns false if no job was queued. One that only a new key calls for causes no outage.
 bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
+  const bool due = is_backup_due(policy, edit.now());
   const auto snapshot = edit.fleet();
   plan::Request request;
   request.kind = plan::kind_name::kBackup;
-  request.allow_outage = fleet::schedule_allows_outage(policy, edit.now());
+  request.allow_outage = due && fleet::schedule_allows_outage(policy, edit.now());
   const std::string skipped = leave_out_refused(*snapshot, edit.core().catalog(), request);
   if (!skipped.empty() && skipped != policy.trouble) {
     policy.trouble = skipped;
@@ -58,7 +65,7 @@ bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
     edit.change.add_event("backup.skipped", "", "", skipped);
   }
   const auto plan = plan::make_plan(*snapshot, edit.core().catalog(), request);
-  if (!plan) {
+  if (!plan || !(due || renews_key(edit, request.services))) {
     if (edit.change.backup_policy) (void)edit.commit();  // The next round tries again.
     return false;
   }
@@ -73,20 +80,27 @@ bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
 
 }  // namespace
 
+bool backup_is_under_way(const State& state) {
+  return std::ranges::any_of(state.jobs, [](const auto& entry) {
+    return !job::is_final(entry.second->state) && plan::kind_of(entry.second->kind).only_saves;
+  });
+}
+
 void BackupSchedule::queue_due_job(Edit& edit) {
   Memory& memory = memory_.get(edit);
   const fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
-  if (!policy.every) return;
+  if (!policy.every && !policy.controller) return;
   const Time now = edit.now();
-  const auto pause = std::min(kBackupScanInterval, *policy.every);
+  const auto pause = std::min(kBackupScanInterval, policy.every.value_or(kBackupScanInterval));
   // The clock may have been set back.
   const auto is_recent = [&](Time time) { return time <= now && now - time < pause; };
   if (!is_recent(memory.scanned)) {
     memory.scanned = now;
     scan_backups(edit);
   }
-  if (now < fleet::next_backup_time(policy) || edit.fleet()->isolated_since ||
-      plan::is_shut_down(*edit.fleet()) ||
+  const bool wanted =
+      is_backup_due(policy, now) || (now >= fleet::earliest_retry(policy) && renews_key(edit));
+  if (!wanted || edit.fleet()->isolated_since || plan::is_shut_down(*edit.fleet()) ||
       (is_recent(memory.refused) && policy == memory.refused_policy) ||
       backup_is_under_way(*edit.state()) || queue_scheduled_backup(edit, policy))
     return;

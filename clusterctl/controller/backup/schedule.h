@@ -1,5 +1,5 @@
-// The schedule starts the backups that the policy makes due, and notices changes of their files.
-// The scheduler's thread calls it.
+// The schedule starts the backups that the policy or a new key makes due.
+// It also notices changes of their files. The scheduler's thread calls it.
 #pragma once
 
 #include "base/clock.h"
@@ -7,6 +7,8 @@
 #include "fleet/backup/backups.h"
 
 namespace clusterctl::controller {
+
+bool backup_is_under_way(const State& state);
 
 class BackupSchedule {
  public:

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <set>
 
 #include "controller/backup/folder.h"
 #include "controller/backup/opening.h"
@@ -91,6 +93,23 @@ Result<CheckedBackup> check_backup(Core& core, const std::string& ref, const Jso
   return CheckedBackup{backup, read.value_or(false)};
 }
 
+void check_newest_backups(Core& core) {
+  const auto snapshot = scan_backups(core);
+  std::set<std::string> covered;
+  const auto is_covered = [&](const auto& entry) { return covered.contains(entry.first); };
+  for (const fleet::Backup* backup : fleet::backups_of(*snapshot).newest_first()) {
+    if (!backup->usable() || backup->copied || backup->cause == fleet::BackupCause::kRecovery ||
+        std::ranges::all_of(backup->services, is_covered))
+      continue;
+    if (backup->state != fleet::BackupState::kOk || !check_backup_file(core, *backup)) {
+      const auto checked =
+          check_backup(core, backup->id, Json::object(), Caller::daemon("backups"));
+      if (!checked || checked->backup.state != fleet::BackupState::kOk) continue;
+    }
+    for (const auto& [service, saved] : backup->services) covered.insert(service);
+  }
+}
+
 Status remove_backup(Core& core, const std::string& ref, const Caller& caller) {
   Edit edit(core, caller);
   const auto snapshot = scan_backups(edit);
@@ -106,6 +125,9 @@ Status remove_backup(Core& core, const std::string& ref, const Caller& caller) {
 
 Result<std::vector<std::string>> expire_backups(Core& core, std::optional<int> keep, bool dry_run,
                                                 const Caller& caller) {
+  // A file may have decayed without a new time, and must not displace a good one.
+  if (!dry_run && keep.value_or(fleet::backups_of(*core.fleet()).policy.keep) > 0)
+    check_newest_backups(core);
   Edit edit(core, caller);
   const auto snapshot = scan_backups(edit);
   const fleet::Backups& backups = fleet::backups_of(*snapshot);

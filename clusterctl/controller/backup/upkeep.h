@@ -21,6 +21,9 @@ struct CheckedBackup {
 Result<CheckedBackup> check_backup(Core& core, const std::string& ref, const Json& keys,
                                    const Caller& caller);
 
+// Compares the files with their digests, from the newest on, until each service has a good one.
+void check_newest_backups(Core& core);
+
 Status remove_backup(Core& core, const std::string& ref, const Caller& caller);
 
 // Returns the ids of the removed backups. Without `keep`, the policy's number holds.

@@ -316,6 +316,17 @@ Result<Stored> read_records(const std::vector<store::Record>& records, fleet::Ow
   return std::move(r.out);
 }
 
+Status check_no_record_is_lost(const State& state) {
+  const bool used = !state.fleet->nodes.empty() || !state.jobs.empty() || !state.tokens.empty() ||
+                    !state.revisions.empty();
+  if (used && state.fleet->cluster.id.empty()) return damaged_record("cluster", "it is missing");
+  for (const auto& [number, revision] : state.revisions) {
+    if (state.globals_revision == 0 && !revision->globals.empty())
+      return damaged_record("globals", "it is missing");
+  }
+  return {};
+}
+
 void put_records(const State& before, const Change& change, Batch& batch) {
   const auto record = [](const auto& value) { return encode_record(value); };
   for (const auto& [id, node] : change.nodes) batch.put("nodes/" + id, fleet::to_store(node));

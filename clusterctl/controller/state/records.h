@@ -21,6 +21,9 @@ struct Stored {
 // `own_host` is copied into the snapshot and is not stored.
 Result<Stored> read_records(const std::vector<store::Record>& records, fleet::OwnHost own_host);
 
+// The records `cluster` and `globals` may be absent only while no other record depends on them.
+Status check_no_record_is_lost(const State& state);
+
 // Adds the change's records, except history, revision and events, which the writer numbers.
 void put_records(const State& before, const Change& change, Batch& batch);
 

@@ -23,7 +23,16 @@ Result<const Backup*> latest_backup(const Backups& backups) {
               "`clusterctl cluster backups` lists them, and names the folder for your own copies");
 }
 
+bool is_own_backup_of(const Snapshot& snapshot, const Backup& backup, const std::string& service) {
+  return backup.cluster_id == snapshot.cluster.id && backup.cause != BackupCause::kRecovery &&
+         backup.services.contains(service);
+}
+
 }  // namespace
+
+bool Backup::verified() const {
+  return std::ranges::any_of(services, [](const auto& entry) { return entry.second.verified(); });
+}
 
 std::vector<const Backup*> Backups::newest_first() const {
   std::vector<const Backup*> out;
@@ -99,8 +108,16 @@ Status check_backup_key(const Snapshot& snapshot, const Backup& backup, const Js
 
 const Backup* newest_backup_of(const Snapshot& snapshot, const std::string& service) {
   for (const Backup* backup : backups_of(snapshot).newest_first()) {
-    if (backup->usable() && backup->cluster_id == snapshot.cluster.id &&
-        backup->cause != BackupCause::kRecovery && backup->services.contains(service))
+    if (backup->usable() && is_own_backup_of(snapshot, *backup, service)) return backup;
+  }
+  return nullptr;
+}
+
+const Backup* newest_good_backup_of(const Snapshot& snapshot, const std::string& service,
+                                    bool verified) {
+  for (const Backup* backup : backups_of(snapshot).newest_first()) {
+    if (backup->state == BackupState::kOk && is_own_backup_of(snapshot, *backup, service) &&
+        (!verified || backup->services.at(service).verified()))
       return backup;
   }
   return nullptr;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,11 +38,17 @@ enum class BackupState {
 std::string_view backup_word(BackupCause cause);
 std::string_view backup_word(BackupState state);
 
+// A door reports under this name how many objects it has decoded and found in the live cluster.
+inline constexpr const char* kVerifiedFact = "verified";
+
 // The part of a backup that holds the data of one service.
 struct SavedService {
   std::string version;
   std::string node;             // the name of the member that gave the data
   Json facts = Json::object();  // what else the service's door has reported, unless that is long
+  bool verified() const {
+    return facts.contains(kVerifiedFact) && facts[kVerifiedFact].is_object();
+  }
   bool operator==(const SavedService&) const = default;
 };
 
@@ -61,12 +68,15 @@ struct Backup {
   std::string sha256;    // of the file; empty until a copied one has been checked
   int64_t modified = 0;  // the file's time in nanoseconds, by which a change is noticed
   bool encrypted = false;
+  std::string key;      // names the key that it is encrypted with (keys.h)
   bool copied = false;  // Somebody has put it into the folder, so it never expires.
   BackupState state = BackupState::kOk;
   std::string problem;  // why it is damaged
   std::optional<Time> checked;
 
   bool usable() const { return state == BackupState::kOk || state == BackupState::kUnchecked; }
+  // Returns true if the data of a service in it was decoded and compared with the live cluster.
+  bool verified() const;
   bool operator==(const Backup&) const = default;
 };
 
@@ -84,7 +94,12 @@ inline constexpr const char* kDestinationSecret = "backup.secret-key";
 struct BackupSet {
   std::string id;
   std::vector<std::string> cluster_backups;  // their ids, the newest first
-  bool copied = false;                       // All its files have been seen at the destination.
+  bool copied = false;                       // The controller's file is at the destination.
+
+  // The sets of earlier releases may lack these.
+  std::map<std::string, std::string> services = {};  // the id of each one's backup
+  std::map<std::string, std::string> sha256 = {};    // by the id of the set or of a backup
+  std::set<std::string> damaged = {};                // the ids whose copies differ or are gone
   bool operator==(const BackupSet&) const = default;
 };
 
@@ -94,14 +109,22 @@ struct CopyProgress {
   Time made{};
   uint64_t bytes = 0;
   std::string sha256;
+  std::string key;
 
-  // A set is listed before its first file is written, and nothing else is ever deleted at the
-  // destination. The oldest comes first.
+  // A set is listed before its first file is written, or when its index is found at the
+  // destination. Nothing else is ever deleted there. The oldest comes first.
   std::vector<BackupSet> written;
   Time since{};                     // when the destination or the controller's backup was asked for
   std::optional<Time> copied;       // when the last set that has reached the destination was made
   int64_t asked = 0, answered = 0;  // These count the requests for a new set.
   std::string trouble;
+  std::optional<Time> read_back;  // when the newest set was last read there and found whole
+  std::string copied_key;         // the key of that set
+
+  std::string writer;      // marks this controller's sets; a restored one gets another
+  bool restored = false;   // It may be a drill, so nothing is written until a copy is asked for.
+  std::string foreign;     // the id of the newest set there, if another controller has written it
+  bool take_over = false;  // The next round writes in spite of that set.
   bool operator==(const CopyProgress&) const = default;
 };
 
@@ -150,6 +173,11 @@ Status check_backup_key(const Snapshot& snapshot, const Backup& backup, const Js
 
 // Returns the newest usable backup of this cluster that holds the service, or null.
 const Backup* newest_backup_of(const Snapshot& snapshot, const std::string& service);
+
+// Works like newest_backup_of, but takes only one whose file is as it was written. With `verified`,
+// the service's data must have been compared with the live cluster too.
+const Backup* newest_good_backup_of(const Snapshot& snapshot, const std::string& service,
+                                    bool verified);
 
 // The manifest of an archive holds the members of Backup up to `job`.
 Json backup_manifest(const Backup& backup);

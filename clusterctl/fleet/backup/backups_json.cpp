@@ -82,11 +82,15 @@ void convert(JsonFields& f, Backup& backup) {
   f.required("state", backup.state);
   f.required("problem", backup.problem);
   f.required("checked", backup.checked);
-  if (f.is_record()) f.required("modified", backup.modified);
+  if (!f.is_record()) return;
+  f.required("modified", backup.modified);
+  f.unless_empty("key", backup.key);
 }
 
 Json backup_view(const Backup& backup) {
-  return encode_view(backup);
+  Json out = encode_view(backup);
+  out["verified"] = backup.verified();
+  return out;
 }
 
 Json backup_manifest(const Backup& backup) {
@@ -115,6 +119,8 @@ Result<Backup> backup_from_manifest(const Json& manifest) {
   for (auto& [name, saved] : out.services) {
     if (!is_word(name)) return bad_manifest("its manifest has a bad service");
     for (std::string* text : {&saved.version, &saved.node}) shorten_backup_text(*text);
+    if (dump_json(saved.facts).size() > kMaxSavedFactBytes && saved.verified())
+      saved.facts = {{kVerifiedFact, saved.facts[kVerifiedFact]}};
     if (dump_json(saved.facts).size() > kMaxSavedFactBytes) saved.facts = Json::object();
   }
   if (dump_json(out.members).size() > kMaxSavedMemberBytes) out.members = Json::array();
@@ -125,6 +131,9 @@ static void convert(JsonFields& f, BackupSet& set) {
   f.required("id", set.id);
   f.required("cluster_backups", set.cluster_backups);
   f.required("copied", set.copied);
+  f.unless_empty("services", set.services);
+  f.unless_empty("sha256", set.sha256);
+  f.unless_empty("damaged", set.damaged);
 }
 
 static void convert(JsonFields& f, CopyProgress& copy) {
@@ -138,6 +147,13 @@ static void convert(JsonFields& f, CopyProgress& copy) {
   f.required("asked", copy.asked);
   f.required("answered", copy.answered);
   f.required("trouble", copy.trouble);
+  f.unless_empty("key", copy.key);
+  f.unless_empty("read_back", copy.read_back);
+  f.unless_empty("copied_key", copy.copied_key);
+  f.unless_empty("writer", copy.writer);
+  f.unless_empty("restored", copy.restored);
+  f.unless_empty("foreign", copy.foreign);
+  f.unless_empty("take_over", copy.take_over);
 }
 
 static void convert(JsonFields& f, BackupDestination& to) {

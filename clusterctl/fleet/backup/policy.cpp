@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <set>
 
 #include "base/time.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr int kKeptByASchedule = 7, kMostKeptBackups = 1000;
 constexpr size_t kMostBackupRecipients = 20;
+constexpr std::chrono::minutes kShortBackupInterval{15}, kShortestReach{60};
 
 tl::unexpected<Error> bad_policy(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
@@ -95,6 +97,54 @@ Status check_whole_policy(const BackupPolicy& policy) {
   return {};
 }
 
+// Returns how far back the kept backups and their copies reach, or nullopt if all stay.
+std::optional<std::chrono::seconds> reach_of(const BackupPolicy& policy) {
+  const int copies = policy.to.url.empty() ? 0 : policy.keep_copies.value_or(policy.keep);
+  const int fewest =
+      policy.keep > 0 && copies > 0 ? std::min(policy.keep, copies) : std::max(policy.keep, copies);
+  if (!policy.every || fewest == 0) return std::nullopt;
+  return *policy.every * fewest;
+}
+
+// A wrong unit would replace all backups before anybody notices. A policy that is so short already
+// may stay so.
+Status check_reach(const BackupPolicy& before, const BackupPolicy& policy) {
+  const auto reach = reach_of(policy), former = reach_of(before);
+  if (!reach || *reach >= kShortestReach || policy.every >= kShortBackupInterval ||
+      (former && *reach >= *former))
+    return {};
+  return bad_policy(
+      fmt::format("that schedule would delete each backup after {}", format_duration(*reach)),
+      "give a longer interval such as 6h or 1d, or keep enough backups for an hour");
+}
+
+// Says which backups stay. It must get them in order, the newest first.
+class KeptBackups {
+ public:
+  explicit KeptBackups(int keep) : keep_(keep) {}
+
+  bool is_full() const { return all_ >= keep_; }
+
+  bool keeps(const Backup& backup) {
+    bool needed = !is_full();
+    for (const auto& [service, saved] : backup.services) {
+      if (usable_[service] < keep_) needed = true;
+      usable_[service] += backup.usable();
+      if (backup.state != BackupState::kOk) continue;
+      if (good_.insert(service).second) needed = true;
+      if (saved.verified() && verified_.insert(service).second) needed = true;
+    }
+    all_ += backup.usable();
+    return needed;
+  }
+
+ private:
+  const int keep_;
+  int all_ = 0;
+  std::map<std::string, int> usable_;
+  std::set<std::string> good_, verified_;
+};
+
 // Returns the latest moment up to `time` at which the clock showed `at`.
 Time last_time_of_day(Time time, std::chrono::minutes at) {
   return std::chrono::floor<std::chrono::days>(time - at) + at;
@@ -123,6 +173,7 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
     policy.recipients = problems.take(get_strings(patch, "recipients"));
   patch_copies(policy, patch, problems);
   if (problems.empty()) problems.take(check_whole_policy(policy));
+  if (problems.empty()) problems.take(check_reach(before, policy));
   if (!problems.empty()) return problems.refuse("the policy is not changed");
   if (policy.every && !before.every) policy.since = now;
   if (policy.at != before.at || !policy.every) {
@@ -134,6 +185,13 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
   return policy;
 }
 
+Time earliest_retry(const BackupPolicy& policy) {
+  if (policy.tries == 0 || !policy.tried) return {};
+  const std::chrono::seconds wait =
+      std::chrono::minutes(10) * (1 << std::min(policy.tries - 1, 16));
+  return *policy.tried + std::min(wait, policy.every.value_or(std::chrono::days(1)));
+}
+
 std::optional<Time> next_backup_time(const BackupPolicy& policy) {
   if (!policy.every) return std::nullopt;
   Time due = policy.succeeded ? *policy.succeeded + *policy.every : policy.since;
@@ -142,9 +200,7 @@ std::optional<Time> next_backup_time(const BackupPolicy& policy) {
     if (!policy.succeeded) due += std::chrono::days(1);
   }
   if (policy.tries == 0 || !policy.tried) return due;
-  const std::chrono::seconds wait =
-      std::chrono::minutes(10) * (1 << std::min(policy.tries - 1, 16));
-  Time retry = *policy.tried + std::min(wait, *policy.every);
+  Time retry = earliest_retry(policy);
   // The retries must not miss the next night's hour.
   if (policy.at)
     retry = std::min(retry, last_time_of_day(*policy.tried, *policy.at) + std::chrono::days(1));
@@ -164,21 +220,31 @@ std::chrono::seconds allowed_backup_age(const BackupPolicy& policy) {
 std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Time now) {
   std::vector<const Backup*> out;
   if (keep <= 0) return out;
-  int kept = 0;
-  std::set<std::string> covered;
+  KeptBackups kept(keep);
   for (const Backup* backup : backups.newest_first()) {
     if (backup->copied) continue;
-    if (backup->cause == BackupCause::kRecovery) {
-      if (kept >= keep && now - backup->time > kRecoverySaveKept) out.push_back(backup);
-      continue;
-    }
-    bool needed = false;
-    for (const auto& [service, saved] : backup->services) {
-      if (backup->state == BackupState::kOk && covered.insert(service).second) needed = true;
-    }
-    if (kept >= keep && !needed) out.push_back(backup);
-    kept += backup->usable();
+    const bool stays = backup->cause == BackupCause::kRecovery
+                           ? !kept.is_full() || now - backup->time <= kRecoverySaveKept
+                           : kept.keeps(*backup);
+    if (!stays) out.push_back(backup);
   }
+  return out;
+}
+
+Expiring foresee_expiry(const Snapshot& snapshot, const BackupPolicy& policy,
+                        const std::vector<std::string>& services, Time now) {
+  Backups backups = backups_of(snapshot);
+  std::vector<BackupSet> sets = policy.copy.written;
+  sets.push_back({"", cluster_backups_for_set(snapshot), true});
+  complete_set(sets.back(), backups);
+  const std::set<std::string> gone = expired_sets(sets, policy.keep_copies.value_or(policy.keep));
+  Expiring out{{}, {gone.rbegin(), gone.rend()}};
+  Backup& next = backups.all[""];
+  next.time = Time::max();
+  for (const std::string& name : services)
+    next.services[name].facts[kVerifiedFact] = Json::object();
+  for (const Backup* backup : expired_backups(backups, policy.keep, now))
+    out.backups.push_back(backup->id);
   return out;
 }
 

@@ -23,15 +23,26 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
 // waits ten minutes, and twice as long after each further one, but never longer than the interval.
 std::optional<Time> next_backup_time(const BackupPolicy& policy);
 
+// Returns the time before which the daemon repeats no backup that has failed.
+Time earliest_retry(const BackupPolicy& policy);
+
 // With a time of day, an outage is allowed only in the hour that begins then.
 bool schedule_allows_outage(const BackupPolicy& policy, Time now);
 
 // Returns the age from which a backup is too old. The policy must have a schedule.
 std::chrono::seconds allowed_backup_age(const BackupPolicy& policy);
 
-// Returns the backups that go if `keep` usable ones stay. The newest good backup of each service
-// stays too, as do copies from elsewhere and recent saves of a recovery.
+// Returns the backups that go if `keep` usable ones of each service stay. Its newest good one and
+// its newest verified one stay too, as do copies from elsewhere and recent saves of a recovery.
 std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Time now);
+
+// What a policy will delete: backups when the next one is made, and sets when the next is copied.
+struct Expiring {
+  std::vector<std::string> backups, sets;
+};
+// The next backup holds `services`.
+Expiring foresee_expiry(const Snapshot& snapshot, const BackupPolicy& policy,
+                        const std::vector<std::string>& services, Time now);
 
 Json backup_policy_view(const BackupPolicy& policy, const Json& globals);
 

@@ -1,6 +1,6 @@
 // A restore gives up all managers, and starts new ones from a backup:
-// check → engine → [redirect] → load-backup → [scheduler → reinstall] → site → verify, and then
-// on the surviving workers reconnect → site → [repair → site] → verify.
+// [save] → check → engine → [redirect] → load-backup → [scheduler → reinstall] → site → verify,
+// and then on the surviving workers reconnect → site → [repair → site] → verify.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,6 +8,8 @@
 #include "base/strings.h"
 #include "fleet/backup/backups.h"
 #include "fleet/conditions.h"
+#include "fleet/service_causes.h"
+#include "plan/backup/good_backups.h"
 #include "plan/backup/restore_hosted.h"
 #include "plan/backup/restore_rules.h"
 #include "plan/context.h"
@@ -148,7 +150,31 @@ class RestorePlanner {
     plan_.stages.push_back(std::move(stage));
   }
 
+  // The cleanup of a reused manager also deletes the data that is still sound.
+  void add_save(const Node& node) {
+    const auto is_lost = [&](const std::string& name) {
+      const auto seen = node.status.services.find(name);
+      return seen != node.status.services.end() && (seen->second.cause == fleet::cause::kDataLost ||
+                                                    seen->second.cause == fleet::cause::kNotMember);
+    };
+    RunVars vars =
+        context_.run_vars({&node}, nullptr, context_.manager_vars({&node}, request_.vars));
+    for (const std::string& name : context_.services_of(node)) {
+      const catalog::Service* service = catalog_.service(name);
+      if (service && service->quorum_members && !service->needs_tasks && !is_lost(name) &&
+          std::ranges::none_of(service->needs, is_lost))
+        vars.only_services.push_back(name);
+    }
+    if (vars.only_services.empty()) return;
+    plan_.notes.push_back(
+        fmt::format("The present data of {} is {}.", join(vars.only_services, " and "),
+                    request_.skip_backup ? "not saved" : "saved first, as a backup of its own"));
+    vars.own["clusterctl_backup_cold"] = true;
+    if (!request_.skip_backup) add(context_.stage("save", {&node}, std::move(vars)), 0);
+  }
+
   void add_stages() {
+    if (parties_.reused) add_save(*parties_.reused);
     std::optional<Stage> site;
     for (Stage stage : in_.stages) {
       if (cleans(stage) && !needs_cleanup()) continue;
@@ -215,7 +241,10 @@ class RestorePlanner {
       if (!lacks(service)) continue;
       plan_.warnings.push_back(
           {"starts_empty", fmt::format("the backup holds no data of {}, which starts empty", name),
-           "restore a backup that holds it, or create its keys or volumes again afterwards", ""});
+           advise_backup_with(
+               context_, name,
+               "restore a backup that holds it, or create its keys or volumes again afterwards"),
+           ""});
     }
   }
 

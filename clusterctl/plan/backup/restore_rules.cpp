@@ -13,6 +13,7 @@
 #include "fleet/input_checks.h"
 #include "fleet/service_causes.h"
 #include "fleet/words.h"
+#include "plan/backup/good_backups.h"
 #include "plan/backup/recovery.h"
 
 namespace clusterctl::plan {
@@ -154,10 +155,13 @@ void check_backup_fits(const Context& context, const fleet::Backup& backup,
                        fleet::Problems& problems) {
   const std::string scheduler = scheduler_of_restore(context);
   if (!backup.services.empty() && !backup.services.contains(scheduler)) {
-    problems.add(Code::kConflict,
-                 Problem{"backup_incomplete",
-                         fmt::format("backup {} has no data of {}", backup.id, scheduler),
-                         "`clusterctl cluster backups` shows what each backup holds", ""});
+    problems.add(
+        Code::kConflict,
+        Problem{"backup_incomplete",
+                fmt::format("backup {} has no data of {}", backup.id, scheduler),
+                advise_backup_with(context, scheduler,
+                                   "`clusterctl cluster backups` shows what each backup holds"),
+                ""});
   }
   check_backup_is_ours(context, backup, problems);
 }

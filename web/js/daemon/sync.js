@@ -20,7 +20,7 @@ const OVERDUE_MS = 30000; // A daemon that hangs breaks no connection.
 const READINESS_MS = 5000;
 const MOST_NAMES = 50;
 const STATUS_FIELDS = [
-  "services.*.members,services.*.reachable,services.*.tolerates,vip,health,warnings",
+  "services.*.members,services.*.reachable,services.*.tolerates,vip,backup,health,warnings",
   "services.*.list.name,services.*.list.reachable",
   JOB_FIELDS.map(field => `running_jobs.${field}`),
 ];

@@ -10,13 +10,14 @@ import { failure, placeholder, section, sign, table, time } from "./parts.js";
 const STATE_MARKS = { ok: "well", unchecked: "unknown" };
 
 /** @param {Backup} one */
-function backupRow({ id, time: when, cause, services, bytes, encrypted, state: now, problem }) {
+function backupRow(one) {
+  const { id, time: when, cause, services, bytes, encrypted, state: now, problem } = one;
   const away = state.view.policy?.copy.backups.includes(id);
   return [
     [sign(STATE_MARKS[now] ?? "fault"), time(when), h("small", id)],
     [Object.keys(services).join(", "), h("small", problem)],
     dotted(
-      now,
+      now === "ok" && one.verified ? "verified" : now,
       cause,
       `${number(Math.ceil(bytes / 1000))} kB`,
       encrypted && "encrypted",
@@ -39,6 +40,7 @@ function copies({ controller, to, copy }) {
       "p.none",
       `The controller is backed up too. Copies go ${to ? `to ${to}` : "nowhere"}`,
       to && (copy.time ? ["; the last is from ", time(copy.time)] : "; none has arrived"),
+      copy.read_back && [", read back ", time(copy.read_back)],
       ".",
     ),
     copy.trouble && failure(copy.trouble, ""),

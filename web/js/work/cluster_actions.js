@@ -59,6 +59,7 @@ export const CLUSTER_ACTIONS = {
     title: "Copy the backups",
     command: "cluster backups copy",
     method: methods.copyBackups,
+    more: ["take_over"],
   },
   "backup-retrieve": onBackup("Retrieve", "retrieve", methods.retrieveBackup),
   "backup-check": {
@@ -83,7 +84,7 @@ export const CLUSTER_ACTIONS = {
     command: "cluster recover",
     required: ["from_backup", "nodes"],
     fields: ["identity", "passphrase", "powered_off"],
-    more: ["keep_existing", "leave_data"],
+    more: ["keep_existing", "skip_backup", "leave_data"],
     danger: true,
   },
   shutdown: {

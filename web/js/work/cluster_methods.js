@@ -1,5 +1,6 @@
 // The requests for backups and for the adoption of a swarm.
 import { get, request, send } from "../daemon/requests.js";
+import { someNames } from "../text.js";
 import { badInput } from "./fields.js";
 import { follow, job } from "./methods.js";
 
@@ -25,8 +26,12 @@ const onBackup = (effect, act) => ({
 export const checkBackup = onBackup(
   "is compared with its digests",
   async (path, { identity, passphrase }) => {
-    const { backup } = await send("POST", `${path}/check`, { identity, passphrase });
-    if (backup.problem) throw badInput(backup.problem, "make a new backup");
+    const done = await send("POST", `${path}/check`, { identity, passphrase }, "", PATIENT_MS);
+    const problem =
+      done.backup.problem ||
+      (/damaged|unread/.test(done.copy.state) && done.copy.problem) ||
+      (done.former_key && !done.content_checked && "it has a former key");
+    if (problem) throw badInput(problem, "make a new backup");
   },
 );
 
@@ -49,7 +54,13 @@ export const fetchBackup = onBackup("is downloaded. It holds all secrets", async
 /** @type {Method} */
 export const backupPolicy = {
   needsWriter: true,
-  preview: async () => ({ note: "Empty fields stay as they are." }),
+  // A destination is not contacted while its name is being typed.
+  async preview(_, { every, at, keep, keep_copies }) {
+    const body = { every, at, keep, keep_copies };
+    const { deletes } = await send("PATCH", "backups/policy?dry_run=true", body);
+    const ids = someNames([...deletes.backups, ...deletes.sets]) || "nothing";
+    return { note: `Empty fields stay as they are. The next backup and copy delete ${ids}.` };
+  },
   async start(_, values) {
     await send("PATCH", "backups/policy", values, "", PATIENT_MS);
   },
@@ -59,8 +70,8 @@ export const backupPolicy = {
 export const copyBackups = {
   needsWriter: true,
   preview: async () => ({ note: "The controller is backed up anew." }),
-  async start() {
-    await send("POST", "backups/copy");
+  async start(_, values) {
+    await send("POST", "backups/copy", values);
   },
 };
 

@@ -89,6 +89,7 @@ export const FIELDS = {
   region: { label: "Region" },
   keep_copies: { label: "Copies to keep" },
   allow_same_disk: { label: "Allow the controller's own disk", type: "flag" },
+  take_over: { label: "Take over from another controller", type: "flag" },
   skip_backup: { label: "Make no backup first", type: "flag" },
   level: { label: "Remove up to", choices: () => ["membership", "state", "packages", "images"] },
   for: { label: "Expected duration", hint: "2h, 1d" },

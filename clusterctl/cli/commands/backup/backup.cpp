@@ -9,6 +9,7 @@
 #include "backup/contents.h"
 #include "backup/places.h"
 #include "base/strings.h"
+#include "cli/cells.h"
 #include "cli/command.h"
 #include "cli/commands/backup/age_options.h"
 #include "cli/commands/backup/commands.h"
@@ -123,8 +124,11 @@ class BackupCommand final : public Command {
     const auto lock = encryption_.read(session);
     if (!lock) return fail(lock.error());
     const bool encrypted = !lock->empty();
-    const auto saved = backup::save({file, normal_path(config_), normal_path(state_dir_), !no_logs_,
-                                     session.version, session.today(), *lock});
+    backup::SaveRequest request{file,      normal_path(config_), normal_path(state_dir_),
+                                !no_logs_, session.version,      session.today(),
+                                *lock};
+    request.check_records = session.check_records;
+    const auto saved = backup::save(request);
     if (!saved) {
       std::string target = piped ? "standard output" : file;
       if (encrypted || piped) target += " or the store's copy in the state directory";
@@ -183,6 +187,8 @@ class RestoreCommand final : public Command {
             fmt::format("where to write the state; must be empty or not exist; default: {}",
                         backup::kDefaultStateDir));
     o.value("--trial", "DIR", trial_, "restore a read-only copy into this directory instead");
+    o.flag("--allow-damaged", allow_damaged_,
+           "restore a damaged record too, so that you can correct it");
     decryption_.add_to(o);
     source_.add_to(o);
   }
@@ -233,6 +239,7 @@ class RestoreCommand final : public Command {
     auto keys = decryption_.read(session, request.archive);
     if (!keys) return fail(keys.error());
     request.keys = std::move(*keys);
+    if (!allow_damaged_) request.check_records = session.check_records;
     const auto restored = backup::restore(request);
     if (!restored) return with_file_advice(restored.error(), state_dir_ + " and " + config_);
     if (request.trial) warn_if_unguarded(session, normal_path(trial_));
@@ -243,6 +250,7 @@ class RestoreCommand final : public Command {
       if (!backup::AgeReader::open(file, request.keys))
         session.note(fmt::format("warning: {} needs another key", archive.file));
     }
+    source_.warn_of_newer_data(session, *restored);
     show(session, *restored);
     return {};
   }
@@ -282,12 +290,15 @@ class RestoreCommand final : public Command {
     session.line(fmt::format("the configuration is {}{}", config_,
                              restored.paths_changed ? ", with the new paths" : ""));
     for (const backup::ClusterArchive& archive : restored.fetched) {
-      session.line(fmt::format("fetched the cluster's backup {} ({})", id_of(archive),
-                               clean(join(archive.services, ", "))));
+      session.line(fmt::format("fetched the cluster's backup {} ({}), made {}", id_of(archive),
+                               clean(join(archive.services, ", ")),
+                               relative_time(time_of_backup(id_of(archive)), session.today())));
     }
     if (trial_.empty()) {
       if (const std::string missing = missing_ansible(); !missing.empty()) session.note(missing);
       session.line("the old controller must stay off; clusterctl job ls will show unfinished jobs");
+      if (source_.is_open())
+        session.line("no backup is copied until you run: clusterctl cluster backups copy");
       show_recovery(session, restored.fetched);
     } else {
       session.line(fmt::format("its daemon will answer: clusterctl --server unix:{} status",
@@ -297,6 +308,7 @@ class RestoreCommand final : public Command {
   }
 
   std::string file_, config_, state_dir_, trial_;
+  bool allow_damaged_ = false;
   AgeKeyOptions decryption_;
   RestoreSource source_;
 };

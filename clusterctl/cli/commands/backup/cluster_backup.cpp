@@ -62,7 +62,7 @@ class ClusterBackupPolicy final : public Command {
   void options(Options& o) override {
     o.value("--every", "DUR", every_, "the interval, e.g. 6h or 1d; off ends the schedule");
     o.value("--at", "HH:MM", at_, "the time of day in UTC, for an interval of whole days; or off");
-    o.value("--keep", "N", keep_, "how many backups stay when a new one is made; or all");
+    o.value("--keep", "N", keep_, "how many backups of each service stay; or all");
     o.flag("--allow-outage", outage_, "let a scheduled backup cause an outage");
     o.flag("--no-outage", no_outage_, "skip what would cause an outage (the default)");
     o.list("--recipient", "KEY", recipients_,
@@ -74,7 +74,7 @@ class ClusterBackupPolicy final : public Command {
     o.value("--keep-copies", "N", keep_copies_, "how many copies stay, or all; off: as --keep");
     o.flag("--allow-same-disk", same_disk_, "accept a folder on the controller's own disk");
     s3_.add_to(o);
-    o.flag("--plan", plan_, "show the resulting policy without saving it");
+    o.flag("--plan", plan_, "show the policy and what it would delete, and save nothing");
   }
   Result<int> run(Session& session) override {
     if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty()) ||
@@ -154,9 +154,21 @@ class ClusterBackupPolicy final : public Command {
       row("Region:", text(policy, "region"));
       row("Copies:", keeps_all ? "all" : text(policy, "keep_copies"));
       row("Last copy:", last.is_null() ? "none yet" : short_time(last) + " UTC");
+      if (const Json& read = field(copy, "read_back"); !read.is_null())
+        row("Read back:", short_time(read) + " UTC");
     }
     row("Trouble:", text(policy, "trouble"));
     row("Trouble:", text(copy, "trouble"));
+    const Json& deletes = field(policy, "deletes");
+    show_deleted(session, "The next backup deletes these backups:", field(deletes, "backups"));
+    show_deleted(session,
+                 "The next copy deletes these sets at the destination:", field(deletes, "sets"));
+  }
+
+  static void show_deleted(Session& session, std::string_view title, const Json& ids) {
+    if (!ids.empty()) session.line(title);
+    for (const std::string& id : texts(ids))
+      session.line(fmt::format("  {} of {} UTC", id, short_time(time_of_backup(id))));
   }
 
   std::string every_, at_, keep_, to_, keep_copies_;

@@ -38,6 +38,7 @@ Table backup_table(const Json& backups, Time now) {
       services.push_back(clean(name));
     const std::string id = text(backup, "id"), state = text(backup, "state");
     const bool copied = field(backup, "copied") == true;
+    const bool verified = state == "ok" && field(backup, "verified") == true;
     const StateTone tone = state == "ok"          ? StateTone::kGood
                            : state == "unchecked" ? StateTone::kWarning
                                                   : StateTone::kBad;
@@ -45,9 +46,19 @@ Table backup_table(const Json& backups, Time now) {
                      time_cell(field(backup, "time"), now), join(services, ","),
                      backup_size_cell(number(field(backup, "bytes"))),
                      field(backup, "encrypted") == true ? "yes" : "no",
-                     copied ? "copied" : text(backup, "cause"), TableCell(state, state, tone)});
+                     copied ? "copied" : text(backup, "cause"),
+                     TableCell(state, verified ? "verified" : state, tone)});
   }
   return table;
+}
+
+void note_other_copies(Session& session, const Json& backups) {
+  const Json policy = session.get("/v1/backups/policy").value_or(Json());
+  std::vector<std::string> ids = texts(field(field(policy, "copy"), "backups"));
+  for (const Json& backup : backups) std::erase(ids, text(backup, "id"));
+  if (ids.empty()) return;
+  session.note(fmt::format("{} has {} more for retrieve; the newest is {}", text(policy, "to"),
+                           ids.size(), ids.back()));
 }
 
 class ClusterBackups final : public Command {
@@ -55,10 +66,11 @@ class ClusterBackups final : public Command {
   ClusterBackups() : Command("backups", "List, check, fetch, copy and expire backups") {
     details =
         "An ID may be a prefix, or latest. check and fetch take the latest backup by default.\n\n"
-        "check compares the archive with its digests, and exits with 65 if it is damaged. It\n"
-        "also opens an encrypted one if the key is given or stored. expire keeps the newest good\n"
-        "backup of each service, recent saves of a recovery, and archives that you have copied\n"
-        "into the controller's folder. An archive holds all secrets of the cluster.\n\n"
+        "check compares the archive and its copy with their digests, replaces a bad copy, and\n"
+        "exits with 65 if damage remains. It also opens an encrypted archive if the key is given\n"
+        "or stored. expire counts for each service, and keeps its newest good backup, recent\n"
+        "saves of a recovery, and archives that you have copied into the controller's folder. An\n"
+        "archive holds all secrets of the cluster.\n\n"
         "fetch controller takes the controller's newest backup, and into a folder also the\n"
         "cluster's backups that belong to it. copy makes that backup anew, copies both to the\n"
         "policy's destination, and waits. retrieve gets a backup back from there.\n\n"
@@ -80,6 +92,9 @@ class ClusterBackups final : public Command {
         "for fetch: a new file, a folder, or - for standard output; default: the current folder");
     o.value("--identity", "FILE", identity_, "for check: the key file of age");
     o.value("--passphrase-file", "FILE", passphrase_, "for check: a file with the passphrase");
+    o.flag("--no-copy", no_copy_, "for check: do not read the copy at the destination");
+    o.flag("--take-over", take_over_,
+           "for copy: write although another controller has written there last");
     o.number("--keep", "N", keep_, "for expire: how many backups stay; default: as in the policy");
     o.flag("--plan", plan_, "for expire: show what would go without removing it");
     o.flag("-y,--yes", yes_, "for rm: do not ask for confirmation");
@@ -90,14 +105,19 @@ class ClusterBackups final : public Command {
     if (auto ok = check_options(); !ok) return fail(ok.error());
     if (action_ == "ls") return list(session);
     if (action_ == "expire") return expire(session);
-    if (action_ == "copy") return copy_backups_now(session);
+    if (action_ == "copy") return copy_backups_now(session, take_over_);
     if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
     if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
     if (auto ok = to_ == "-" ? check_archive_output(session) : Status(); !ok)
       return fail(ok.error());
     if (ids_.empty()) ids_ = {"latest"};
-    const auto backups =
-        look_up_all(ids_, [&](const std::string& ref) { return session.get(backup_route(ref)); });
+    const auto backups = look_up_all(ids_, [&](const std::string& ref) {
+      auto known = session.get(backup_route(ref));
+      // Only the destination may know it.
+      if (!known && action_ == "retrieve" && known.error().reason == "no_such_backup")
+        known = Json{{"id", ref}};
+      return known;
+    });
     if (!backups) return fail(backups.error());
     if (action_ == "rm") return remove(session, *backups);
     BulkResult results(session);
@@ -123,6 +143,7 @@ class ClusterBackups final : public Command {
     for (const Use& use :
          {Use{!to_.empty(), "--to", "fetch"}, Use{!identity_.empty(), "--identity", "check"},
           Use{!passphrase_.empty(), "--passphrase-file", "check"},
+          Use{no_copy_, "--no-copy", "check"}, Use{take_over_, "--take-over", "copy"},
           Use{keep_.has_value(), "--keep", "expire"}, Use{plan_, "--plan", "expire"}}) {
       if (use.given && action_ != use.action)
         return usage(fmt::format("{} belongs to {}", use.option, use.action));
@@ -146,6 +167,7 @@ class ClusterBackups final : public Command {
       session.terminal.out(session.rendered(backup_table(*backups, session.today())));
       if (const auto page = session.get("/v1/backups", {{"limit", "1"}}))
         session.note("the archives are in " + text(*page, "folder") + " on the controller");
+      note_other_copies(session, *backups);
       if (backups->empty()) session.next("clusterctl cluster backup makes one");
     }
     return kExitOk;
@@ -172,26 +194,10 @@ class ClusterBackups final : public Command {
     auto body = keys();
     if (!body) return fail(body.error());
     const std::string id = text(wanted, "id");
+    if (no_copy_) (*body)["copy"] = false;
     const auto answer = session.call("POST", backup_route(id) + "/check", std::move(*body));
     if (!answer) return fail(answer.error());
-    if (session.structured()) session.data(*answer);
-    const Json& backup = field(*answer, "backup");
-    if (text(backup, "state") == "damaged") {
-      return fail(Code::kRefused, "backup_damaged",
-                  fmt::format("backup {} is damaged: {}", id, text(backup, "problem")),
-                  "copy it again, or make a new one with clusterctl cluster backup");
-    }
-    if (text(backup, "state") != "ok") {
-      return fail(Code::kRefused, "backup_key_missing",
-                  fmt::format("backup {} comes from elsewhere, and no stored key opens it", id),
-                  "give --identity or --passphrase-file");
-    }
-    if (session.structured() || session.quiet) return {};
-    session.line(field(*answer, "content_checked") == true
-                     ? id + " is intact"
-                     : id + " is unchanged, but no stored key opens it; --identity or "
-                            "--passphrase-file checks its content");
-    return {};
+    return report_backup_check(session, *answer);
   }
 
   Status fetch(Session& session, const Json& backup) const {
@@ -266,7 +272,7 @@ class ClusterBackups final : public Command {
   std::string action_, to_, identity_, passphrase_;
   std::vector<std::string> ids_;
   std::optional<int64_t> keep_;
-  bool plan_ = false, yes_ = false;
+  bool plan_ = false, yes_ = false, no_copy_ = false, take_over_ = false;
 };
 
 }  // namespace

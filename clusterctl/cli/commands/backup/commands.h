@@ -15,6 +15,9 @@ std::string after_cluster_backup(Session& session, const Json& job,
 CommandPtr make_cluster_backups();
 CommandPtr make_cluster_backup_policy();
 
+// Returns the time that the id of a backup holds, in RFC 3339.
+std::string time_of_backup(const std::string& id);
+
 // Refuses to write an archive to a terminal, or together with JSON or YAML.
 Status check_archive_output(const Session& session);
 
@@ -26,9 +29,12 @@ Result<std::string> fetch_backup_archive(Session& session, const Json& backup,
 // to it, and keeps the files that it has already. Returns {id, path} for each file.
 Result<Json> fetch_backup_set(Session& session, const Json& backup, const std::string& target);
 
+// Shows the answer to the check of a backup, and fails unless it says that all is well.
+Status report_backup_check(Session& session, const Json& answer);
+
 // Has the daemon back up the controller and copy the backups, and waits for the outcome.
-Result<int> copy_backups_now(Session& session);
-// Has the daemon download a backup from the destination if its own file is missing or damaged.
+Result<int> copy_backups_now(Session& session, bool take_over);
+// Has the daemon download a backup from the destination if it has no good file of it.
 Status retrieve_if_lost(Session& session, const std::string& ref);
 
 }  // namespace clusterctl::cli

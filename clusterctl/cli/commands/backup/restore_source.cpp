@@ -1,12 +1,22 @@
 #include "cli/commands/backup/restore_source.h"
 
+#include <fmt/format.h>
+
+#include "backup/set_index.h"
 #include "base/ids.h"
+#include "base/strings.h"
 #include "base/time.h"
 #include "cli/cells.h"
+#include "cli/commands/backup/commands.h"
 #include "cli/session.h"
 #include "cli/table.h"
+#include "cli/text.h"
 
 namespace clusterctl::cli {
+
+std::string time_of_backup(const std::string& id) {
+  return format_time(ulid_time(id).value_or(Time{}));
+}
 
 void RestoreSource::add_to(Options& options) {
   options.flag("--list", list_, "show the backups at that place, and restore nothing");
@@ -34,15 +44,40 @@ Status RestoreSource::open(Session& session, const std::string& url) {
 }
 
 void RestoreSource::list(Session& session) const {
+  if (session.names_only() && !session.structured()) {
+    for (const std::string& id : stored_.ids) session.line(id);
+    return;
+  }
   Json all = Json::array();
-  Table table({"ID", "MADE"});
+  Table table({"ID", "MADE", "CLUSTER-DATA"});
   for (const std::string& id : stored_.ids) {
-    all.push_back({{"id", id}, {"time", format_time(ulid_time(id).value_or(Time{}))}});
-    table.add_cells({id, time_cell(all.back()["time"], session.today())});
+    const backup::StoredData data = backup::stored_data_of(*there_, stored_, id);
+    all.push_back({{"id", id},
+                   {"time", time_of_backup(id)},
+                   {"cluster_data", data.state},
+                   {"cluster_backups", data.ids}});
+    std::vector<std::string> ages;
+    ages.reserve(data.ids.size());
+    for (const std::string& one : data.ids)
+      ages.push_back(relative_time(time_of_backup(one), session.today()));
+    table.add_cells({id, time_cell(time_of_backup(id), session.today()),
+                     data.state == "present" ? TableCell(join(data.ids, ","), join(ages, ", "))
+                                             : TableCell(data.state)});
   }
   if (session.structured()) return session.data(all);
-  if (!session.names_only()) return session.terminal.out(session.rendered(table));
-  for (const std::string& id : stored_.ids) session.line(id);
+  session.terminal.out(session.rendered(table));
+}
+
+void RestoreSource::warn_of_newer_data(Session& session, const backup::Restored& restored) const {
+  const std::vector<std::string> ids = backup::ids_in(stored_.listing, backup::kClusterEnding);
+  if (ids.empty() || controller_only_) return;
+  for (const backup::ClusterArchive& archive : restored.fetched) {
+    if (archive.file == backup::cluster_file_of(ids.front())) return;
+  }
+  session.note(
+      fmt::format("warning: that place has newer data of the cluster, of {}; once the daemon runs, "
+                  "`clusterctl cluster backups retrieve {}` fetches it",
+                  short_time(time_of_backup(ids.front())), ids.front()));
 }
 
 Status RestoreSource::prepare(backup::RestoreRequest& request) {
@@ -57,7 +92,7 @@ Status RestoreSource::prepare(backup::RestoreRequest& request) {
     return there_->get(stored_.folder + name, file);
   };
   if (!controller_only_) request.fetch = fetch;
-  request.archive = scratch_ / (*id + std::string(backup::kControllerEnding));
+  request.archive = scratch_ / backup::controller_file_of(*id);
   return fetch(request.archive.filename(), request.archive);
 }
 

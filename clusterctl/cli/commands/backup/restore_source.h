@@ -17,6 +17,7 @@ class RestoreSource {
  public:
   void add_to(Options& options);
   bool has_options() const;
+  bool is_open() const { return there_ != nullptr; }
   bool only_lists() const { return list_; }
 
   // Finds the backups at `url`, which is a URL or an absolute path. The other calls need that.
@@ -24,6 +25,8 @@ class RestoreSource {
   void list(Session& session) const;
   // Downloads the controller's backup to a temporary file, and lets `request` fetch the others.
   Status prepare(backup::RestoreRequest& request);
+  // Warns if the place holds a newer backup of the cluster's data than those that were fetched.
+  void warn_of_newer_data(Session& session, const backup::Restored& restored) const;
   // Makes the error name the file at the destination instead of the temporary one.
   void explain(Error& error) const;
 

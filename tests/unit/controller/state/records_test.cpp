@@ -58,7 +58,8 @@ const std::set<std::string> kPlacesAddedLater{"backup_policy/controller",
                                               "globals/revision",
                                               "jobs/j1/control/continuation/resumed_at",
                                               "jobs/j1/nodes/0/comparison/inactive",
-                                              "jobs/j1/nodes/0/comparison/variables"};
+                                              "jobs/j1/nodes/0/comparison/variables",
+                                              "tokens/a1/limited_by"};
 
 ExampleRecords example_records() {
   const auto text = read_file(SOURCE_DIR "/tests/unit/controller/state/records.json");

@@ -83,6 +83,24 @@ TEST(Backups, ExpirySparesTheNewestGoodOneCopiesAndRecentSaves) {
   EXPECT_EQ(expired_ids(backups, 0, now), "");
 }
 
+TEST(Backups, ExpirySparesTheNewestVerifiedOne) {
+  Backups backups;
+  add_backup(backups, "a", "01").services["swarm"].facts[kVerifiedFact] = {{"nodes", 3}};
+  add_backup(backups, "b", "02");
+  add_backup(backups, "c", "03");
+  EXPECT_EQ(expired_ids(backups, 1, in_march("04T00:00")), "b");
+}
+
+TEST(Backups, AStoredShortScheduleMayStayButNotGetShorter) {
+  BackupPolicy stored;
+  stored.every = std::chrono::minutes(1);
+  stored.keep = 7;
+  EXPECT_TRUE(patch_backup_policy(stored, {{"every", "1m"}, {"allow_outage", true}}, {}));
+  EXPECT_FALSE(patch_backup_policy(stored, {{"keep", 3}}, {}));
+  EXPECT_FALSE(patch_backup_policy({}, {{"every", "1m"}}, {}));
+  EXPECT_TRUE(patch_backup_policy({}, {{"every", "1m"}, {"keep", 60}}, {}));
+}
+
 TEST(Backups, ANightlyScheduleRetriesLessAndLessOften) {
   BackupPolicy policy = *patch_backup_policy(
       {}, {{"every", "1d"}, {"at", "02:30"}, {"allow_outage", true}}, in_march("01T12:00"));

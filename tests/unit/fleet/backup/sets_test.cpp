@@ -19,5 +19,18 @@ TEST(BackupSets, BackupsOfTheControllerAloneDisplaceNoneOfTheCluster) {
   EXPECT_THAT(expired_sets(sets, 2), testing::ElementsAre("0", "3"));
 }
 
+TEST(BackupSets, ADamagedSetDisplacesNone) {
+  const std::vector<BackupSet> sets{
+      {"1", {"a"}, true, {}, {}, {"1"}}, {"2", {"b"}, true}, {"3", {"c"}, true, {}, {}, {"c"}}};
+  EXPECT_THAT(expired_sets(sets, 1), testing::ElementsAre("1"));
+}
+
+TEST(BackupSets, ANewSetWithOldDataLeavesTheNewestData) {
+  const std::vector<BackupSet> sets{{"1", {"b"}, true, {{"swarm", "b"}}},
+                                    {"2", {"c"}, true, {{"swarm", "c"}}},
+                                    {"3", {"a"}, true, {{"swarm", "a"}}}};
+  EXPECT_THAT(expired_sets(sets, 1), testing::ElementsAre("1"));
+}
+
 }  // namespace
 }  // namespace clusterctl::fleet
