@@ -6,7 +6,8 @@ namespace clusterctl::plan {
 namespace {
 
 // The address can be steered to a finished manager, while any manager may win an election.
-enum class Duty { kNone, kHoldsAddress, kLeadsService, kLeadsScheduler };
+// Clients notice a second move of the address, but not a second election of etcd.
+enum class Duty { kNone, kLeadsService, kHoldsAddress, kLeadsScheduler };
 
 Duty duty_of(const Context& context, const Node& node) {
   Duty out = Duty::kNone;
@@ -18,7 +19,7 @@ Duty duty_of(const Context& context, const Node& node) {
     if (!member || !member->leader || !member->reachable) continue;
     const catalog::Service* service = context.catalog().service(view.service);
     if (service && service->schedules) return Duty::kLeadsScheduler;
-    out = Duty::kLeadsService;
+    out = std::max(out, Duty::kLeadsService);
   }
   return out;
 }

@@ -165,6 +165,19 @@ TEST_F(MaintenanceTest, RebootGoesThroughMaintenance) {
             "check-boot w1,w2; drain w1,w2; reboot w1,w2; verify w1,w2; restore w1,w2");
 }
 
+TEST_F(MaintenanceTest, TheHolderOfTheAddressIsRebootedAfterTheLeaderOfEtcd) {
+  const Names managers{"m1", "m2", "m3"};
+  for (const std::string& name : managers) {
+    auto& services = fleet_[name].status.services;
+    for (auto& member : services["swarm"].members) member.leader = member.name == "m1";
+    for (auto& member : services["etcd"].members) member.leader = member.name == "m3";
+    services["ucarp"].healthy = true;
+    services["ucarp"].role = name == "m2" ? "holder" : "backup";
+  }
+  EXPECT_THAT(stages(accepted({{"kind", "reboot"}, {"all", true}})),
+              testing::ContainsRegex("reboot m3;.*reboot m2;.*reboot m1;"));
+}
+
 TEST_F(MaintenanceTest, AWholeFleetIsRebootedInTurns) {
   const Json all{{"kind", "reboot"}, {"nodes", {"m1", "m2", "m3", "w1", "w2", "w3", "w4"}}};
   for (const bool force : {false, true}) {
