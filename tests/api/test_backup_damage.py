@@ -80,6 +80,17 @@ def test_the_daemon_finds_and_replaces_a_decayed_copy(cluster, key, place):
     assert "backup.damaged" in cluster.get("/v1/events?since=1&limit=1000").body
 
 
+def test_the_last_copy_of_the_data_stays_when_the_rest_of_its_set_is_lost(cluster, key, place):
+    there = place / copy_to(cluster, key, place, "--allow-same-disk", "--keep", "1")
+    data, own = back_up_and_copy(cluster)
+    (there / own).unlink()
+    (cluster.state_dir / "cluster-backups" / data).unlink()
+    run(cluster, 0, *COPY)
+    run(cluster, 0, *BACKUPS, "retrieve", data[:26])
+    run(cluster, 0, *COPY)
+    assert_restores(cluster, place, key, data[:26])
+
+
 def test_a_decayed_file_displaces_no_good_backup(cluster):
     older, newer = start_backup(cluster), start_backup(cluster)
     flip_bit(cluster.state_dir / f"cluster-backups/{newer}.tar")

@@ -283,13 +283,22 @@ class CopyRound {
     });
   }
 
+  // A set that has lost the controller's file may hold the last copy of the cluster's data.
+  bool has_newer_data(const fleet::BackupSet& set, const fleet::BackupSet& newest) const {
+    return std::ranges::any_of(set.services, [&](const auto& entry) {
+      const auto present = newest.services.find(entry.first);
+      return there_->files().contains(backup::cluster_file_of(entry.second)) &&
+             (present == newest.services.end() || present->second < entry.second);
+    });
+  }
+
   // With `unfinished`, the sets that have never arrived go too.
   Status expire(bool unfinished) const {
     const fleet::CopyProgress copy = progress();
     std::set<std::string> gone = fleet::expired_sets(copy.written, keep()), needed;
     std::vector<std::string> known;
     for (const fleet::BackupSet& set : copy.written) {
-      if (unfinished && !set.copied) gone.insert(set.id);
+      if (unfinished && !set.copied && !has_newer_data(set, copy.newest)) gone.insert(set.id);
       for (const std::string& file : files_of_set(set)) {
         known.push_back(file);
         if (!gone.contains(set.id)) needed.insert(file);
