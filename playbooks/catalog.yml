@@ -53,7 +53,7 @@
 #   formerly       digests of earlier entries (tests/unit/plan/drift/drift_test.cpp): nodes that were made by them have not drifted
 # engine_faults.<code>   known faults of Docker, for plans, health, the choice of a version and the role swarm. A change causes no drift
 #   versions       ranges, each with its first and last faulty version; a short last one includes all that begin with it
-#   mended         the version to upgrade to. A fault without one is only listed in docs/support.md
+#   mended         the first version without it; advice skips those that lose data. Without one, only docs/support.md names the fault
 #   effect, source what follows "Docker VERSION" in a message, and where the fault is reported
 #   only_mixed     true: it only shows between a faulty engine and a sound one
 #   loses_data_from  from a snapshot of so many bytes on, no manager joins a faulty leader, and no manager among several gets such a version

@@ -76,6 +76,12 @@ Result<std::vector<EngineFault>> read_engine_faults(const Json& table) {
     if (!fault) return bad(fleet::shown(code) + ": " + fault.error().message, fault.error().hint);
     out.push_back(std::move(*fault));
   }
+  // No advice may lead from a small fault to a version that loses data.
+  for (EngineFault& fault : out) {
+    for (const EngineFault& worse : out) {
+      if (worse.loses_data_from > 0 && worse.affects(fault.mended)) fault.mended = worse.mended;
+    }
+  }
   return out;
 }
 

@@ -1,4 +1,4 @@
-// What the nodes have last reported about their Docker engines. Pure; any thread.
+// The versions and snapshot sizes that the nodes' engines last reported. Pure; any thread.
 #pragma once
 
 #include <cstdint>

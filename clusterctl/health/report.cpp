@@ -237,7 +237,8 @@ Report assess(const Facts& facts, const Memory& memory) {
   for (Row& row : fold(findings)) {
     row.since = since_of(row, memory, facts.now);
     for (Row& folded : row.folded) folded.since = row.since;
-    (row.check->level == Level::kOk ? out.notes : out.rows).push_back(std::move(row));
+    const bool is_note = row.check->level == Level::kOk && row.level == Level::kOk;
+    (is_note ? out.notes : out.rows).push_back(std::move(row));
   }
   for (const Mute& mute : memory.mutes) {
     const auto is_covered = [&](const Row& row) {

@@ -108,7 +108,7 @@ def warns_of_engine(daemon, kind, **request):
     return "untested_engine" in [warning["code"] for warning in plan["warnings"]]
 
 
-@pytest.mark.parametrize("version, untested", [("20.10.24", False), ("27.5.1", True), ("28.5.2+dfsg1", False)])
+@pytest.mark.parametrize("version, untested", [("20.10.24", False), ("28.1.1", True), ("28.5.2+dfsg1", False)])
 def test_plans_warn_of_an_untested_engine(cluster, version, untested):
     file = cluster.double.directory / "cluster.json"
     machines = json.loads(file.read_text())

@@ -52,6 +52,7 @@ def test_the_only_manager_is_restored_by_one_command_and_a_failure_is_resumed(da
     command = operator.read("DataLost", "later changes are lost", "cure: clusterctl cluster recover --from-backup * m1 --keep-existing")[1]
     operator.take([{"quick": ["left:m1"], "restore": "fail-host:m1:swarm:the disk is full"}, command.removeprefix("clusterctl ")])
     assert "former" not in daemon.node("m1")["status"]
+    assert [list(one["services"]) for one in daemon.get("/v1/backups").ok()["backups"] if one["cause"] == "recovery"] == [["etcd"]]
     command = operator.read("Dirty", "first: remove what made it fail", "then: clusterctl job resume *")[1]
     assert "node commission" not in operator.run("clusterctl health", check=False), "that would found an empty cluster"
     operator.take([{}])

@@ -9,7 +9,8 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-ansible.module_utils.__path__ += [str(path) for path in (TOP / "playbooks/plugins/module_utils", *TOP.glob("roles/*/module_utils"))]
+HELPERS = [TOP / "playbooks/plugins/module_utils", *TOP.glob("roles/*/module_utils")]
+ansible.module_utils.__path__ += map(str, HELPERS)  # pylint: disable=no-member
 
 from ansible.module_utils.etcd_data import protobuf  # noqa: E402
 from ansible.module_utils.swarm_new_member import CA_KEY, ROOT_CA, SavedManager  # noqa: E402

@@ -4,6 +4,8 @@ import collections
 import pathlib
 import re
 
+import yaml
+
 TOP = pathlib.Path(__file__).resolve().parents[2]
 # All other sources are read, so that a new room or file is checked from its first day.
 NOT_READ = ("api/compat/", "backup/", "catalog/", "cli/", "client/", "inventory/", "look/", "monitor/", "run/", "discover/",
@@ -103,7 +105,9 @@ def test_every_code_on_the_page_is_in_the_sources():
     text = "\n".join(path.read_text() for path in sorted((TOP / "clusterctl").rglob("*.[ch]*")))
     # A job passes on the warnings of roles.
     of_role = re.findall(r'(?:"code": |Remark\(|note\(|notice\()"(\w+)"', "\n".join(path.read_text() for path in (TOP / "roles").rglob("*.py")))
-    for word in set(PAGE) - set(of_role):
+    of_engines = {code for code, fault in yaml.safe_load((TOP / "playbooks/catalog.yml").read_text())["engine_faults"].items() if "mended" in fault}
+    assert of_engines <= set(PAGE)
+    for word in set(PAGE) - set(of_role) - of_engines:
         if word in ELSEWHERE:
             assert ELSEWHERE[word][1] in text, word
         else:

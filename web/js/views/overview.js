@@ -41,7 +41,7 @@ function serviceRow(service, fleet) {
           link(filterHref(filterTerm(name, version)), short || "unknown", ` on ${number(n)}`),
         );
   });
-  const newer = service.offered
+  const newer = (service.recommended ? [service.recommended] : service.offered)
     ?.slice(0, 1)
     .find(offer => Object.keys(versions).some(one => shortVersion(one) !== shortVersion(offer)));
   const href = nodesHref(unhealthy.map(node => node.name));

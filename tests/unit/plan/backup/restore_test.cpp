@@ -135,9 +135,13 @@ TEST_F(RestoreTest, TheOnlyManagerIsRestoredOnItsOwnMachineOnceItsDataIsLost) {
   EXPECT_EQ(refused(restore({"m1"})), Codes{"in_use"}) << "its volumes would be deleted";
   const Plan p = accepted(in_place);
   ASSERT_EQ(steps(p),
-            "cleanup m1; check m1; engine m1; redirect w1; load-backup m1; site m1; verify m1; "
-            "reconnect w1; site w1; verify w1");
-  EXPECT_EQ(p.stages[0].vars.cleanup_level, "membership");
+            "save m1; cleanup m1; check m1; engine m1; redirect w1; load-backup m1; site m1; "
+            "verify m1; reconnect w1; site w1; verify w1");
+  EXPECT_EQ(p.stages[0].vars.only_services, Names{"swarm"});
+  EXPECT_EQ(
+      stage(accepted(restore({"m1"}, {{"keep_existing", true}, {"skip_backup", true}})), "save"),
+      nullptr);
+  EXPECT_EQ(p.stages[1].vars.cleanup_level, "membership");
   EXPECT_THAT(p.notes, Contains(HasSubstr("It keeps its volumes")));
   fleet_.manager("m2");
   EXPECT_THAT(refused(in_place), testing::SizeIs(1)) << "another manager has the data";
