@@ -8,6 +8,7 @@ from typing import Any, Dict, List, Optional
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_dockerd_trial as dockerd_trial
+from ansible.module_utils import docker_containerd as containerd
 from ansible.module_utils import docker_obstacles as obstacles
 from ansible.module_utils import docker_settings as settings
 from ansible.module_utils.clusterctl_before import FOLDER, Before, attributes_of, has_traces, spared
@@ -176,18 +177,23 @@ class Service:
         runs = parts.units.show(SERVICE).get("ActiveState") == "active"
         folders = {SERVICE: wanted.get("data-root") or self.params["data_root"], "containerd.service": CONTAINERD_DATA}
         disk_changes = []
+        old_containerd = containerd.replaced_process(self.module)
+        if not self.module.check_mode:
+            self.prepare(parts, wanted, runs)
+        if old_containerd and containerd.is_too_old(self.module, old_containerd):
+            parts.units.forget(SERVICE)
         if self.module.check_mode:
             parts.converge()
             disk_changes = [change for unit, folder in folders.items() for change in compare_disk(self.module, unit, folder)]
         else:
-            self.prepare(parts, wanted, runs)
             if runs:
                 self.changes += obstacles.continue_engine(parts.units.show(SERVICE).get("MainPID", "0"))
                 self.restart_without_damaged_tasks()
                 self.refuse_loss(wanted)
             for unit, folder in folders.items():
                 self.changes += require_disk(self.module, unit, folder)
-            parts = self.start(parts, wanted, runs)
+            # A containerd that still works is no reason to stop containers, so it waits for the engine's next restart.
+            parts = self.start(parts, wanted, runs, bool(old_containerd) and (not runs or self.would_restart(wanted)))
             self.hand_over_to_variables()
         self.changes += parts.changes
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}
@@ -195,14 +201,14 @@ class Service:
                 "units": {name: {"active": now.get("ActiveState"), "enabled": now.get("UnitFileState"), "sub": now.get("SubState")}
                           for name, now in states.items()}}
 
-    def start(self, parts: Parts, wanted: settings.Settings, runs: bool) -> Parts:
+    def start(self, parts: Parts, wanted: settings.Settings, runs: bool, with_containerd: bool) -> Parts:
         """Applies the parts, and returns those with which the engine has started. Only an engine that clusterctl has set up is repaired."""
         is_ours = os.path.exists(self.params["marker"])
         if is_ours:
             self.changes += obstacles.start_containerd(self.module) + ([] if runs else obstacles.remove_stale_pid_file())
         is_in_doubt = is_ours and (not runs or last_failure(self.module, SERVICE))
         try:
-            self.apply(parts, runs)
+            self.apply(parts, runs, with_containerd)
             if is_in_doubt:
                 obstacles.require_first_heartbeat(self.module)
             return parts
@@ -232,19 +238,23 @@ class Service:
             self.changes += removed
             Record(SERVICE).forget()
 
-    def refuse_loss(self, wanted: settings.Settings) -> None:
-        names = deleted_by_restart(containers_of_operator())
-        if not names:
-            return
+    def would_restart(self, wanted: settings.Settings) -> bool:
         trial = self.parts(wanted, True)
         trial.converge()
-        if trial.units.restarted:
+        return bool(trial.units.restarted)
+
+    def refuse_loss(self, wanted: settings.Settings) -> None:
+        names = deleted_by_restart(containers_of_operator())
+        if names and self.would_restart(wanted):
             raise restart_refusal(names)
 
-    def apply(self, parts: Parts, runs: bool) -> None:
+    def apply(self, parts: Parts, runs: bool, with_containerd: bool = False) -> None:
         paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [path for path in self.params["absent"] if path.endswith(".conf")]
         old = {path: (Files.read(path), attributes_of(path) if os.path.isfile(path) else {}) for path in paths}
         containers = Containers(runs)
+        if with_containerd:
+            parts.units.forget(SERVICE)  # Its socket may start it too early.
+            self.changes += containerd.restart(self.module)
         try:
             parts.converge()
         except Problem as problem:
@@ -252,7 +262,7 @@ class Service:
             if runs and any(Files.read(path) != text for path, (text, _attributes) in old.items()):
                 raise Problem("%s; %s" % (problem, self.roll_back(parts, old, containers))) from None
             raise
-        containers.finish(bool(parts.units.restarted))
+        containers.finish(with_containerd or bool(parts.units.restarted))
         note = {"digest": hashlib.sha256(read_bytes(self.path)).hexdigest()}
         if read_note(WRITTEN) != note and any(change.endswith(self.path) for change in parts.changes):
             write_note(WRITTEN, note)

@@ -1,0 +1,37 @@
+"""Restarts containerd after a package has replaced its program, because packages are installed without a restart."""
+
+import re
+
+from typing import Any, List
+
+from ansible.module_utils.clusterctl_dockerd import unit_flags
+from ansible.module_utils.clusterctl_machine import read_text
+from ansible.module_utils.clusterctl_systemd import replaced, show
+from ansible.module_utils.clusterctl_units import Units
+from ansible.module_utils.docker_failures import CONTAINERD, CONTAINERD_SOCKET
+from ansible.module_utils.docker_found import SERVICE
+
+
+def replaced_process(module: Any) -> str:
+    """Returns the folder in /proc of the engine's containerd if its program was replaced, or else ""."""
+    state = show(module, CONTAINERD)[0]
+    return "/proc/%s" % state["MainPID"] if replaced(state) and unit_flags().get("containerd") in (None, CONTAINERD_SOCKET) else ""
+
+
+def major_version(module: Any, program: str) -> int:
+    """Returns 0 if the program does not tell."""
+    found = re.search(r" v?(\d+)\.\d+\.", module.run_command(["env", program, "--version"])[1])
+    return int(found.group(1)) if found else 0
+
+
+def is_too_old(module: Any, process: str) -> bool:
+    """A running containerd 1 cannot start a container with the shim that containerd 2 has installed."""
+    return 0 < major_version(module, process + "/exe") < major_version(module, read_text(process + "/cmdline").partition("\0")[0])
+
+
+def restart(module: Any) -> List[str]:
+    """The engine stops first, since it needs containerd to end its containers. The caller starts it again."""
+    units = Units(module, [CONTAINERD], 0)
+    units.must("stop", SERVICE)
+    units.must("restart", CONTAINERD)
+    return ["restarted " + CONTAINERD]
