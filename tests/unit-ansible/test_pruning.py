@@ -6,7 +6,7 @@ import pytest
 from swarm_world import Swarm, definition
 
 from ansible.module_utils.clusterctl_disks import DataDisk
-from ansible.module_utils.distribution_garbage import garbage_in, read_marks
+from ansible.module_utils.distribution_garbage import garbage_in, marks_by_tags, read_marks
 from ansible.module_utils.etcd_quota import quota_findings
 from ansible.module_utils.swarm_shutdown import staying_down
 from ansible.module_utils.swarm_stock import filling_networks
@@ -39,10 +39,28 @@ def test_the_registry_keeps_platforms_signatures_and_what_services_name_by_diges
     ([], ["r:5000/web@sha256:a"], ["r:5000/web:1@sha256:a"], False, False), (["nginx:latest"], ["nginx@sha256:a"], ["docker.io/library/nginx"], False, False),
     (["built:1"], [], [], False, False), (["nginx:1", "mine:1"], ["nginx@sha256:a"], [], False, False), (["built:1"], ["built@sha256:a"], [], True, False),
     (["r:5000/web:1"], ["r:5000/web@sha256:a"], [], True, False), ([], ["r:5000/web@sha256:a"], [], True, True),
+    (["web:1@sha256:a"], ["web@sha256:a"], ["web:1@sha256:b"], True, True), (["web:1@sha256:a"], ["web@sha256:a"], ["web:2@sha256:a"], True, False),
+    (["web:1@sha256:a", "mine:1"], ["web@sha256:a"], [], True, False), ([], ["sha256:i"], [], True, False),
     ([], ["<none>@<none>"], [], False, False), (["mirantis/ucp-agent:3"], ["mirantis/ucp-agent@sha256:a"], [], False, False)])
 def test_an_engine_loses_only_images_that_nobody_needs_and_that_can_be_pulled_again(plugin, tags, digests, needed, containerd, goes):
-    unused, image = plugin("modules", "docker_prune").unused_images, {"Id": "sha256:i", "RepoTags": tags, "RepoDigests": digests}
-    assert bool(unused([image], set(), needed, containerd)) is goes and not unused([image], {"sha256:i"}, needed, containerd)
+    kept, image = plugin("modules", "docker_prune").reasons_to_keep, {"Id": "sha256:i", "RepoTags": tags, "RepoDigests": digests}
+    assert bool(kept([image], set(), set(), needed, containerd)) is not goes
+    assert kept([image], {"sha256:i"}, set(), needed, containerd) and kept([image], set(), {"sha256:i"}, needed, containerd)
+
+
+def test_a_prune_that_deletes_nothing_warns_only_of_unused_images(plugin):
+    module = plugin("modules", "docker_prune")
+    warning, = module.with_kept([], [module.ONLY_HERE, module.NEEDED, module.ONLY_HERE])
+    assert warning["message"] == "docker keeps 3 images: 1 needed by a container or a service, 2 that may be in no registry"
+    assert warning["code"] == "not_pruned" and not module.with_kept([], [module.NEEDED])
+
+
+@pytest.mark.parametrize("tagged, goes", [({"current"}, True), (set(), False), ({"current", ""}, False), ({"converted"}, False)])
+def test_a_repository_loses_manifests_only_if_all_its_tags_are_understood(tagged, goes):
+    output = ("app\napp: marking manifest current \napp: marking manifest old \napp: marking blob shared\napp: marking blob only-old\n"
+              "new\nnew: marking manifest by-digest \nnew: marking blob shared\nblob eligible for deletion: orphan\n")
+    garbage = garbage_in(marks_by_tags(output, {"app": tagged, "new": set()}.get), set(), lambda one: MANIFESTS[one[1]])
+    assert (garbage.manifests, set(garbage.blobs)) == (([("app", "old")], {"old", "only-old", "orphan"}) if goes else ([], {"orphan"}))
 
 
 def test_many_untagged_images_are_counted_by_their_repository(plugin):

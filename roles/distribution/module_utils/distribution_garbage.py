@@ -54,6 +54,25 @@ def read_marks(output: str) -> Marks:
     return marks
 
 
+def marks_by_tags(output: str, tagged: Callable[[str], Set[str]]) -> Marks:
+    """Reads a dry run without --delete-untagged, which marks every manifest. A repository stays whole unless its tags lead to those manifests."""
+    repositories: Dict[str, Dict[str, Set[str]]] = {}
+    blobs: Set[str] = set()
+    for repository, kind, digest in re.findall(r"^(\S+): marking (manifest|blob) (\S+)", output, re.M):
+        if kind == "manifest":
+            blobs = repositories.setdefault(repository, {}).setdefault(digest, set())
+        blobs.add(digest)
+    untagged: List[Manifest] = []
+    marked: Set[str] = set()
+    for repository, manifests in repositories.items():
+        digests = tagged(repository)
+        staying = digests if digests and digests.issubset(manifests) else set(manifests)
+        untagged += [(repository, digest) for digest in manifests if digest not in staying]
+        marked.update(*(manifests[digest] for digest in staying))
+    listed = read_marks(output)
+    return Marks(untagged, marked, (listed.marked | listed.unmarked) - marked)
+
+
 def parts_of(manifest: Item) -> Dict[str, int]:
     parts = (manifest.get("manifests") or []) + (manifest.get("layers") or []) + [manifest.get("config") or {}]
     found = {part["digest"]: int(part.get("size", 0)) for part in parts if "digest" in part}
@@ -110,9 +129,24 @@ class Collector:
     def ask(self, port: int, manifest: Manifest, *options: str) -> str:
         return self.run(CURL + ["--header", ACCEPT, *options, "https://127.0.0.1:%d/v2/%s/manifests/%s" % (port, *manifest)])
 
+    def tagged(self, repository: str) -> Set[str]:
+        """Returns the digests that the tags lead to, with "" for a tag that leads nowhere."""
+        port = port_of_replica()
+        tags = json.loads(self.run(CURL + ["--no-fail", "https://127.0.0.1:%d/v2/%s/tags/list" % (port, repository)])).get("tags") or []
+        heads = [self.ask(port, (repository, tag), "--no-fail", "--head") for tag in tags]
+        return {"".join(re.findall(r"(?im)^docker-content-digest: (\S+)", head)) for head in heads}
+
+    def marks(self) -> Marks:
+        """Registry 2.8 gives up its search for untagged manifests at a repository that has never had a tag."""
+        try:
+            return read_marks(self.collect("--dry-run", "--delete-untagged"))
+        except Problem as problem:
+            if "failed to retrieve tags unknown repository" not in str(problem):
+                raise
+        return marks_by_tags(self.collect("--dry-run"), self.tagged)
+
     def find(self) -> Garbage:
-        marks = read_marks(self.collect("--dry-run", "--delete-untagged"))
-        found = garbage_in(marks, self.needed, lambda one: dict(json.loads(self.ask(port_of_replica(), one))))
+        found = garbage_in(self.marks(), self.needed, lambda one: dict(json.loads(self.ask(port_of_replica(), one))))
         return Garbage(found.manifests, {digest: stored_size(digest) or size for digest, size in found.blobs.items()})
 
     @contextlib.contextmanager

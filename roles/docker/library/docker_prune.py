@@ -19,6 +19,7 @@ notices: {description: what was deleted or left, type: list, elements: dict, ret
 """
 
 import calendar
+import collections
 import re
 import time
 
@@ -36,14 +37,17 @@ TASK_LABEL = "com.docker.swarm.task.id"
 # The tools of UCP and DTR need images that no container runs.
 VENDORS_IMAGE = re.compile(r"(.*/)?(docker|mirantis)/(ucp|dtr|mke|msr)\b")
 SETTLED_SECONDS = 10  # The swarm's agent may still have to read the exit code of a younger container.
+NEEDED, OF_VENDOR, OLDER = "needed by a container or a service", "of UCP or DTR", "from before the commission or adoption"
+ONLY_HERE = "that may be in no registry"
 
 
 def tags_of(image: Item) -> List[str]:
-    return [tag for tag in image.get("RepoTags") or [] if tag != "<none>:<none>"]
+    """containerd's store lists an image that was pulled by digest among the tags, as NAME:TAG@DIGEST."""
+    return [tag for tag in image.get("RepoTags") or [] if tag != "<none>:<none>" and "@" not in tag]
 
 
 def digests_of(image: Item) -> List[str]:
-    return [one for one in image.get("RepoDigests") or [] if not one.startswith("<none>")]
+    return [one for one in (image.get("RepoTags") or []) + (image.get("RepoDigests") or []) if "@" in one and not one.startswith("<none>")]
 
 
 def can_be_pulled(image: Item, all_have_digests: bool) -> bool:
@@ -53,15 +57,31 @@ def can_be_pulled(image: Item, all_have_digests: bool) -> bool:
     return bool(sources) and not (names and all_have_digests) and sources.issuperset(names)
 
 
-def unused_images(images: List[Item], in_use: Set[str], needed: List[str], all_have_digests: bool) -> List[Item]:
-    """`in_use` holds ids. A reference with a digest needs that image, and the one with its tag in case the digest is of another platform."""
-    wanted = {name_in(one) for one in needed} | {digest_in(one) for one in needed} | set(needed)
+def reasons_to_keep(images: List[Item], in_use: Set[str], older: Set[str], needed: List[str], all_have_digests: bool) -> Dict[str, str]:
+    """Returns the reason for each id that stays. A reference with a digest also needs the image with its tag, which may be of another platform."""
+    wanted = {name_in(one) for one in needed} | {digest_in(one) for one in needed} | set(needed) | in_use
 
-    def is_needed(image: Item) -> bool:
-        own = {image["Id"], *tags_of(image), *map(digest_in, digests_of(image))}
-        return bool(own & (wanted | in_use)) or any(VENDORS_IMAGE.match(name) for name in tags_of(image) + digests_of(image))
+    def reason(image: Item) -> str:
+        if wanted & {image["Id"], *tags_of(image), *map(digest_in, digests_of(image))}:
+            return NEEDED
+        if any(VENDORS_IMAGE.match(name) for name in tags_of(image) + digests_of(image)):
+            return OF_VENDOR
+        if image["Id"] in older:
+            return OLDER
+        return "" if can_be_pulled(image, all_have_digests) else ONLY_HERE
 
-    return [image for image in images if not is_needed(image) and can_be_pulled(image, all_have_digests)]
+    return {image["Id"]: reason(image) for image in images if reason(image)}
+
+
+def with_kept(notices: List[Notice], reasons: List[str]) -> List[Notice]:
+    """Adds how many images stay, and why. If nothing was deleted although some are unused, that becomes a warning."""
+    if not reasons:
+        return notices
+    counts = ", ".join("%d %s" % (number, reason) for reason, number in sorted(collections.Counter(reasons).items()))
+    text = "keeps %s: %s" % (counted(len(reasons), "image"), counts)
+    if not notices and {OLDER, ONLY_HERE} & set(reasons):
+        return [notice("docker", "not_pruned", "docker " + text, "delete those that you do not need with `docker image rm` on the node")]
+    return [dict(one, message="%s, and %s" % (one["message"], text)) for one in notices]
 
 
 def has_settled(engine: Any, container: Item) -> bool:
@@ -96,14 +116,16 @@ def prune(engine: Any, needed: Optional[List[str]], preview: bool) -> List[Notic
     containers = engine.get("/containers/json", {"all": "true"})
     ended = [one for one in containers if TASK_LABEL in (one.get("Labels") or {}) and one["State"] in ("exited", "dead") and has_settled(engine, one)]
     gone = {one["Id"] for one in ended if preview or try_to_delete(engine, "/containers/" + one["Id"])}
-    in_use = {one["ImageID"] for one in containers if one["Id"] not in gone} | set(Before().engine.get("images") or [])
+    in_use = {one["ImageID"] for one in containers if one["Id"] not in gone}
     all_have_digests = "io.containerd.snapshotter" in str(engine.info().get("DriverStatus"))
-    images = [] if needed is None else unused_images(engine.get("/images/json"), in_use, needed, all_have_digests)
-    images = [image for image in images if preview or delete_image(engine, image)]
+    listed = [] if needed is None else engine.get("/images/json")
+    kept = reasons_to_keep(listed, in_use, set(Before().engine.get("images") or []), needed or [], all_have_digests)
+    images = [image for image in listed if image["Id"] not in kept and (preview or delete_image(engine, image))]
+    reasons = [kept.get(image["Id"], NEEDED) for image in listed if image not in images]
     parts = ["%s of up to %s" % (named([name_of(one) for one in images], "unused image"), megabytes(sum(one["Size"] for one in images)))] if images else []
     parts += ["the containers of " + counted(len(gone), "ended task")] if gone else []
     unknown = notice("docker", "not_pruned", "no image is deleted, because no manager tells which ones the services need", "repair the swarm first")
-    return list(deleted("docker", preview, parts)) + ([unknown] if needed is None else [])
+    return with_kept(deleted("docker", preview, parts), reasons) + ([unknown] if needed is None else [])
 
 
 def main() -> None:
