@@ -117,6 +117,8 @@ PARTS = [
     Part("lab-hosts", "lab", "lab", 12, "hardened hosts, dnf and etcd's archive",
          "lab/test_hardened.py lab/test_hardened_logins.py lab/test_dnf.py lab/test_etcd_archive.py",
          covers="roles/base/ roles/etcd/ *RedHat playbooks/shell_plugins/"),
+    Part("lab-containerd", "lab", "lab", 8, "needrestart, containerd 2 and its image store", "lab/test_engine_packages.py",
+         covers="roles/base/ roles/docker/ *garbage"),
     Part("lab-firewalls", "lab", "lab", 12, "clusters behind firewalld and ufw", "lab/test_firewalls.py", covers="*firewall *ports"),
     Part("lab-releases", "lab", "lab", 24, "nodes with Debian 12, 13 and both", "lab/test_releases.py", covers=CLUSTER),
     Part("lab-datacenter", "lab", "lab", 60, "examples/datacenter on seven nodes", "lab/test_datacenter.py", covers=DATACENTER,

@@ -78,8 +78,9 @@ def test_the_other_is_adopted_later(lab, c):
     assert not [path for path in c.state.rglob("*") if path.is_file() and by_hand.PASSWORD.encode() in path.read_bytes()]
 
 
-def test_an_update_only_compares(lab, c):
+def test_the_first_update_disturbs_nothing_and_the_second_only_compares(lab, c):
     with undisturbed(lab):
+        assert not {"handover", "drain"} & set(stages(c.do("update", MEMBERS)))
         assert stages(c.do("update", MEMBERS)) == ["check"]
     assert all(service["healthy"] for node in MEMBERS for service in c.node(node)["status"]["services"].values())
 

@@ -47,9 +47,10 @@ def packages_module(lab, tmp_path_factory):
     environment = dict(os.environ, LANG="C.UTF-8", ANSIBLE_CONFIG=str(product.ROOT / "ansible.cfg"),
                        ANSIBLE_SSH_COMMON_ARGS=lab.settings["ANSIBLE_SSH_COMMON_ARGS"])
 
-    def run(state, names="", options=""):
-        subprocess.run(["ansible", "node1", "-b", "-i", lab.settings["LAB_INVENTORY"], "--tree", results, "-m", "clusterctl_packages", "-a",
-                        f"family=RedHat state={state} {options}" + (f" names={names}" if names else "")], env=environment, stdin=subprocess.DEVNULL,
+    def run(state, names="", options="", module="clusterctl_packages"):
+        step = ("state=" if module == "clusterctl_packages" else "op=") + state
+        subprocess.run(["ansible", "node1", "-b", "-i", lab.settings["LAB_INVENTORY"], "--tree", results, "-m", module, "-a",
+                        f"family=RedHat {step} {options}" + (f" names={names}" if names else "")], env=environment, stdin=subprocess.DEVNULL,
                        capture_output=True, check=False)
         return json.loads((results / "node1").read_text())
     return run
@@ -131,3 +132,28 @@ def test_what_the_operator_needs_stays(lab, run):
     lab.sh("node1", "dnf -qy install compose")
     assert run("absent")["kept"] == {"engine": "needed by compose", RUNTIME: "needed by compose"}
     assert installed(lab) == {"tool", "compose", "engine", RUNTIME}
+
+
+def offer(lab, *builds):
+    lab.sh("node1", "set -e; cd /srv/rpms; rm noarch/*\n" + "".join(builds) + PUBLISH + "; dnf -q clean all")
+
+
+def test_a_rollback_restores_engine_client_and_containerd_whose_epochs_differ(lab, run):
+    offer(lab, *(build("docker-ce", f"Epoch: 3\\nRequires: containerd.io >= {runtime}", version) + build("docker-ce-cli", "Epoch: 1", version)
+                 + build("containerd.io", "", runtime) for version, runtime in (("28.5.1", "1.7"), ("29.7.2", "2.1"))))
+    lab.sh("node1", "dnf -qy install docker-ce-28.5.1 docker-ce-cli-28.5.1 containerd.io-1.7")
+    names, versions = "docker-ce={0},docker-ce-cli={0},containerd.io", "rpm -q --qf '%{VERSION} ' docker-ce docker-ce-cli containerd.io"
+    former = run("fetch", names.format("29.7.2"), "service=docker", "base_versions")["former"]
+    run("present", names.format("29.7.2"))
+    assert lab.sh("node1", versions) == "29.7.2 29.7.2 2.1"
+    results = [run("rollback", "", "service=docker", "base_versions"), run("present", names.format(former))]
+    assert lab.sh("node1", versions) == "28.5.1 28.5.1 1.7" and not any(result.get("msg") for result in results), results
+    assert run("present", names.format("3:29.7.2-1"))["versions"]["docker-ce-cli"] == "1:29.7.2-1"
+
+
+def test_a_patch_names_the_obsolete_package_and_the_kernel_that_it_removes(lab, run):
+    offer(lab, build("tool"), build("successor", PACKAGES["successor"]), *(build("kernel", "", version) for version in "1234"))
+    lab.sh("node1", "dnf -qy install --setopt=obsoletes=0 tool kernel-1 kernel-2 kernel-3")
+    assert run("survey", module="base_patch")["updates"]["remarks"] == ["the patch removes tool, the oldest kernel."]
+    assert run("install", module="base_patch")["msg"].endswith("; removed tool, the oldest kernel")
+    assert "tool" not in installed(lab) and sorted(lab.sh("node1", "rpm -q --qf '%{VERSION}' kernel")) == ["2", "3", "4"]

@@ -14,7 +14,7 @@ from stand_in import Engine
 
 @pytest.mark.parametrize("version, wanted, met", [
     ("20.10.24+dfsg1-1", "20.10.24", True), ("5:20.10.24~3-0~debian", "20.10.24", True), ("20.10.24", "20.10.2", False),
-    ("20.10.24", "20.10", True), ("20.10.24", "20.10.24", True), ("20.10.24", "23.0", False),
+    ("20.10.24", "20.10", True), ("20.10.24", "20.10.24", True), ("20.10.24", "23.0", False), ("1:28.5.1-1.el9", "3:28.5.1-1.el9", True),
 ])
 def test_version_matches(plugin, version, wanted, met):
     assert plugin("modules", "clusterctl_packages").version_matches(version, wanted) is met

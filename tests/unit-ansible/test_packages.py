@@ -19,6 +19,7 @@ PACKAGES = {
     "rival_1": "Conflicts: engine", "client_1": "Conflicts: engine", "compose_1": "Depends: engine", "builder_1": "Depends: runtime",
     "either_1": "Depends: engine | other", "store_2": "", "plugin_1": "Depends: store (>= 2)",
     "mailer_1": "Provides: mail-agent, tool (= 1)",
+    "whole_1": "", "whole_2": "Depends: part", "part_1": "Breaks: whole (<< 2)", "addon_1": "Depends: part",
 }
 APT_CONF = """
 Dir "{0}";
@@ -235,6 +236,37 @@ def test_the_blacklist_adds_to_the_operators_and_can_be_turned_off(node):
     assert not differs(["docker.io", "runc"]) and differs([])
     assert node.run("present", blacklist=[])["changed"] and listed() == ["linux-"]
     assert differs(["docker.io"])
+
+
+def test_needrestart_gets_its_exemptions_only_where_it_is_installed(node, monkeypatch):
+    path, units = node.root / "conf.d/clusterctl.conf", ["clusterctl-.*", "etcd"]
+    monkeypatch.setattr(clusterctl_unattended, "NEEDRESTART", str(path))
+    assert not node.run("present", exempt_units=units)["changed"]
+    path.parent.mkdir()
+    assert node.run("present", exempt_units=units, check_mode=True)["changed"] and not path.exists()
+    assert node.run("present", exempt_units=units)["changed"] and not node.run("present")["changed"]
+    program = "$nrconf{override_rc} = {qr(^dbus) => 0};" + path.read_text() + 'for $u (@ARGV) { print grep($u =~ $_, keys %{$nrconf{override_rc}}) + 0 }'
+    assert node.run_command(["perl", "-e", program, "dbus.service", "etcd.service", "clusterctl-ucarp.service", "etcd-mine.service"])[1] == "1110"
+    assert node.run("present", exempt_units=[])["changed"] and not path.exists()
+
+
+def test_the_former_version_is_the_engines_even_if_only_its_client_changes(node, plugin, monkeypatch):
+    steps = plugin("modules", "base_versions")
+    monkeypatch.setattr(steps.base_former_packages, "FOLDER", str(node.root / "former"))
+    node.operator("apt-get install engine store=2")
+    assert Node(steps, node.root).run("fetch", "engine=1", "store=1", service="docker") == {"former": "1"}
+
+
+def test_a_rollback_removes_a_package_that_the_upgrade_split_off_but_none_of_the_operator(node, plugin, monkeypatch):
+    steps = Node(plugin("modules", "base_versions"), node.root)
+    monkeypatch.setattr(steps.packages.base_former_packages, "FOLDER", str(node.root / "former"))
+    node.operator("apt-get install whole=1")
+    steps.run("fetch", "whole=2", service="docker")
+    node.operator("apt-get install whole=2 addon")
+    with pytest.raises(Problem, match="remove is disabled"):
+        steps.run("rollback", service="docker")
+    node.operator("apt-get purge addon")
+    assert steps.run("rollback", service="docker")["changed"] and node.operator("dpkg-query -W").split() == ["whole", "1"]
 
 
 def test_a_controller_of_a_group_keeps_its_etcd(node, monkeypatch):

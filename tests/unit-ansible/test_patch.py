@@ -11,6 +11,7 @@ from test_packages import Node as PackagesNode
 
 from ansible.module_utils import base_unfinished, base_updates, clusterctl_apt_lists, clusterctl_package_managers
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_simulation import Simulation
 
 PRIVATE_DPKG = '#!/bin/sh\nexec /usr/bin/dpkg --root={0} --log={0}/dpkg.log --force-not-root,script-chrootless,unsafe-io "$@"\n'
 FAILS_UNTIL_MENDED = '[ -e "$DPKG_ROOT/mended" ] || { echo "the licence file is missing" >&2; exit 1; }'
@@ -226,7 +227,7 @@ def test_dnf_gets_the_fix_of_containerd_and_leaves_out_a_new_version_of_the_engi
         return 0, "docker-ce\t3:27.3.1-1.el9\ncontainerd.io\t1.7.22-1.el9\n", ""
 
     def simulate(_module, *words):
-        return types.SimpleNamespace(error="", installs={name for name in newest if "--exclude=" + name not in words})
+        return Simulation({name for name in newest if "--exclude=" + name not in words}, set(), "")
 
     steps = plugin("modules", "base_patch")
     monkeypatch.setattr(steps, "ask_for_reboot", lambda _names: None)

@@ -11,12 +11,14 @@ from typing import Any, Dict, Iterator, List, Tuple
 SKIP_BROKEN_SOURCES = "--setopt=*.skip_if_unavailable=True"
 
 
+def without_epoch(version: str) -> str:
+    return version.split(":", 1)[-1]
+
+
 def version_matches(version: str, wanted: str) -> bool:
-    """1.2 is met by 1.2, 1:1.2-3 and 1.2.5, not by 1.20."""
-    for candidate in (version, version.split(":", 1)[-1]):
-        if candidate == wanted or (candidate.startswith(wanted) and not candidate[len(wanted)].isalnum()):
-            return True
-    return False
+    """1.2 is met by 1.2, 1:1.2-3 and 1.2.5, not by 1.20. Epochs do not count, because Docker's rpms of engine and client have different ones."""
+    version, wanted = without_epoch(version), without_epoch(wanted)
+    return version == wanted or (version.startswith(wanted) and not version[len(wanted)].isalnum())
 
 
 def apt_versions(module: Any, name: str, options: List[str]) -> List[str]:

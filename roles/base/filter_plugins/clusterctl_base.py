@@ -144,11 +144,11 @@ def base_versioned_packages(services: list, variables: dict) -> dict:
     return found
 
 
-def base_package_changes(names: list, services: list, variables: dict, blacklist_changes: tuple = ()) -> list:
-    """Returns a difference for each package that is missing or has the wrong version, and one for an outdated blacklist."""
+def base_package_changes(names: list, services: list, variables: dict, file_changes: tuple = ()) -> list:
+    """Returns a difference for each package that is missing or has the wrong version, and for each outdated file."""
     owners = package_owners(services, variables) if names else {}
     return ([{"service": owners.get(name, "base"), "message": "to do: install the package " + name} for name in names]
-            + [{"service": "base", "message": "to do: change the blacklist of unattended-upgrades"} for _change in blacklist_changes])
+            + [{"service": "base", "message": "to do: change " + change.split()[-1]} for change in file_changes])
 
 
 def base_obstacles(obstacles: list, warnings: bool) -> list:

@@ -75,6 +75,9 @@ def survey(manager: Any, params: Result) -> Result:
         fixes, on_hold, unfinished = fixes_of_services(manager, params), manager.on_hold(), manager.unfinished()
         pending = manager.pending() + fixes
         remarks = ["the patch finishes the installation of %s." % first_of(unfinished)] if unfinished else []
+        removals = manager.removals([update.name for update in fixes])
+        # The controller shortens a long remark.
+        remarks += ["the patch removes %s." % ", ".join(removals[start:start + 8]) for start in range(0, len(removals), 8)]
         remarks += ["%s; %s." % (one["message"], one["hint"]) for one in left_out(manager, params, pending, on_hold)]
     try:
         check_room_for_kernel([update.name for update in pending])
@@ -107,23 +110,29 @@ def fetch(manager: Any, params: Result) -> Result:
     return {"report": {"v": 1, "count": len(updates + fixes), "work": bool(updates or fixes or manager.unfinished() or reboot_reason())}}
 
 
+def outcome(updated: List[str], removed: List[str]) -> str:
+    return "updated " + (", ".join(updated) or "nothing") + ("; removed " + ", ".join(removed) if removed else "")
+
+
 def install(manager: Any, params: Result) -> Result:
     finished = manager.finish()
     names = [update.name for update in manager.pending()]
     check_room_for_kernel(names)
     # This comes first, so that the reboot is not forgotten if the run breaks off.
     ask_for_reboot([name for name in names if NEEDS_REBOOT.fullmatch(name)])
+    removals = manager.removals()
     manager.install()
     report = {"v": 1, "count": len(names), "needs_reboot": bool(reboot_reason() or fixes_of_services(manager, params))}
-    return {"changed": bool(finished or names), "msg": "updated " + (", ".join(finished + names) or "nothing"), "report": report}
+    return {"changed": bool(finished or names), "msg": outcome(finished + names, removals), "report": report}
 
 
 def install_services(manager: Any, params: Result) -> Result:
     names = [update.name for update in fixes_of_services(manager, params)]
     ask_for_reboot(names)
+    removals = manager.removals(names) if names else []
     if names:
         manager.install(names)
-    return {"changed": bool(names), "msg": "updated " + (", ".join(names) or "nothing")}
+    return {"changed": bool(names), "msg": outcome(names, removals)}
 
 
 def main() -> None:

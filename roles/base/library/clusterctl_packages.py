@@ -53,9 +53,13 @@ options:
     type: list
     elements: str
   blacklist_chosen:
-    description: Whether the operator has asked for the blacklist. Otherwise check mode does not miss it on a node that never had one.
+    description: Whether the blacklist was asked for, or the node was adopted. Otherwise check mode does not miss it on a node that never had one.
     type: bool
     default: false
+  exempt_units:
+    description: Regular expressions for the services that needrestart must not restart. Without this option the list stays as it is.
+    type: list
+    elements: str
   max_age:
     description: Seconds after which the package lists are read anew before something is installed.
     type: int
@@ -83,7 +87,7 @@ installed: {description: packages that were installed, type: list, elements: str
 own: {description: the named packages that clusterctl has ever installed, type: list, elements: str, returned: with O(state=present)}
 removed: {description: packages that were removed, type: list, elements: str, returned: always}
 kept: {description: recorded packages that were not removed and why, type: dict, returned: with O(state=absent)}
-changes: {description: changes to the blacklist, type: list, elements: str, returned: with O(state=present)}
+changes: {description: changes to the blacklist and the exempt units, type: list, elements: str, returned: with O(state=present)}
 obstacles:
   description: What stands in the way of the installation, with C(code), C(message) and C(hint). Those with C(warning) do not stop it.
   type: list
@@ -112,7 +116,7 @@ from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_offered import not_offered, version_matches
 from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, Wanted
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_unattended import set_blacklist
+from ansible.module_utils.clusterctl_unattended import exempt_from_needrestart, set_blacklist
 
 Manager = Union[Apt, Dnf]
 
@@ -204,6 +208,8 @@ def present(module, manager):
     record = read_record(module.params["record"])
     installed, now, warnings = install(module, manager, record)
     changes = keep_blacklist(module, record)
+    if module.params.get("exempt_units") is not None:
+        changes += exempt_from_needrestart(module.params["exempt_units"], module.check_mode)
     result = {"changed": bool(installed or changes), "installed": installed, "changes": changes, "versions": {name: now.get(name, "") for name in named(module)}}
     result["own"] = sorted(named(module) & set(record["packages"]))
     return dict(result, msg="; ".join(warnings)) if warnings else result
@@ -239,6 +245,7 @@ def main():
             keep_data=dict(type="bool", default=False),
             blacklist=dict(type="list", elements="str"),
             blacklist_chosen=dict(type="bool", default=False),
+            exempt_units=dict(type="list", elements="str"),
             max_age=dict(type="int", default=3600),
             lock_wait=dict(type="int", default=300),
             retries=dict(type="int", default=3),

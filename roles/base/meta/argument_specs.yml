@@ -24,7 +24,7 @@ argument_specs:
       base_block_unattended_upgrades:
         type: bool
         default: true
-        description: Keep Docker and etcd out of unattended upgrades, which would restart them on all nodes at once.
+        description: Keep Docker and etcd out of unattended upgrades and needrestart, which would restart them on all nodes at once.
       base_package_lists_max_age:
         type: int
         default: 3600

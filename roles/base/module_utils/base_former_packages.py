@@ -1,4 +1,4 @@
-"""Keeps the Debian packages that an upgrade replaces, so that a rollback needs no repository."""
+"""Notes what an upgrade changes, and keeps the Debian packages that it replaces, so that their rollback needs no repository."""
 
 import glob
 import os
@@ -8,7 +8,7 @@ import tempfile
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_notes import sync_paths
+from ansible.module_utils.clusterctl_notes import read_note, sync_paths, write_note
 from ansible.module_utils.clusterctl_problem import Problem
 
 FOLDER = "/var/cache/clusterctl-former-packages"
@@ -70,3 +70,12 @@ def keep(module: Any, service: str, versions: Dict[str, str]) -> None:
 
 def kept(service: str) -> List[str]:
     return sorted(glob.glob(os.path.join(FOLDER, service, "*.deb")))
+
+
+def note_upgrade(service: str, replaced: Dict[str, str], added: List[str]) -> None:
+    write_note(os.path.join(FOLDER, service + ".json"), {"replaced": replaced, "added": added}, durable=True)
+
+
+def noted_upgrade(service: str) -> Dict[str, Any]:
+    """The fetch of an earlier release has left no note."""
+    return {"replaced": {}, "added": [], **read_note(os.path.join(FOLDER, service + ".json"))}

@@ -7,7 +7,7 @@ import re
 import tempfile
 import time
 
-from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Set
+from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils.base_old_libraries import services_with_old_libraries
@@ -110,6 +110,10 @@ class AptUpdates:
         rows = re.findall(r"^Inst ([^\s:]+)\S* (?:\[\S*\] )?\((\S+) ([^)]*)\)", out, re.M)
         return sorted({Update(name, version, "security" in origin.lower()) for name, version, origin in rows})
 
+    @staticmethod
+    def removals(_freed: Sequence[str] = ()) -> List[str]:
+        return []
+
     def on_hold(self) -> List[str]:
         """Returns the packages that would get an update if `apt-mark hold` did not keep them back."""
         marked = {name.partition(":")[0] for name in self.module.run_command(["apt-mark", "showhold"])[1].split()} - self.held
@@ -178,6 +182,7 @@ class AptUpdates:
 class DnfUpdates:
     def __init__(self, module: Any, held: Set[str]) -> None:
         self.module, self.held, self.dnf = module, held, Dnf(module)
+        self.removed_by: Dict[Tuple[str, ...], List[str]] = {}  # for each command that was simulated
         self.all_updates: Optional[List[Update]] = None
 
     def command(self, freed: Sequence[str] = ()) -> List[str]:
@@ -209,8 +214,16 @@ class DnfUpdates:
         everything = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command)
         if everything.error:
             raise Problem("dnf upgrade: " + everything.error)
+        self.removed_by[command] = sorted(everything.removes) + ["the oldest " + name for name in everything.removes_oldest]
         security = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command, "--security").installs if everything.installs else set()
         return [Update(name, "", name in security) for name in sorted(everything.installs)]
+
+    def removals(self, freed: Sequence[str] = ()) -> List[str]:
+        """Names the packages that an update makes obsolete, and the kernel that has to make room for a new one."""
+        command = tuple(self.command(freed))
+        if command not in self.removed_by:
+            self.simulate(*command)
+        return self.removed_by[command]
 
     @staticmethod
     def on_hold() -> List[str]:

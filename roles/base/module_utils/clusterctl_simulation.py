@@ -2,13 +2,14 @@
 
 import re
 
-from typing import Any, List, NamedTuple, Set
+from typing import Any, List, NamedTuple, Sequence, Set
 
 
 class Simulation(NamedTuple):
     installs: Set[str]  # This includes upgrades and downgrades.
     removes: Set[str]
     error: str
+    removes_oldest: Sequence[str] = ()  # dnf keeps only so many versions of these packages, such as three of the kernel.
 
 
 BROKEN_SOURCE = re.compile(r"Malformed (entry|line|stanza)|is not known on (line|stanza)|Conflicting values set for option")
@@ -51,17 +52,18 @@ def simulate_dnf(module: Any, *arguments: str) -> Simulation:
     code, out, error = module.run_command(["dnf", "--assumeno", *arguments])
     installs: Set[str] = set()
     removes: Set[str] = set()
+    replaces: Set[str] = set()
     section = ""
     for line in out.partition("Transaction Summary")[0].splitlines():
         replaced = re.match(r"\s+replacing\s+(\S+?)(\.(?:noarch|x86_64|i686|aarch64|ppc64le|s390x))?(\s|$)", line)
         if DNF_SECTION.fullmatch(line.rstrip()):
             section = line.split()[0].rstrip(":")
         elif replaced:
-            removes.add(replaced.group(1))
+            replaces.add(replaced.group(1))
         elif re.match(r" \S", line) and section in DNF_ACTIONS:
             (removes if section == "Removing" else installs).add(line.split()[0])
     if code == 0 or installs | removes:
-        return Simulation(installs, removes - installs, "")
+        return Simulation(installs, (removes | replaces) - installs, "", sorted(removes & installs))
     # Errors about skipped repositories come before the last one.
     reason = [line for line in out.splitlines() if "filtered out" in line] + [error.rpartition("Error:")[2]]
     return Simulation(set(), set(), " ".join(" ".join(reason).split())[:500] or "exit code %d" % code)

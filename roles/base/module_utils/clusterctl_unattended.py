@@ -1,4 +1,4 @@
-"""Keeps packages out of unattended upgrades, which would restart their services on all nodes in the same night."""
+"""Keeps unattended-upgrades and needrestart from restarting the cluster's services on all nodes in the same night."""
 
 import os
 import re
@@ -9,27 +9,45 @@ from ansible.module_utils.clusterctl_files import naming
 from ansible.module_utils.clusterctl_machine import read_text
 
 BLACKLIST = "/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades"
+NEEDRESTART = "/etc/needrestart/conf.d/clusterctl.conf"
+HEAD = "Written by clusterctl. Set base_block_unattended_upgrades to false to remove this file."
 
 
 def blacklist_text(names: List[str]) -> str:
     """apt appends this list to the operator's own. Its entries are regular expressions that match from the start of a name."""
     entries = "".join('  "%s$";\n' % re.sub(r"[.+]", r"[\g<0>]", name) for name in names)
-    head = "// Written by clusterctl. Set base_block_unattended_upgrades to false to remove this file.\n"
-    return head + "Unattended-Upgrade::Package-Blacklist {\n%s};\n" % entries if names else ""
+    return "// %s\nUnattended-Upgrade::Package-Blacklist {\n%s};\n" % (HEAD, entries) if names else ""
 
 
-def set_blacklist(names: List[str], check_mode: bool) -> List[str]:
-    """Writes the file, or removes it if there are no names. Returns the changes."""
-    text = blacklist_text(names)
-    if read_text(BLACKLIST) == text:
+def set_text(path: str, text: str, check_mode: bool) -> List[str]:
+    """Writes the file, or removes it if there is no text. Returns the changes."""
+    if read_text(path) == text:
         return []
     if text and not check_mode:
-        # A half-written file would break apt, which ignores names that end in "~".
-        with naming(BLACKLIST), open(BLACKLIST + "~", "w", encoding="utf-8") as handle:
+        # A half-written file would break apt or needrestart, which ignore names that end in "~".
+        with naming(path), open(path + "~", "w", encoding="utf-8") as handle:
             handle.write(text)
             handle.flush()
             os.fsync(handle.fileno())
-        os.rename(BLACKLIST + "~", BLACKLIST)
+        os.rename(path + "~", path)
     elif not check_mode:
-        os.unlink(BLACKLIST)
-    return [("wrote " if text else "removed ") + BLACKLIST]
+        os.unlink(path)
+    return [("wrote " if text else "removed ") + path]
+
+
+def set_blacklist(names: List[str], check_mode: bool) -> List[str]:
+    return set_text(BLACKLIST, blacklist_text(names), check_mode)
+
+
+def has_needrestart() -> bool:
+    return os.path.isdir(os.path.dirname(NEEDRESTART))
+
+
+def exempt_from_needrestart(units: List[str], check_mode: bool) -> List[str]:
+    """The file is Perl, and adds to the operator's own list. needrestart goes on listing these units."""
+    lines = "".join("$nrconf{override_rc}{qr(^%s[.]service$)} = 0;\n" % unit for unit in units)
+    return set_text(NEEDRESTART, "# %s\n%s" % (HEAD, lines) if units else "", check_mode) if has_needrestart() else []
+
+
+def lacks_a_file(family: str) -> bool:
+    return (family == "Debian" and not os.path.exists(BLACKLIST)) or (has_needrestart() and not os.path.exists(NEEDRESTART))

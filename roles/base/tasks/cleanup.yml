@@ -25,9 +25,9 @@
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + [{'service': 'base', 'code': 'packages_kept', 'message': base_removed.msg, 'hint': ''}] }}"
   when: base_removed.kept | default({}) | length > 0
 
-- name: Hand the packages back to unattended-upgrades
+- name: Hand the services back to unattended-upgrades and needrestart
   clusterctl_unit:
-    absent: [/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades]
+    absent: [/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades, /etc/needrestart/conf.d/clusterctl.conf]
 
 - name: Take our block out of the hosts file, and our records
   clusterctl_unit:

@@ -11,8 +11,9 @@
     names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
     kernel_modules: "{{ base_kernel_modules }}"
+    exempt_units: "{{ base_exempt_units if 'base' in base_selected else omit }}"
     blacklist: "{{ base_blacklist }}"
-    blacklist_chosen: "{{ 'base_block_unattended_upgrades' in hostvars[inventory_hostname] }}"
+    blacklist_chosen: "{{ 'base_block_unattended_upgrades' in hostvars[inventory_hostname] or clusterctl_node.adoption | default({}, true) | length > 0 }}"
   check_mode: true
   changed_when: false
   register: base_lacking

@@ -22,6 +22,7 @@
     names: "{{ base_selected | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) + base_extra_packages }}"
     family: "{{ clusterctl_node.family }}"
     kernel_modules: "{{ base_kernel_modules }}"
+    exempt_units: "{{ base_exempt_units if 'base' in base_selected else omit }}"
     blacklist: "{{ base_blacklist }}"
     max_age: "{{ base_package_lists_max_age }}"
     lock_wait: "{{ base_lock_wait }}"

@@ -37,6 +37,9 @@ base_restarting_packages:
 base_blacklist: >-
   {{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten
   if base_block_unattended_upgrades | bool and clusterctl_node.family == 'Debian' else [] }}
+# needrestart would restart these units after the update of a library.
+base_exempt_units: >-
+  {{ ['clusterctl-.*', 'containerd', 'docker'] + (['etcd'] if 'etcd' in clusterctl_services else []) if base_block_unattended_upgrades | bool else [] }}
 
 # These programs came from archives. They go with the packages, even if the node has not run their service for a while.
 base_unpackaged: [/usr/local/libexec/clusterctl-etcd]
