@@ -29,7 +29,7 @@ def test_every_cure_is_understood(stopped):
     tables = "".join((TOP / "clusterctl" / name).read_text() for name in ("health/checks.cpp", "fleet/conditions.h", "fleet/conditions.cpp"))
     fallbacks = set(re.findall(r'", "clusterctl ([^"]+)", "', tables))
     assert {"node inspect {first}", "cluster rotate ssh-key", "node disk {node}", "workload ls --short", "manager ls --refresh"} <= fallbacks
-    for cure in CURES + [one + " --yes" * one.startswith(("cluster rotate", "node patch", "node prune")) for one in sorted(fallbacks)]:
+    for cure in CURES + [one + " --yes" * one.startswith(("cluster rotate", "node patch", "node prune", "node demote")) for one in sorted(fallbacks)]:
         done = stopped.cli(*shlex.split(cure.format(node="w1", first="w1", nodes="'worker[1-3,7]' m2")))
         assert done.returncode == 69, (cure, done)
 
