@@ -145,5 +145,6 @@ def test_a_repository_that_never_had_a_tag_stays_and_the_other_garbage_goes(lab,
 
 
 def test_a_decommission_removes_both_files(lab, c):
+    lab.sh("node1", "docker service rm web2")
     c.do("decommission", ["node2"], allow_outage=True)
     assert lab.sh("node2", "ls " + FILES, check=False) == ""
