@@ -89,7 +89,7 @@ def test_a_restore_on_the_other_manager_gives_each_machine_its_own_labels(lab, c
 def test_the_saved_manager_returns_with_its_labels_and_its_volume(lab, c):
     saved, other = saved_and_other_manager(c)
     lab.run("start", saved)
-    assert "commission %s --keep-existing" % saved in c.cli("node", "check", saved, code=None).stdout
+    assert "ends the old membership first; --keep-existing keeps its volumes" in c.cli("node", "check", saved, code=None).stdout
     c.do("commission", [saved], keep_existing=True)
     assert_own_data(lab, c, other, NODES)
     assert swarm(lab, "node1")["node3"] == ("Active", "worker")

@@ -13,6 +13,7 @@ from ansible.module_utils.clusterctl_machine import read_text
 MOST_NAMES = 10
 UCP_CERTIFICATE = "ucp-controller-server-certs"
 RESTORE = "if clusterctl built this cluster, restore that controller's backup with `clusterctl restore`"
+RETURNING = "this node was removed without a cleanup, and its commission ends the old membership first"
 ADOPT = "`clusterctl cluster adopt %s` takes over that swarm as it runs"
 
 
@@ -59,7 +60,7 @@ class Examination:
 
     def ways_to_take_over(self) -> str:
         if self.params["returning"] and Before().last.get("controller") == self.params["controller"]:
-            return "this node was removed without a cleanup, and its commission ends the old membership first"
+            return RETURNING
         adopt = ADOPT % (self.engine.get("swarm_managers") or ["ADDRESS"])[0]
         return "; ".join(([adopt] if self.engine["swarm"] else []) + ([RESTORE] if has_traces() else []))
 
@@ -137,11 +138,13 @@ def statement(finding: Finding) -> str:
 
 def refusal(finding: Finding, existing: str, option: Dict[str, str]) -> Dict[str, str]:
     ways = [finding.advice] if finding.advice else []
-    if finding.obstacle:
+    if finding.advice == RETURNING:
+        ways.append("%s keeps its volumes" % option["keep"])
+    elif finding.obstacle:
         ways.append("%s cannot keep it: %s" % (option["keep"], finding.obstacle))
     else:
         ways.append("%s keeps it and goes on" % option["keep"])
-    if finding.wipeable and existing != "wipe":
+    if finding.wipeable and existing != "wipe" and finding.advice != RETURNING:
         ways.append("%s deletes %s for good" % (option["wipe"], "its part of the swarm" if finding.service == "swarm" else "it"))
     message = statement(finding) + (", of which this controller has no record" if finding.wipeable else "")
     return {"service": finding.service, "code": finding.code, "message": message, "hint": "; ".join(ways)}
