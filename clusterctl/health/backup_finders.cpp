@@ -1,8 +1,9 @@
-// This file finds the backups and copies that are late or have a former key.
+// This file finds the backups and copies that are late, damaged or have a former key.
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "base/time.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
@@ -73,6 +74,12 @@ void find_old_backups(const Facts& facts, Findings& out) {
   const fleet::BackupPolicy& policy = fleet::backups_of(facts.fleet).policy;
   if (!policy.to.url.empty()) find_clear_backups(facts, out);
   find_former_keys(facts, out);
+  const auto damaged = plan::services_with_damaged_backup(facts.fleet, facts.catalog);
+  for (const std::string& service : damaged) {
+    out.push_back({code::kBackupTooOld, nullptr,
+                   fmt::format("the last backup of {} is damaged", service), "", service});
+    out.back().advice = "make a new one";
+  }
   if (!policy.every) return;
   const std::chrono::seconds allowed = fleet::allowed_backup_age(policy);
   // A new schedule gets the time for its first backup, unless that has already gone wrong.
@@ -81,7 +88,7 @@ void find_old_backups(const Facts& facts, Findings& out) {
   for (const std::string& service :
        plan::services_with_data(plan::Context(facts.fleet, facts.catalog, none))) {
     const fleet::Backup* newest = fleet::newest_backup_of(facts.fleet, service);
-    if (newest && facts.now - newest->time <= allowed) continue;
+    if (contains(damaged, service) || (newest && facts.now - newest->time <= allowed)) continue;
     std::string message = newest ? fmt::format("the newest backup of {} is from {}", service,
                                                minute_of_backup(newest->time))
                                  : fmt::format("{} has no backup", service);

@@ -171,7 +171,7 @@ const std::vector<Check> kUpkeep{
    .meaning = "The TLS certificate of etcd, the registry, UCP or DTR expires within 60 days. CertificateEnds is critical once a certificate has expired.",
    .advice = "an update renews it", .remedies = {kUpdate}, .fallback = kInspect, .find = find_certificates},
   {.code = kBackupTooOld, .mark = Mark::kWarning, .title = "the newest backup is too old",
-   .meaning = "A scheduled backup of the swarm, etcd, UCP or DTR is late by six hours, or by the time between two scheduled backups if that is shorter. Or the newest backup has a former key.",
+   .meaning = "A scheduled backup of the swarm, etcd, UCP or DTR is late by six hours, or by the time between two scheduled backups if that is shorter. Or the newest backup has a former key, or the last one is damaged.",
    .advice = "make one now; clusterctl cluster backup-policy says why the schedule has not",
    .fallback = {"Back up now", "clusterctl cluster backup", "backup"}, .find = find_old_backups},
   {.code = kBackupNotCopied, .mark = Mark::kWarning, .title = "the copy of the backups has failed or is overdue",

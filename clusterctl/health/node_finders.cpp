@@ -269,12 +269,17 @@ void find_unseen(const Facts& facts, Findings& out) {
 }
 
 void find_conditions(const Facts& facts, Findings& out) {
+  const auto lacks_data = [](const auto& entry) {
+    return entry.second.cause == fleet::cause::kDataIncomplete;
+  };
   for (const auto& [id, node] : facts.fleet.nodes) {
     if (facts.busy.contains(id)) continue;
     for (const fleet::Condition& c : node.status.conditions) {
       const bool drift = c.type == fleet::condition::kDrifted;
-      // The end of a maintenance verifies the node anyway.
-      const bool later = c.type == fleet::condition::kNeedsVerification && node.status.maintenance;
+      // The end of a maintenance verifies the node anyway, and so does the cure for missing data.
+      const bool later =
+          c.type == fleet::condition::kNeedsVerification &&
+          (node.status.maintenance || std::ranges::any_of(node.status.services, lacks_data));
       if (!is_problem(c, node, facts.fleet.cluster) || later ||
           (drift && facts.awaited.contains(id)))
         continue;

@@ -147,3 +147,16 @@ def test_backup_and_restore_name_a_record_that_the_daemon_would_refuse(daemon, t
     replace_store(archive, daemon.state_dir / "clusterctl.db")
     assert words in trial(daemon, 65, archive)
     trial(daemon, 0, archive, "--allow-damaged")
+
+
+def test_health_warns_of_a_damaged_last_backup_until_the_schedule_has_replaced_it(cluster):
+    run(cluster, 0, "cluster", "backup-policy", "--every", "7d")
+    made, = wait_for(lambda: cluster.get("/v1/backups").ok()["backups"], "the first backup")
+    wait_for(lambda: cluster.get("/v1/jobs/" + made["job"]).ok()["state"] == "succeeded", "the end of its job")
+    cluster.double.orders(backup="gate:new:swarm")
+    flip_bit(cluster.state_dir / "cluster-backups" / made["file"])
+    assert cluster.cli(*BACKUPS, "check").returncode != 0
+    cluster.double.wait_gate("new")
+    assert "is damaged" in cluster.get("/v1/health").body
+    cluster.double.open_gate("new")
+    wait_for(lambda: "BackupTooOld" not in cluster.get("/v1/health").body, "the new backup")

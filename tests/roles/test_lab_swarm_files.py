@@ -298,6 +298,7 @@ def test_a_damaged_file_fails_verify_the_backup_and_the_restore(start, pattern):
     old.sh(f"for file in /var/lib/docker/swarm/raft/{pattern}; do echo damaged | dd of=$file bs=1 seek=1000 conv=notrunc; done")
     assert old.module("swarm_own_data")["fault"]["cause"] == "data_incomplete"
     assert "would not restore the swarm" in old.module("swarm_data", op="save", check=False)["msg"]
+    assert "data_incomplete" in old.sh("cat /run/clusterctl-swarm-damage.json")
     archive = save(old, cold=True, unlock_key=unlock_key(old))
     old.switch_off()
     assert "restore an older backup" in restore(new, archive, check=False)["msg"] and new.state() == "inactive"

@@ -44,14 +44,20 @@ bool is_backup_due(const fleet::BackupPolicy& policy, Time now) {
   return now >= fleet::next_backup_time(policy).value_or(Time::max());
 }
 
-// Returns true if a backup of these services, or of all, would replace one with a former key.
-bool renews_key(Edit& edit, const std::vector<std::string>& services = {}) {
-  return std::ranges::any_of(
-      plan::services_with_former_key(*edit.fleet(), edit.core().catalog()),
-      [&](const std::string& name) { return services.empty() || contains(services, name); });
+// Returns true if a backup of these services, or of all, would replace one with a former key, or
+// the damaged last one of a schedule.
+bool replaces_backup(Edit& edit, const std::vector<std::string>& services = {}) {
+  const auto snapshot = edit.fleet();
+  const catalog::Catalog& catalog = edit.core().catalog();
+  const auto is_saved = [&](const std::string& name) {
+    return services.empty() || contains(services, name);
+  };
+  return std::ranges::any_of(plan::services_with_former_key(*snapshot, catalog), is_saved) ||
+         (fleet::backups_of(*snapshot).policy.every &&
+          std::ranges::any_of(plan::services_with_damaged_backup(*snapshot, catalog), is_saved));
 }
 
-// Returns false if no job was queued. One that only a new key calls for causes no outage.
+// Returns false if no job was queued. One that is not due causes no outage.
 bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
   const bool due = is_backup_due(policy, edit.now());
   const auto snapshot = edit.fleet();
@@ -65,7 +71,7 @@ bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
     edit.change.add_event("backup.skipped", "", "", skipped);
   }
   const auto plan = plan::make_plan(*snapshot, edit.core().catalog(), request);
-  if (!plan || !(due || renews_key(edit, request.services))) {
+  if (!plan || !(due || replaces_backup(edit, request.services))) {
     if (edit.change.backup_policy) (void)edit.commit();  // The next round tries again.
     return false;
   }
@@ -99,7 +105,7 @@ void BackupSchedule::queue_due_job(Edit& edit) {
     scan_backups(edit);
   }
   const bool wanted =
-      is_backup_due(policy, now) || (now >= fleet::earliest_retry(policy) && renews_key(edit));
+      is_backup_due(policy, now) || (now >= fleet::earliest_retry(policy) && replaces_backup(edit));
   if (!wanted || edit.fleet()->isolated_since || plan::is_shut_down(*edit.fleet()) ||
       (is_recent(memory.refused) && policy == memory.refused_policy) ||
       backup_is_under_way(*edit.state()) || queue_scheduled_backup(edit, policy))

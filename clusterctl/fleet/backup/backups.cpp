@@ -72,10 +72,13 @@ Result<const Backup*> find_usable_backup(const Snapshot& snapshot, std::string_v
   if (!found || (*found)->usable()) return found;
   const Backup& backup = **found;
   if (backup.state == BackupState::kMissing) {
-    return fail(Code::kConflict, "backup_missing",
-                fmt::format("the file of backup {} is missing", backup.id),
-                fmt::format("copy {} into the folder that `clusterctl cluster backups` names",
-                            backup.file));
+    return fail(
+        Code::kConflict, "backup_missing",
+        fmt::format("the file of backup {} is missing", backup.id),
+        backup.encrypted && !backup.copied && !backups_of(snapshot).policy.to.url.empty()
+            ? fmt::format("`clusterctl cluster backups retrieve {}` fetches its copy", backup.id)
+            : fmt::format("copy {} into the folder that `clusterctl cluster backups` names",
+                          backup.file));
   }
   return fail(Code::kConflict, "backup_damaged",
               fmt::format("backup {} is damaged: {}", backup.id, backup.problem),

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/time.h"
 #include "base/time_json.h"
@@ -44,6 +45,22 @@ std::vector<std::string> services_with_former_key(const fleet::Snapshot& snapsho
       return backups.all.at(id).services.contains(service);
     });
     return newest == in_set.end() || !is_former(*backups.all.find(*newest));
+  });
+  return out;
+}
+
+std::vector<std::string> services_with_damaged_backup(const fleet::Snapshot& snapshot,
+                                                      const catalog::Catalog& catalog) {
+  std::set<std::string> damaged;
+  for (const auto& [id, backup] : fleet::backups_of(snapshot).all) {
+    if (backup.state != fleet::BackupState::kDamaged) continue;
+    for (const auto& [service, saved] : backup.services) damaged.insert(service);
+  }
+  if (damaged.empty()) return {};
+  const Request none;
+  std::vector<std::string> out = services_with_data(Context(snapshot, catalog, none));
+  std::erase_if(out, [&](const std::string& service) {
+    return !damaged.contains(service) || fleet::newest_backup_of(snapshot, service) != nullptr;
   });
   return out;
 }

@@ -13,6 +13,10 @@ namespace clusterctl::plan {
 std::vector<std::string> services_with_former_key(const fleet::Snapshot& snapshot,
                                                   const catalog::Catalog& catalog);
 
+// Returns the services whose last usable backup has turned out to be damaged.
+std::vector<std::string> services_with_damaged_backup(const fleet::Snapshot& snapshot,
+                                                      const catalog::Catalog& catalog);
+
 // Returns the member `backup` of the status, or null if no service holds data. Each service has a
 // newest backup that has passed, and it describes the oldest of those.
 Json backup_status_view(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog);

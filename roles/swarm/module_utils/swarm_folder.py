@@ -10,6 +10,9 @@ from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_notes import read_note
 
+# A backup notes here that the files are unusable. Quick looks report that until a verify finds them sound.
+DAMAGE_NOTE = "/run/clusterctl-swarm-damage.json"
+
 
 class SwarmFolder:
     def __init__(self, engine_root: str) -> None:

@@ -4,10 +4,11 @@ from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import with_port
+from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_swarm import Swarm, probed_manager
 from ansible.module_utils.look_engine import LookEngine, answering_engine
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
-from ansible.module_utils.swarm_folder import SwarmFolder
+from ansible.module_utils.swarm_folder import DAMAGE_NOTE, SwarmFolder
 from ansible.module_utils.swarm_overlay import try_overlay
 from ansible.module_utils.swarm_storage import read_storage
 from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict, with_own_data
@@ -91,6 +92,9 @@ def judged(node: Node, seen: Seen) -> Fact:
 def with_snapshot(node: Node, engine: LookEngine, found: Fact) -> Fact:
     """Only verify also reads the log, and compares the objects."""
     folder = SwarmFolder(engine.info()["DockerRootDir"])
+    noted = read_note(DAMAGE_NOTE)
+    if found.get("members") and noted:
+        return dict(with_own_data(found, noted, folder.snapshot_bytes()))
     if not found.get("members") or not folder.newest_snapshot():
         node.memory.pop("snapshot fault", None)
         return found

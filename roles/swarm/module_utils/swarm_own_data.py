@@ -1,5 +1,6 @@
 """Tells whether a manager has the swarm's data itself. Its answers prove nothing, because it passes every query on to the leader."""
 
+import contextlib
 import os
 import time
 
@@ -9,7 +10,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.swarm_comparison import Behind, Differs, Listing
-from ansible.module_utils.swarm_folder import SwarmFolder
+from ansible.module_utils.swarm_folder import DAMAGE_NOTE, SwarmFolder
 from ansible.module_utils.swarm_node_key import UnknownCipher, is_locked, without_lock
 from ansible.module_utils.swarm_store import Damaged, Store, files_in, read_store
 
@@ -64,4 +65,7 @@ class OwnData:
         while found and time.monotonic() - began < max(SETTLING_SECONDS, seconds if list(found) == ["message"] else 0):
             time.sleep(0.5)
             found = self.look()
+        if not found:
+            with contextlib.suppress(OSError):
+                os.unlink(DAMAGE_NOTE)
         return found

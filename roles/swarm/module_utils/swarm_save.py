@@ -18,13 +18,15 @@ from typing import Any, BinaryIO, Dict, Optional
 from ansible.module_utils.clusterctl_dockerd import configured_root, work_folders
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_bytes
+from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_transfer import outgoing
 from ansible.module_utils.swarm_comparison import Behind, Differs, Listing
+from ansible.module_utils.swarm_folder import DAMAGE_NOTE
 from ansible.module_utils.swarm_identity import KEY, check_authority, check_key, swarm_id_in
 from ansible.module_utils.swarm_node_key import UnknownCipher, is_locked, without_lock
-from ansible.module_utils.swarm_own_data import SETTLING_SECONDS
+from ansible.module_utils.swarm_own_data import SETTLING_SECONDS, incomplete
 from ansible.module_utils.swarm_records import saved_records
 from ansible.module_utils.swarm_store import SEGMENTS, SNAPSHOTS, Damaged, Files, Store, read_store
 from ansible.module_utils.swarm_wal import Tail, tail_of
@@ -107,6 +109,7 @@ class Saver(Swarm):
                     return {"path": path, "report": self.attempt(folder, path)}
                 except (Damaged, Differs) as error:
                     if doubted:
+                        write_note(DAMAGE_NOTE, incomplete(error))
                         raise Problem("the copy of this manager's data would not restore the swarm: %s; `clusterctl node verify` finds the managers "
                                       "that have the data" % error) from error
                     doubted = True
