@@ -3,9 +3,10 @@
 import base64
 import os
 import random
+from unittest.mock import Mock
 
 import pytest
-from ansible.module_utils import swarm_own_data, swarm_secretbox, swarm_snapshot_watch
+from ansible.module_utils import swarm_look, swarm_own_data, swarm_secretbox, swarm_snapshot_watch
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.look_node import Node
 from ansible.module_utils.swarm_comparison import Differs, Listing
@@ -109,6 +110,15 @@ def test_a_useless_snapshot_with_right_checksums_fails_verify_and_the_quick_look
     swarm_snapshot_watch.watched_fault(node, manager, manager.folder)
     node.memory["snapshot"][1].join()
     assert swarm_snapshot_watch.watched_fault(node, manager, manager.folder) == manager.fault()
+
+
+def test_quick_looks_report_the_damage_that_a_backup_has_noted_until_a_verify_finds_none(manager, tmp_path, monkeypatch):
+    note, engine = tmp_path / "damage.json", Mock(info=lambda: {"DockerRootDir": str(tmp_path / "other")})
+    note.write_text('{"message": "wrong checksum", "cause": "data_incomplete"}')
+    for module in (swarm_look, swarm_own_data):
+        monkeypatch.setattr(module, "DAMAGE_NOTE", str(note))
+    assert not swarm_look.with_snapshot(Node({}, {}, [], 60), engine, {"healthy": True, "members": ["m1"]})["healthy"]
+    assert swarm_own_data.OwnData(manager, manager.folder).fault(0) == {} and not note.exists()
 
 
 def test_changes_after_the_leaders_answer_are_no_difference(manager):
