@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 HELPERS = [TOP / "playbooks/plugins/module_utils", *TOP.glob("roles/*/module_utils")]
-ansible.module_utils.__path__ += map(str, HELPERS)  # pylint: disable=no-member
+ansible.module_utils.__path__.extend(map(str, HELPERS))
 
 from ansible.module_utils.etcd_data import protobuf  # noqa: E402
 from ansible.module_utils.swarm_new_member import CA_KEY, ROOT_CA, SavedManager  # noqa: E402
