@@ -114,7 +114,8 @@ def test_a_bare_machine_becomes_a_manager_with_the_settings_that_were_found(lab,
 
 
 def test_an_engine_that_is_not_enabled_comes_back_from_a_reboot(lab, c):
-    c.do("reboot", ["node5"], accept_downtime=True)
+    job = c.do("reboot", ["node5"], state="failed", accept_downtime=True)  # cron has no restart policy and no port, so it is not run again.
+    assert job["nodes"][0]["state"] == "succeeded" and job["error"].startswith("the container cron has not come back on node5: it is stopped")
     c.until(lambda: by_hand.serves(lab), 120, "the stack serves again")
     lab.sh("node5", "docker start cron")
 
