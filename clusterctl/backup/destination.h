@@ -32,7 +32,7 @@ struct Listing {
   std::set<std::string> folders;
 };
 
-// What a destination has returned of a file.
+// Describes a file that was read from a destination.
 struct FileContent {
   std::string sha256;
   std::string head;  // the first kHeadBytes

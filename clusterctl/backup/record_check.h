@@ -1,5 +1,5 @@
 // Names the function that reads a store as the daemon does at its start.
-// That code lies in the rooms above this one, so main() passes it down. Any thread.
+// The function lives in a higher room, so main() passes it down. Any thread.
 #pragma once
 
 #include "base/error.h"

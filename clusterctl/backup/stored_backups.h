@@ -14,7 +14,7 @@ struct StoredBackups {
   Listing listing;
 };
 
-// What a destination holds of the cluster's data for one backup of the controller.
+// Says whether a destination holds the cluster's data for one backup of the controller.
 struct StoredData {
   std::string state;  // "present", "missing", "none", or "unknown" for a set without an index
   std::vector<std::string> ids = {};

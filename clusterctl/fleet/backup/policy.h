@@ -36,7 +36,7 @@ std::chrono::seconds allowed_backup_age(const BackupPolicy& policy);
 // its newest verified one stay too, as do copies from elsewhere and recent saves of a recovery.
 std::vector<const Backup*> expired_backups(const Backups& backups, int keep, Time now);
 
-// What a policy will delete: backups when the next one is made, and sets when the next is copied.
+// Lists the backups that a policy deletes at the next backup, and the sets at the next copy.
 struct Expiring {
   std::vector<std::string> backups, sets;
 };
