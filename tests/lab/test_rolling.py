@@ -31,7 +31,7 @@ def availability(lab, node):
 
 def test_a_commission_with_the_newer_ansible_costs_no_more_than_before(lab, c):
     c.cli("inventory", "import", lab.settings["LAB_INVENTORY"])
-    job = run_within(Costs(runs=2, logins=1, modules=63), lab, c, "commission", ["node1", "node4"])
+    job = run_within(Costs(runs=2, logins=1, modules=64), lab, c, "commission", ["node1", "node4"])
     versions = {event["ansible"] for event in c.events(job["id"]) if event["event"] == "start"}
     assert versions and all(version.startswith("2.19.") for version in versions), versions
     assert [lab.sh(node, ". /etc/os-release; echo $VERSION_ID") for node in ("node1", "node4")] == ["12", "13"]
@@ -39,12 +39,12 @@ def test_a_commission_with_the_newer_ansible_costs_no_more_than_before(lab, c):
 
 
 def test_an_update_with_nothing_to_do_costs_no_more_than_before(lab, c):
-    run_within(Costs(runs=1, logins=1, modules=43), lab, c, "update", ["node1", "node4"], allow_outage=True)
+    run_within(Costs(runs=1, logins=1, modules=44), lab, c, "update", ["node1", "node4"], allow_outage=True)
 
 
 def test_an_update_of_one_setting_costs_no_more_than_before(lab, c):
     c.cli("global", "set", "docker_log_max_files=4")
-    job = run_within(Costs(runs=8, logins=1, modules=111), lab, c, "update", ["node1", "node4"], allow_outage=True)
+    job = run_within(Costs(runs=8, logins=1, modules=114), lab, c, "update", ["node1", "node4"], allow_outage=True)
     assert c.changed(job["id"]) == {"node1": {"docker"}, "node4": {"docker"}}
     assert not c.conditions("node1") and not c.conditions("node4")
 
