@@ -70,6 +70,18 @@ def changed_since(commit: str) -> set[str] | None:
     return set((changed + (git("ls-files", "-oz", "--exclude-standard") or "")).split("\0")) - {"", str(TABLE)}
 
 
+def code_changed_since(commit: str) -> list[str] | None:
+    """Returns the changed files without the documentation, or None if this clone does not have the commit."""
+    changed = changed_since(commit)
+    return None if changed is None else sorted(path for path in changed if not path.startswith("docs/") and not path.endswith(".md"))
+
+
+def unproven(candidates: list[parts.Part]) -> list[parts.Part]:
+    """Returns the parts that have not passed with the code of the working tree."""
+    changes = functools.cache(code_changed_since)
+    return [part for part in candidates if entry_of(part).latest == "failed" or changes(entry_of(part).commit) != []]
+
+
 def by_urgency(candidates: list[parts.Part]) -> dict[parts.Part, str]:
     """Returns the parts with a reason for each: failed ones first, then affected ones, then the others. In each group the oldest leads."""
     changes = functools.cache(changed_since)

@@ -1,7 +1,9 @@
 """The named parts of the full tier. A part with nodes runs its files in one pytest process, in the order of its row."""
 
 import fnmatch
+import functools
 import pathlib
+import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
@@ -78,6 +80,7 @@ PARTS = [
          covers="roles/base/ roles/docker/ roles/registry roles/distribution/"),
     Part("lab-product", "lab", "lab", 17, "the life of one cluster; the lab itself", "lab/test_product.py lab/test_lab.py",
          covers=CLUSTER + " clusterctl/run/ clusterctl/ansible/ clusterctl/job/ scripts/lab"),
+    Part("lab-unbundled", "lab", "lab", 6, "a commission and an update without bundles", "lab/test_unbundled.py", covers=CLUSTER),
     Part("lab-founding", "lab", "lab", 8, "interrupted and failed foundings", "lab/test_founding.py",
          covers="roles/etcd/ roles/swarm/ *commission playbooks/site.yml"),
     Part("lab-rolling", "lab", "lab", 20, "updates, upgrades and changes of role", "lab/test_rolling.py lab/test_service_upgrade.py lab/test_roles_change.py",
@@ -172,6 +175,12 @@ PARTS = [
     Part("lab-other", "lab", "lab", 20, "keepalived, Vagrant and the rest", "lab/", covers=CLUSTER),
 ]
 
+# scripts/test --release runs these parts in this order. The longest come first, so that no processor idles at the end.
+RELEASE_SET = """
+lab-datacenter-restore lab-package-13 tour-12 lab-drains lab-controllers lab-move lab-usual-stacks lab-restore tsan lab-adopt lab-requests lab-chain
+lab-13-recover roles-engines lab-lived api-storm lab-data-health lab-released lab-unbundled lab-from-s3 lab-nfs
+""".split()
+
 
 def is_test_file(path: pathlib.Path) -> bool:
     return any(fnmatch.fnmatch(path.name, pattern) for pattern in ("test_*.py", "*_test.py"))
@@ -203,9 +212,29 @@ def covers(pattern: str, path: str) -> bool:
     return fnmatch.fnmatchcase(path, pattern + "*") and (not pattern.startswith("*") or path.startswith(PRODUCT))
 
 
+@functools.cache
+def modules_named_in(file: pathlib.Path) -> set[str]:
+    """Returns the names of the modules that the file imports, and of the scripts that it mentions."""
+    return {"".join(found) for found in re.findall(r"(?m)^\s*(?:from|import) (\w+)|\b(?!test_)(\w+)\.py\b", file.read_text(errors="replace"))}
+
+
+def modules_used_by(files: Iterable[str], folders: Iterable[str]) -> set[str]:
+    """Returns the names of the test files' modules, and of all that they use directly or through the helpers in these folders."""
+    helpers = [file for folder in folders for file in (TESTS.parent / folder).glob("*.py")]
+    used = {"conftest"} | {pathlib.Path(file).stem for file in files}
+    while more := {name for file in helpers if file.stem in used for name in modules_named_in(file)} - used:
+        used |= more
+    return used
+
+
 def covered_by(part: Part, paths: Iterable[str]) -> list[str]:
-    """Returns those of the paths whose change affects the part. Whatever lies in the folders of its tests and is no test counts as a helper."""
+    """Returns those of the paths whose change affects the part. In the folders of its tests, those are all files but the unused modules."""
     files = set(files_of(part))
     folders = tuple({file.rpartition("/")[0] + "/" for file in files} | {"tests/common/"}) if files else ()
-    return sorted(path for path in paths if path in files or any(covers(pattern, path) for pattern in part.covers.split())
-                  or (path.startswith(folders) and not is_test_file(pathlib.Path(path))))
+    used = modules_used_by(files, folders)
+
+    def is_unused_module(path: pathlib.Path) -> bool:
+        return path.suffix == ".py" and f"{path.parent}/" in folders and path.stem not in used
+
+    return sorted(path for path in paths if any(covers(pattern, path) for pattern in part.covers.split())
+                  or (path.startswith(folders) and not is_unused_module(pathlib.Path(path))))

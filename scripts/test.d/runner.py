@@ -15,7 +15,7 @@ import schedule
 import tools
 from execution import RESULTS, Execution, Result
 from lab_engine import try_lock
-from parts import PARTS
+from parts import PARTS, RELEASE_SET, Part
 from progress import Display
 from schedule import Task
 from suites import SUITES
@@ -30,6 +30,8 @@ usage: scripts/test                  the fast tier
                                      the parts that fit into this time: first
                                      failed ones, then those that changes
                                      affect, then the oldest
+       scripts/test --release        the parts that a release needs and that
+                                     have not yet passed with this code
 options:
   --plan  lists what would run, and runs nothing
   --soak  runs the full tier with all repetitions; otherwise the seed picks some
@@ -42,14 +44,16 @@ The minutes of a part are those of its last green run, or else an estimate.
   PART             SUITE  MIN
 {parts}
 
-Two suites or parts run at a time. No test is repeated after a failure. Random
-tests use a new seed in the full tier, and otherwise a fixed one;
+One suite or part runs for every two processors, but at least two at a time;
+CLUSTERCTL_TEST_JOBS=NUMBER changes that. No test is repeated after a failure.
+Random tests use a new seed in the full tier, and otherwise a fixed one;
 CLUSTERCTL_TEST_SEED=NUMBER sets it."""
 
 SUITE_BY_NAME = {suite.name: suite for suite in SUITES}
 PART_BY_NAME = {name: part for part in PARTS for name in [part.name, *part.formerly.split()]}
 VARIABLES = {
     "CLUSTERCTL_TEST_SEED": ("0|[1-9][0-9]{0,8}", "a number from 0 to 999999999"),
+    "CLUSTERCTL_TEST_JOBS": ("[1-9][0-9]?", "a number from 1 to 99"),
     "CLUSTERCTL_TEST_SOAK": ("0|1", "0 or 1"),
     "CLUSTERCTL_TEST_RELEASE": ("bookworm|trixie", "bookworm or trixie"),
     "CLUSTERCTL_FUZZ_SECONDS": ("0|[1-9][0-9]{0,8}", "a number of seconds"),
@@ -68,7 +72,7 @@ class Parser(argparse.ArgumentParser):
 
 def read_options() -> argparse.Namespace:
     parser = Parser(allow_abbrev=False)
-    for flag in ("--rest", "--full", "--soak", "--plan", "-v"):
+    for flag in ("--rest", "--full", "--release", "--soak", "--plan", "-v"):
         parser.add_argument(flag, action="store_true")
     parser.add_argument("--part", action="append", default=[])
     parser.add_argument("--due")
@@ -89,7 +93,9 @@ def read_options() -> argparse.Namespace:
         raise ValueError("name either suites or parts, not both")
     if options.due and (options.soak or os.environ.get("CLUSTERCTL_TEST_SOAK") == "1"):
         raise ValueError("--due does not know how long all repetitions take; use --soak with --full or --part")
-    options.full = bool(options.full or options.part or options.due or options.soak)
+    if options.release and any((options.full, options.rest, options.part, options.due, options.suites)):
+        raise ValueError("--release chooses its parts itself; it goes only with --plan, --soak and -v")
+    options.full = bool(options.full or options.release or options.part or options.due or options.soak)
     if options.full and options.rest:
         raise ValueError("--rest does not go with --full, --part, --due or --soak, which run the full tier")
     return options
@@ -102,6 +108,30 @@ def choose_suites(options: argparse.Namespace) -> dict[Task, str]:
     if not tasks:
         raise ValueError("CI's second step runs nothing of these suites; name them without --rest")
     return {task: " ".join(task.arguments) for task in tasks}
+
+
+def left_for_release() -> list[Part]:
+    return history.unproven([PART_BY_NAME[name] for name in RELEASE_SET])
+
+
+def choose_release() -> dict[Task, str]:
+    """Returns the tasks, each with its text for --plan."""
+    changed = history.code_changed_since(history.head())
+    if changed is None:
+        raise ValueError("--release tests a commit, so run it in a git clone")
+    if changed:
+        raise ValueError(f"--release tests a commit, but {changed[0]} has changed; commit it first")
+    if overrides := [name for name in history.OVERRIDES if os.environ.get(name)]:
+        raise ValueError(f"{overrides[0]} would alter the tests of --release; unset it")
+    tasks = [schedule.of_part(part, history.minutes_of(part)) for part in left_for_release()]
+    return {task: f"{task.minutes:5.1f} min" for task in tasks}
+
+
+def report_release(display: Display) -> bool:
+    """Says whether the set is complete. A part that has skipped a test is not recorded, so it is still missing."""
+    left = [part.name for part in left_for_release()]
+    display.say("a release still needs " + ", ".join(left) if left else f"all parts for a release have passed with the code of {history.head()}")
+    return not left
 
 
 def choose_parts(options: argparse.Namespace) -> dict[Task, str]:
@@ -161,7 +191,7 @@ def run(tasks: list[Task], options: argparse.Namespace, display: Display) -> boo
     results = Execution(display, options.v).run(tasks, record)
     total = print_table({task.name: results[task] for task in tasks}, display)
     (RESULTS / "total").write_text(f"{total.passed} {total.failed} {total.skipped}\n")  # .ci/run adds up its steps from this file.
-    return not total.failed
+    return report_release(display) if options.release else not total.failed
 
 
 def exit_on_signals() -> None:
@@ -182,14 +212,16 @@ def main() -> int:
     display = Display()
     try:
         options = read_options()
-        tasks = choose_parts(options) if options.full else choose_suites(options)
+        tasks = choose_release() if options.release else choose_parts(options) if options.full else choose_suites(options)
     except ValueError as error:
         print("scripts/test:", *str(error).splitlines(), file=sys.stderr)
         return 64
+    if options.release and not tasks:
+        return 0 if report_release(display) else 1
     if options.plan or options.due:
         display.write(*(f"{task.name:<18} {text}".rstrip() for task, text in tasks.items()))
     if options.full and not options.soak:
-        display.say(f"this should take about {schedule.expected_minutes(list(tasks)):.0f} min, with two parts at a time")
+        display.say(f"this should take about {schedule.expected_minutes(list(tasks)):.0f} min, with {schedule.at_a_time()} at a time")
     if options.plan and not options.full:
         display.say("tests with the mark 'full' are left out, and many files have no others")
     if options.plan:

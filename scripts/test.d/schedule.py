@@ -1,4 +1,4 @@
-"""Turns suites and parts into tasks, and decides which task starts next. At most two run at a time."""
+"""Turns suites and parts into tasks, and decides which task starts next."""
 
 import os
 from collections.abc import Collection
@@ -61,18 +61,23 @@ def of_part(part: parts.Part, minutes: float) -> Task:
     return Task(part.name, part.kind, "full", tuple(parts.arguments_of(part)), part.release, part.alone, minutes)
 
 
+def at_a_time() -> int:
+    """Returns how many tasks run together: one for every two processors, but at least two."""
+    return int(os.environ.get("CLUSTERCTL_TEST_JOBS") or max(2, len(os.sched_getaffinity(0)) // 2))
+
+
 def next_task(waiting: list[Task], running: Collection[Task]) -> Task | None:
-    if not waiting or len(running) >= 2:
+    if not waiting or len(running) >= at_a_time():
         return None
     if not running:
         return waiting[0]
-    other, = running
-    if other.alone or waiting[0].alone:
+    if waiting[0].alone or any(task.alone for task in running):
         return None
-    kind = KINDS[other.kind]
-    possible = [task for task in waiting if not task.alone and not (kind.build and KINDS[task.kind].build == kind.build)]
+    builds = {KINDS[task.kind].build for task in running} - {""}
+    computing = any(KINDS[task.kind].computes for task in running)
+    possible = [task for task in waiting if not task.alone and KINDS[task.kind].build not in builds]
     # A task that computes takes the processor time that a waiting one leaves.
-    complementary = [task for task in possible if KINDS[task.kind].computes != kind.computes]
+    complementary = [task for task in possible if KINDS[task.kind].computes != computing]
     return next(iter(complementary or possible), None)
 
 

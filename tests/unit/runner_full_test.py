@@ -34,7 +34,7 @@ def due(tree, minutes):
 
 
 @pytest.mark.parametrize("changed, order", [("roles/a/main.yml", "adcb"), ("clusterctl/plan/word_b.cpp", "bdca"), ("docs/word_b.md", "dcba"),
-                                            ("tests/b/test_it.py", "bdca"), ("tests/c/helper.py", "cdba")])
+                                            ("tests/b/test_it.py", "bdca"), ("tests/c/conftest.py", "cdba"), ("tests/c/stack.yml", "cdba")])
 def test_due_lists_affected_parts_first_and_then_the_oldest(tree, changed, order):
     all_green(tree)
     tree.write(changed, "changed")
@@ -42,6 +42,48 @@ def test_due_lists_affected_parts_first_and_then_the_oldest(tree, changed, order
     tree.commit()
     assert due(tree, 19) == order[:2]
     assert not (tree.top / "build").exists()
+
+
+def test_a_changed_helper_makes_only_the_parts_due_that_import_it(tree):
+    tree.write("tests/a/test_it.py", "import outer\n")
+    tree.write("tests/a/outer.py", "from inner import thing\n")
+    all_green(tree)
+    tree.write("tests/common/inner.py", "changed")
+    tree.write("tests/b/unused.py", "changed")
+    assert due(tree, 20) == "adcb"
+
+
+def commit_release_set(tree):
+    tree.write("scripts/test.d/parts.py", tree.read("scripts/test.d/parts.py") + "RELEASE_SET = ['c', 'a']\n")
+    tree.commit()
+
+
+def test_release_goes_on_after_a_break_and_starts_again_only_if_code_changes(tree):
+    tree.suite()
+    commit_release_set(tree)
+    assert tree.rows("--part", "c") == ["c"] and tree.rows("--release") == ["a"]
+    tree.write("docs/page.md", "changed")
+    tree.commit()
+    assert tree.rows("--release") == []
+    tree.write("roles/d/main.yml", "changed")
+    refused = tree.run("--release")
+    assert refused.returncode == 64 and "roles/d/main.yml has changed" in refused.stderr
+    tree.commit()
+    assert tree.rows("--release") == ["c", "a"]
+
+
+def test_release_fails_if_a_part_skips_a_test(tree):
+    tree.write("tests/a/test_more.py", "import pytest\ndef test_skips():\n    pytest.skip('weed is missing')\n")
+    commit_release_set(tree)
+    done = tree.run("--release")
+    assert done.returncode == 1 and done.stdout.endswith("a release still needs a\n")
+
+
+@pytest.mark.parametrize("processors, minutes", [(1, 20), (4, 20), (8, 10)])
+def test_more_processors_run_more_parts_at_a_time(monkeypatch, processors, minutes):
+    monkeypatch.delenv("CLUSTERCTL_TEST_JOBS", raising=False)
+    monkeypatch.setattr("os.sched_getaffinity", lambda _: range(processors))
+    assert schedule.expected_minutes([schedule.Task(name, "lab", "full", (), minutes=10) for name in "abcd"]) == minutes
 
 
 def test_a_moved_file_or_an_unknown_commit_makes_a_part_due(tree):
@@ -126,7 +168,9 @@ def test_two_parts_run_side_by_side_in_labs_of_their_own(tree):
     ("", "alone lab", "alone"), ("lab", "lab", "lab"), ("lab api", "lint", None), ("alone", "lint", None), ("lab", "alone api", None),
     ("tour", "trixie lint", "lint"), ("lint", "tsan alone api", "api"), ("asan", "fuzz api_asan", None), ("asan", "fuzz tsan", "tsan"),
 ])
-def test_the_next_task_suits_the_running_one(running, waiting, expected):
+def test_the_next_task_suits_the_running_one(monkeypatch, running, waiting, expected):
+    monkeypatch.setenv("CLUSTERCTL_TEST_JOBS", "2")
+
     def tasks(names):
         return [schedule.Task(name, name.replace("alone", "lab"), "full", (), alone=name == "alone") for name in names.split()]
 

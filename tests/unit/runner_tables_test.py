@@ -62,7 +62,7 @@ def test_every_part_that_runs_pytest_has_test_files():
 
 def test_each_released_name_chooses_one_part():
     names = [name for part in parts.PARTS for name in [part.name, *part.formerly.split()]]
-    assert len(names) == len(set(names)) and not set(RELEASED_PARTS) - set(names)
+    assert len(names) == len(set(names)) and not set(RELEASED_PARTS + parts.RELEASE_SET) - set(names)
 
 
 def test_every_row_has_a_known_kind_suite_release_and_tools():

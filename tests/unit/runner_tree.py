@@ -20,7 +20,7 @@ parts, progress, schedule, suites, tools = map(importlib.import_module, ("parts"
 class Tree:
     def __init__(self, top):
         self.top = top
-        self.environment = {"PATH": f"{top}/bin:/usr/bin:/usr/sbin", "CLUSTERCTL_LAB_ENGINE_DIR": str(top / "engine")}
+        self.environment = {"PATH": f"{top}/bin:/usr/bin:/usr/sbin", "CLUSTERCTL_LAB_ENGINE_DIR": str(top / "engine"), "CLUSTERCTL_TEST_JOBS": "2"}
         shutil.copytree(TOP / "scripts/test.d", top / "scripts/test.d")
         for name in ("scripts/test", ".ci/run", "tests/pytest.ini", "cmake/clusterctl_sanitizer.cmake", "tests/unit/sanitizer_reports.cpp"):
             self.write(name, (TOP / name).read_text())
@@ -88,5 +88,5 @@ class Tree:
 
 def plan(*arguments, top=TOP):
     """Returns the names that --plan lists, each with the rest of its line."""
-    output = subprocess.check_output([top / "scripts/test", "--plan", *arguments], env={"PATH": os.environ["PATH"]}, text=True)
+    output = subprocess.check_output([top / "scripts/test", "--plan", *arguments], env={"PATH": os.environ["PATH"], "CLUSTERCTL_TEST_JOBS": "2"}, text=True)
     return dict(re.findall(r"(?m)^([\w-]+)(?: +|$)(.*)", output))
