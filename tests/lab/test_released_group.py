@@ -16,7 +16,7 @@ from released_package import package_of
 
 pytestmark = pytest.mark.full
 
-RELEASE = "0e5f9b48"
+RELEASE, VERSION = "9e13673b", "0.1.0"
 NODES = MANAGERS + ["node4"]
 UNITS = ["docker", "containerd", "etcd", "clusterctl-ucarp", "clusterctl-etcd"]
 until = product.Product.until
@@ -90,15 +90,30 @@ def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job
         install(lab, node, package_build.package())
         assert lab.sh(node, "systemctl show -P InvocationID clusterctl") != old
         wait_for_the_group(lab)
+        if node == standbys[0]:
+            until(lambda: ", and the leader " + VERSION in json.dumps(ask(lab, "health")), 180, "a report of the unfinished upgrade")
     assert ask(lab, "job inspect " + job)["state"] == "paused"
     assert restarted_since(lab, before) == set() and containers(lab) == running
 
 
-def test_the_paused_update_goes_on_and_restarts_only_the_remaining_engines(lab, job):
+def start_database_away_from(lab, node):
+    """Starts one replica that writes to a volume and is not pinned, and returns its node."""
+    lab.sh("node1", "docker node update --availability pause " + node)
+    real_cluster.create(lab, "db", "--mount source=rows,target=/data")
+    until(lambda: real_cluster.tasks(lab, "db"))
+    lab.sh("node1", "docker node update --availability active " + node)
+    home, = real_cluster.tasks(lab, "db")
+    lab.sh(home, "echo row >/var/lib/docker/volumes/rows/_data/table")
+    return home
+
+
+def test_the_paused_update_restarts_only_the_remaining_engines_and_keeps_a_service_with_its_data(lab, job):
     before, done = starts(lab), nodes_with_new_setting(lab)
+    home = start_database_away_from(lab, done[0])
     lab.sh("node1", "clusterctl job resume " + job)
     assert ask(lab, "job inspect " + job)["state"] == "succeeded"
     assert nodes_with_new_setting(lab) == NODES
+    assert real_cluster.tasks(lab, "db") == [home] == [node for node in NODES if lab.sh(node, "docker volume ls -qf name=rows")]
     restarted = restarted_since(lab, before)
     print("restarted:", sorted(restarted))
     assert {key for key in restarted if key[1] != "clusterctl-ucarp"} == {(node, "docker") for node in NODES if node not in done}
