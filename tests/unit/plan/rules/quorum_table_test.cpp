@@ -225,11 +225,9 @@ std::string table() {
 constexpr std::string_view kHead = R"(# What each number of managers allows
 
 <!-- tests/unit/plan/rules/quorum_table_test.cpp generates this page from the planner's answers. -->
-Look up here which jobs clusterctl accepts while some managers are dead. Each column stands for a
-cluster of two workers and the number of managers in its title. Where clusterctl refuses a job, the
-table gives the error codes, which [placement](placement.md) and [errors](errors.md) explain. A dash
-in the table means that the cluster has no node to which the request could apply. `--no-drain` can
-make clusterctl accept a job that the table shows as refused, because a drain needs the quorum.
+Each column is a cluster with two workers and that many managers, some of them dead. A refusal shows
+its error codes, which [placement](placement.md) and [errors](errors.md) explain, and a dash means
+that no node fits the request. A drain needs the quorum, so `--no-drain` lifts some refusals.
 
 )";
 
