@@ -1,6 +1,7 @@
 """Rolling jobs with default settings, under the services of usual_stacks.py and their clients. node5 serves packages."""
 
 import re
+import time
 
 import pytest
 
@@ -33,6 +34,16 @@ def restarted(lab, before):
     return [node for node, boot in boots(lab).items() if boot != before[node]]
 
 
+def is_ready(lab, node):
+    return (lab.sh(node, "docker info -f '{{.Swarm.LocalNodeState}}'", check=False) == "active"
+            and lab.sh("node1", "docker node inspect -f '{{.Status.State}}' " + node, check=False) == "ready")
+
+
+def print_failures(clients, outcomes, records):
+    for name, client in sorted(clients.items()):
+        print(f"  {name:20} {outcomes.get(name, ''):10} {len(client.failures):3} of {client.sent:3} failed; down {records.gaps[name]} s")
+
+
 def roll(c, stacks, capsys, request):
     """Runs the job, prints what each service's clients have seen, and compares that with the plan's table."""
     lab, records = stacks.lab, stacks.records
@@ -44,8 +55,7 @@ def roll(c, stacks, capsys, request):
     with capsys.disabled():
         order = [stage["nodes"][0] for stage in job["stages"] if stage["name"] == "drain"]
         print(f"\n{request['kind']} of {order} from {job['started']} to {job['ended']}; holder and leader before: {held}")
-        for name, client in sorted(clients.items()):
-            print(f"  {name:20} {table.get(name, {}).get('outcome', ''):10} {len(client.failures):3} of {client.sent:3} failed; down {records.gaps[name]} s")
+        print_failures(clients, {name: row["outcome"] for name, row in table.items()}, records)
     assert restarted(lab, before) == NODES
     assert {name: table[name]["outcome"] for name in stacks.replicas()} == {name: records.outcome(name, marks) for name in stacks.replicas()}
     assert {name for name, row in table.items() if len(records.gaps[name]) > 1 + ("moves twice" in row["why"])} <= NEEDS_ANOTHER
@@ -98,3 +108,24 @@ def test_a_patch_with_reboots_does_what_the_table_says(lab, c, stacks, site, cap
     site.make_known(*NODES)
     site.offer_own("lab-tool", "2", "touch /run/reboot-required")
     roll(c, stacks, capsys, {"kind": "patch", "all": True})
+
+
+def test_a_drain_and_reboot_of_each_node_by_hand_starts_services_without_their_data(lab, c, stacks, capsys):
+    """This is the baseline, and it spoils the stacks. Each node reboots when it is empty, and the next one waits until swarm has started what it can."""
+    records = stacks.records
+    records.count_anew()
+    marks = records.marks()
+    with clients_of(lab.vip, set(stacks.replicas()) - {CONTAINER}) as clients:
+        for node in reversed(NODES):
+            stacks.set_availability("drain", node)
+            c.until(lambda node=node: not lab.sh(node, "docker ps -qf is-task=true"), 300, "the node is empty")
+            lab.run("reboot", node)
+            c.until(lambda node=node: is_ready(lab, node), 300, "the node is back")
+            stacks.set_availability("active", node)
+            end = time.monotonic() + 60  # Swarm gives some tasks up for good.
+            c.until(lambda end=end: not stacks.incomplete("") or time.monotonic() > end, 300, "the services are back")
+    outcomes = {name: records.outcome(name, marks) for name in clients if name in stacks.replicas()}
+    with capsys.disabled():
+        print(f"\nby hand; not back: {stacks.incomplete('')}")
+        print_failures(clients, outcomes, records)
+    assert "loses_data" in outcomes.values()
