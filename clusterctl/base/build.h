@@ -8,6 +8,8 @@ namespace clusterctl {
 struct Build {
   std::string commit;   // It ends in "-dirty" if files were changed, and is empty if unknown.
   std::string package;  // the version as dpkg shows it; empty without a package
+  // This version of cpp-httplib is compiled in. Other controllers do not report theirs.
+  std::string httplib = {};
 };
 
 }  // namespace clusterctl
