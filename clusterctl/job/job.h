@@ -98,6 +98,8 @@ struct NodeOutcome {
   std::optional<Comparison> comparison = std::nullopt;
   // Rolling work has recorded all about the node and let go of it, so other jobs may change it.
   bool settled = false;
+  // The roles have reported all that was down during its batch (job/hooks/downtimes.h).
+  bool watched = false;
 };
 // Returns true if the node has succeeded without being worked on.
 inline bool is_up_to_date(const NodeOutcome& n) {
@@ -173,6 +175,17 @@ struct PutAside {
   std::vector<size_t> except;  // except those with these indices.
 };
 
+// A time in which a service of the swarm had no running task, or a plain container did not run.
+struct Downtime {
+  std::string service;
+  std::string node;  // the name of the node that the job was working on
+  Time from{};
+  std::optional<Time> until = std::nullopt;  // empty: the job has not seen it run again
+  bool container = false;
+  bool at_most = false;  // It may have run for a part of this time.
+  bool operator==(const Downtime&) const = default;
+};
+
 struct Job {
   std::string id;
   std::string kind;       // a row of plan/kinds.cpp
@@ -209,6 +222,7 @@ struct Job {
   std::vector<Problem> problems;  // findings of the check stage, per node
   std::vector<Problem> warnings;
   std::vector<Problem> freed;  // what a prune has deleted, per node and service
+  SharedValue<std::vector<Downtime>> downtimes;
   Time created{};
   std::optional<Time> started, ended;
   uint64_t resource_version = 1;

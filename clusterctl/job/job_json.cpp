@@ -4,6 +4,7 @@
 #include "base/time_json.h"
 #include "job/causes.h"
 #include "job/continue.h"
+#include "job/summary.h"
 
 namespace clusterctl::job {
 namespace {
@@ -89,6 +90,7 @@ Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<C
            {"resource_version", job.resource_version},
            {"problems", problems_json(job.problems)},
            {"warnings", problems_json(job.warnings)}};
+  out["summary"] = to_json(summarize(job));
   out["stages"] = Json::array();
   for (const StageStatus& stage : job.stages)
     out["stages"].push_back(stage_view(stage, job, fleet));

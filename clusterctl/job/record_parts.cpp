@@ -65,6 +65,16 @@ static void convert(JsonFields& f, Comparison& c) {
   f.field("variables", c.variables);
 }
 
+static void convert(JsonFields& f, Downtime& downtime) {
+  f.use_numbers_for_times();
+  f.required("service", downtime.service);
+  f.required("node", downtime.node);
+  f.required("from", downtime.from);
+  f.required("until", downtime.until);
+  f.unless_empty("container", downtime.container);
+  f.unless_empty("at_most", downtime.at_most);
+}
+
 void convert(JsonFields& f, StageStatus& stage) {
   f.use_numbers_for_times();
   f.required("def", stage.def);
@@ -96,6 +106,7 @@ void convert(JsonFields& f, NodeOutcome& node) {
   f.required("generation", node.generation);
   f.required("code", node.code);
   f.unless_empty("settled", node.settled);
+  f.unless_empty("watched", node.watched);
   f.unless_empty("comparison", node.comparison);
 }
 
@@ -179,6 +190,7 @@ void finding_fields(JsonFields& f, Job& job) {
   f.member("warnings").must_exist().each(job.warnings, problem_row);
   f.member_if(!job.freed.empty(), "freed").each(job.freed, problem_row);
   f.unless_empty("troubles", job.troubles_before);
+  f.unless_empty("downtimes", shared_content(f, job.downtimes));
   f.unless_empty("moved", job.moved);
   f.unless_empty("worked", shared_content(f, job.worked));
   f.member_if(!job.not_back.empty(), "not_back").each(job.not_back, problem_row);

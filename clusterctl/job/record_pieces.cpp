@@ -30,7 +30,7 @@ bool same_work(const Job& a, const Job& b) {
 bool same_findings(const Job& a, const Job& b) {
   return a.problems == b.problems && a.warnings == b.warnings && a.freed == b.freed &&
          a.moved == b.moved && a.worked == b.worked && a.not_back == b.not_back &&
-         a.troubles_before == b.troubles_before;
+         a.downtimes == b.downtimes && a.troubles_before == b.troubles_before;
 }
 
 constexpr std::array kSections{

@@ -4,12 +4,15 @@
 
 #include "job/fence.h"
 #include "job/hooks/adopt.h"
+#include "job/hooks/downtimes.h"
 #include "job/hooks/hardware_fit.h"
 #include "job/hooks/host_names.h"
 #include "job/hooks/moved_tasks.h"
 #include "job/hooks/node_warnings.h"
 #include "job/hooks/own_host.h"
+#include "job/hooks/release.h"
 #include "job/hooks/shutdown.h"
+#include "job/hooks/site_steps.h"
 #include "job/hooks/update.h"
 #include "job/hooks/version_check.h"
 #include "job/outcome.h"
@@ -57,6 +60,8 @@ constexpr std::array kResultSteps{
                [](const TakenResult& r) { add_notices(r.job, r.stage, r.run.result); }},
     ResultStep{Moment::kBeforeVerdict,
                [](const TakenResult& r) { note_halted(r.stage, r.outcome); }},
+    ResultStep{Moment::kBeforeVerdict,
+               [](const TakenResult& r) { record_releases(r.job, r.run, r.outcome); }},
 
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) {
@@ -71,11 +76,15 @@ constexpr std::array kResultSteps{
                [](const TakenResult& r) { record_moves(r.job, r.stage, r.run.result); }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_what_works(r.job, r.stage, r.run.result); }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { record_downtimes(r.job, r.stage, r.run.result); }},
     ResultStep{
         Moment::kBeforeCommit,
         [](const TakenResult& r) { note_fences(r.stage, r.run.result.complete(), r.outcome); }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { settle_changes(r.job, r.stage, r.outcome); }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { record_returns(r.job, r.run, r.outcome); }},
 
     ResultStep{
         Moment::kAfterCommit,

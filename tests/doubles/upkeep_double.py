@@ -90,7 +90,7 @@ def patch(playbook):
     report_working(playbook, True, not any(updates_of(playbook, host)["needs_reboot"] for host in hosts))
     playbook.service_task(playbook.alive(hosts), "base", "patch", lambda host: True)
     for host in playbook.alive(hosts):
-        playbook.events.fact(host, "clusterctl_report", {"v": 1, "needs_reboot": updates_of(playbook, host)["needs_reboot"]})
+        playbook.events.fact(host, "clusterctl_report", {key: updates_of(playbook, host)[key] for key in ("v", "count", "needs_reboot")})
 
 
 def rollback(playbook):

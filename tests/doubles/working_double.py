@@ -1,6 +1,13 @@
-"""The stand-in's answer to whether the services work again after a batch. The order is dies:HOST:SERVICE."""
+"""The stand-in's answer to whether the services work again after a batch. The orders are dies:HOST:SERVICE and gap:HOST:SERVICE:SECONDS."""
 
+import time
 from typing import Any
+
+
+def downtimes(playbook: Any, host: str) -> list[dict[str, Any]]:
+    now = time.time()
+    return ([{"service": service, "from": now - int(seconds), "until": now} for node, service, seconds in playbook.orders.all("gap") if node == host]
+            + [{"service": service, "from": now, "until": None} for node, service in playbook.orders.all("dies") if node == host])
 
 
 def report_working(playbook: Any, notes: bool, compares: bool) -> None:
@@ -19,7 +26,8 @@ def report_working(playbook: Any, notes: bool, compares: bool) -> None:
         playbook.events.task("Refuse to begin", service="swarm", door="note", action="fail")
     for host in hosts:
         fact = {"warnings": refusals} if refusals else {"worked": note, "warnings": missing(note) if compares else []}
-        playbook.events.fact(host, "clusterctl_working", {"v": 1, **fact})
+        seen = {"downtimes": downtimes(playbook, host), "watched": True} if compares and not refusals else {}
+        playbook.events.fact(host, "clusterctl_working", {"v": 1, **fact, **seen})
         if refusals:
             playbook.events.result(host, "failed", module=False, msg=refusals[0]["message"])
             playbook.failed.add(host)

@@ -136,6 +136,18 @@ def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab
     c.until(lambda: lab.sh("node1", "docker network rm plain", check=False), 60, "the network is free")
 
 
+def test_the_summary_has_what_was_down_with_and_without_a_drain(lab, c, heaped):
+    heaped(pinned=PINNED, pair=PAIR)
+    lab.sh("node2", f"docker run -d --name vpn --restart always --stop-timeout 1 {IMAGE} /busybox sleep 9999")
+    for kind, fields in (("reboot", {"accept_downtime": True}), ("update", {"drain": "never", "vars": {"docker_log_max_size": "32m"}})):
+        job = c.do(kind, ["node2"], **fields)
+        summary = job["summary"]
+        print(summary["text"])
+        assert [(one["service"], one["container"]) for one in summary["downtimes"]] == [("app_pinned", False), ("vpn", True)] and summary["watched"]
+        assert all(job["started"] < one["from"] < one["until"] < job["ended"] for one in summary["downtimes"])
+        assert summary["downtimes"][0]["at_most"] == (kind == "update")
+
+
 def test_a_rebalance_moves_as_few_tasks_as_it_can_and_ends_the_warning(lab, c, heaped):
     stack = heaped(pair=PAIR, four=dict(ON_WORKERS, replicas=4), one=dict(ON_WORKERS, replicas=1))
     lab.sh("node1", "docker service update --detach --label-add release=2 app_four")

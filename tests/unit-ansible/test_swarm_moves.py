@@ -56,7 +56,7 @@ def test_a_single_task_that_says_start_first_is_never_missing(swarm):
     swarm.create(spec, "a")
     state = drain(swarm, "a")
     assert min(swarm.running["web"]) == 1 and swarm.places("web") == "b" and swarm.services["web"]["Spec"] == spec
-    assert call(swarm, "account", "a", state=state)["hosts"]["a"] == {"warnings": [], "moved": ["web"], "awaits": {}}
+    assert call(swarm, "account", "a", state=state)["hosts"]["a"] == {"warnings": [], "moved": ["web"], "awaits": {}, "downtimes": []}
 
 
 def test_a_drain_says_when_an_allowed_change_has_overwritten_the_target_of_a_rollback(swarm):

@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "cli/text.h"
 #include "cli/views/job_failures.h"
+#include "cli/views/job_summary.h"
 #include "cli/views/plain_words.h"
 #include "cli/views/remarks.h"
 #include "cli/views/result_view.h"
@@ -41,6 +42,8 @@ class Rows {
   void add_detail(std::string_view key, const std::string& value) {
     if (!value.empty()) out_.add_detail(10, entry(key, value));
   }
+
+  bool is_plain() const { return out_.viewport().terminal && !out_.viewport().verbose; }
 
  private:
   FittedText::Entry entry(std::string_view key, const std::string& value) const {
@@ -96,7 +99,8 @@ std::string error_row(const Json& job) {
          error_addition(job);
 }
 
-void head(const Json& job, const Json& timeline, Rows& rows) {
+void head(const Json& job, const Json& timeline, FittedText& out) {
+  Rows rows(out);
   const bool ended = is_final_state(text(job, "state"));
   std::string asked;
   if (field(job, "cancel_requested") == true && !ended) {
@@ -105,8 +109,9 @@ void head(const Json& job, const Json& timeline, Rows& rows) {
     asked = " (pause requested)";
   }
   rows.add("Job", text(job, "id"));
-  rows.add("Title", text(job, "title"));
+  rows.add("Title", plain_sentence(text(job, "title"), rows.is_plain()));
   rows.add("State", text(job, "state") + asked);
+  add_job_summary(out, job, ended ? "Outcome:   " : "So far:    ");
   rows.add_detail("Asked by", text(job, "initiator"));
   rows.add("Why", text(field(job, "request"), "reason"));
   rows.add_detail("Created", short_time(field(job, "created")));
@@ -263,15 +268,14 @@ void add_undo_table(FittedText& out, const Json& job) {
 
 std::string job_details(const Json& job, const Json& timeline, const Viewport& viewport) {
   FittedText out(viewport.for_nodes(field(job, "nodes").size()));
-  Rows rows(out);
-  head(job, timeline, rows);
+  head(job, timeline, out);
   add_remaining(out, field(timeline, "current"));
   add_stage_table(out, job, timeline);
   out.add_lines({""});
   add_result(out, job);
   add_undo_table(out, job);
   add_node_timeline(out, timeline);
-  add_warnings(out, field(job, "warnings"));
+  add_warnings(out, viewport.verbose ? field(job, "warnings") : current_warnings(job));
   return out.str();
 }
 

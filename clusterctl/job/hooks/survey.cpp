@@ -6,6 +6,7 @@
 #include "job/gate.h"
 #include "job/hooks/service_data.h"
 #include "job/undo.h"
+#include "job/warning_kinds.h"
 #include "plan/rules/data_stages.h"
 
 namespace clusterctl::job {
@@ -162,7 +163,10 @@ void add_task_warnings(Job& job, const Json& report, const std::string& node) {
   for (plan::DrainFinding& finding : findings_in(report.at("warnings"))) {
     if (finding.node.empty()) finding.node = node;
     const Problem warning = plan::drain_warning(finding);
-    if (job.warnings.size() < kMaxJobWarnings && std::ranges::count(job.warnings, warning) == 0)
+    // The forecasts about many services must not crowd out what needs a person.
+    const bool matters = kind_of_warning(warning.code) <= WarningKind::kAttention;
+    if (job.warnings.size() < kMaxJobWarnings * (matters ? 2 : 1) &&
+        std::ranges::count(job.warnings, warning) == 0)
       job.warnings.push_back(warning);
   }
 }
@@ -185,6 +189,7 @@ bool was_refused(const NodeOutcome& node) {
           node.code == "move_refused" || node.code == "cannot_boot" ||
           node.code == "drain_blocked" || node.code == "job_runs" || node.code == "task_rejected" ||
           lacks_a_mount(node) || was_shut_out(node) ||
+          plan::stage_type(node.stage).runs_site_steps ||
           !plan::stage_type(node.stage).bmc_action.empty());
 }
 

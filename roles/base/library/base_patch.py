@@ -122,7 +122,8 @@ def install(manager: Any, params: Result) -> Result:
     ask_for_reboot([name for name in names if NEEDS_REBOOT.fullmatch(name)])
     removals = manager.removals()
     manager.install()
-    report = {"v": 1, "count": len(names), "needs_reboot": bool(reboot_reason() or fixes_of_services(manager, params))}
+    fixes = fixes_of_services(manager, params)
+    report = {"v": 1, "count": len(names), "at_reboot": len(fixes), "needs_reboot": bool(reboot_reason() or fixes)}
     return {"changed": bool(finished or names), "msg": outcome(finished + names, removals), "report": report}
 
 

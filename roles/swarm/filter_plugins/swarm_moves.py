@@ -60,6 +60,13 @@ def swarm_working(hostvars: Dict[str, Any], hosts: List[str], compared: Dict[str
             "warnings": findings(compared, "the services") + [one for name in hosts for one in findings(plain[name], "the containers of " + name)]}
 
 
+def swarm_downtimes(compared: Dict[str, Any], note: Dict[str, Any], listed: Dict[str, Any], plain: Dict[str, Any]) -> Dict[str, Any]:
+    """Returns one host's part of that fact. `watched` says that every question about its services and containers was answered."""
+    services = "at" in note and not note.get("partial") and ("services" not in note or "downtimes" in compared)
+    containers = not swarm_unlisted(listed) and ("downtimes" in plain or not was_asked(plain))
+    return {"downtimes": compared.get("downtimes", []) + plain.get("downtimes", []), "watched": services and containers}
+
+
 def swarm_lacking_mounts(hostvars: Dict[str, Any], hosts: List[str]) -> List[str]:
     return [name for name in hosts if (hostvars[name].get("swarm_local") or {}).get("problem")]
 
@@ -86,4 +93,4 @@ class FilterModule:
         return {"swarm_ill_slots": swarm_ill_slots, "swarm_stranded": swarm_stranded, "swarm_tuning_failures": swarm_tuning_failures,
                 "swarm_storage": swarm_storage, "swarm_uses_shares": swarm_uses_shares, "swarm_lacking_mounts": swarm_lacking_mounts,
                 "swarm_needs": swarm_needs, "swarm_depends_on_others": swarm_depends_on_others, "swarm_working": swarm_working,
-                "swarm_still_missing": swarm_still_missing, "swarm_unlisted": swarm_unlisted}
+                "swarm_still_missing": swarm_still_missing, "swarm_unlisted": swarm_unlisted, "swarm_downtimes": swarm_downtimes}

@@ -24,10 +24,11 @@ author: [clusterctl]
 """
 
 RETURN = r"""
-containers: {description: "the containers, as C({id, name, works, fleeting})", type: list, elements: dict, returned: by list}
+containers: {description: "the containers, as C({id, name, works, fleeting, seen})", type: list, elements: dict, returned: by list}
 findings: {description: warnings about containers that do not run, type: list, elements: dict, returned: by resume}
 not_back: {description: findings about containers that do not work again, type: list, elements: dict, returned: by compare}
-missing: {description: those containers, type: list, elements: dict, returned: by compare}
+downtimes: {description: the times in which containers did not run, type: list, elements: dict, returned: by compare}
+missing: {description: the containers that do not work again, type: list, elements: dict, returned: by compare}
 """
 
 import concurrent.futures

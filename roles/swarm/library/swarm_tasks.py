@@ -52,6 +52,7 @@ notices: {description: what has moved, type: list, elements: dict, returned: by 
 hosts: {description: "C(warnings), C(moved) and C(awaits) of each host", type: dict, returned: by account}
 warnings_about_services: {description: the services that were down or are not back, type: list, elements: dict, returned: by await_return}
 worked: {description: the note (module_utils/swarm_working.py), type: dict, returned: by note and compare}
+downtimes: {description: the times in which services had no running task, type: list, elements: dict, returned: by await_return and compare}
 not_back: {description: the services that do not work again, type: list, elements: dict, returned: by note and compare}
 prediction: {description: the fact clusterctl_rebalance_findings, type: dict, returned: by predict}
 """

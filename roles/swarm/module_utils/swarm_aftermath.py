@@ -6,16 +6,17 @@ from typing import Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import in_one_line
+from ansible.module_utils.swarm_downtime import downtime, running_since
 from ansible.module_utils.swarm_mover import PAUSE, Mover, lines_about_missing
-from ansible.module_utils.swarm_service import Item, Service, seconds_of
+from ansible.module_utils.swarm_service import Item, Service
 from ansible.module_utils.swarm_state import Watched
 
 SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node that is active again
 
 
 def interruption(service: Service, since: float) -> Item:
-    """The service has a healthy task again. That task was last changed when it began to run."""
-    seconds = max(1, round(min(seconds_of(task["UpdatedAt"]) for task in service.healthy) - since))
+    """The service has a healthy task again."""
+    seconds = max(1, round((running_since(service) or since) - since))
     return {"code": "interrupted", "message": "%s had no running task for about %d s" % (service.name, seconds), "hint": ""}
 
 
@@ -29,7 +30,7 @@ class Aftermath(Mover):
         """Returns the warnings and the report of each drained host. The state is that of the drain."""
         known = {key: one for key, one in self.state.get("services", {}).items() if one["hosts"]}
         services, = self.wait_for("the list of tasks", lambda: [self.services(self.nodes(), set(known))])
-        hosts: Dict[str, Item] = {one["name"]: {"warnings": [], "moved": [], "awaits": {}} for one in self.params["members"]}
+        hosts: Dict[str, Item] = {one["name"]: {"warnings": [], "moved": [], "awaits": {}, "downtimes": []} for one in self.params["members"]}
         for service in services:
             before = known[service.id]
             own = [hosts[name] for name in before["hosts"] if name in hosts]
@@ -40,6 +41,8 @@ class Aftermath(Mover):
                 host["awaits"].update({service.id: 0 if service.healthy else before.get("down", 0)} if returns else {})
             if own:
                 own[0]["warnings"] += self.warnings_about(service, before, returns)
+            if own and "down" in before and not service.is_periodic:
+                own[0]["downtimes"].append(downtime(service.name, before["down"], running_since(service)))
         for host in list(hosts.values())[:1]:
             host["warnings"] += self.state["warnings"]
         return {"hosts": hosts}
@@ -73,6 +76,7 @@ class Aftermath(Mover):
             if late or not coming:
                 self.changer.settle(own)
                 back = [interruption(one, awaits[one.id]) for one in services if awaits[one.id] and one.healthy]
-                return {"warnings_about_services": back + [shortage(one, "has not come back") for one in short]}
+                return {"warnings_about_services": back + [shortage(one, "has not come back") for one in short],
+                        "downtimes": [downtime(one.name, awaits[one.id], running_since(one)) for one in services if awaits[one.id] and not one.is_periodic]}
             time.sleep(PAUSE)
         return {"warnings_about_services": []}

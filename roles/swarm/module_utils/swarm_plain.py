@@ -9,6 +9,7 @@ from typing import Any, List, NamedTuple, Optional
 from ansible.module_utils.clusterctl_engine import EngineError, is_probe
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_placement import at, listing
+from ansible.module_utils.swarm_downtime import container_downtime
 from ansible.module_utils.swarm_service import seconds_of
 from ansible.module_utils.swarm_storage import SERVICE_LABEL, Item, is_plain, may_be_started, runs_by_itself
 
@@ -45,7 +46,7 @@ def list_plain(engine: Any) -> List[Item]:
             ill = at(whole, "State.Status") != "running" or at(whole, "State.Health.Status") == "unhealthy"
             loops = whole.get("RestartCount") and age_of(whole) < WATCH_SECONDS
             found.append({"id": one["Id"][:12], "name": whole["Name"].lstrip("/"), "fleeting": bool(at(whole, "HostConfig.AutoRemove")),
-                          "works": is_plain(one) and runs_by_itself(whole) and not ill and not loops})
+                          "works": is_plain(one) and runs_by_itself(whole) and not ill and not loops, "seen": time.time()})
     return found
 
 
@@ -123,6 +124,8 @@ def await_plain(engine: Any, containers: List[Item], host: str, wait: int) -> It
             break
         time.sleep(0.5)
     hint = "on {0}, see `docker logs {1}`, and run `docker start {1}` or remove it"
-    return {"missing": [one for one, _trouble in found if not one["fleeting"]], "not_back": [
+    missing = [one for one, _trouble in found]
+    downtimes = [container_downtime(one, inspect(engine, one["name"]), one not in missing) for one in containers if one.get("works") and "seen" in one]
+    return {"missing": [one for one in missing if not one["fleeting"]], "downtimes": [one for one in downtimes if one], "not_back": [
         {"code": "not_back", "message": "the container %s has not come back on %s: %s" % (one["name"], host, trouble.why),
          "hint": "run it again if you need it" if one["fleeting"] else hint.format(host, one["name"])} for one, trouble in found]}

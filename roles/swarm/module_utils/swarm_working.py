@@ -6,18 +6,20 @@ at:         when it was made
 hosts:      the nodes of the batch
 undrained:  true if they restart under their tasks
 services:   {beginning of the id: [digest of the definition, tasks that were lacking, tasks of a global service on those nodes]}
+partial:    true if `services` may lack some
 proven:     when all of that was seen working again
 containers: {host: the plain containers that have not come back}; the role adds it
 """
 
 import time
 
-from typing import Any, List, Set
+from typing import Any, List, Optional, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import WANTED, excerpt, reason_of, state_of
 from ansible.module_utils.swarm_aftermath import interruption
+from ansible.module_utils.swarm_downtime import Loss, downtime, last_loss, running_since
 from ansible.module_utils.swarm_mounts import is_allowed_on
 from ansible.module_utils.swarm_mover import REPORT_PAUSE, Mover, pause_after
 from ansible.module_utils.swarm_revival import revive
@@ -101,6 +103,19 @@ class Look:
         """Returns True if a task is on its first try, which may be a long download or a slow start."""
         return any(slot[-1]["DesiredState"] in WANTED and not has_no_node(slot[-1]) and not service.ends_at_once(slot) for slot in self.ill_slots(service))
 
+    def downtime_of(self, service: Service, stopped: float) -> Optional[Item]:
+        """`stopped` is the time at which a drain has taken its last task, or 0."""
+        noted, slots = self.note["services"].get(service.id[:ID_LENGTH]), self.judged_slots(service)
+        if service.is_periodic or not (stopped or (noted and noted[1] < max(1, service.wanted))):
+            return None
+        is_down = self.is_short(service) and not any(self.is_proven(service, slot) for slot in slots)
+        loss = Loss(stopped, False) if stopped else last_loss(service, slots, self.note["at"], self.own if self.note.get("undrained") else set())
+        if is_down:
+            loss = loss or Loss(self.note["at"], True)
+            return dict(downtime(service.name, loss.at, None, loss.at_most))
+        back = running_since(service)
+        return dict(downtime(service.name, loss.at, back, loss.at_most)) if loss and back and (stopped or loss.at < back) else None
+
     def finding(self, service: Service) -> Item:
         slot: List[Item] = max(self.ill_slots(service), key=lambda tasks: str(tasks[-1]["CreatedAt"]), default=[])
         telling = [task for task in slot[-2:] if has_failed(task)] or slot
@@ -157,6 +172,8 @@ class Working(Mover):
         nearest = sorted(look.services, key=lambda service: not service.on(look.own))[:MOST_SERVICES]
         entries = {service.id[:ID_LENGTH]: look.entry(service) for service in nearest if service.wanted}
         note = {"at": time.time(), "hosts": members, "undrained": self.params["undrained"]}
+        if notices or len(look.services) > MOST_SERVICES:
+            note["partial"] = True
         if unfinished:  # A patch or a failed job has begun with these nodes.
             entries.update({key: old for key, old in earlier.get("services", {}).items() if entries.get(key, old)[0] == old[0]})
             note.update(at=earlier["at"], undrained=earlier["undrained"] or note["undrained"])
@@ -181,7 +198,7 @@ class Working(Mover):
                 found = [dict(silence("whether its services are back", error), line=str(error))]
             left = {self.params["members"][0]["name"]: excerpt([one.pop("line") for one in found])}
             if not found or time.time() >= min(began + self.params["wait"], self.state.get("progress", began) + self.params["patience"]):
-                return {"not_back": found[:20], "notices": self.ended_waits(look) if look else []}
+                return {"not_back": found[:20], "notices": self.ended_waits(look) if look else [], **(self.downtimes(look) if look else {})}
             if self.params["reported"] is not None and time.time() - called >= REPORT_PAUSE and (left != self.params["reported"] or time.time() - called > 10):
                 return {"state": self.state, "left": left}
             time.sleep(pause_after(began) + len(look.services if look else []) / 200)
@@ -202,6 +219,10 @@ class Working(Mover):
                 self.state.setdefault("revived", []).append([service.id, coming])
                 self.note_progress()
         return [look.finding(service) for service in sorted(short, key=lambda one: not any(task.get("NodeID") in look.own for task in one.tasks[-2:]))]
+
+    def downtimes(self, look: Look) -> Item:
+        found = (look.downtime_of(service, self.params["awaits"].get(service.id, 0)) for service in look.services)
+        return {"downtimes": [one for one in found if one]}
 
     def ended_waits(self, look: Look) -> List[Item]:
         if any(service.wait for service in look.services):

@@ -95,6 +95,7 @@
       warnings: >-
         {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([]) + swarm_set.notices | default([])
         + swarm_notices }}
+      downtimes: "{{ swarm_account.downtimes | default([]) + swarm_awaited.downtimes | default([]) }}"
     clusterctl_report:
       v: 1
       moved: "{{ swarm_account.moved | default([]) }}"

@@ -48,5 +48,7 @@
 
 - name: Report what does not work
   ansible.builtin.set_fact:
-    clusterctl_working: "{{ hostvars | swarm_working(ansible_play_hosts, swarm_compared, swarm_note) }}"
+    clusterctl_working: >-
+      {{ hostvars | swarm_working(ansible_play_hosts, swarm_compared, swarm_note)
+      | combine(swarm_compared | swarm_downtimes(swarm_note, swarm_plain | default({}), swarm_plain_compared)) }}
   when: clusterctl_worked is defined

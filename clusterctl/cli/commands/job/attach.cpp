@@ -11,7 +11,9 @@
 #include "cli/commands/job/output.h"
 #include "cli/text.h"
 #include "cli/views/job_failures.h"
+#include "cli/views/job_summary.h"
 #include "cli/views/job_view.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/progress.h"
 #include "cli/views/result_view.h"
 
@@ -172,7 +174,10 @@ Result<int> show_outcome(Session& session, const Json& job, size_t used) {
     append_lines(end, viewport.paragraph("next: ", next));
     if (!succeeded) append_lines(after, viewport.paragraph("hint: ", hint.empty() ? log : hint));
     FittedText out(viewport.without(used + after.size()));
+    // Scripts expect the table first.
+    if (viewport.terminal) add_job_summary(out, job);
     add_result(out, job);
+    if (!viewport.terminal) add_job_summary(out, job);
     session.terminal.out(out.str(fmt::format("clusterctl job inspect {} --verbose", id), end));
   } else if (session.structured()) {
     session.data(job);
@@ -226,7 +231,8 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
   for (const Json& node : field(job, "nodes")) names.push_back(text(node, "name"));
   Progress progress(names, progress_style(session), session.terminal.width());
   View view(session, progress);
-  view.say(fmt::format("job {}: {}", id, text(job, "title")));
+  view.say(
+      fmt::format("job {}: {}", id, plain_sentence(text(job, "title"), session.view_width() > 0)));
   const std::string state = text(job, "state");
   if (const std::string waits = waiting_line(job); !waits.empty() && state == "queued")
     view.say("queued: " + waits);
@@ -273,7 +279,8 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
 
 }  // namespace
 
-Result<int> attach(Session& session, const std::string& job_id, bool resumed, bool until_paused) {
+Result<int> attach(Session& session, const std::string& job_id, bool resumed, bool until_paused,
+                   bool told) {
   auto job = session.get("/v1/jobs/" + client::escape(job_id));
   if (!job) return fail(job.error());
   for (;;) {
@@ -283,6 +290,8 @@ Result<int> attach(Session& session, const std::string& job_id, bool resumed, bo
       const auto code = follow_job(session, *job, resumed, ends_at_pause, used);
       if (!code) return fail(code.error());
       if (*code) return **code;
+    } else if (!told) {
+      used = show_job_warnings(session, *job);
     }
     if (!was_resumed(*job)) return show_outcome(session, *job, used);
     job = go_on_to_continuation(session, *job);

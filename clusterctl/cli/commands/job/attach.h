@@ -12,8 +12,9 @@ namespace clusterctl::cli {
 // Ctrl-C, and a kJobFailed error if the job did not succeed. Set `resumed` for a job that was just
 // resumed and may still be reported as paused. If a new leader resumes the job, the result is
 // that of its continuation. With `until_paused`, it returns at any pause.
+// `told` says that the caller has shown the warnings with which the job began.
 Result<int> attach(Session& session, const std::string& job_id, bool resumed = false,
-                   bool until_paused = false);
+                   bool until_paused = false, bool told = true);
 
 // Returns true if a failover interrupted the job, and the new leader has resumed it as another.
 bool was_resumed(const Json& job);

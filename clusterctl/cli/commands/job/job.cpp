@@ -310,7 +310,7 @@ class JobWait final : public Command {
     o.flag("--until-paused", until_paused_, "also stop waiting when the job pauses");
   }
   Result<int> run(Session& session) override {
-    return attach(session, id_.empty() ? "last" : id_, false, until_paused_);
+    return attach(session, id_.empty() ? "last" : id_, false, until_paused_, false);
   }
 
  private:

@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "cli/text.h"
+#include "cli/views/job_summary.h"
 #include "cli/views/outlook_view.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/remarks.h"
@@ -65,7 +66,7 @@ size_t show_job_warnings(Session& session, const Json& job, const Json& told) {
   std::set<std::string> known;
   for (const Json& warning : told) known.insert(dump_json(warning));
   Json news = Json::array();
-  for (const Json& warning : field(job, "warnings")) {
+  for (const Json& warning : current_warnings(job)) {
     if (!known.contains(dump_json(warning))) news.push_back(warning);
   }
   Viewport viewport = viewport_of(session).for_nodes(field(job, "nodes").size());
