@@ -80,7 +80,15 @@ auth:
 #   certificate: /etc/clusterctl/api.crt
 #   key: /etc/clusterctl/api.key
 
-# Who is told of the end of jobs and of nodes that come and go: docs/monitoring.md, Notifications.
+# These are told of jobs, patch windows and faults: mail, a chat and a webhook (docs/notifications.md). The files need mode 600.
+# After a restart of the daemon, `clusterctl notification test` tries them.
 # notifications:
+#   - url: smtp://mail.example.com:587
+#     from: cluster@example.com
+#     to: ops@example.com
+#     user: cluster@example.com
+#     password_file: /etc/clusterctl/mail.password
+#   - url_file: /etc/clusterctl/chat.url
+#     only: trouble
 #   - url: https://hooks.example.com/clusterctl
 #     secret_file: /etc/clusterctl/hook.secret

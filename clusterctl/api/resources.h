@@ -75,14 +75,18 @@ void add_docker_routes(Router& router, controller::Controller& controller);
 // Adds GET /v1/audit and /v1/audit/verify.
 void add_audit_routes(Router& router, controller::Controller& controller);
 // Adds /v1/backups and the routes below it.
+void add_patch_policy_routes(Router& router, controller::Controller& controller);
 void add_backup_routes(Router& router, controller::Controller& controller);
 // Adds /v1/me, /v1/sign-in-codes and /v1/sessions.
 void add_sign_in_routes(Router& router, const controller::Controller& controller,
                         const std::shared_ptr<Sessions>& sessions);
-// Adds GET /v1/status, /v1/cluster, /v1/managers, /v1/services, /v1/inventory and
-// /v1/notifications. `notifier` is null if no receivers are configured.
+// Adds GET /v1/status, /v1/cluster, /v1/managers, /v1/services and /v1/inventory.
+// `notifier` is null if no receivers are configured.
 void add_cluster_routes(Router& router, controller::Controller& controller,
                         const notify::Notifier* notifier, About about);
+// Adds GET /v1/notifications and POST /v1/notifications/test.
+void add_notification_routes(Router& router, controller::Controller& controller,
+                             const notify::Notifier* notifier);
 
 // Returns the problems of the notifier, which may be null, and of the daemon.
 std::vector<Problem> own_problems(const notify::Notifier* notifier, const About& about);

@@ -18,8 +18,8 @@ std::vector<NamedFile> named_files(const Json& config) {
                                     "tls.key", "tls.ca"};
   const size_t receivers = config.value("notifications", Json()).size();
   for (size_t i = 0; i < receivers; ++i) {
-    settings.push_back(fmt::format("notifications.{}.secret_file", i));
-    settings.push_back(fmt::format("notifications.{}.ca_file", i));
+    for (const char* key : {"secret_file", "url_file", "password_file", "ca_file"})
+      settings.push_back(fmt::format("notifications.{}.{}", i, key));
   }
   std::vector<NamedFile> out;
   for (const std::string& setting : settings) {
@@ -45,6 +45,7 @@ bool is_member_name(const std::string& name) {
     return false;
   if (parts.size() < 2) return name == kConfigMember;
   if (parts[0] == "keys") return parts.size() == 2;
+  if (parts[0] == kSiteMember) return true;
   if (parts[0] != "state") return false;
   if (parts[1] == kStoreFile) return parts.size() == 2;
   if (parts[1] == "runs")

@@ -126,6 +126,7 @@ Tree make_tree() {
   tree.nouns.push_back(service_noun());
   tree.nouns.push_back(workload_noun());
   tree.nouns.push_back(health_noun());
+  tree.nouns.push_back(notification_noun());
   tree.nouns.push_back(audit_noun());
   tree.nouns.push_back(context_noun());
   tree.commands.push_back(make_status());

@@ -99,6 +99,9 @@ inline constexpr const char* kProgramDetails =
     "  clusterctl cluster init --vip FREE_ADDRESS\n"
     "  clusterctl discover USER@ADDRESS... --host-group manager\n"
     "  clusterctl node commission --host-group manager\n\n"
+    "If you have a swarm already, take it over without a restart:\n"
+    "  clusterctl cluster init\n"
+    "  clusterctl cluster adopt USER@MANAGER\n\n"
     "Every command has its own --help. Nodes can be named as a range: 'worker[1-3,7]'.\n\n"
     "Exit codes: 0 success, 1 job failed, 2 and 3 see plan, 64 usage error, 65 request\n"
     "refused, 69 daemon unreachable, 70 internal error, 74 output could not be written,\n"
@@ -121,6 +124,7 @@ Noun manager_noun();
 Noun service_noun();
 Noun workload_noun();
 Noun health_noun();
+Noun notification_noun();
 Noun audit_noun();
 Noun cluster_noun();
 Noun controller_noun();

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "api/compat/listen_address.h"
+#include "backup/places.h"
 #include "base/digest.h"
 #include "base/host_name.h"
 #include "base/names.h"
@@ -53,7 +54,8 @@ std::string default_address(const DaemonConfig& config) {
 std::map<std::string, std::string> shared_settings(const DaemonConfig& config) {
   Json receivers = Json::array();
   for (const notify::Receiver& receiver : config.receivers)
-    receivers.push_back({receiver.name, receiver.url, receiver.events});
+    receivers.push_back(
+        {receiver.name, receiver.url, receiver.events, receiver.only_trouble, receiver.mail.to});
   const Json settings{{"ssh.user", config.ssh_user},
                       {"notifications", receivers},
                       {"monitor.enabled", config.monitor_enabled},
@@ -85,15 +87,19 @@ std::string api_url(const DaemonConfig& config, const lead::MemberAddress& conta
                      port);
 }
 
-std::string playbooks_digest(const DaemonConfig& config) {
-  const fs::path top = config.playbooks.parent_path();
+namespace {
+
+std::string digest_of_folders(const fs::path& top, const std::vector<fs::path>& folders,
+                              bool with_hidden) {
   std::set<fs::path> files;
-  for (const fs::path& folder : {config.playbooks, top / "roles"}) {
+  for (const fs::path& folder : folders) {
     std::error_code ec;
     for (fs::recursive_directory_iterator it(folder, ec), end; !ec && it != end; it.increment(ec)) {
       std::error_code ignored;
-      if (it->path().filename() == "__pycache__") it.disable_recursion_pending();
-      if (it->is_regular_file(ignored)) files.insert(it->path());
+      const std::string name = it->path().filename();
+      const bool skipped = name == "__pycache__" || (!with_hidden && name.starts_with('.'));
+      if (skipped) it.disable_recursion_pending();
+      if (!skipped && it->is_regular_file(ignored)) files.insert(it->path());
     }
   }
   Sha256Stream digest;
@@ -104,6 +110,18 @@ std::string playbooks_digest(const DaemonConfig& config) {
   return digest.finish().substr(0, kShownDigest);
 }
 
+}  // namespace
+
+std::string playbooks_digest(const DaemonConfig& config) {
+  const fs::path top = config.playbooks.parent_path();
+  return digest_of_folders(top, {config.playbooks, top / "roles"}, true);
+}
+
+std::string site_digest(const DaemonConfig& config) {
+  const fs::path site = backup::site_dir_beside(config.file);
+  return digest_of_folders(site, {site}, false);
+}
+
 lead::Report first_report(const DaemonConfig& config, const lead::MemberAddress& contact) {
   lead::Report out;
   out.machine_id = this_machine_id();
@@ -111,6 +129,7 @@ lead::Report first_report(const DaemonConfig& config, const lead::MemberAddress&
   out.version = CLUSTERCTL_VERSION;
   out.build = this_build();
   out.playbooks = playbooks_digest(config);
+  out.site = site_digest(config);
   out.settings = shared_settings(config);
   return out;
 }

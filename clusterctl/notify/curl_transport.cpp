@@ -17,11 +17,103 @@ size_t ignore_body(char*, size_t, size_t size, void*) {
 }
 
 struct Transfer {
-  Post post;  // libcurl reads the body from here
-  CurlList headers;
+  Post post;            // libcurl reads the body from here
+  size_t sent = 0;      // of a mail's body
+  std::string refusal;  // the mail server's last reply with an error
+  CurlList lines;       // the headers of a post, or the recipients of a mail
   CurlEasy easy;
   char error[CURL_ERROR_SIZE] = {};
 };
+
+size_t read_mail(char* buffer, size_t, size_t size, void* transfer) {
+  Transfer& t = *static_cast<Transfer*>(transfer);
+  const size_t copied = t.post.body.copy(buffer, size, t.sent);
+  t.sent += copied;
+  return copied;
+}
+
+size_t keep_refusal(char* line, size_t, size_t size, void* transfer) {
+  if (size > 0 && (line[0] == '4' || line[0] == '5'))
+    static_cast<Transfer*>(transfer)->refusal = truncate_utf8(trim(one_line({line, size})), 200);
+  return size;
+}
+
+void add_line(Transfer& t, const std::string& line) {
+  t.lines.reset(curl_slist_append(t.lines.release(), line.c_str()));
+}
+
+void prepare_http(CURL* h, Transfer& t) {
+  for (const std::string& header : t.post.headers) add_line(t, header);
+  add_line(t, "Expect:");
+  curl_easy_setopt(h, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt(h, CURLOPT_FOLLOWLOCATION, 0L);
+  curl_easy_setopt(h, CURLOPT_HTTPHEADER, t.lines.get());
+  curl_easy_setopt(h, CURLOPT_POST, 1L);
+  curl_easy_setopt(h, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(t.post.body.size()));
+  curl_easy_setopt(h, CURLOPT_POSTFIELDS, t.post.body.c_str());
+}
+
+void prepare_mail(CURL* h, Transfer& t) {
+  constexpr long kReplySeconds = 15;
+  const MailSettings& mail = *t.post.mail;
+  for (const std::string& recipient : mail.to) add_line(t, recipient);
+  curl_easy_setopt(h, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+  if (mail.tls) curl_easy_setopt(h, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
+  if (mail.tls && !mail.user.empty()) {
+    curl_easy_setopt(h, CURLOPT_USERNAME, mail.user.c_str());
+    curl_easy_setopt(h, CURLOPT_PASSWORD, t.post.password.c_str());
+    // libcurl would prefer Kerberos or NTLM where a server offers them, and try nothing else.
+    curl_easy_setopt(h, CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN");
+  }
+  // No receiver may inherit the connection of another, which may have no TLS.
+  curl_easy_setopt(h, CURLOPT_FORBID_REUSE, 1L);
+  // The limit of the transfer does not cover the wait for the reply to QUIT.
+  curl_easy_setopt(h, CURLOPT_SERVER_RESPONSE_TIMEOUT, kReplySeconds);
+  curl_easy_setopt(h, CURLOPT_MAIL_FROM, mail.from.c_str());
+  curl_easy_setopt(h, CURLOPT_MAIL_RCPT, t.lines.get());
+  curl_easy_setopt(h, CURLOPT_UPLOAD, 1L);
+  curl_easy_setopt(h, CURLOPT_READFUNCTION, read_mail);
+  curl_easy_setopt(h, CURLOPT_READDATA, &t);
+  curl_easy_setopt(h, CURLOPT_HEADERFUNCTION, keep_refusal);
+  curl_easy_setopt(h, CURLOPT_HEADERDATA, &t);
+}
+
+constexpr std::pair<CURLcode, const char*> kTransportHints[] = {
+    {CURLE_LOGIN_DENIED, "check user and password_file; the provider may demand an app password"},
+    {CURLE_USE_SSL_FAILED,
+     "use the server's port for TLS, or set tls: false for a relay that needs no login"},
+    {CURLE_PEER_FAILED_VERIFICATION,
+     "use the host name in the server's certificate, and set ca_file if its CA is your own"},
+    {CURLE_SSL_CONNECT_ERROR,
+     "check that the URL's scheme fits its port; mail takes smtp:// for 587 and smtps:// for 465"},
+    {CURLE_COULDNT_RESOLVE_HOST, "check the URL's host"},
+    {CURLE_COULDNT_CONNECT, "check the URL's host and port"},
+    {CURLE_OPERATION_TIMEDOUT, "check the URL's port, and whether a firewall blocks it"}};
+
+Outcome outcome_of(const Transfer& t, CURLcode code) {
+  long status = 0;
+  curl_easy_getinfo(t.easy.get(), CURLINFO_RESPONSE_CODE, &status);
+  Outcome out{t.post.ticket, static_cast<int>(status), ""};
+  const char* moved = nullptr;
+  curl_easy_getinfo(t.easy.get(), CURLINFO_REDIRECT_URL, &moved);
+  if (moved) {
+    out.error = fmt::format("redirects are not followed, so set its url to {}",
+                            truncate_utf8(shown_redirect(t.post.url, moved), 200));
+  }
+  constexpr int kMailAccepted = 250;
+  if (t.post.mail) out.status = code == CURLE_OK ? kMailAccepted : 0;
+  // A 2xx status counts as delivered even if the body was cut off.
+  if (code == CURLE_OK || out.delivered()) return out;
+  out.status = 0;
+  out.error = one_line(t.error[0] ? t.error : curl_easy_strerror(code));
+  // The reply to a login is left out, because it may quote what was sent.
+  if (!t.refusal.empty() && (code == CURLE_SEND_ERROR || code == CURLE_WEIRD_SERVER_REPLY))
+    out.error = "the mail server answered " + t.refusal;
+  for (const auto& [known, hint] : kTransportHints) {
+    if (known == code) out.hint = hint;
+  }
+  return out;
+}
 
 class CurlTransport final : public Transport {
  public:
@@ -64,12 +156,8 @@ class CurlTransport final : public Transport {
 
  private:
   void prepare(CURL* h, Transfer& t) const {
-    for (const std::string& line : t.post.headers)
-      t.headers.reset(curl_slist_append(t.headers.release(), line.c_str()));
-    t.headers.reset(curl_slist_append(t.headers.release(), "Expect:"));
+    t.post.mail ? prepare_mail(h, t) : prepare_http(h, t);
     curl_easy_setopt(h, CURLOPT_URL, t.post.url.c_str());
-    curl_easy_setopt(h, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(h, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);  // slow DNS must not delay shutdown
     curl_easy_setopt(h, CURLOPT_PROXY, t.post.proxy.c_str());
@@ -78,10 +166,6 @@ class CurlTransport final : public Transport {
                      static_cast<long>(options_.connect_timeout.count()));
     curl_easy_setopt(h, CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout.count()));
     curl_easy_setopt(h, CURLOPT_USERAGENT, options_.user_agent.c_str());
-    curl_easy_setopt(h, CURLOPT_HTTPHEADER, t.headers.get());
-    curl_easy_setopt(h, CURLOPT_POST, 1L);
-    curl_easy_setopt(h, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(t.post.body.size()));
-    curl_easy_setopt(h, CURLOPT_POSTFIELDS, t.post.body.c_str());
     curl_easy_setopt(h, CURLOPT_WRITEFUNCTION, ignore_body);
     curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
     curl_easy_setopt(h, CURLOPT_ERRORBUFFER, t.error);
@@ -94,23 +178,7 @@ class CurlTransport final : public Transport {
       CURL* h = m->easy_handle;
       const CURLcode code = m->data.result;
       const auto it = transfers_.find(h);
-      long status = 0;
-      curl_easy_getinfo(h, CURLINFO_RESPONSE_CODE, &status);
-      Outcome outcome{it->second->post.ticket, static_cast<int>(status), ""};
-      const char* moved = nullptr;
-      curl_easy_getinfo(h, CURLINFO_REDIRECT_URL, &moved);
-      if (moved) {
-        outcome.error =
-            fmt::format("redirects are not followed, so set its url to {}",
-                        truncate_utf8(shown_redirect(it->second->post.url, moved), 200));
-      }
-      // A 2xx status counts as delivered even if the body was cut off.
-      if (code != CURLE_OK && !outcome.delivered()) {
-        outcome.status = 0;
-        outcome.error =
-            one_line(it->second->error[0] ? it->second->error : curl_easy_strerror(code));
-      }
-      out.push_back(std::move(outcome));
+      out.push_back(outcome_of(*it->second, code));
       curl_multi_remove_handle(multi_.get(), h);
       transfers_.erase(it);
     }

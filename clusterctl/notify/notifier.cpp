@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "base/time.h"
 
 namespace clusterctl::notify {
 namespace {
@@ -25,15 +26,18 @@ milliseconds delay_after(int attempts, const Options& o) {
   return milliseconds(static_cast<int64_t>(shortened));
 }
 
-}  // namespace
-
-std::string signature(std::string_view secret, std::string_view timestamp, std::string_view body) {
-  return "v1=" + hmac_sha256_hex(secret, fmt::format("{}.{}", timestamp, body));
+bool is_wanted(const Event& event, const Receiver& to) {
+  if (!to.events.contains(event.type) || (event.in_incident && to.by_incident)) return false;
+  if (event.routine && to.kind != Kind::kWebhook && !to.names_events) return false;
+  return event.trouble || !to.only_trouble;
 }
+
+}  // namespace
 
 Notifier::Notifier(Options options, std::vector<Receiver> receivers, const Source& source,
                    Transport& transport, Ledger& ledger, const Clock& clock)
     : options_(std::move(options)),
+      receivers_(receivers),
       source_(source),
       transport_(transport),
       ledger_(ledger),
@@ -99,7 +103,7 @@ void Notifier::read_events(Lane& lane) {
     }
     for (const Event& event : page.events) {
       lane.read = event.seq;
-      if (!lane.to.events.count(event.type) || (event.in_incident && lane.to.by_incident)) continue;
+      if (!is_wanted(event, lane.to)) continue;
       lane.waiting.push_back(event);
       if (lane.waiting.size() <= options_.queue) continue;
       // If the oldest event is in flight, drop the second oldest.
@@ -124,9 +128,7 @@ void Notifier::take(Lane& lane, const Outcome& outcome) {
     lane.drop_logged = false;
     return settle(lane);
   }
-  std::string error = one_line(outcome.error);
-  if (outcome.status != 0)
-    error = fmt::format("answered {}{}{}", outcome.status, error.empty() ? "" : "; ", error);
+  const std::string error = one_line(outcome.why());
   if (lane.last_error.empty())
     log::warn("notifications: delivery to {} failed: {}; retrying", lane.to.name, error);
   lane.last_error = error;
@@ -180,34 +182,21 @@ void Notifier::send(Lane& lane) {
       drop(lane, 1, "are no longer kept");
       return settle(lane);
     }
-    lane.body = escape_controls(dump_json(*told));
+    lane.body = body_for(lane.to, *told);
   }
   ++lane.attempts;
   lane.ticket = ++last_ticket_;
-  transport_.start(make_post(lane, event));
-}
-
-Post Notifier::make_post(const Lane& lane, const Event& event) const {
-  Post post;
+  // The id is stable across restarts, so that a receiver can detect duplicates. After a restore
+  // the logs use numbers again, so a record of the audit counts itself. So does the time for a
+  // mail, because mail servers drop one whose id they know.
+  const std::string more = lane.is_audit                 ? lane.body
+                           : lane.to.kind == Kind::kMail ? format_time(event.time)
+                                                         : "";
+  const std::string id =
+      sha256_hex(fmt::format("{}/{}/{}{}", source_.fleet_id(), lane.to.name, event.seq, more));
+  Post post = make_post(lane.to, lane.body, {event.type, id, lane.attempts, clock_.now()});
   post.ticket = *lane.ticket;
-  post.url = lane.to.url;
-  post.ca_file = lane.to.ca_file;
-  post.proxy = lane.to.proxy;
-  post.body = lane.body;
-  // The id is stable across restarts, so that a receiver can detect duplicates.
-  // After a restore the audit uses numbers again, so there the record itself counts.
-  const std::string id = sha256_hex(fmt::format("{}/{}/{}{}", source_.fleet_id(), lane.to.name,
-                                                event.seq, lane.is_audit ? lane.body : ""));
-  const auto seconds =
-      std::chrono::floor<std::chrono::seconds>(clock_.now()).time_since_epoch().count();
-  const std::string timestamp = std::to_string(seconds);
-  post.headers = {"Content-Type: application/json",
-                  "Clusterctl-Event: " + event.type,
-                  "Clusterctl-Delivery: " + id.substr(0, 32),
-                  fmt::format("Clusterctl-Attempt: {}", lane.attempts),
-                  "Clusterctl-Timestamp: " + timestamp,
-                  "Clusterctl-Signature: " + signature(lane.to.secret, timestamp, post.body)};
-  return post;
+  transport_.start(std::move(post));
 }
 
 void Notifier::save() {

@@ -1,4 +1,4 @@
-// The notifier, which delivers fleet events to webhook receivers in order and with retries.
+// The notifier, which delivers fleet events to its receivers in order and with retries.
 // Its durable queue is the fleet's log of numbered events plus one cursor per receiver. A job
 // therefore never waits for a receiver, and a restarted daemon resumes where it stopped. An event
 // is sent only when the previous one is settled. If an answer is lost, the delivery is repeated
@@ -7,8 +7,8 @@
 // The audit is a second log with cursors of its own. A receiver gets all of its records, also those
 // from before it was configured, and none is ever dropped for waiting too long.
 //
-// It is passive: one thread calls start() and turn() (in the daemon, see notify_thread.h). view()
-// may be called from any thread.
+// It is passive: one thread calls start() and turn() (in the daemon, see notify_thread.h). The
+// const functions may be called from any thread.
 #pragma once
 
 #include <deque>
@@ -20,6 +20,7 @@
 #include "base/annotations.h"
 #include "base/clock.h"
 #include "notify/ledger.h"
+#include "notify/posts.h"
 #include "notify/receiver.h"
 #include "notify/transport.h"
 
@@ -30,6 +31,8 @@ struct Event {
   Time time{};
   std::string type;
   bool in_incident = false;  // The events of the cluster's health tell the same.
+  bool trouble = false;      // Something has gone wrong, or an incident is over.
+  bool routine = false;      // People need not hear of it, or another event tells them.
 };
 
 // The log of fleet events. Any thread.
@@ -76,6 +79,7 @@ class Notifier {
 
   // Returns {"receivers": [...]} (openapi.json), without secrets or URL paths.
   Json view() const EXCLUDES(mutex_);
+  const std::vector<Receiver>& receivers() const { return receivers_; }
   // Returns one Problem for each receiver whose last delivery failed.
   std::vector<Problem> problems() const EXCLUDES(mutex_);
 
@@ -107,11 +111,11 @@ class Notifier {
   void drop_expired(Lane& lane) REQUIRES(mutex_);
   // Starts a post for the first waiting event, or drops the event if it has expired.
   void send(Lane& lane) REQUIRES(mutex_);
-  Post make_post(const Lane& lane, const Event& event) const REQUIRES(mutex_);
   Json view_of(const Lane& lane) const REQUIRES(mutex_);
   void save() REQUIRES(mutex_);
 
   const Options options_;
+  const std::vector<Receiver> receivers_;
   const Source& source_;
   Transport& transport_;
   Ledger& ledger_;
@@ -122,8 +126,5 @@ class Notifier {
   uint64_t last_ticket_ GUARDED_BY(mutex_) = 0;
   bool save_failed_ GUARDED_BY(mutex_) = false;
 };
-
-// Returns "v1=<hex>", the HMAC-SHA256 of "<timestamp>.<body>".
-std::string signature(std::string_view secret, std::string_view timestamp, std::string_view body);
 
 }  // namespace clusterctl::notify

@@ -16,6 +16,8 @@ Json Notifier::view_of(const Lane& lane) const {
   const char* state = lane.ticket ? "sending" : lane.waiting.empty() ? "idle" : "waiting";
   return {{"name", lane.to.name},
           {"url", origin_of(lane.to.url)},
+          {"kind", to_word(lane.to.kind)},
+          {"only", lane.to.only_trouble ? "trouble" : "all"},
           {"events", lane.to.events},
           {"state", state},
           {"pending", lane.waiting.size()},
@@ -34,10 +36,12 @@ std::vector<Problem> Notifier::problems() const {
   std::vector<Problem> out;
   for (const Lane& lane : lanes_) {
     if (lane.last_error.empty()) continue;
-    out.push_back({"notification_failing",
-                   fmt::format("notifications to {} are failing ({} pending): {}", lane.to.name,
-                               lane.waiting.size(), lane.last_error),
-                   fmt::format("check {} and GET /v1/notifications", origin_of(lane.to.url)), ""});
+    out.push_back(
+        {"notification_failing",
+         fmt::format("notifications to {} are failing ({} pending): {}", lane.to.name,
+                     lane.waiting.size(), lane.last_error),
+         fmt::format("check {}; `clusterctl notification test` tries it", origin_of(lane.to.url)),
+         ""});
   }
   return out;
 }

@@ -1,57 +1,22 @@
 #include "notify/receiver.h"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 
 #include "base/strings.h"
+#include "notify/chat.h"
+#include "notify/mail.h"
 
 namespace clusterctl::notify {
 namespace {
 
-constexpr size_t kMinSecret = 16, kMaxSecret = 4096, kMaxUrl = 2048, kMaxReceivers = 20;
+constexpr size_t kMaxReceivers = 20, kMaxRecipients = 50;
 constexpr const char *kRaised = "health.raised", *kCleared = "health.cleared";
-
-std::string authority_of(std::string_view url) {
-  const size_t begin = url.find("://");
-  if (begin == std::string_view::npos) return "";
-  const std::string_view rest = url.substr(begin + 3);
-  return std::string(rest.substr(0, rest.find_first_of("/?#")));
-}
 
 tl::unexpected<Error> in_receiver(const std::string& what, Error error) {
   error.message = what + ": " + error.message;
   return fail(std::move(error));
-}
-
-std::string path_of_url(std::string_view url) {
-  url.remove_prefix(std::min(origin_of(url).size(), url.size()));
-  return std::string(url.substr(0, url.find_first_of("?#")));
-}
-
-Status check_url(const std::string& url, const std::string& what) {
-  const auto bad = [&](std::string_view why, std::string hint = "") {
-    return fail(Code::kInvalid, "bad_url", fmt::format("{}: url {}", what, why), std::move(hint));
-  };
-  if (url.empty()) return bad("is missing");
-  if (!url.starts_with("http://") && !url.starts_with("https://"))
-    return bad("must begin with http:// or https://");
-  const bool plain = std::all_of(url.begin(), url.end(),
-                                 [](unsigned char c) { return c > 0x20 && c < 0x7f && c != '\\'; });
-  if (!plain || url.size() > kMaxUrl) return bad("has characters that must be percent-encoded");
-  const std::string authority = authority_of(url);
-  if (authority.find('@') != std::string::npos)
-    return bad("must not hold a user or a password", "requests are signed with secret_file");
-  if (authority.empty() || authority[0] == ':') return bad("names no host");
-  return {};
-}
-
-Status check_path(const std::string& path, std::string_view key, const std::string& what) {
-  if (path.empty() || path[0] == '/') return {};
-  return fail(Code::kInvalid, "not_absolute",
-              fmt::format("{}: {} must be an absolute path, not \"{}\"", what, key, path));
 }
 
 bool is_receiver_name(const std::string& name) {
@@ -63,7 +28,10 @@ bool is_receiver_name(const std::string& name) {
 }
 
 Result<std::set<std::string>> read_events(const Json& item, const std::string& what) {
-  if (!item.contains("events")) return std::set<std::string>{"job.ended", "node.presence"};
+  if (!item.contains("events"))
+    return std::set<std::string>{"job.ended",         "node.presence", "patch.done",
+                                 "patch.partly_done", "patch.failed",  "patch.refused",
+                                 "patch.missed"};
   const auto given = get_strings(item, "events");
   if (!given) return in_receiver(what, given.error());
   const auto& known = event_types();
@@ -79,34 +47,98 @@ Result<std::set<std::string>> read_events(const Json& item, const std::string& w
   return std::set<std::string>(given->begin(), given->end());
 }
 
+tl::unexpected<Error> bad_setting(std::string message, std::string hint = "") {
+  return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
+}
+
+Status check_keys_of(Kind kind, const Json& item, const std::string& what) {
+  if (kind == Kind::kMail) {
+    return check_keys(
+        item,
+        {"name", "url", "from", "to", "user", "password_file", "tls", "events", "only", "ca_file"},
+        what);
+  }
+  if (kind == Kind::kChat)
+    return check_keys(item, {"name", "url_file", "format", "events", "only", "ca_file", "proxy"},
+                      what);
+  return check_keys(
+      item, {"name", "url", "url_file", "secret_file", "events", "only", "ca_file", "proxy"}, what);
+}
+
+Status read_texts(const Json& item, Receiver& out) {
+  std::string secret_file, ca_file, only;
+  const std::pair<std::string_view, std::string*> texts[] = {
+      {"url", &out.url},       {"name", &out.name},      {secret_key(out.kind), &secret_file},
+      {"ca_file", &ca_file},   {"proxy", &out.proxy},    {"only", &only},
+      {"format", &out.format}, {"from", &out.mail.from}, {"user", &out.mail.user}};
+  for (const auto& [key, value] : texts) {
+    auto text = get_string(item, key);
+    if (!text) return fail(text.error());
+    // The value is not quoted, because somebody may have put the secret itself there.
+    if (key.ends_with("_file") && !text->empty() && !text->starts_with('/'))
+      return fail(Code::kInvalid, "not_absolute", fmt::format("{} must be an absolute path", key));
+    *value = *text;
+  }
+  if (!contains({"", "all", "trouble"}, only)) return bad_setting("only must be trouble or all");
+  if (!out.format.empty() && !contains(chat_formats(), out.format))
+    return bad_setting("format must be one of " + join(chat_formats(), ", "));
+  out.only_trouble = only == "trouble";
+  out.secret_file = secret_file;
+  out.ca_file = ca_file;
+  return {};
+}
+
+Status read_mail_settings(const Json& item, Receiver& out) {
+  MailSettings& mail = out.mail;
+  const auto one = get_string(item, "to");
+  mail.to = one ? std::vector{*one} : get_strings(item, "to").value_or(mail.to);
+  if (!is_mail_address(mail.from))
+    return bad_setting("from must be one plain address, such as clusterctl@example.com");
+  if (mail.to.empty() || mail.to.size() > kMaxRecipients ||
+      !std::ranges::all_of(mail.to, is_mail_address))
+    return bad_setting(
+        fmt::format("to must be a plain address, or a list of at most {}", kMaxRecipients),
+        "write [ann@example.com, bob@example.com]");
+  const Json tls = item.value("tls", Json(true));
+  if (!tls.is_boolean()) return bad_setting("tls must be true or false");
+  mail.tls = tls.get<bool>();
+  if (mail.user != one_line(mail.user)) return bad_setting("user must be one line");
+  if (mail.user.empty() != out.secret_file.empty())
+    return bad_setting("a login needs both user and password_file");
+  if (!mail.tls && (!mail.user.empty() || out.url.starts_with("smtps://")))
+    return bad_setting("tls cannot be false with a login or with smtps://",
+                       "for a server with a certificate of its own, set ca_file");
+  if (out.url.starts_with("smtp://") && authority_of(out.url).ends_with(":465"))
+    return bad_setting("url must begin with smtps:// for port 465");
+  return {};
+}
+
 Result<Receiver> parse_one(const Json& item, const std::string& what) {
   if (!item.is_object())
     return fail(Code::kInvalid, "wrong_type", what + " must hold keys and values");
-  if (auto ok =
-          check_keys(item, {"name", "url", "secret_file", "events", "ca_file", "proxy"}, what);
-      !ok) {
-    return fail(ok.error());
-  }
   Receiver out;
-  std::string secret_file, ca_file;
-  const std::pair<std::string_view, std::string*> texts[] = {{"url", &out.url},
-                                                             {"name", &out.name},
-                                                             {"secret_file", &secret_file},
-                                                             {"ca_file", &ca_file},
-                                                             {"proxy", &out.proxy}};
-  for (const auto& [key, value] : texts) {
-    auto text = get_string(item, key);
-    if (!text) return in_receiver(what, text.error());
-    *value = *text;
+  if (item.contains("url_file")) out.kind = Kind::kChat;
+  if (item.contains("to") || is_mail_url(get_string(item, "url").value_or("")))
+    out.kind = Kind::kMail;
+  if (auto ok = check_keys_of(out.kind, item, what); !ok) return fail(ok.error());
+  if (auto ok = read_texts(item, out); !ok) return in_receiver(what, ok.error());
+  if (out.kind == Kind::kMail && !is_mail_url(out.url))
+    return bad_setting(what +
+                       ": url must name the mail server, such as smtp://mail.example.com:587");
+  if (out.kind != Kind::kChat) {
+    if (auto ok = check_url(out.url, what); !ok) return fail(ok.error());
   }
-  if (auto ok = check_url(out.url, what); !ok) return fail(ok.error());
-  if (secret_file.empty())
-    return fail(Code::kInvalid, "no_secret", what + ": secret_file is missing",
-                "a file with at least 16 random characters; receivers check the signature with it");
-  for (const auto& [key, path] : {std::pair("secret_file", &secret_file), {"ca_file", &ca_file}}) {
-    if (auto ok = check_path(*path, key, what); !ok) return fail(ok.error());
+  if (out.kind == Kind::kMail) {
+    if (auto ok = read_mail_settings(item, out); !ok) return in_receiver(what, ok.error());
+  } else if (out.secret_file.empty()) {
+    return fail(Code::kInvalid, "no_secret",
+                fmt::format("{}: {} is missing", what, secret_key(out.kind)),
+                "a webhook needs a file with 16 or more random characters; for a chat, put its URL "
+                "into a file and set only url_file");
   }
-  if (out.name.empty()) out.name = lower(authority_of(out.url));
+  if (out.name.empty())
+    out.name =
+        out.kind == Kind::kWebhook ? lower(authority_of(out.url)) : std::string(to_word(out.kind));
   if (!is_receiver_name(out.name))
     return fail(Code::kInvalid, "bad_name",
                 what + ": name must be letters, digits, dots and hyphens, at most 100");
@@ -114,41 +146,41 @@ Result<Receiver> parse_one(const Json& item, const std::string& what) {
   if (!events) return fail(events.error());
   out.events = std::move(*events);
   out.names_events = item.contains("events");
-  out.secret_file = secret_file;
-  out.ca_file = ca_file;
+  if (out.events.contains(kAudit) && (out.kind != Kind::kWebhook || out.only_trouble))
+    return bad_setting(what + ": events can hold audit only for a webhook without only: trouble");
   return out;
-}
-
-Result<std::string> read_secret(const Receiver& r, size_t index) {
-  const std::string what =
-      fmt::format("notifications[{}].secret_file {} of {}", index, r.secret_file.string(), r.name);
-  struct stat info{};
-  if (::stat(r.secret_file.c_str(), &info) != 0)
-    return fail(Code::kInvalid, "no_secret", what + " cannot be read",
-                "create it with at least 16 random characters and mode 0600");
-  const bool owned = info.st_uid == ::geteuid() || info.st_uid == 0;
-  if (!S_ISREG(info.st_mode) || (info.st_mode & 077) != 0 || !owned)
-    return fail(Code::kInvalid, "unsafe_secret", what + " can be read or changed by others",
-                "chmod 600 and chown it to the daemon's user");
-  auto content = read_file(r.secret_file, kMaxSecret);
-  if (!content) return fail(content.error());
-  std::string secret = trim(*content);
-  if (secret.size() < kMinSecret)
-    return fail(Code::kInvalid, "short_secret",
-                fmt::format("{} has fewer than {} characters", what, kMinSecret));
-  return secret;
 }
 
 }  // namespace
 
+std::string_view to_word(Kind kind) {
+  return kind == Kind::kMail ? "mail" : kind == Kind::kChat ? "chat" : "webhook";
+}
+
+std::string_view secret_key(Kind kind) {
+  return kind == Kind::kMail ? "password_file" : kind == Kind::kChat ? "url_file" : "secret_file";
+}
+
 const std::vector<std::string>& event_types() {
-  static const std::vector<std::string> kTypes = {"job.queued",     "job.started",
-                                                  "job.ended",      "node.added",
-                                                  "node.removed",   "node.lifecycle",
-                                                  "node.condition", "node.presence",
-                                                  "node.returned",  "node.maintenance_overdue",
-                                                  "node.health",    kRaised,
-                                                  kCleared,         kAudit};
+  static const std::vector<std::string> kTypes = {"job.queued",
+                                                  "job.started",
+                                                  "job.ended",
+                                                  "node.added",
+                                                  "node.removed",
+                                                  "node.lifecycle",
+                                                  "node.condition",
+                                                  "node.presence",
+                                                  "node.returned",
+                                                  "node.maintenance_overdue",
+                                                  "node.health",
+                                                  kRaised,
+                                                  kCleared,
+                                                  "patch.done",
+                                                  "patch.partly_done",
+                                                  "patch.failed",
+                                                  "patch.refused",
+                                                  "patch.missed",
+                                                  kAudit};
   return kTypes;
 }
 
@@ -187,37 +219,6 @@ bool wants_incidents(const std::vector<Receiver>& receivers) {
   return std::ranges::any_of(receivers, [](const Receiver& r) {
     return r.events.contains(kRaised) || r.events.contains(kCleared);
   });
-}
-
-Status read_secrets(std::vector<Receiver>& receivers) {
-  for (size_t i = 0; i < receivers.size(); ++i) {
-    auto secret = read_secret(receivers[i], i);
-    if (!secret) return fail(secret.error());
-    receivers[i].secret = std::move(*secret);
-  }
-  return {};
-}
-
-std::string origin_of(std::string_view url) {
-  return std::string(url.substr(0, url.find("://"))) + "://" + authority_of(url);
-}
-
-std::string shown_redirect(std::string_view from, std::string_view to) {
-  constexpr size_t kLongestPlainSegment = 15;
-  std::string origin = origin_of(to);
-  if (const size_t at = origin.rfind('@'); at != std::string::npos) {
-    const size_t user = origin.find("://") + 3;
-    origin.erase(user, at + 1 - user);
-  }
-  const std::string old_path = path_of_url(from), path = path_of_url(to);
-  if (path == old_path) return origin + " with the same path";
-  if (path == old_path + "/") return origin + " with the same path and a slash at its end";
-  const std::vector<std::string> old_segments = split(old_path, '/', true);
-  std::vector<std::string> segments = split(path, '/');
-  for (std::string& segment : segments) {
-    if (segment.size() > kLongestPlainSegment || contains(old_segments, segment)) segment = "…";
-  }
-  return origin + join(segments, "/");
 }
 
 }  // namespace clusterctl::notify

@@ -1,10 +1,11 @@
-// The non-blocking HTTP transport for notifications.
+// The non-blocking transport for notifications, by HTTP and SMTP.
 // One thread calls start() and wait(); wake() may be called from any thread.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,16 +17,24 @@ struct Post {
   uint64_t ticket = 0;  // identifies the post in its Outcome
   std::string url;
   std::vector<std::string> headers;  // "Name: value"
-  std::string body;                  // JSON
+  std::string body;                  // JSON, or a whole mail
   fs::path ca_file;
   std::string proxy;
+  std::optional<MailSettings> mail;
+  std::string password;
 };
 
 struct Outcome {
   uint64_t ticket = 0;
-  int status = 0;     // the HTTP status; 0 if there was no answer
+  int status = 0;     // of HTTP or SMTP; 0 if there was no answer, or a mail was refused
   std::string error;  // one line: why there was no answer, or where a redirect leads
+  std::string hint = {};
   bool delivered() const { return status >= 200 && status < 300; }
+  // Says why the post was not delivered.
+  std::string why() const {
+    if (status == 0) return error;
+    return "answered " + std::to_string(status) + (error.empty() ? "" : "; " + error);
+  }
 };
 
 class Transport {
@@ -44,7 +53,7 @@ struct TransportOptions {
   std::string user_agent = "clusterctl";
 };
 
-// Returns a libcurl transport for http and https. It verifies certificates, follows no redirects
+// Returns a libcurl transport. It verifies certificates, follows no redirects
 // and uses only the receiver's own proxy. Destroying it aborts unfinished posts.
 std::unique_ptr<Transport> make_curl_transport(TransportOptions options);
 

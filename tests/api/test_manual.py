@@ -62,6 +62,22 @@ headers = http.client.parse_headers(request)
 secret, body = open("hook.secret", "rb").read().strip(), request.read(int(headers["Content-Length"]))
 assert signature.is_genuine(secret, headers, body) and not signature.is_genuine(secret, headers, body + b" ")'
 """
+# The name of the page's mail server leads to the loopback address, and the system trusts its certificate.
+MAIL_SERVER = """PYTHONPATH=$TOP/tests/common /usr/bin/python3 -B -c '
+import mail_server, pathlib, time
+with mail_server.MailServer(pathlib.Path.cwd(), port=587) as server:
+    while True:
+        pathlib.Path("mails").write_bytes(b"".join(server.raw))
+        time.sleep(0.1)' 2>mail.log &
+until_true test -e mails; cat mail.crt >>/etc/ssl/certs/ca-certificates.crt; echo 127.0.0.1 mail.example.com >>/etc/hosts
+editor() { cat mail.password >"$1"; }
+"""
+CHAT_SERVER = """PYTHONPATH=$TOP/tests/api:$TOP/tests/common /usr/bin/python3 -B -c '
+import test_notifications, time
+print(test_notifications.Receiver().url, flush=True)
+time.sleep(3600)' >url &
+until_true test -s url; editor() { cat url >"$1"; }
+"""
 
 # A stand-in for UCS Manager has the machines of all nodes, and writes the orders that it gets into a file.
 DOMAIN = """add_cluster; echo 's3cret&<pass>' >bmc.password
@@ -160,6 +176,7 @@ SCENES = {
         before="add_cluster\nclusterctl global set haproxy_on=managers\nclusterctl node update --yes",
         after="""nodes_are Allocated 'node[1-3]' '.status.applied.services[-1] == "swarm"'"""),
     ("docs/load-balancer.md", "On machines of their own"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "haproxy"'"""),
+    ("docs/patching.md", "Patch on a schedule"): Scene(after="answers patch-policy '.days == \"Sunday\"'", shows="Next:"),
     ("docs/patching.md", "Install the updates"): Scene(
         """add_cluster; orders '{"*": "updates:node4:linux-image"}'""", after="""jq -e '[.reboot_log[][0]] == ["node4"]' double/cluster.json""",
         shows="linux-image"),
@@ -173,8 +190,10 @@ SCENES = {
     ("docs/updates.md", "Change a node's labels"): Scene(after="""jq -e '.nodes.node4.labels.tier == "web"' double/cluster.json"""),
     ("docs/updates.md", "Keep room for the infrastructure"): Scene(after="""nodes_are Allocated 'node[1-6]' '.status.applied.services[1] == "slices"'"""),
     ("docs/machines-in-use.md", "What the check refuses"): Scene(after="nodes_are Allocated 'node[7-8]'"),
-    ("docs/monitoring.md", "Notifications"): Scene("", after="answers notifications '.receivers | length == 1'"),
-    ("docs/monitoring.md", "Delivery"): Scene("", after=RECEIVE),
+    ("docs/notifications.md", "Mail"): Scene(MAIL_SERVER, after="until_true grep 'Subject: Cluster default: this is a test' mails"),
+    ("docs/notifications.md", "A chat"): Scene(CHAT_SERVER, shows="chat: the server has accepted"),
+    ("docs/notifications.md", "A webhook"): Scene("", after="answers notifications '.receivers | length == 1'"),
+    ("docs/notifications.md", "Delivery"): Scene("", after=RECEIVE),
     ("docs/operations.md", "See the state"): Scene("add_cluster; until_true clusterctl health", shows="OK: 6 nodes are healthy"),
     ("docs/operations.md", "See the applications"): Scene(
         orders(workloads=WEB) + "add_cluster; until_true answers workloads '.workloads != []'", shows="(?s)web +global +1 of 1.*node4"),

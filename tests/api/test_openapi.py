@@ -9,6 +9,7 @@ from hardware import UcsManager, add_bmc, blades
 from harness import wait_for
 from joining import announcement, new_token
 from looking import DATA, WORKLOADS, health, turn_looks_on
+from patch_windows import tour_of_patch_policy
 from test_notifications import Receiver
 
 JSON = {"Content-Type": "application/json"}
@@ -140,9 +141,12 @@ def tour_of_jobs(daemon):
 
 def tour_of_work(daemon):
     daemon.double.orders(hardware={"w1": {"serial": "OTHER", "uuid": "4c4c4544-0042-4810-8051-b4c04f564d32"}},
-                         verify=["certificate:w1:docker:2030-01-01T00:00:00Z", "snapshot:w1:swarm:9", "warning:w1:docker:disk_space:little space is free"])
+                         verify=["certificate:w1:docker:2030-01-01T00:00:00Z", "snapshot:w1:swarm:9", "warning:w1:docker:disk_space:little space is free",
+                                 "warning:w1:docker:mtu:the MTU is too large"])
     daemon.wait(daemon.submit("verify", nodes=["w1"])["id"], "succeeded")
+    daemon.ask("PUT", "/v1/health/dismissals/mtu").ok()
     assert daemon.node("w1")["status"]["warnings"] and daemon.get("/v1/status").ok()["warnings"]
+    daemon.ask("DELETE", "/v1/health/dismissals/mtu").ok()
     daemon.ask("POST", "/v1/nodes/w1/confirm-hardware").ok()
     daemon.double.orders(availability="left:w2:moved:web.1 is pending")
     job = daemon.submit("maintenance-enter", nodes=["w2"], reason="a new disk", owner="ann", **{"for": "2h"})["id"]
@@ -154,6 +158,8 @@ def tour_of_work(daemon):
     daemon.get("/v1/services?limit=1").ok()
     daemon.send("POST", "/v1/jobs", {"kind": "update", "nodes": ["w3", "w4"], "max_unavailable": 2, "dry_run": True}).ok()
     daemon.send("POST", "/v1/jobs", {"kind": "patch", "nodes": ["w3"], "max_unavailable": 2, "dry_run": True}).ok()
+    daemon.double.orders(fetch="updates:w3:curl", patch=["updates:w3:curl", "gap:w3:db:5"])
+    daemon.wait(daemon.submit("patch", nodes=["w3"], no_reboot=True)["id"], "succeeded")
     daemon.double.orders(prune="garbage:w3:docker:2 images")
     daemon.wait(daemon.submit("prune", nodes=["w3"])["id"], "succeeded")
     daemon.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
@@ -176,7 +182,9 @@ def tour_of_work(daemon):
 def tour_of_docker(daemon):
     registry = {"registry_provider": "distribution", "registry_address": "192.0.2.4:5000", "registry_username": "ann", "registry_password": "s3cret"}
     daemon.send("PATCH", "/v1/globals", {"vars": dict(registry, docker_users=["ann"])}).ok()
-    daemon.get("/v1/docker-context?node=m1").ok()
+    for jump in ("ops@192.0.2.200", None):
+        daemon.send("PATCH", "/v1/nodes/m1", {"spec": {"ssh": {"jump": jump}}}).ok()
+        daemon.get("/v1/docker-context?node=m1").ok()
     daemon.ask("POST", "/v1/registry-login").ok()
     daemon.send("PATCH", "/v1/globals", {"vars": dict.fromkeys([*registry, "docker_users"])}).ok()
 
@@ -245,7 +253,8 @@ def tour_of_health(daemon):
     wait_for(lambda: "notes" in health(daemon), "the note")
     assert daemon.get("/v1/workloads").ok()["reboot"] and daemon.get("/v1/workloads/tasks?node=m1").ok()["containers"]
     daemon.send("PUT", "/v1/health/mutes/Failed", {"for": "1h", "reason": "it is known"}).ok()
-    for path in ("health", "health/checks?limit=1", "health/checks/Failed", "workloads?limit=1", "workloads/tasks?limit=1", "load?limit=1", "nodes/m3"):
+    for path in ("health", "health/checks?limit=1", "health/checks/Failed", "workloads?limit=1", "workloads/tasks?limit=1&service=web", "load?limit=1",
+                 "nodes/m3"):
         daemon.get("/v1/" + path).ok()
     daemon.ask("DELETE", "/v1/health/mutes/Failed").ok(204)
     daemon.ask("POST", "/v1/nodes/m3/disk-usage").ok()
@@ -317,12 +326,13 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     faults = []
     contract = Contract(daemon.get("/openapi.json").json)
     watched(daemon, contract, faults)
-    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_hardware, tour_of_work, tour_of_docker, tour_of_plans,
-                 tour_of_ways_in):
+    for tour in (tour_of_the_cluster, tour_of_nodes, tour_of_jobs, tour_of_backups, tour_of_patch_policy, tour_of_hardware, tour_of_work, tour_of_docker,
+                 tour_of_plans, tour_of_ways_in):
         tour(daemon)
     tour_of_discovery(bare)
     assert daemon.get("/v1/notifications?limit=1").ok()["next"] == "hook"
     wait_for(lambda: daemon.get("/v1/notifications").ok()["receivers"][0]["delivered"], "a notification")
+    daemon.send("POST", "/v1/notifications/test", {"receiver": "hook"}).ok()
     tour_of_health(daemon)
     tour_of_adoption(daemon)
     receiver.end()

@@ -16,6 +16,7 @@ WORD = r'"([a-z]+(?:_[a-z0-9]+)*)"'
 TEXT_ONLY = ["access/authority.cpp", "access/certificate.cpp", "access/private_file.cpp", "access/socket_access.cpp", "http/tls.cpp", "ansible/render.cpp", "ansible/events.cpp", "ansible/facts.cpp", "ansible/hints.cpp", "ansible/private_key.cpp", "ansible/ssh_args.cpp", "http/listener.cpp",
              "base/error.cpp", "base/files.cpp", "base/process.cpp", "base/text_file.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp", "base/yaml_scalars.cpp", "notify/receiver.cpp",
              "store/sqlite_store.cpp", "store/sqlite_store_open.cpp", "store/sealing_keys.cpp", "store/kept_files.cpp", "notify/ledger.cpp",
+             "notify/receiver_secrets.cpp", "notify/urls.cpp",
              "lead/etcd_process.cpp"]
 AT_START = {"damaged", "newer_format", "no_sealing_key", "newer_schema", "second_daemon"}  # of what else can be met later as well
 STATUS = dict(re.findall(r'Row\{Code::k(\w+), "\w+", (\d+)', (TOP / "clusterctl/base/error.cpp").read_text()))
@@ -32,6 +33,7 @@ ELSEWHERE = {
     "observe_failed": (REASON, '"observe_failed"'), "quorum": (REASON, '"quorum"'), "budget": (REASON, '"budget"'), "own_host": (REASON, '"own_host"'),
     "nodes_gone": (REASON, '"nodes_gone"'), "cannot_move": ("409", '"cannot_move"'), "data_stays": (WARNING, '"data_stays"'),
     "leaves_data": ("409", '"leaves_data"'),
+    "not_returned": ("409", '"not_returned"'),
     **{code: (WARNING, '"%s"' % code) for code in ("secrets_in_clear", "sealing_unfinished", "sealing_key_gone")},
     "no_sealing_key": ("422", '"no_sealing_key"'), "no_tls": ("422", '"no_tls"'), "in_group": ("409", '"in_group"'), "no_standby": ("409", '"no_standby"'), "not_last": ("409", '"not_last"'),
     **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},

@@ -41,7 +41,7 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
 
 Response answer(const fleet::Cluster& cluster, const Controller& c) {
   return Response::json({{"id", cluster.id},
-                         {"name", cluster.name},
+                         {"name", cluster.shown_name()},
                          {"accept_policy", cluster.accept_policy},
                          {"max_unavailable", cluster.max_unavailable},
                          {"drift_policy", cluster.drift_policy},
@@ -73,13 +73,6 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
                return Response::json(status(c, notifier, about, *fields));
              },
              {"fields"});
-  router.get(
-      "/v1/notifications", Right::kRead,
-      [notifier](const Request& r) {
-        return paged_answer(r, notifier ? notifier->view() : Json{{"receivers", Json::array()}},
-                            "receivers", false);
-      },
-      http::paged());
   router.get("/v1/cluster", Right::kRead, [&c](const Request&) -> Result<Response> {
     return answer(c.core().fleet()->cluster, c);
   });

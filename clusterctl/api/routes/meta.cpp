@@ -47,11 +47,13 @@ void add_routes(Router& router, Controller& controller, About about,
   add_event_routes(router, controller);
   add_cluster_routes(router, controller, notifier, about);
   add_metrics_route(router, controller, about, notifier, meters ? *meters : kNothingMeasured);
+  add_notification_routes(router, controller, notifier);
   add_health_routes(router, controller);
   add_token_routes(router, controller);
   add_audit_routes(router, controller);
   add_sealing_key_route(router, controller, about.rotate_sealing_key);
   add_backup_routes(router, controller);
+  add_patch_policy_routes(router, controller);
   add_bmc_routes(router, controller);
   add_docker_routes(router, controller);
   add_controller_routes(router, about.controllers, about.packages);

@@ -10,6 +10,7 @@
 #include "controller/state/change.h"
 #include "fleet/backup/policy.h"
 #include "fleet/node_json.h"
+#include "fleet/patch_policy.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
@@ -53,8 +54,12 @@ constexpr std::pair<std::string_view, std::string_view> kActs[] = {
     {"POST /globals", "global-set"},
     {"POST /config", "global-set"},
     {"PATCH /v1/cluster", "cluster-update"},
+    {"PATCH /v1/patch-policy", "patch-policy"},
     {"PUT /v1/health/mutes/{code}", "mute"},
     {"DELETE /v1/health/mutes/{code}", "unmute"},
+    {"PUT /v1/health/dismissals/{code}", "warning-dismiss"},
+    {"DELETE /v1/health/dismissals/{code}", "warning-show"},
+    {"POST /v1/notifications/test", "notification-test"},
     {"POST /v1/bmcs", "bmc-add"},
     {"PATCH /v1/bmcs/{name}", "bmc-update"},
     {"DELETE /v1/bmcs/{name}", "bmc-remove"},
@@ -115,7 +120,7 @@ void add_differences(const std::string& path, const Json& before, const Json& af
 }
 
 Json settings_of(const fleet::Cluster& cluster) {
-  return {{"name", cluster.name},
+  return {{"name", cluster.shown_name()},
           {"accept_policy", cluster.accept_policy},
           {"max_unavailable", cluster.max_unavailable},
           {"drift_policy", cluster.drift_policy}};
@@ -154,6 +159,10 @@ void add_differences_of_records(const fleet::Snapshot& fleet, const Change& chan
   if (change.globals) add_differences("vars.", fleet.globals, *change.globals, parts);
   if (change.cluster)
     add_differences("", settings_of(fleet.cluster), settings_of(*change.cluster), parts);
+  if (change.patch_policy) {
+    add_differences("", patch_settings(fleet::patch_policy_of(fleet)),
+                    patch_settings(*change.patch_policy), parts);
+  }
   if (change.backup_policy) {
     add_differences("", settings_of(fleet::backups_of(fleet).policy),
                     settings_of(*change.backup_policy), parts);

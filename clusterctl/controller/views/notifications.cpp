@@ -1,9 +1,13 @@
 #include "controller/views/notifications.h"
 
+#include <fmt/format.h>
+
 #include "base/time.h"
 #include "base/time_json.h"
+#include "controller/views/event_text.h"
 #include "controller/views/health_view.h"
 #include "fleet/words.h"
+#include "job/summary.h"
 #include "plan/rules/shut_down.h"
 
 namespace clusterctl::controller {
@@ -30,6 +34,7 @@ Json about(const job::Job& job) {
           {"hint", job.hint},
           {"nodes", counts},
           {"failed_nodes", failed},
+          {"summary", to_json(job::summarize(job))},
           {"created", format_time(job.created)},
           {"started", time_or_null(job.started)},
           {"ended", time_or_null(job.ended)}};
@@ -45,6 +50,10 @@ Json about(const fleet::Node& node) {
           {"last_seen", time_or_null(node.status.last_seen)}};
 }
 
+Json about(const fleet::Cluster& cluster) {
+  return {{"id", cluster.id}, {"name", cluster.shown_name()}};
+}
+
 }  // namespace
 
 notify::Source::Page Notifications::since(uint64_t seq, size_t limit) const {
@@ -52,11 +61,12 @@ notify::Source::Page Notifications::since(uint64_t seq, size_t limit) const {
   Page out;
   out.last = page.last;
   out.lost_to = page.gap_to;
-  const auto fleet = core_.fleet();
+  const auto state = core_.state();
   for (const Event& e : page.events) {
-    const fleet::Node* node = e.type == "node.presence" ? fleet->by_name(e.node) : nullptr;
-    out.events.push_back(
-        {e.seq, e.time, e.type, node && node->status.applied && !plan::is_shut_down(*node)});
+    const fleet::Node* node = e.type == "node.presence" ? state->fleet->by_name(e.node) : nullptr;
+    out.events.push_back({e.seq, e.time, e.type,
+                          node && node->status.applied && !plan::is_shut_down(*node),
+                          is_trouble(*state, e), is_routine(*state, e)});
   }
   return out;
 }
@@ -66,8 +76,9 @@ std::optional<Json> Notifications::describe(uint64_t seq) const {
   if (page.events.empty() || page.events.front().seq != seq) return std::nullopt;
   const Event& event = page.events.front();
   const auto state = core_.state();
-  const fleet::Cluster& cluster = state->fleet->cluster;
-  Json out{{"event", to_json(event)}, {"cluster", {{"id", cluster.id}, {"name", cluster.name}}}};
+  Json out{{"event", to_json(event)},
+           {"cluster", about(state->fleet->cluster)},
+           {"text", event_text(*state, event)}};
   // The job and the node are current, so a retry may say more than the first attempt.
   if (const auto job = state->jobs.find(event.job); job != state->jobs.end())
     out["job"] = about(*job->second);
@@ -92,8 +103,20 @@ std::optional<Json> AuditSource::describe(uint64_t seq) const {
   const auto record = core_.audit_log().record(seq);
   if (!record) return std::nullopt;
   const auto fleet = core_.fleet();
+  const auto word = [&](const char* key) { return get_string(*record, key).value_or(""); };
+  const std::string statement = fmt::format("the audit has recorded {} by {} as {}", word("act"),
+                                            word("who"), word("outcome"));
   return Json{{"audit", *record},
-              {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}}};
+              {"cluster", about(fleet->cluster)},
+              {"text", headline_of(fleet->cluster, statement)}};
+}
+
+Json describe_test(const Core& core, const std::string& caller) {
+  const auto fleet = core.fleet();
+  const Event event{0, core.clock().now(), "test", "", "", "this is a test message from " + caller};
+  return {{"event", to_json(event)},
+          {"cluster", about(fleet->cluster)},
+          {"text", headline_of(fleet->cluster, event.message)}};
 }
 
 }  // namespace clusterctl::controller

@@ -34,4 +34,7 @@ class AuditSource final : public notify::Source {
   const Core& core_;
 };
 
+// Returns a test message in the form of an event's description.
+Json describe_test(const Core& core, const std::string& caller);
+
 }  // namespace clusterctl::controller

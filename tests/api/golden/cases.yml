@@ -111,6 +111,10 @@ node unlock:
   show: ["node unlock --var swarm_unlock_key=SWMKEY-1-x --plan"]
   refuse: ["node unlock m1"]
   complete: ["node unlock m"]
+node release:
+  show: ["node release w1 --plan"]
+  refuse: ["node release w1", "node release m1 --plan"]
+  complete: ["node release m"]
 node prune:
   show: ["node prune m1 --plan"]
   refuse: ["node prune", "node prune --services dockre --plan"]
@@ -199,6 +203,12 @@ cluster backups:
   refuse: ["cluster backups x", "cluster backups rm", "cluster backups check", "cluster backups expire", "cluster backups ls --keep 1",
            "cluster backups copy", "cluster backups retrieve", "cluster backups fetch controller"]
   complete: ["cluster backups "]
+cluster patch-policy:
+  complete: ["cluster patch-policy --no-"]
+  show: ["cluster patch-policy"]
+  json: ["cluster patch-policy"]
+  refuse: ["cluster patch-policy --days sun", "cluster patch-policy --days weekly --window 2-5 --time-zone Berlin",
+           "cluster patch-policy --reboot --no-reboot"]
 cluster backup-policy:
   complete: ["cluster backup-policy --no-"]
   show: ["cluster backup-policy"]
@@ -363,6 +373,14 @@ audit verify:
   json: ["audit verify"]
   refuse: ["audit verify --anchor 7"]
   complete: ["audit verify --"]
+notification ls:
+  show: ["notification ls"]
+  json: ["notification ls"]
+  refuse: ["notification ls mail"]
+  complete: ["notification "]
+notification test:
+  refuse: ["notification test"]
+  complete: ["notification test --"]
 events:
   show: ["events --since {seq}"]
   refuse: ["events --since x"]
@@ -446,6 +464,11 @@ health mute:
   json: ["health mute Failed --for 2h --reason known"]
   refuse: ["health mute Failed", "health mute Failed --for soon --reason x", "health mute DiskFull --for 2h --reason x"]
   complete: ["health mute "]
+health dismiss:
+  show: ["health dismiss"]
+  json: ["health dismiss"]
+  refuse: ["health dismiss address_pools"]
+  complete: ["health dismiss --u"]
 health unmute:
   show: ["health unmute Failed"]
   refuse: ["health unmute Failed"]

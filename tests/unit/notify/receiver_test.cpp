@@ -31,7 +31,9 @@ TEST(Receivers, DefaultsOfAShortEntry) {
   ASSERT_TRUE(parsed) << parsed.error().line();
   ASSERT_EQ(parsed->size(), 1u);
   EXPECT_EQ((*parsed)[0].name, "hooks.example.com:8443");
-  EXPECT_THAT((*parsed)[0].events, ElementsAre("job.ended", "node.presence"));
+  EXPECT_THAT((*parsed)[0].events,
+              ElementsAre("job.ended", "node.presence", "patch.done", "patch.failed",
+                          "patch.missed", "patch.partly_done", "patch.refused"));
   EXPECT_EQ(origin_of((*parsed)[0].url), "https://hooks.example.com:8443");
   EXPECT_TRUE(parse_receivers(Json())->empty());
 }
@@ -53,6 +55,34 @@ TEST(Receivers, OnlyPlainHttpAddresses) {
        {"", "ftp://x/", "file:///etc/passwd", "x", "http://", "http:///x", "https://:80/",
         "https://user:pw@x/", "https://x/a b", "https://x/\n", "gopher://x", "HTTP//x"}) {
     EXPECT_THAT(error_of(with("url", url)), HasSubstr("notifications[0]: url")) << url;
+  }
+}
+
+TEST(Receivers, MistakesInMailSettingsAreRefusedWithoutQuotingTheValue) {
+  const Json good{{"url", "smtp://x:587"},
+                  {"from", "a@x"},
+                  {"to", "b@x"},
+                  {"user", "a"},
+                  {"password_file", "/p"}};
+  EXPECT_EQ(error_of(Json::array({good})), "none");
+  const std::tuple<const char*, Json, const char*> mistakes[] = {
+      {"tls", false, "tls cannot be false with a login"},
+      {"from", "a@x\r\nBcc: planted", "from must be"},
+      {"to", "b@x, c@x", "to must be"},
+      {"to", Json::array({"b@x", 7}), "to must be"},
+      {"user", "", "needs both"},
+      {"password", "planted", "password_file"},
+      {"password_file", "planted", "absolute path"},
+      {"url", "smtp://a:planted@x", "set user and password_file"},
+      {"url", "x:587", "must name the mail server"},
+      {"url", "smtp://x:465", "smtps://"},
+      {"only", "failures", "only must be"},
+      {"events", Json::array({"audit"}), "only for a webhook"}};
+  for (const auto& [key, value, expected] : mistakes) {
+    Json item = good;
+    item[key] = value;
+    EXPECT_THAT(error_of(Json::array({item})),
+                AllOf(HasSubstr(expected), Not(HasSubstr("planted"))));
   }
 }
 

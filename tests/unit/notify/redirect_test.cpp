@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "notify/receiver.h"
+#include "notify/urls.h"
 
 namespace clusterctl::notify {
 namespace {

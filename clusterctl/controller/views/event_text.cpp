@@ -1,0 +1,194 @@
+#include "controller/views/event_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/name_lists.h"
+#include "base/strings.h"
+#include "controller/backup/hooks.h"
+#include "controller/jobs/resumable.h"
+#include "fleet/patch_policy.h"
+#include "job/summary.h"
+
+namespace clusterctl::controller {
+namespace {
+
+constexpr size_t kToldWarnings = 6, kLongestToldLine = 1200, kMostTakeovers = 20;
+
+enum class Trouble { kNever, kAlways, kOfJobs, kIfNodeIsGone };
+// Says which work the lines after the first are about.
+enum class Reports { kNothing, kJob, kWindow };
+
+struct EventWording {
+  std::string_view type;
+  std::string_view statement;
+  Trouble trouble = Trouble::kNever;
+  Reports reports = Reports::kNothing;
+};
+
+constexpr EventWording kEventWordings[] = {
+    {"job.queued", "the job \"{message}\" is queued"},
+    {"job.started", "the job \"{message}\" has started"},
+    {"job.ended", "the job {ending}", Trouble::kOfJobs, Reports::kJob},
+    {"patch.done", "patching is done", Trouble::kOfJobs, Reports::kWindow},
+    {"patch.partly_done", "patching is partly done", Trouble::kOfJobs, Reports::kWindow},
+    {"patch.failed", "patching has failed", Trouble::kAlways, Reports::kWindow},
+    {"patch.refused", "patching was refused", Trouble::kAlways, Reports::kWindow},
+    {"patch.missed", "a patch window was missed", Trouble::kAlways, Reports::kWindow},
+    {"health.raised", "incident {incident} has the level {message}", Trouble::kAlways},
+    {"health.cleared", "incident {incident} is {message}", Trouble::kAlways},
+    {"node.added", "{node} was added ({message})"},
+    {"node.removed", "{node} was removed ({message})"},
+    {"node.lifecycle", "the state of {node} has changed: {message}"},
+    {"node.presence", "the presence of {node} has changed: {message}", Trouble::kIfNodeIsGone},
+    {"node.condition", "a condition of {node} has changed: {message}", Trouble::kAlways},
+    {"node.health", "the health of {node} has changed: {message}", Trouble::kAlways},
+    {"node.returned", "{node} has returned: {message}"},
+    {"node.maintenance_overdue", "the maintenance of {node} is overdue: {message}",
+     Trouble::kAlways}};
+
+EventWording wording_of(const Event& event) {
+  const auto* found = std::ranges::find(kEventWordings, event.type, &EventWording::type);
+  return found == std::end(kEventWordings) ? EventWording{"", "{message}"} : *found;
+}
+
+const job::Job* kept_job(const State& state, const std::string& id) {
+  const auto found = state.jobs.find(id);
+  return found == state.jobs.end() ? nullptr : found->second.get();
+}
+
+const fleet::PatchReport* window_of_event(const State& state, const Event& event) {
+  if (wording_of(event).reports != Reports::kWindow) return nullptr;
+  return fleet::report_of_event(*state.fleet, event.type, event.time);
+}
+
+// Returns the jobs of a window, or the event's job after those that a new leader has resumed.
+std::vector<const job::Job*> jobs_of_event(const State& state, const Event& event) {
+  std::vector<const job::Job*> out;
+  if (const fleet::PatchReport* window = window_of_event(state, event)) {
+    for (const std::string& id : window->jobs) out.push_back(kept_job(state, id));
+    std::erase(out, nullptr);
+    return out;
+  }
+  for (const job::Job* one = kept_job(state, event.job); one && out.size() < kMostTakeovers;) {
+    out.insert(out.begin(), one);
+    const job::Continuation& link = one->continuation;
+    one = link.resumed_at.empty() ? nullptr : kept_job(state, link.continues);
+  }
+  return out;
+}
+
+std::string ending_of_job(const State& state, const Event& event) {
+  const job::Job* job = kept_job(state, event.job);
+  if (!job) return fmt::format("{} has ended: {}", event.job, event.message);
+  const bool by_itself = job->state == job::State::kSucceeded || job->state == job::State::kFailed;
+  return fmt::format("\"{}\" {} {}", job->title, by_itself ? "has" : "was", to_word(job->state));
+}
+
+// Every text passes through here, so none can begin a line of its own.
+std::string told_sentence(const std::string& text) {
+  std::string out = truncate_utf8(one_line(text), kLongestToldLine);
+  if (text.size() > kLongestToldLine) return out + "…";
+  return out.ends_with('.') ? out : out + ".";
+}
+
+std::vector<Problem> needs_of(const job::Summary& summary) {
+  std::vector<Problem> out;
+  for (const auto& [problem, nodes] : summary.attention) {
+    if (out.size() == kToldWarnings) {
+      out.emplace_back().message =
+          fmt::format("The job has {} more", summary.attention.size() - kToldWarnings);
+      break;
+    }
+    out.push_back(problem);
+    if (!nodes.empty()) out.back().message = brief_names(nodes) + ": " + problem.message;
+  }
+  return out;
+}
+
+// A window's event, its report and its job may each say the same, which is told once.
+void add_cause_lines(const State& state, const Event& event, std::vector<std::string>& lines) {
+  std::string told;
+  const auto add = [&](const char* lead, const std::string& text) {
+    if (told.find(text) != std::string::npos) return;
+    told += text;
+    lines.push_back(told_sentence(lead + text));
+  };
+  if (wording_of(event).reports == Reports::kWindow) add("", event.message);
+  const job::Job* job = kept_job(state, event.job);
+  const bool has_failed = job && !job->error.empty();
+  if (has_failed) {
+    add("Why: ", job->error);
+    add("What to do: ", job->hint);
+  }
+  if (const fleet::PatchReport* window = window_of_event(state, event)) {
+    add("Why: ", window->message);
+    add(has_failed ? "For the next windows: " : "What to do: ", window->hint);
+  }
+}
+
+void add_report_lines(const State& state, const Event& event, std::vector<std::string>& lines) {
+  const auto jobs = jobs_of_event(state, event);
+  const job::Summary summary = job::summarize(jobs);
+  add_cause_lines(state, event, lines);
+  lines.emplace_back();
+  for (const std::string& line : job::summary_lines(summary)) lines.push_back(told_sentence(line));
+  if (!summary.attention.empty()) lines.insert(lines.end(), {"", "This needs attention:"});
+  for (const Problem& need : needs_of(summary)) {
+    lines.push_back(told_sentence("- " + need.message));
+    if (!need.hint.empty()) lines.push_back(told_sentence("  What to do: " + need.hint));
+  }
+  lines.emplace_back();
+  for (const job::Job* one : jobs)
+    lines.push_back(fmt::format("`clusterctl job inspect {}` shows the details.", one->id));
+}
+
+}  // namespace
+
+std::string headline_of(const fleet::Cluster& cluster, const std::string& statement) {
+  return told_sentence(fmt::format("Cluster {}: {}", cluster.shown_name(), statement));
+}
+
+std::string event_text(const State& state, const Event& event) {
+  const EventWording wording = wording_of(event);
+  std::string statement = fmt::format(
+      fmt::runtime(wording.statement), fmt::arg("message", event.message),
+      fmt::arg("node", event.node.empty() ? "a group of nodes" : event.node),
+      fmt::arg("incident", event.incident), fmt::arg("ending", ending_of_job(state, event)));
+  const job::Job* job = kept_job(state, event.job);
+  if (wording.trouble == Trouble::kOfJobs && job && job->state == job::State::kSucceeded &&
+      is_trouble(state, event))
+    statement += ", but needs attention";
+  std::vector<std::string> lines{headline_of(state.fleet->cluster, statement), ""};
+  if (wording.reports != Reports::kNothing) add_report_lines(state, event, lines);
+  if (event.incident != 0) lines.emplace_back("`clusterctl status` shows the present state.");
+  lines.erase(std::unique(lines.begin(), lines.end()), lines.end());
+  return trim(join(lines, "\n"));
+}
+
+// What is no longer known counts as trouble, so that no filter hides it.
+bool is_trouble(const State& state, const Event& event) {
+  const Trouble rule = wording_of(event).trouble;
+  if (rule == Trouble::kIfNodeIsGone) {
+    const fleet::Node* node = state.fleet->by_name(event.node);
+    return !node || node->status.presence == fleet::Presence::kDisappeared;
+  }
+  if (rule != Trouble::kOfJobs) return rule == Trouble::kAlways;
+  const fleet::PatchReport* window = window_of_event(state, event);
+  if (window ? !window->hint.empty() : !kept_job(state, event.job)) return true;
+  return job::summarize(jobs_of_event(state, event)).trouble;
+}
+
+bool is_routine(const State& state, const Event& event) {
+  const EventWording wording = wording_of(event);
+  const job::Job* job = kept_job(state, event.job);
+  if (wording.trouble == Trouble::kIfNodeIsGone) return job || !is_trouble(state, event);
+  if (wording.reports != Reports::kJob || !job) return false;
+  if (job->initiator == fleet::kPatchPolicyInitiator || !resumed_by(state, *job).empty())
+    return true;
+  const bool unasked = job->request.unasked || job->initiator == kBackupScheduleInitiator;
+  return unasked && !is_trouble(state, event);
+}
+
+}  // namespace clusterctl::controller

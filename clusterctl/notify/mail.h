@@ -1,0 +1,16 @@
+// Writes a message as a mail (RFC 5322). Pure; any thread.
+#pragma once
+
+#include "base/clock.h"
+#include "notify/receiver.h"
+
+namespace clusterctl::notify {
+
+// Accepts only NAME@DOMAIN in characters that are harmless in a header and in an SMTP command.
+bool is_mail_address(std::string_view text);
+
+// The first line of `text` is also the subject. The result is ASCII, whatever the text holds.
+std::string mail_message(const MailSettings& mail, std::string_view text, Time time,
+                         std::string_view id);
+
+}  // namespace clusterctl::notify

@@ -1,0 +1,107 @@
+"""People are told by mail, through a real SMTP server, and in a chat."""
+
+import contextlib
+import tarfile
+
+import pytest
+from mail_server import PASSWORD, MailServer
+
+from harness import wait_for
+from test_bug_report import report
+from test_notifications import Receiver, check_signature, configure
+from working import do
+
+
+@pytest.fixture(name="mail")
+def mail_servers(tmp_path_factory):
+    with contextlib.ExitStack() as stack:
+        yield lambda **options: stack.enter_context(MailServer(tmp_path_factory.mktemp("mail"), **options))
+
+
+@pytest.fixture(name="chat")
+def chat_server():
+    server = Receiver()
+    yield server
+    server.end()
+
+
+def private_file(path, text):
+    path.touch(0o600)
+    path.write_text(text + "\n")
+    return str(path)
+
+
+def results_of_test(daemon):
+    return {one["name"]: one for one in daemon.ask("POST", "/v1/notifications/test").ok()["results"]}
+
+
+@pytest.mark.parametrize("tls, logins", [("starttls", ["after STARTTLS"]), ("implicit", ["at once"]), ("none", [])])
+def test_the_test_command_sends_one_mail_to_all_addresses(stopped, mail, tls, logins):
+    server, addresses = mail(tls=tls, login=bool(logins)), ["ann@example.com", "bob@example.com"]
+    stopped.config["notifications"] = [server.receiver(to=addresses, only="trouble")]
+    done = stopped.start().cli("notification", "test")
+    assert (done.returncode, done.stdout) == (0, "mail: the server has accepted the test message\n"), done
+    assert (server.logins, server.recipients, len(server.mails)) == (logins, addresses, 1)
+    assert server.mails[0]["Subject"].startswith("Cluster default: this is a test message") and not server.mails[0].defects
+
+
+def test_no_login_and_no_mail_goes_out_without_verified_tls(stopped, mail):
+    plain, unknown, implicit, misnamed = mail(tls="none"), mail(), mail(tls="implicit"), mail()
+    stopped.config["notifications"] = [plain.receiver(name="plain"), unknown.receiver(name="unknown", ca_file=""), implicit.receiver(ca_file=""),
+                                       misnamed.receiver(name="misnamed", url=f"smtp://localhost:{misnamed.port}")]
+    results = results_of_test(stopped.start())
+    assert not any(one["delivered"] for one in results.values())
+    assert "STARTTLS" in results.pop("plain")["error"] and all("ca_file" in one["hint"] for one in results.values())
+    assert not any(server.logins or server.raw for server in (plain, unknown, implicit, misnamed))
+
+
+def test_refusals_are_reported_without_the_password_or_the_url(stopped, mail, chat, tmp_path):
+    server, chat.answers = mail(), [404, 302] * 100
+    stopped.config["notifications"] = [dict(one, events=["node.added"]) for one in (
+        server.receiver(password_file=private_file(tmp_path / "wrong", "planted-wrong")), server.receiver(name="lost", to="nobody@example.com"),
+        {"url_file": private_file(tmp_path / "url", chat.url + "?key=planted")})]
+    daemon = stopped.start()
+    daemon.add("n1")
+    wait_for(lambda: all(one["failures"] for one in daemon.get("/v1/notifications").ok()["receivers"]), "three failures")
+    done = daemon.cli("notification", "test")
+    assert done.returncode == 1 and all(text in done.stderr for text in ("check user and password_file", "550 5.1.1 no such mailbox", "url_file")), done
+    assert daemon.get("/v1/audit?act=notification-test").ok()["records"]
+    unknown = daemon.send("POST", "/v1/notifications/test", {"receiver": chat.url})
+    unknown.problem(404, "unknown_receiver")
+    shown = [done.stderr, unknown.body, daemon.log(), daemon.cli("notification", "ls").stdout, *report(daemon, journal=daemon.log()).values(),
+             *(daemon.get(path).body for path in ("/v1/status", "/v1/health", "/v1/notifications", "/v1/audit", "/v1/events", "/metrics"))]
+    assert not [text for text in shown if "planted" in text or "token-in-path" in text]
+
+
+def test_a_backup_of_the_controller_has_the_password_and_the_url(stopped, mail, chat, tmp_path):
+    stopped.config["notifications"] = [mail().receiver(), {"url_file": private_file(tmp_path / "url", chat.url)}]
+    done = stopped.start().cli("backup", str(tmp_path / "b.tar"), "--config", str(stopped.config_file), "--state-dir", str(stopped.state_dir))
+    assert done.returncode == 0, done
+    with tarfile.open(tmp_path / "b.tar") as archive:
+        assert {PASSWORD.encode(), chat.url.encode()} <= {archive.extractfile(one).read().strip() for one in archive if one.isfile()}
+
+
+def test_mail_gets_the_outcome_of_each_job_and_a_chat_for_trouble_only_the_failure(cluster, mail, chat, tmp_path):
+    server = mail()
+    cluster.config["notifications"] = [server.receiver(), {"url_file": private_file(tmp_path / "url", chat.url), "only": "trouble"}]
+    cluster.restart()
+    cluster.double.orders(availability=["gap:m2:db:43", "dies:m3:@channel <!here> ü\r\n.\r\nX"])
+    good = do(cluster, "reboot", "m2")
+    do(cluster, "reboot", "m3", state="failed")
+    wait_for(lambda: len(server.raw) == 2 and chat.accepted(), "the messages")
+    assert server.mails[0].get_content().splitlines() == [
+        f'Cluster default: the job "{good["title"]}" has succeeded.', "", "Rebooted m2.", "db was down for 43s.", "",
+        f"`clusterctl job inspect {good['id']}` shows the details."]
+    assert server.mails[1].keys() == server.mails[0].keys() and "@channel <!here> ü" in server.mails[1].get_content()
+    body = chat.accepted()[0]["json"]
+    assert list(body) == ["text"] and "has failed.\n\nWhy: @\u200bchannel ‹!here>" in body["text"] and "What to do: repair it" in body["text"]
+
+
+def test_each_body_of_a_signed_webhook_has_a_sentence(stopped, chat):
+    daemon = configure(stopped, chat, events=["node.added", "audit"]).start()
+    daemon.add("n1")
+    assert results_of_test(daemon)["ops"]["delivered"]
+    wait_for(lambda: {one["headers"]["Clusterctl-Event"] for one in chat.accepted()} == {"node.added", "audit", "test"}, "all three")
+    for one in chat.accepted():
+        check_signature(one)
+        assert one["json"]["text"].startswith("Cluster default: ") and one["json"]["text"].endswith(".")
