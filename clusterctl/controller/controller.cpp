@@ -22,6 +22,7 @@
 #include "controller/nodes/join_tokens.h"
 #include "controller/nodes/nodes.h"
 #include "controller/nodes/presence.h"
+#include "controller/patch/schedule.h"
 #include "controller/scheduler.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
@@ -70,6 +71,7 @@ Status record_start(Edit& edit) {
   if (edit.core().settings().restored) {
     pause_restored_jobs(*edit.state(), edit.change);
     hold_copies_after_restore(edit);
+    hold_patches_after_restore(edit);
     edit.change.audit.push_back(
         {.who = "daemon",
          .act = "state-restore",
@@ -106,7 +108,7 @@ struct Controller::Parts {
   Steppers steppers{core, [this] { return health.outages(); },
                     [this] { return looks.looked()->overlay; }};
   JobControl job_control{core, jobs, steppers};
-  Scheduler scheduler{core, presence, steppers, audit};
+  Scheduler scheduler{core, presence, steppers, audit, health};
 };
 
 Controller::Controller(Deps deps) : parts_(std::make_unique<Parts>(std::move(deps))) {}

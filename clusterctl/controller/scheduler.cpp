@@ -45,6 +45,7 @@ void Scheduler::loop(std::stop_token stop) {
   Wakeup& wakeup = core_.wakeup();
   std::stop_callback wake(stop, [&wakeup] { wakeup.interrupt(); });
   while (!stop.stop_requested()) {
+    patch_schedule_.step();
     std::vector<std::jthread> exited;  // declared first, so they are joined without the lock
     Edit edit(core_, Caller::daemon("scheduler"));
     const auto idle = [&] { return !wakeup.is_set(edit) && !steppers_.any_exited(edit); };

@@ -1,5 +1,6 @@
 // The scheduler is the thread that starts queued jobs and does the controller's periodic work.
-// It wakes after every commit and at least once a second, and holds the lock except while it waits.
+// It wakes after every commit and at least once a second. It holds the lock except while it waits
+// or assesses the health for a patch window.
 #pragma once
 
 #include <stop_token>
@@ -7,6 +8,7 @@
 
 #include "controller/backup/schedule.h"
 #include "controller/jobs/drift_policy.h"
+#include "controller/patch/schedule.h"
 #include "controller/state/edit.h"
 #include "job/job.h"
 
@@ -19,8 +21,12 @@ class Steppers;
 
 class Scheduler {
  public:
-  Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit)
-      : core_(core), presence_(presence), steppers_(steppers), audit_(audit) {}
+  Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit, const Health& health)
+      : core_(core),
+        presence_(presence),
+        steppers_(steppers),
+        audit_(audit),
+        patch_schedule_(core, health) {}
 
   void start();
   // Joins the thread. It may be called repeatedly, and without start().
@@ -43,6 +49,7 @@ class Scheduler {
   Audit& audit_;
   DriftPolicy drift_policy_;
   BackupSchedule backup_schedule_;
+  PatchSchedule patch_schedule_;
   Guarded<bool> store_refused_;  // a job could not start or continue in this round
   std::jthread thread_;
 };

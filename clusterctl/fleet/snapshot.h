@@ -20,7 +20,7 @@ namespace clusterctl::fleet {
 // Cluster-wide settings that are not Ansible variables.
 struct Cluster {
   std::string id;  // random, made at first start: distinguishes clusters of the same name
-  std::string name = "default";
+  std::string name = "default";          // Ids and secrets on the nodes are derived from it.
   std::string accept_policy = "always";  // "always" or "manual"
   std::string max_unavailable = "1";     // workers: number or percentage
   std::string drift_policy = "ask";      // the response to drift: "never", "ask" or "auto"
@@ -29,6 +29,8 @@ struct Cluster {
   // raise it (controller/state/term.h).
   uint64_t term = 1;
   std::string term_holder = "";  // random for each raised term, to tell equal ones apart
+  std::string renamed_to = "";   // the name that it was given while nodes depended on `name`
+  const std::string& shown_name() const { return renamed_to.empty() ? name : renamed_to; }
   bool operator==(const Cluster&) const = default;
 };
 
@@ -48,6 +50,9 @@ struct OwnHost {
   std::string machine_id;
   // It asks the controller's group, which changes without a commit. A single controller has none.
   std::function<Standbys()> standbys = {};
+  // It says whether the site has a file of tasks for this stage now
+  // (plan/maintenance/site_steps.h).
+  std::function<bool(std::string_view stage)> has_site_steps = {};
 };
 
 // The machines of the standby controllers that vote now, and how many of them the group can lose.
@@ -57,17 +62,19 @@ struct Standbys {
   int missing = 0;  // controllers that do not answer
 };
 
-struct Backups;  // backups.h
-struct Bmcs;     // bmcs.h
+struct Backups;      // backups.h
+struct Bmcs;         // bmcs.h
+struct PatchPolicy;  // patch_policy.h
 
 struct Snapshot {
   uint64_t revision = 0;
   SharedMap<Node> nodes;          // by id; a copy of the snapshot shares the unchanged nodes
   Json globals = Json::object();  // Ansible variables; secrets as {"secret": "<name>"}
   Cluster cluster;
-  std::map<std::string, Tombstone> tombstones;  // by the id of the removed node
-  std::shared_ptr<const Backups> backups;       // of the cluster's data; it may be null
-  std::shared_ptr<const Bmcs> bmcs;             // It may be null.
+  std::map<std::string, Tombstone> tombstones;      // by the id of the removed node
+  std::shared_ptr<const Backups> backups;           // of the cluster's data; it may be null
+  std::shared_ptr<const Bmcs> bmcs;                 // It may be null.
+  std::shared_ptr<const PatchPolicy> patch_policy;  // It may be null.
   OwnHost own_host;
   // Set when most nodes stopped answering at once, which suggests that the controller is cut off.
   // Presence values then date from before this time. It is not stored.

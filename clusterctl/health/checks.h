@@ -85,6 +85,8 @@ struct Check {
   // Its remedy may succeed and not be enough. Only the fallback is offered after that.
   bool remedy_may_fall_short = false;
   bool notifies = true;  // False if it opens no incident, however long it lasts.
+  // The patch policy starts no job while it fails. That also holds for outages and critical rows.
+  bool holds_back_patches = false;
 };
 
 namespace code {
@@ -119,6 +121,8 @@ inline constexpr std::string_view kOldMajority = "OldMajority";
 inline constexpr std::string_view kOutOfSwarm = "OutOfSwarm";
 inline constexpr std::string_view kOverlayCut = "OverlayCut";
 inline constexpr std::string_view kPackagesUnfinished = "PackagesUnfinished";
+inline constexpr std::string_view kPatchingStopped = "PatchingStopped";
+inline constexpr std::string_view kPatchOverdue = "PatchOverdue";
 inline constexpr std::string_view kPoweredOff = "PoweredOff";
 inline constexpr std::string_view kQuotaFull = "QuotaFull";
 inline constexpr std::string_view kQuotaLow = "QuotaLow";

@@ -22,11 +22,12 @@ void find_heaps(const Facts& facts, Findings& out);
 void find_versions(const Facts& facts, Findings& out);
 void find_faulty_engines(const Facts& facts, Findings& out);  // engine_finders.cpp
 void find_own_problems(const Facts& facts, Findings& out);
-void find_old_backups(const Facts& facts, Findings& out);  // backup_finders.cpp
-void find_failed_copy(const Facts& facts, Findings& out);  // backup_finders.cpp
-void find_data_risks(const Facts& facts, Findings& out);   // data_finders.cpp
-void find_overlay(const Facts& facts, Findings& out);      // overlay_finders.cpp
-void find_registry(const Facts& facts, Findings& out);     // registry_finders.cpp
+void find_old_backups(const Facts& facts, Findings& out);    // backup_finders.cpp
+void find_failed_copy(const Facts& facts, Findings& out);    // backup_finders.cpp
+void find_patch_trouble(const Facts& facts, Findings& out);  // patch_finders.cpp
+void find_data_risks(const Facts& facts, Findings& out);     // data_finders.cpp
+void find_overlay(const Facts& facts, Findings& out);        // overlay_finders.cpp
+void find_registry(const Facts& facts, Findings& out);       // registry_finders.cpp
 
 // These are about what BMCs have reported (hardware_finders.cpp).
 void find_hardware_faults(const Facts& facts, Findings& out);
@@ -39,6 +40,8 @@ void find_services(const Facts& facts, Findings& out);
 void find_unseen(const Facts& facts, Findings& out);
 void find_conditions(const Facts& facts, Findings& out);
 void find_warnings(const Facts& facts, Findings& out);
+// Returns the code of the check that this warning can make fail, or "".
+std::string_view check_of_warning(const fleet::Warning& warning);
 void find_certificates(const Facts& facts, Findings& out);
 void find_clocks(const Facts& facts, Findings& out);
 void find_waiting(const Facts& facts, Findings& out);

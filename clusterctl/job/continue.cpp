@@ -6,6 +6,7 @@
 
 #include "base/strings.h"
 #include "job/hooks/power.h"
+#include "job/rolling/time_gate.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::job {
@@ -25,6 +26,7 @@ bool has_passed(const StageStatus& stage, const NodeOutcome& node) {
   const plan::StageType& type = type_of(stage.def);
   if (type.copies_data || (type.vital && stage.state == StageState::kFailed)) return false;
   if (type.moves_data || type.ties_services) return false;  // Services may have changed since.
+  if (type.runs_site_steps) return false;                   // The end of the job has undone them.
   if (asks_bmcs(stage.def)) return false;           // Somebody may have switched the machine since.
   if (type_of(stage.def).any_target) return false;  // It may not have needed this node.
   return contains(stage.nodes, node.node) && node.stage != stage.def.name;
@@ -48,7 +50,7 @@ Status check_continuable(const Job& job) {
                 fmt::format("job {} has not ended: it is {}", job.id, to_word(job.state)),
                 fmt::format("clusterctl job wait {0}, or clusterctl job cancel {0}", job.id));
   }
-  if (job.state == State::kSucceeded) {
+  if (job.state == State::kSucceeded && !ran_out_of_time(job)) {
     return fail(Code::kConflict, "succeeded",
                 fmt::format("job {} succeeded: nothing is left to do", job.id));
   }

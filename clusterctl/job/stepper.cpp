@@ -14,6 +14,7 @@
 #include "job/hooks/own_reboot.h"
 #include "job/hooks/power.h"
 #include "job/hooks/service_data.h"
+#include "job/hooks/site_steps.h"
 #include "job/hooks/update.h"
 #include "job/locks.h"
 #include "job/outcome.h"
@@ -36,7 +37,7 @@ void Stepper::run(std::stop_token stop) {
 }
 
 void Stepper::run_stages(std::stop_token stop) {
-  if (plan::kind_of(job_.kind).asks_verdict && !job_.troubles_before) {
+  if ((plan::kind_of(job_.kind).asks_verdict || job_.request.batch_wait) && !job_.troubles_before) {
     job_.troubles_before.emplace();
     for (const Trouble& trouble : c_.environment.troubles())
       job_.troubles_before->insert(trouble.key);
@@ -68,12 +69,14 @@ bool Stepper::add_last_stages() {
   const auto fleet = c_.environment.fleet();
   std::vector<StageStatus> more;
   auto undo = undo_of_broken_move(job_);
+  if (!undo) undo = undo_of_site_return(job_, *fleet, c_.catalog);
   if (!undo) undo = undo_stage(job_, *fleet, c_.catalog);
   if (undo) more.push_back(std::move(*undo));
   if (more.empty()) more = undo_stages_for_failed(job_, *fleet);
   if (more.empty()) {
     auto last = release_of_held_services(job_);
     if (!last) last = release_after_recovery(c_, job_);
+    if (!last) last = undo_of_site_steps(job_, *fleet, c_.catalog);
     if (!last) last = closing_stage(c_, job_);
     if (last) more.push_back(std::move(*last));
   }

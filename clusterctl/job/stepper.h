@@ -45,6 +45,8 @@ class Stepper {
   bool act_on_comparison();
   std::optional<Next> advance_batches(std::stop_token stop);
   std::optional<Next> pass_batch_gate(const StageStatus& first, std::stop_token stop);
+  std::optional<Next> wait_between_batches(int batch, std::stop_token stop);
+  bool is_too_late_for(int batch);
   std::optional<Next> take_locks(int batch, std::stop_token stop);
   Next wait_for(const std::string& what, std::stop_token stop);
   bool add_last_stages();

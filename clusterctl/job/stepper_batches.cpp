@@ -4,13 +4,16 @@
 #include <algorithm>
 
 #include "base/pause.h"
+#include "base/time.h"
 #include "job/hooks/backup.h"
+#include "job/hooks/site_steps.h"
 #include "job/locks.h"
 #include "job/rolling/conditional.h"
 #include "job/rolling/next_batches.h"
 #include "job/rolling/rolling.h"
 #include "job/rolling/services_gate.h"
 #include "job/rolling/shutdown_gate.h"
+#include "job/rolling/time_gate.h"
 #include "job/rolling/verdict_gate.h"
 #include "job/stepper.h"
 
@@ -23,6 +26,12 @@ bool has_work(const Job& job, int batch) {
     const auto is_due = [&](const std::string& id) { return meets_condition(job, s.def, id); };
     return s.def.batch == batch && !is_final(s.state) && std::ranges::any_of(s.def.nodes, is_due);
   });
+}
+
+// Returns true if the job's next step would begin a batch.
+bool has_batch_ahead(Job& job) {
+  const StageStatus* const next = job.next_stage();
+  return next ? opens_batch(job, *next) : !job.work.later.empty();
 }
 
 auto count_given_up(const Job& job) {
@@ -43,6 +52,8 @@ std::optional<Stepper::Next> Stepper::advance_batches(std::stop_token stop_token
     return Next::kDetached;
   put_aside_ended_batches(job_);
   if (auto stop = stop_for_missing_services(job_, job_.next_stage())) give_up(std::move(*stop));
+  if (auto stop = stop_for_site_steps(job_); stop && has_batch_ahead(job_))
+    give_up(std::move(*stop));
   const StageStatus* const next = job_.next_stage();
   if (!next) return std::nullopt;
   if (auto stop = stop_before_backup(job_, *next); stop && !cancel_reaches(*next))
@@ -90,8 +101,13 @@ std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
   const int batch = first.def.batch;
   if (!too_many_failures(job_)) {
     if (ends_canaries(job_)) return pause(first.def.name, true);
+    if (const auto waits = wait_between_batches(batch, stop_token)) return waits;
     if (!await_verdict(stop_token)) return Next::kDetached;
     if (!job_.reason.empty()) return std::nullopt;
+    if (is_too_late_for(batch) && leave_out_for_time(job_, batch, *c_.environment.fleet())) {
+      skip_planned();
+      return Next::kContinue;
+    }
     renew_roles_of_batch(job_, batch, *c_.environment.fleet(), c_.catalog);
     if (const auto waits = has_work(job_, batch) ? take_locks(batch, stop_token) : std::nullopt)
       return waits;
@@ -110,6 +126,21 @@ std::optional<Stepper::Next> Stepper::pass_batch_gate(const StageStatus& first,
   if (!has_work(job_, batch) || !drop_outdated_batches(job_, batch, fleet, c_.catalog))
     return std::nullopt;
   return Next::kContinue;
+}
+
+std::optional<Stepper::Next> Stepper::wait_between_batches(int batch, std::stop_token stop) {
+  const Time now = c_.clock.now();
+  if (earliest_batch_start(job_, now) == now || !has_work(job_, batch) || is_too_late_for(batch))
+    return std::nullopt;
+  return wait_for(format_duration(*job_.request.batch_wait) + " before the next batch", stop);
+}
+
+// A change of the patch policy brings the stored end time forward.
+bool Stepper::is_too_late_for(int batch) {
+  if (!job_.request.until || !holds_only_batches(job_) || !has_work(job_, batch)) return false;
+  if (const auto stored = c_.environment.current(job_.id))
+    job_.request.until = stored->request.until;
+  return !batch_fits(job_, batch, earliest_batch_start(job_, c_.clock.now()));
 }
 
 // Returns nullopt once the job holds the nodes of the batch. Batch 0 needs all of its nodes.

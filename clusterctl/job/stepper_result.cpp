@@ -114,6 +114,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
   stage.state = outcome.state;
   stage.ended = now;
   stage.reports = std::move(outcome.reports);
+  repeat_unfinished_reboots(job_, stage, *fleet);
 
   take_result(Moment::kBeforeCommit, {job_, stage, *fleet, c_.catalog, run, outcome});
   if (auto known_hosts = c_.runs.read_known_hosts(stage.run)) {

@@ -34,6 +34,7 @@ Result<Plan> plan_rebalance(const Context& context);
 Result<Plan> plan_workload_move(const Context& context);
 Result<Plan> plan_prune(const Context& context);
 Result<Plan> plan_adopt(const Context& context);
+Result<Plan> plan_release(const Context& context);
 Result<Plan> plan_restore(const Context& context);
 Result<Plan> plan_rotate_ssh_key(const Context& context);
 Result<Plan> plan_rotate_join_tokens(const Context& context);
@@ -58,6 +59,7 @@ constexpr Fields kLeaving =
 constexpr Fields kOutOfService = kChoice | kDraining | Fields{&R::max_unavailable, &R::owner};
 constexpr Fields kInUse{&R::keep_existing, &R::wipe};
 constexpr Fields kScheduling = kChoice | Fields{&R::keep_on_failure, &R::leave_data};
+constexpr Fields kTimed{&R::until, &R::batch_wait, &R::batch_time};
 constexpr Fields kRolling = kDraining | Fields{&R::max_unavailable, &R::max_failures, &R::drain};
 
 // Nodes stay members, and are in Maintenance while their batch is worked on.
@@ -134,7 +136,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kUpdate,
          .make = plan_update,
-         .takes = kChoice | kUsual | kRolling |
+         .takes = kChoice | kUsual | kRolling | kTimed |
                   Fields{&R::capabilities, &R::services, &R::always, &R::unasked, &R::skip_dead},
          .from_apply = kRolling | Fields{&R::allow_outage, &R::keep_on_failure},
          .events = kMaintained,
@@ -209,9 +211,9 @@ constexpr std::array kTable{
          .group_selects = true,
          .maintenance = MaintenanceAction::kExit,
          .weight = Weight::kUpkeep},
-    Kind{.name = "reboot",
+    Kind{.name = kind_name::kReboot,
          .make = plan_reboot,
-         .takes = kOutOfService | Fields{&R::vars, &R::skip_dead, &R::skip_boot_check},
+         .takes = kOutOfService | kTimed | Fields{&R::vars, &R::skip_dead, &R::skip_boot_check},
          .events = kMaintained,
          .recheck = recheck_stopping,
          .in_maintenance = true,
@@ -221,10 +223,11 @@ constexpr std::array kTable{
          .asks_for_updates = true,
          .holds_batches = true,
          .weight = Weight::kUpkeep},
-    Kind{.name = "patch",
+    Kind{.name = kind_name::kPatch,
          .make = plan_patch,
-         .takes = kOutOfService | Fields{&R::vars, &R::max_failures, &R::no_reboot, &R::canary,
-                                         &R::skip_dead, &R::with_services, &R::skip_boot_check},
+         .takes = kOutOfService | kTimed |
+                  Fields{&R::vars, &R::unasked, &R::max_failures, &R::no_reboot, &R::canary,
+                         &R::skip_dead, &R::with_services, &R::skip_boot_check},
          .events = kMaintained,
          .recheck = recheck_patch,
          .in_maintenance = true,
@@ -238,7 +241,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = "service-upgrade",
          .make = plan_service_upgrade,
-         .takes = kChoice | kUsual | kRolling |
+         .takes = kChoice | kUsual | kRolling | kTimed |
                   Fields{&R::services, &R::version, &R::skip_backup, &R::canary, &R::skip_dead},
          .events = kMaintained,
          .recheck = recheck_rolling,
@@ -391,6 +394,12 @@ constexpr std::array kTable{
          .keeps_named_nodes = true,
          .repeats_all_stages = true,
          .moves_one_service = true},
+    Kind{.name = "release",
+         .make = plan_release,
+         .takes = kChoice,
+         .in_maintenance = true,
+         .group_selects = true,
+         .gives_up_access = true},
 };
 
 }  // namespace

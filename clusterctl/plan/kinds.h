@@ -38,6 +38,8 @@ inline constexpr const char* kPromote = "promote";
 inline constexpr const char* kDemote = "demote";
 inline constexpr const char* kReleaseAddress = "release-address";
 inline constexpr const char* kBackup = "backup";
+inline constexpr const char* kReboot = "reboot";
+inline constexpr const char* kPatch = "patch";
 }  // namespace kind_name
 
 // Names a request field by its member, as in `&Request::wipe`. request_fields.h has their table.
@@ -218,6 +220,9 @@ struct Kind {
   bool only_moves_tasks = false;
   // The job moves one service between its nodes, which other jobs may still work through.
   bool moves_one_service = false;
+  // The controller loses its access to the nodes that succeed, and removes their records
+  // (job/hooks/release.h).
+  bool gives_up_access = false;
   Weight weight = Weight::kCluster;
 };
 

@@ -86,7 +86,7 @@ struct Request {
   bool skip_backup = false;           // service-upgrade: no backup is made first
   bool no_reboot = false;             // patch: a reboot that is due is only reported
   bool skip_boot_check = false;       // a machine restarts although it may not boot
-  bool unasked = false;               // update: the daemon has started it by itself
+  bool unasked = false;               // update, patch: the daemon has started it by itself
   std::string from;                   // recover: the survivor; workload-move: the source
   std::string from_backup;            // restore: the id of the backup
   std::string to;                     // workload-move: the destination
@@ -96,8 +96,10 @@ struct Request {
   bool copy_binds = false;  // A move copies the folders of bind mounts too.
   // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
   std::string reason, owner;
-  std::optional<Time> until;
+  std::optional<Time> until;  // Rolling work begins no batch that would end after it.
   std::optional<std::chrono::seconds> lasts;  // the expected end, relative to the start
+  // Rolling work waits so long between two batches, and expects a batch to take at least so long.
+  std::optional<std::chrono::seconds> batch_wait, batch_time;
   // Ids of the nodes on which a comparison found a change that stops workloads. A running job sets
   // this to plan its batches; it is not part of the JSON.
   std::set<std::string> disrupted;

@@ -269,11 +269,9 @@ Status refuse_host_group(const Request& r) {
                           : "name the nodes, or select them by label");
 }
 
-constexpr std::string_view kEndHint = "it sets the expected end of a maintenance";
-
-// If `until` is given too, its refusal says the same.
+// If `until` is given too, that or their combination is refused.
 Status refuse_for(const Request& r) {
-  return r.until ? Status() : not_for_kind(r, "for", kEndHint);
+  return r.until ? Status() : not_for_kind(r, "for", "it sets the expected end of a maintenance");
 }
 
 // clang-format off
@@ -331,7 +329,7 @@ constexpr RequestField kRequestFields[] = {
     {.name = "owner", .member = &Request::owner, .read = read_line<100>,
      .hint = "it names the owner of a maintenance"},
     {.name = "for", .member = &Request::lasts, .read = read_duration, .refuse = refuse_for},
-    {.name = "until", .member = &Request::until, .read = read_until, .hint = kEndHint},
+    {.name = "until", .member = &Request::until, .read = read_until},
     {.name = "with", .member = &Request::with},
     {.name = "take_vars", .member = &Request::take_vars},
     {.name = "adoption", .member = &Request::adoption},
@@ -356,6 +354,8 @@ constexpr RequestField kRequestFields[] = {
     {.name = "copy_binds", .member = &Request::copy_binds},
     {.name = "to", .member = &Request::to},
     {.name = "skip_boot_check", .member = &Request::skip_boot_check},
+    {.name = "batch_wait", .member = &Request::batch_wait, .read = read_duration},
+    {.name = "batch_time", .member = &Request::batch_time, .read = read_duration},
 };
 // clang-format on
 

@@ -40,6 +40,12 @@ Status check_names_or_selector(const Request& r) {
               "name the nodes, or select them; `clusterctl node label` sets labels");
 }
 
+Status check_times_of_reassign(const Request& r) {
+  const char* field = r.until ? "until" : r.batch_wait ? "batch_wait" : nullptr;
+  if (!field || !kind_of(r.kind).regroups || !reassigns(r)) return {};
+  return not_together(field, "a new host group or capabilities", "leave it out");
+}
+
 using RequestRule = Status (*)(const Request&);
 
 // clang-format off
@@ -55,6 +61,7 @@ constexpr RequestRule kRules[] = {
     check_all_or_choice,
     check_patch_of_services,
     check_services_of_reassign,
+    check_times_of_reassign,
     check_names_or_group,
     check_end_of_maintenance,
     check_powered_off,

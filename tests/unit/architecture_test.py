@@ -21,7 +21,7 @@ LAYERS_OF = {"client": CLIENT_LAYERS, "inventory": CLIENT_LAYERS, "cli": CLIENT_
 # A folder of these places includes only the folders before it. The files at the top of a place may include any of them.
 ORDERED = {
     "plan": "drift rules maintenance power backup update membership adopt rotate apply",
-    "controller": "state vars nodes jobs power backup adopt rotate apply health views",
+    "controller": "state vars nodes jobs power backup adopt rotate apply health patch views",
     "api": "routes compat",
     "cli": "machine views commands completion",
     "cli/commands": "job apply discover node power backup controller cluster",
@@ -40,6 +40,7 @@ MOST_SOURCES = 35  # .cpp files in one folder
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
     "curl/*": ["client/*", "base/curl_handles.h", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
+    "cctz/*": ["controller/patch/calendar.h"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],

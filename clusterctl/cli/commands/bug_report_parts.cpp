@@ -34,6 +34,7 @@ constexpr ReportedAnswer kReportedAnswers[] = {
     {"managers.json", "/v1/managers"},
     {"services.json", "/v1/services"},
     {"backup-policy.json", "/v1/backups/policy"},
+    {"patch-policy.json", "/v1/patch-policy"},
     {"bmcs.json", "/v1/bmcs"},
     {"notifications.json", "/v1/notifications"},
     {"events.json", "/v1/events", "tail", "500"},

@@ -57,7 +57,8 @@ class Events final : public Command {
         "job.paused, job.resumed, job.ended, globals.updated, cluster.updated, token.created,\n"
         "token.revoked, daemon.started, node.health, health.changed, health.raised,\n"
         "health.cleared, health.muted, health.unmuted, backup.made, backup.failed,\n"
-        "backup.skipped, backup.copied, backup.damaged, backup.removed, bmc.added, bmc.changed,\n"
+        "backup.skipped, backup.copied, backup.damaged, backup.removed, patch.done,\n"
+        "patch.partly_done, patch.failed, patch.refused, patch.missed, bmc.added, bmc.changed,\n"
         "bmc.removed, bmc.scanned, node.power.";
   }
   void options(Options& o) override {

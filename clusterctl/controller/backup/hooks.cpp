@@ -15,6 +15,7 @@
 #include "controller/backup/upkeep.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
+#include "fleet/patch_policy.h"
 #include "job/hooks/backup.h"
 #include "plan/backup/restore_hosted.h"
 #include "plan/kinds.h"
@@ -42,8 +43,9 @@ Status make_empty_folder(const fs::path& folder) {
 }
 
 fleet::BackupCause cause_of_backup(const job::Job& job) {
-  return job.initiator == kBackupScheduleInitiator ? fleet::BackupCause::kSchedule
-                                                   : plan::kind_of(job.kind).backup_cause;
+  const bool is_scheduled =
+      job.initiator == kBackupScheduleInitiator || job.initiator == fleet::kPatchPolicyInitiator;
+  return is_scheduled ? fleet::BackupCause::kSchedule : plan::kind_of(job.kind).backup_cause;
 }
 
 Json members_with_data(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog) {
@@ -134,7 +136,7 @@ class BackupPacker {
     out.time = last_.started.value_or(core_.clock().now());
     out.cause = cause_of_backup(job_);
     out.cluster_id = snapshot->cluster.id;
-    out.cluster_name = snapshot->cluster.name;
+    out.cluster_name = snapshot->cluster.shown_name();
     out.members = members_with_data(*snapshot, core_.catalog());
     out.program = core_.settings().version;
     out.job = job_.id;

@@ -8,6 +8,7 @@
 #include "controller/backup/hooks.h"
 #include "controller/jobs/job_queue.h"
 #include "fleet/backup/policy.h"
+#include "fleet/patch_policy.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/good_backups.h"
 #include "plan/kinds.h"
@@ -42,6 +43,15 @@ std::string leave_out_refused(const fleet::Snapshot& snapshot, const catalog::Ca
 
 bool is_backup_due(const fleet::BackupPolicy& policy, Time now) {
   return now >= fleet::next_backup_time(policy).value_or(Time::max());
+}
+
+// A patch window has just made a backup, and its reboots could make another one fail. The wait ends
+// before the backup counts as late, and never costs it the hour in which it may cause an outage.
+bool yields_to_patch(const fleet::Snapshot& snapshot, const fleet::BackupPolicy& policy, Time now) {
+  const auto& run = fleet::patch_policy_of(snapshot).run;
+  return run && !run->jobs.empty() && !run->backup_job.empty() && policy.every &&
+         !(policy.allow_outage && policy.at) &&
+         now < std::min(run->window.end, run->window.start + *policy.every);
 }
 
 // Returns true if a backup of these services, or of all, would replace one with a former key, or
@@ -107,6 +117,7 @@ void BackupSchedule::queue_due_job(Edit& edit) {
   const bool wanted =
       is_backup_due(policy, now) || (now >= fleet::earliest_retry(policy) && replaces_backup(edit));
   if (!wanted || edit.fleet()->isolated_since || plan::is_shut_down(*edit.fleet()) ||
+      yields_to_patch(*edit.fleet(), policy, now) ||
       (is_recent(memory.refused) && policy == memory.refused_policy) ||
       backup_is_under_way(*edit.state()) || queue_scheduled_backup(edit, policy))
     return;

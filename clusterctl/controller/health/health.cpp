@@ -8,6 +8,7 @@
 #include "base/pause.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "controller/health/dismissals.h"
 #include "controller/health/under_work.h"
 #include "health/incidents.h"
 #include "health/lasting_faults.h"
@@ -17,8 +18,6 @@ namespace clusterctl::controller {
 namespace {
 
 constexpr size_t kMaxMuteReason = 500;
-// After a start, findings that are not stored need this many looks to come back.
-constexpr int kLooksAtStart = 5;
 
 Result<health::Mute> read_mute(const Json& body, Time now) {
   if (auto ok = check_keys(body, {"for", "reason"}, "a mute"); !ok) return fail(ok.error());
@@ -131,8 +130,12 @@ std::vector<job::Trouble> Health::outages() const {
 }
 
 Result<health::Mute> Health::mute(const std::string& code, const Json& body, const Caller& caller) {
-  const auto check = health::find_check(code);
-  if (!check) return fail(check.error());
+  auto check = health::find_check(code);
+  if (!check) {
+    const std::string command = command_to_silence(*core_.fleet(), code);
+    if (!command.empty()) check.error().hint = "it is a warning of a node: " + command;
+    return fail(check.error());
+  }
   auto mute = read_mute(body, core_.clock().now());
   if (!mute) return mute;
   mute->code = (*check)->code;

@@ -16,6 +16,9 @@
 
 namespace clusterctl::controller {
 
+// After a start, findings that are not stored need this many looks to come back.
+inline constexpr int kLooksAtStart = 5;
+
 // A report, with everything that it refers to.
 struct Assessment {
   Assessment(std::shared_ptr<const State> of, std::shared_ptr<const fleet::Looked> seen,

@@ -12,6 +12,7 @@
 #include "controller/vars/secrets.h"
 #include "job/hooks/backup.h"
 #include "job/locks.h"
+#include "job/rolling/time_gate.h"
 #include "plan/consents.h"
 #include "plan/kinds.h"
 
@@ -55,7 +56,7 @@ Status check_in_no_other_job(const State& now, const job::Job& old,
 }  // namespace
 
 Result<plan::Request> continuation_request(const State& now, const job::Job& old,
-                                           const job::Selection& what) {
+                                           const job::Selection& what, Time time) {
   if (auto ok = job::check_continuable(old); !ok) return fail(ok.error());
   const auto chosen = job::nodes_to_continue(old, what);
   const bool scans = plan::kind_of(old.kind).targets == plan::Targets::kBmcs;
@@ -70,6 +71,9 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
                            kind.targets == plan::Targets::kReplacements || kind.keeps_named_nodes;
   if (!keeps_nodes) request.nodes.clear();
   request.if_busy = "queue";
+  // A person who goes on after the end time does not want the job to end at once.
+  if (!what.by_itself && kind.holds_batches && (request.until <= time || job::ran_out_of_time(old)))
+    request.until.reset();
   // The backup that counts is the one from before the first change.
   if (what.resume && kind.takes.has(&plan::Request::skip_backup) && !job::owes_backup(old))
     request.skip_backup = true;

@@ -12,7 +12,7 @@ namespace clusterctl::controller {
 
 // Returns the request for the selected nodes of `old`, or the reason why it cannot be continued.
 Result<plan::Request> continuation_request(const State& now, const job::Job& old,
-                                           const job::Selection& what);
+                                           const job::Selection& what, Time time);
 
 // Gives `job` the secrets of `old` and, in a resume, the progress of each node. Adds `old` to
 // `change`, marked as continued.

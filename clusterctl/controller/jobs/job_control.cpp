@@ -75,7 +75,7 @@ Accepted dry_run_answer(const fleet::Snapshot& fleet, const job::Job& job, const
 std::optional<plan::Survey> survey_for_continuation(Core& core, const job::Job& old,
                                                     const job::Selection& what) {
   const auto now = core.state();
-  auto request = continuation_request(*now, old, what);
+  auto request = continuation_request(*now, old, what, core.clock().now());
   if (!request) return std::nullopt;
   auto resolved = resolve_secrets(request->vars, now->secrets);
   if (!resolved) return std::nullopt;
@@ -244,7 +244,7 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
     return resumed;
   }
   const auto now = edit.state();
-  const auto request = continuation_request(*now, old, what);
+  const auto request = continuation_request(*now, old, what, edit.now());
   if (!request) return fail(naming_paused_job(request.error(), *now, ref));
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);

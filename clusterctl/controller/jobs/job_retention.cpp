@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/state/core.h"
+#include "fleet/patch_policy.h"
 #include "job/job.h"
 #include "store/store.h"
 
@@ -16,7 +17,9 @@ namespace clusterctl::controller {
 void remove_old_jobs(Edit& edit) {
   const auto now = edit.state();
   std::vector<std::pair<Time, std::string>> by_end;  // a job's age counts from its end
+  const bool patches = fleet::patch_policy_of(*now->fleet).run.has_value();
   for (const auto& [id, job] : now->jobs) {
+    if (patches && job->initiator == fleet::kPatchPolicyInitiator) continue;  // It reads its jobs.
     if (job::is_final(job->state)) by_end.emplace_back(job->ended.value_or(job->created), id);
   }
   if (by_end.size() <= edit.core().settings().keep_jobs) return;

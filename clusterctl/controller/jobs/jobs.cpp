@@ -70,7 +70,7 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (request->until && *request->until <= edit.now()) {
     return fail(Code::kInvalid, "until_past",
                 fmt::format("\"until\" has passed: {}", format_time(*request->until)),
-                "give a time in the future, or a duration with \"for\"");
+                "give a time in the future");
   }
   const auto now = edit.state();
   if (auto ok = check_named_version(*now->fleet, *request, if_match); !ok) return fail(ok.error());

@@ -27,7 +27,9 @@
 #include "fleet/operation.h"
 #include "fleet/quorum.h"
 #include "fleet/snapshot.h"
+#include "job/continue.h"
 #include "job/job.h"
+#include "plan/kinds.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -135,14 +137,18 @@ void recognize_machines(Edit& edit, const job::Proposal& proposal) {
   for (const std::string& id : changed) edit.change.nodes[id] = fleet.nodes.at(id);
 }
 
-// Removes the nodes that a stored plan removes, once the job has taken them out of the cluster.
-void remove_decommissioned(Edit& edit, const job::Job& job) {
+// Removes the nodes that a stored plan removes, once the job has taken them out of the cluster, and
+// those that it has released.
+void remove_finished_nodes(Edit& edit, const job::Job& job) {
+  const bool releases = plan::kind_of(job.kind).gives_up_access;
+  if (!releases && !job.chain.removes) return;
   const auto now = edit.state();
   for (const job::NodeOutcome& n : job.nodes) {
     const auto it = now->fleet->nodes.find(n.node);
     if (n.state != job::OutcomeState::kSucceeded || it == now->fleet->nodes.end()) continue;
     const auto changed = edit.change.nodes.find(n.node);
-    if (changed == edit.change.nodes.end() || is_commissioned(changed->second)) continue;
+    if (changed == edit.change.nodes.end() || (!releases && is_commissioned(changed->second)))
+      continue;
     const fleet::Node node = changed->second;
     remove_record(edit, node, job.id);
   }
@@ -173,6 +179,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
     job.pause.requested =
         (stored->second->pause.requested || proposal.asks_for_pause) && !job::is_final(job.state);
     if (!job.overrun.at) job.overrun = stored->second->overrun;
+    job.request.until = stored->second->request.until;
     job.resource_version = stored->second->resource_version + 1;
   }
   for (const ProposalHook& hook : proposal_hooks()) {
@@ -190,10 +197,11 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
     if (const auto before = now->fleet->nodes.find(id); before != now->fleet->nodes.end())
       add_node_events(edit.change, before->second, node, job.id);
   }
-  if (job.chain.removes && job::is_final(job.state)) remove_decommissioned(edit, job);
+  if (job::is_final(job.state)) remove_finished_nodes(edit, job);
   if (!proposal.event.empty()) edit.change.add_event(proposal.event, "", job.id, proposal.message);
-  // A job that did not succeed keeps its secrets for a resume or retry.
-  if (job.state == job::State::kSucceeded) forget_job_secrets(job, edit.change);
+  // A job that has work left keeps its secrets for a resume or retry.
+  if (job.state == job::State::kSucceeded && !job::continuable(job))
+    forget_job_secrets(job, edit.change);
   const std::string end = fmt::format("job {} {}: {}", job.id, to_word(job.state),
                                       job.error.empty() ? job.title : job.error);
   const bool ended = job::is_final(job.state);

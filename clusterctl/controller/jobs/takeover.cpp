@@ -45,7 +45,7 @@ Status put_continuation(Edit& edit, const std::string& job_id, const std::string
                       .continues = &old,
                       .what = {.resume = true, .by_itself = true},
                       .state = &after};
-  const auto request = continuation_request(after, old, origin.what);
+  const auto request = continuation_request(after, old, origin.what, edit.now());
   if (!request) return fail(request.error());
   const auto plan = plan::make_plan(*after.fleet, edit.core().catalog(), *request);
   if (!plan) return fail(plan.error());

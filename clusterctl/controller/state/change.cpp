@@ -19,7 +19,7 @@ bool concerns_fleet(const Change& change) {
   return !change.nodes.empty() || !change.removed_nodes.empty() || !change.tombstones.empty() ||
          change.globals || change.cluster || change.isolated_since || !change.secrets.empty() ||
          !change.confirmed_nodes.empty() || !change.backups.empty() || change.backup_policy ||
-         !change.bmcs.empty() || !change.machines.empty();
+         change.patch_policy || !change.bmcs.empty() || !change.machines.empty();
 }
 
 void change_backups(fleet::Snapshot& snapshot, const Change& change) {
@@ -68,6 +68,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(const State& state, const C
   }
   change_backups(*fleet, change);
   change_bmcs(*fleet, change);
+  if (change.patch_policy) fleet->patch_policy = change.patch_policy;
   if (change.globals) fleet->globals = *change.globals;
   if (change.cluster) fleet->cluster = *change.cluster;
   if (change.isolated_since) fleet->isolated_since = *change.isolated_since;

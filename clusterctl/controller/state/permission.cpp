@@ -262,7 +262,7 @@ Status Permission::check_change(const Change& change) const {
   if (!caller_.grant().is_limited()) return {};
   const std::pair<bool, Right> whole[] = {
       {change.globals.has_value(), Right::kSetVariables},
-      {change.cluster.has_value(), Right::kChangeCluster},
+      {change.cluster || change.patch_policy, Right::kChangeCluster},
       {change.health.has_value(), Right::kMuteChecks},
       {change.backup_policy || !change.backups.empty(), Right::kManageBackups},
       {!change.bmcs.empty(), Right::kManageBmcs},

@@ -12,6 +12,7 @@
 #include "controller/state/ssh_keys.h"
 #include "fleet/identity/tombstone.h"
 #include "fleet/node_json.h"
+#include "fleet/patch_policy.h"
 #include "fleet/selector.h"
 #include "job/job_json.h"
 #include "job/record_pieces.h"
@@ -26,6 +27,7 @@ constexpr std::string_view kKeyPrefix = "keys/";  // Idempotency-Keys
 void cluster_fields(JsonFields& f, fleet::Cluster& c) {
   f.required("id", c.id).not_empty();
   f.required("name", c.name).not_empty();
+  f.unless_empty("renamed_to", c.renamed_to);
   f.required("accept_policy", c.accept_policy).one_of({"always", "manual"});
   f.required("max_unavailable", c.max_unavailable)
       .must_be(plan::budget(c.max_unavailable, 100).has_value(), "a number or a percentage");
@@ -227,6 +229,12 @@ constexpr RecordKind kRecordKinds[] = {
      }},
     {"backup_policy",
      [](Collected& r, const Item& item) { return read_into(r.backups.policy, item); }},
+    {"patch_policy",
+     [](Collected& r, const Item& item) {
+       const auto policy = std::make_shared<fleet::PatchPolicy>();
+       r.fleet->patch_policy = policy;
+       return read_into(*policy, item);
+     }},
     {"globals",
      [](Collected& r, const Item& item) {
        // Earlier releases stored no number, and showed the store's own after a start.
@@ -345,6 +353,7 @@ void put_records(const State& before, const Change& change, Batch& batch) {
             [](const Json& value) { return Json{{"v", 1}, {"value", value}}; });
   batch.set("backups/", change.backups, record);
   if (change.backup_policy) batch.put("backup_policy", record(*change.backup_policy));
+  if (change.patch_policy) batch.put("patch_policy", record(*change.patch_policy));
   batch.set("bmcs/", change.bmcs, record);
   batch.set("machines/", change.machines, [](fleet::Machines machines) {
     return write_record([&](JsonFields& f) { f.field("machines", machines); });

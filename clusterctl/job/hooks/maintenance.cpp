@@ -130,7 +130,7 @@ fleet::Maintenance begin_maintenance(const Job& job, const fleet::Node& node, Ti
   if (!again || !job.request.reason.empty()) out.reason = job.request.reason;
   if (!again || !job.request.owner.empty())
     out.owner = job.request.owner.empty() ? job.initiator : job.request.owner;
-  if (job.request.until) out.until = job.request.until;
+  if (enters && job.request.until) out.until = job.request.until;
   if (job.request.lasts) out.until = now + *job.request.lasts;
   return out;
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "plan/kinds.h"
+
 namespace clusterctl::job {
 namespace {
 
@@ -25,6 +27,19 @@ bool meets_condition(const Job& job, const plan::Stage& stage, const std::string
     return s.def.batch == stage.batch && !counts_members(s.def) &&
            std::ranges::any_of(s.def.nodes, meets);
   });
+}
+
+void repeat_unfinished_reboots(const Job& job, StageStatus& stage, const fleet::Snapshot& fleet) {
+  if (job.continuation.continues.empty() || job.request.no_reboot) return;
+  for (auto& [id, report] : stage.reports) {
+    const auto node = fleet.nodes.find(id);
+    if (node == fleet.nodes.end()) continue;
+    const auto& stay = node->second.status.maintenance;
+    if (!stay || !plan::is_for_reboot(*stay) || stay->job == job.id) continue;
+    for (const StageStatus& s : job.live_stages()) {
+      if (!s.def.only_if.empty() && report.contains(s.def.only_if)) report[s.def.only_if] = true;
+    }
+  }
 }
 
 }  // namespace clusterctl::job

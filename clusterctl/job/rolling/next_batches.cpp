@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/strings.h"
+#include "job/hooks/maintenance.h"
 #include "job/hooks/update.h"
 #include "job/rolling/rolling.h"
 #include "job/rolling/shutdown_gate.h"
@@ -70,6 +71,9 @@ std::optional<Problem> reason_to_pass_over(const Job& job, const NodeOutcome& n,
       plan::is_known_off(node->second))
     return Problem{plan::kLeftOut, n.name + " was switched off for a maintenance and is left out",
                    "", n.name};
+  // Nobody expects a reboot of the machine that they have just taken into maintenance.
+  if (job.request.unasked && is_maintenance(job) && stay && !plan::is_for_reboot(*stay))
+    return Problem{plan::kLeftOut, n.name + " is in maintenance and is left out", "", n.name};
   if (!job.request.skip_dead || node->second.status.presence != fleet::Presence::kDisappeared)
     return std::nullopt;
   if (halted) return Problem{kShutDown, n.name + " is shut down and is left out", "", n.name};

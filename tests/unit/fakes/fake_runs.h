@@ -36,6 +36,7 @@ class FakeRuns final : public run::Runs {
     std::map<std::string, std::string> versions = {};  // service -> version of its fact, not 1.0
     // host -> its fact clusterctl_differences; these hosts also report their services
     std::map<std::string, Json> differences = {};
+    std::set<std::string> patched = {};  // These hosts need neither updates nor a reboot.
   };
 
   std::map<std::string, Script> scripts;  // by stage name
@@ -301,10 +302,11 @@ class FakeRuns final : public run::Runs {
             {"name", "clusterctl_report"},
             {"value", {{"v", 1}}}});
     if (spec.playbook == "fetch.yml" || spec.playbook == "patch.yml") {
+      const bool due = !script.patched.contains(host);
       line({{"event", "fact"},
             {"host", host},
             {"name", "clusterctl_report"},
-            {"value", {{"v", 1}, {"former", ""}, {"work", true}, {"needs_reboot", true}}}});
+            {"value", {{"v", 1}, {"former", ""}, {"work", due}, {"needs_reboot", due}}}});
     }
     if (const auto found = script.differences.find(host); found != script.differences.end()) {
       line({{"event", "fact"},

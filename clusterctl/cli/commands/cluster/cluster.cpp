@@ -232,6 +232,7 @@ Noun cluster_noun() {
   add_job_commands(noun);
   noun.commands.push_back(make_cluster_backups());
   noun.commands.push_back(make_cluster_backup_policy());
+  noun.commands.push_back(make_cluster_patch_policy());
   return noun;
 }
 

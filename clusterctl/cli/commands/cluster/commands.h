@@ -10,5 +10,6 @@ CommandPtr make_cluster_token();
 CommandPtr make_cluster_init();
 CommandPtr make_cluster_join();
 CommandPtr make_cluster_leave();
+CommandPtr make_cluster_patch_policy();
 
 }  // namespace clusterctl::cli

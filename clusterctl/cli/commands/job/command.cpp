@@ -7,6 +7,7 @@
 
 #include "base/name_lists.h"
 #include "cli/commands/bulk.h"
+#include "cli/commands/job/end_time.h"
 #include "cli/commands/job/output.h"
 #include "cli/commands/job/request.h"
 #include "cli/commands/vars.h"
@@ -96,6 +97,7 @@ Result<Json> JobCommand::request(Session& session) const {
     if (given) body[field] = true;
   }
   if (all_) body["all"] = true;
+  if (given("until")) body["until"] = full_end_time(given_value("until"), session.today());
   if (auto done = complete(body); !done) return fail(done.error());
   if (looks()) body["look"] = true;
   if (skip_drain_) body["drain"] = "never";
@@ -225,6 +227,14 @@ void JobCommand::canary(Options& o) {
   value(o, "canary", "--canary", "N", "pause after the first N nodes, until clusterctl job resume");
 }
 
+void JobCommand::timing(Options& o) {
+  value(o, "until", "--until", "TIME",
+        "begin no batch that would end after this, e.g. 05:00, 3h or 2026-11-30T05:00:00Z");
+  value(o, "batch_time", "--batch-time", "DUR", "the least time that --until allows for a batch");
+  value(o, "batch_wait", "--batch-wait", "DUR",
+        "wait so long between two batches, and stop if the cluster has got worse");
+}
+
 void JobCommand::force(Options& o) {
   flag(o, "force", "--force",
        "proceed despite a refusal that offers --force, e.g. for a missing member");
@@ -298,6 +308,7 @@ void RollingCommand::batches(Options& o) {
   o.number("--max-failures", "N", max_failures_,
            "start no more batches once this many nodes have failed; default: 1; failed workers "
            "count towards --max-unavailable");
+  timing(o);
 }
 
 void RollingCommand::draining(Options& o) {

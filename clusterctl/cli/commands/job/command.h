@@ -65,6 +65,7 @@ class JobCommand : public Command {
   void leave_data(Options& o);
   void copy_binds(Options& o);
   void canary(Options& o);
+  void timing(Options& o);  // the end time, and the wait between batches
   void force(Options& o);
   void allow_outage(Options& o);
   void vars(Options& o);

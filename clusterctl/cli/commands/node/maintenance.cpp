@@ -95,6 +95,7 @@ class Reboot final : public OutOfService {
   void options(Options& o) override {
     selection(o, "reboot every commissioned node that answers");
     flag(o, "skip_boot_check", "--skip-boot-check", "reboot a machine although it may not boot");
+    timing(o);
     leaving(o);
     general(o);
   }
@@ -116,7 +117,8 @@ class Patch final : public OutOfService {
         "at most --max-unavailable workers at once. Only a node that needs a reboot afterwards\n"
         "is drained and rebooted. New versions of Docker and etcd need clusterctl service "
         "upgrade.\n\n"
-        "The job stops if the cluster gets worse. --plan lists the packages.\n\n"
+        "The job stops if the cluster gets worse. --plan lists the packages.\n"
+        "clusterctl cluster patch-policy patches on a schedule.\n\n"
         "Examples:\n"
         "  clusterctl node patch --all --plan\n"
         "  clusterctl node patch --host-group=worker --canary 1");
@@ -130,6 +132,7 @@ class Patch final : public OutOfService {
          "never drain or reboot; a reboot that is due becomes a health check");
     flag(o, "skip_boot_check", "--skip-boot-check", "reboot a machine although it may not boot");
     canary(o);
+    timing(o);
     value(o, "max_failures", "--max-failures", "N",
           "start no more batches once this many nodes have failed; default: 1");
     leaving(o);

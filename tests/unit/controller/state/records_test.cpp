@@ -27,6 +27,7 @@ const std::vector<std::string> kFreeFormPlaces{"backups/b1/members/",
                                                "jobs/j1/stages/0/def/vars/own/",
                                                "jobs/j1/stages/0/reports/",
                                                "nodes/n1/spec/vars/",
+                                               "patch_policy/work/",
                                                "plans/p1/wanted/globals/",
                                                "plans/p1/wanted/options/",
                                                "plans/p1/000001/nodes/0/1/",
@@ -100,6 +101,7 @@ Change change_of_everything(const Stored& stored) {
   out.cluster = fleet.cluster;
   out.health = *state.health;
   out.backup_policy = fleet.backups->policy;
+  out.patch_policy = fleet.patch_policy;
   return out;
 }
 

@@ -1,0 +1,47 @@
+// The calendar turns the days, hours and time zone of the patch policy into windows.
+// It reads the system's time zones, and no clock. Any thread.
+#pragma once
+
+#include <cctz/time_zone.h>
+
+#include <chrono>
+#include <vector>
+
+#include "base/error.h"
+#include "fleet/patch_policy.h"
+
+namespace clusterctl::controller {
+
+// A rule selects days. One without any value selects all of them.
+struct DayRule {
+  static constexpr int kLastWeek = 5;
+  int weekday = 0;  // Monday is 1.
+  int week = 0;     // It counts that weekday within its month.
+  int day = 0;      // A month that lacks this day takes its last one.
+};
+
+class Calendar {
+ public:
+  // Fails with kInvalid "bad_value".
+  static Result<Calendar> read(const fleet::PatchTimes& times);
+
+  // Returns the texts in their standard spelling.
+  fleet::PatchTimes times() const;
+  // Returns the length of a window in which the clocks do not change.
+  std::chrono::seconds length() const;
+  // Returns the first window that starts after `time`.
+  fleet::PatchWindow next_after(Time time) const;
+  // Returns the last window that has started by `time`.
+  fleet::PatchWindow last_by(Time time) const;
+
+ private:
+  bool selects(cctz::civil_day day) const;
+  cctz::civil_day day_of(Time time) const;
+  fleet::PatchWindow window_on(cctz::civil_day day) const;
+
+  std::vector<DayRule> rules_;
+  int from_ = 0, to_ = 0;  // seconds since midnight
+  cctz::time_zone zone_;
+};
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,39 @@
+// Says which jobs a patch window would start now, and what is in their way.
+// The schedule and the preview of a policy both ask here. Pure; any thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "controller/health/health.h"
+#include "fleet/patch_policy.h"
+#include "plan/plan.h"
+
+namespace clusterctl::controller {
+
+struct WindowWork {
+  plan::Request patch;                  // It names the nodes in service, in the order of work.
+  std::vector<std::string> absent;      // These nodes are in maintenance or do not answer.
+  std::optional<plan::Request> backup;  // It comes first if backups have a schedule.
+};
+
+// Turns PatchPolicy::work into a request, or says what is wrong with it.
+Result<plan::Request> patch_request_of(Json work);
+
+// Chooses among the present nodes. Fails if the policy selects none.
+Result<WindowWork> work_of_window(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                                  const fleet::PatchPolicy& policy, Time start);
+
+fleet::PatchObstacle absence_of_nodes(const std::vector<std::string>& names);
+std::vector<fleet::PatchObstacle> obstacles_in(const Error& refusal);
+
+// Returns all reasons against starting the work in this state of the cluster, except other jobs.
+std::vector<fleet::PatchObstacle> obstacles_to(const WindowWork& work,
+                                               const fleet::PatchWindow& window,
+                                               const Assessment& health);
+
+// Returns the job and those that have continued it, oldest first. They point into `state`.
+std::vector<const job::Job*> with_continuations(const State& state, std::string id);
+
+}  // namespace clusterctl::controller

@@ -1,0 +1,27 @@
+// This file finds a patch policy that waits for a person, has not run, or runs for too long.
+#include <fmt/format.h>
+
+#include "fleet/patch_policy.h"
+#include "health/finders.h"
+
+namespace clusterctl::health {
+
+void find_patch_trouble(const Facts& facts, Findings& out) {
+  const fleet::PatchPolicy& policy = fleet::patch_policy_of(facts.fleet);
+  if (policy.run && facts.now > policy.run->window.end + std::chrono::minutes(30)) {
+    out.push_back({code::kPatchOverdue, nullptr,
+                   fmt::format("the job of the window {} has not ended", policy.run->window.text)});
+  }
+  const fleet::PatchReport* last = policy.reports.empty() ? nullptr : &policy.reports.back();
+  const bool was_idle = last && (last->result == fleet::PatchResult::kRefused ||
+                                 last->result == fleet::PatchResult::kMissed);
+  const bool is_news = was_idle && !last->hint.empty() && !policy.acknowledged && !policy.run;
+  if (!policy.is_on() || !(policy.hold || is_news)) return;
+  out.push_back({.code = code::kPatchingStopped,
+                 .message = policy.hold ? policy.hold->message
+                                        : fmt::format("{}: {}", headline_of(*last), last->message),
+                 .advice = policy.hold ? policy.hold->hint : last->hint,
+                 .by_hand = true});
+}
+
+}  // namespace clusterctl::health

@@ -1,0 +1,34 @@
+"""These helpers open a window of the patch policy in real time."""
+
+import time
+
+from harness import wait_for
+
+PATH = "/v1/patch-policy"
+
+
+def open_window(daemon, **settings):
+    """Sets a window of an hour that starts in a moment. One that has started before the daemon has read it would not count."""
+    def is_set_in_time():
+        start = time.time() + 2
+        hours = "-".join(time.strftime("%H:%M:%S", time.gmtime(moment)) for moment in (start, start + 3600))
+        answer = daemon.send("PATCH", PATH, {"days": "daily", "window": hours, "time_zone": "UTC", **settings}).ok()
+        return answer["next"][0]["start"].startswith(time.strftime("%FT%T", time.gmtime(start))) and answer["next"][0]
+    return wait_for(is_set_in_time, "a window that is still to come")
+
+
+def report_of(daemon, window):
+    wait_for(lambda: (daemon.get(PATH).ok()["last"] or {}).get("window") == window, "the end of the window", 120)
+    return daemon.get(PATH).ok()["last"]
+
+
+def tour_of_patch_policy(daemon):
+    daemon.double.orders(fetch=["gate:window", "fail:2"], survey="pinned:m1:db.1:firm")
+    window = open_window(daemon, allow_outage=True, force=True)
+    daemon.double.wait_gate("window")
+    daemon.get(PATH).ok()
+    daemon.double.open_gate("window")
+    report_of(daemon, window)
+    daemon.send("PATCH", PATH + "?dry_run=true&look=true", {"window": "02:00-02:01"}).ok()
+    daemon.send("PATCH", PATH, {"days": "off"}).ok()
+    daemon.double.orders()

@@ -1,0 +1,61 @@
+"""The patch policy and the end time of a job, as a user meets them. tests/unit/controller/patch has the rules that need a clock."""
+
+import datetime
+
+from harness import wait_for
+from patch_windows import PATH, open_window, report_of
+from test_service_upgrade import versions
+from working import do, outcomes, rebooted, resume, said
+
+POLICY = ("cluster", "patch-policy")
+MONTHLY = ("--days", "2nd tue", "--window", "22:00-4:00", "--time-zone", "Europe/Berlin")
+
+
+def test_setting_the_policy_shows_three_windows_and_what_would_be_refused(cluster):
+    cluster.double.orders(survey="pinned:w1:db.1:firm")
+    shown = said(cluster.cli(*POLICY, *MONTHLY, "--plan"))
+    assert "Days: second Tuesday" in shown and shown.count("22:00-04:00 CE") == 3
+    assert "may stop at a node that needs a reboot" in shown and "db.1" in shown and "refused now" not in shown
+    assert cluster.get(PATH).ok()["days"] == ""
+    do(cluster, "maintenance-enter", "m3")
+    shown = said(cluster.cli(*POLICY, *MONTHLY, "--accept-downtime", "--batch-wait", "5m"))
+    assert "A window would be refused now" in shown and "may stop" not in shown
+    before = cluster.get(PATH).ok()
+    for bad in ({"days": ""}, {"days": ["sun"]}, {"window": None}, {"time_zone": "Mars"}, {"selector": "=="}, {"host_group": "nope"}, {"vars": {}},
+                {"batch_wait": "soon"}, {"no_reboot": True, "with_services": True}, {"resume": "maybe"}):
+        assert cluster.send("PATCH", PATH, bad).status == 400, bad
+    cluster.restart()
+    assert cluster.get(PATH).ok() == before and (before["accept_downtime"], before["batch_wait"]) == (True, 300)
+    assert "Options:" not in said(cluster.cli(*POLICY, "--no-downtime", "--batch-wait", "off"))
+    assert "second Tuesday" in cluster.get("/v1/audit?act=patch-policy").body
+
+
+def test_a_window_patches_only_after_a_good_backup(cluster):
+    cluster.send("PATCH", "/v1/backups/policy", {"every": "1d"}).ok()
+    wait_for(lambda: cluster.get("/v1/backups").ok()["backups"], "the first backup")
+    cluster.wait("last", "succeeded")
+    cluster.double.orders(backup="fail:2")
+    last = report_of(cluster, open_window(cluster))
+    assert (last["result"], last["code"], last["jobs"]) == ("refused", "backup_failed", [])
+    assert "clusterctl cluster patch-policy --resume" in said(cluster.cli("health"))
+    assert cluster.cli(*POLICY, "--resume").returncode == 0 and "PatchingStopped" not in cluster.get("/v1/health").body
+    cluster.double.orders(fetch="updates:w1:linux-image", patch="updates:w1:linux-image")
+    last = report_of(cluster, open_window(cluster))
+    assert (last["result"], rebooted(cluster)) == ("done", ["w1"])
+    assert cluster.job(last["backup_job"])["ended"] <= cluster.job(last["job"])["created"]
+    assert [event["type"] for event in cluster.get("/v1/events?limit=1000").ok()["events"] if event["type"].startswith("patch.")] == [
+        "patch.refused", "patch.done"]
+
+
+def test_an_end_time_that_leaves_no_room_changes_nothing_and_a_resume_does_the_work(cluster):
+    done = cluster.cli("node", "reboot", "w1", "--until", "05:00", "--batch-time", "2d")
+    assert done.returncode == 0 and "has not begun w1" in said(done) and rebooted(cluster) == []
+    until = datetime.datetime.fromisoformat(cluster.job("last")["request"]["until"])
+    assert until.astimezone().strftime("%T") == "05:00:00"
+    before = versions(cluster, "docker"), cluster.get("/v1/globals").ok()["vars"]
+    cluster.cli("service", "upgrade", "docker", "--version", "28.0.1", "--skip-backup", "--until", "1h", "--batch-time", "2h", "--yes")
+    job = cluster.job("last")
+    assert (job["kind"], set(outcomes(job).values())) == ("service-upgrade", {"untouched"})
+    assert (versions(cluster, "docker"), cluster.get("/v1/globals").ok()["vars"]) == before
+    cluster.wait(resume(cluster, job["id"]), "succeeded")
+    assert cluster.get("/v1/globals").ok()["vars"]["docker_version"] == "28.0.1"
