@@ -7,6 +7,7 @@ import pytest
 from mail_server import PASSWORD, MailServer
 
 from harness import wait_for
+from patch_windows import open_window, report_of
 from test_bug_report import report
 from test_notifications import Receiver, check_signature, configure
 from working import do
@@ -95,6 +96,20 @@ def test_mail_gets_the_outcome_of_each_job_and_a_chat_for_trouble_only_the_failu
     assert server.mails[1].keys() == server.mails[0].keys() and "@channel <!here> ü" in server.mails[1].get_content()
     body = chat.accepted()[0]["json"]
     assert list(body) == ["text"] and "has failed.\n\nWhy: @\u200bchannel ‹!here>" in body["text"] and "What to do: repair it" in body["text"]
+
+
+def test_a_patch_window_makes_one_mail(cluster, mail):
+    server, updates = mail(), "updates:m2:linux-image"
+    cluster.config["notifications"] = [server.receiver()]
+    cluster.restart()
+    for order in ("gap:m2:db:43", "dies:m2:db"):
+        cluster.double.orders(fetch=updates, patch=updates, availability=order)
+        report_of(cluster, open_window(cluster))
+    wait_for(lambda: len(server.raw) >= 2, "both mails")
+    assert [one["Subject"] for one in server.mails] == ["Cluster default: patching is done", "Cluster default: patching has failed"]
+    good, bad = (one.get_content() for one in server.mails)
+    assert "Installed 1 package update on m2.\r\nRebooted m2.\r\ndb was down for 43s." in good
+    assert bad.count("db has not come back") == 1 and "patch-policy --resume" in bad
 
 
 def test_each_body_of_a_signed_webhook_has_a_sentence(stopped, chat):
