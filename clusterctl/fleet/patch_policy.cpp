@@ -9,9 +9,11 @@
 namespace clusterctl::fleet {
 namespace {
 
-// Both are in the order of PatchResult.
+// These are in the order of PatchResult.
 constexpr std::array<std::string_view, 5> kPatchResultWords{"done", "partly_done", "failed",
                                                             "refused", "missed"};
+constexpr std::array<const char*, 5> kPatchEventTypes{
+    "patch.done", "patch.partly_done", "patch.failed", "patch.refused", "patch.missed"};
 constexpr std::array<std::string_view, 5> kPatchResultVerbs{
     "is done", "is partly done", "has failed", "was refused", "was missed"};
 
@@ -23,7 +25,7 @@ const PatchPolicy& patch_policy_of(const Snapshot& snapshot) {
 }
 
 std::string event_type_of(PatchResult result) {
-  return fmt::format("patch.{}", kPatchResultWords.at(static_cast<size_t>(result)));
+  return kPatchEventTypes.at(static_cast<size_t>(result));
 }
 
 std::string headline_of(const PatchReport& report) {

@@ -5,7 +5,7 @@ import datetime
 from harness import wait_for
 from patch_windows import PATH, open_window, report_of
 from test_service_upgrade import versions
-from working import do, outcomes, rebooted, resume, said
+from working import do, outcomes, plan_of, rebooted, resume, said
 
 POLICY = ("cluster", "patch-policy")
 MONTHLY = ("--days", "2nd tue", "--window", "22:00-4:00", "--time-zone", "Europe/Berlin")
@@ -48,6 +48,9 @@ def test_a_window_patches_only_after_a_good_backup(cluster):
 
 
 def test_an_end_time_that_leaves_no_room_changes_nothing_and_a_resume_does_the_work(cluster):
+    plan = plan_of(cluster, "reboot", all=True, batch_wait=100, until="2999-01-01T06:00:00+01:00")
+    assert plan["estimated_seconds"] == plan_of(cluster, "reboot", all=True)["estimated_seconds"] + 300
+    assert "No batch begins that is unlikely to finish by 2999-01-01 05:00 UTC." in plan["notes"]
     done = cluster.cli("node", "reboot", "w1", "--until", "05:00", "--batch-time", "2d")
     assert done.returncode == 0 and "has not begun w1" in said(done) and rebooted(cluster) == []
     until = datetime.datetime.fromisoformat(cluster.job("last")["request"]["until"])

@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "base/time.h"
 #include "fleet/words.h"
 #include "plan/kinds.h"
 
@@ -53,7 +54,7 @@ struct Tally {
   int64_t batches = 0, worker_batches = 0, workers = 0;
 };
 
-Tally tally(const Plan& plan) {
+Tally tally(const Plan& plan, int64_t wait) {
   Tally out;
   std::map<int, std::pair<int64_t, std::set<std::string>>> batches;  // seconds and nodes
   for (const Stage& stage : plan.stages) {
@@ -64,11 +65,11 @@ Tally tally(const Plan& plan) {
       batches[stage.batch].second.insert(stage.nodes.begin(), stage.nodes.end());
   }
   for (const auto& [number, batch] : batches) {
-    ++out.batches;
+    if (++out.batches > 1) out.seconds += wait;
     const auto role = plan.work.roles.find(batch.second.empty() ? "" : *batch.second.begin());
     if (role == plan.work.roles.end() || role->second == fleet::Role::kManager) continue;
     ++out.worker_batches;
-    out.of_workers += batch.first;
+    out.of_workers += batch.first + wait;
     out.workers += std::ssize(batch.second);
   }
   if (out.workers == 0) return out;
@@ -143,7 +144,13 @@ void note_basis(const Context& context, Plan& plan) {
 
 void estimate_time(const Context& context, Plan& plan) {
   if (!kind_of(plan.kind).holds_batches) return;
-  const Tally time = tally(plan);
+  const Request& request = context.request();
+  if (request.until) {
+    plan.notes.push_back(
+        fmt::format("No batch begins that is unlikely to finish by {} UTC.",
+                    format_time(*request.until).substr(0, 16).replace(10, 1, " ")));
+  }
+  const Tally time = tally(plan, request.batch_wait ? request.batch_wait->count() : 0);
   if (time.batches < 2) return;
   plan.estimate = std::chrono::seconds(time.seconds);
   const bool may_skip =
