@@ -27,11 +27,11 @@ def test_the_servers_of_netbox_become_workers(cluster):
     options = [sheet(cluster, DEVICES), "-g", "Server=service-worker"]
     for command, code in ((["inventory", "import", "--dry-run"], 0), (["plan", "-f"], 2), (["apply", "--plan", "-f"], 0)):
         text = said(cluster, *command, *options, code=code)
-        assert 'fw1 (Firewall), "Panel 3 (left)" (Patch Panel)' in text and "warning: these rows are taken although" in text
+        assert 'fw1 (Firewall), "Panel 3 (left)" (Patch Panel)' in text and "s2 (Decommissioning)" in text
     options += ["--where", "Status=Active", "--column", "Rack=label:failure_domain"]
     said(cluster, "apply", "--yes", "-f", *options)
     assert {node["name"] for node in cluster.get("/v1/nodes").ok()["nodes"]} == {"m1", "m2", "m3", "w1", "s1"}
-    assert cluster.lifecycle("s1") == "Allocated" and cluster.node("s1")["spec"]["labels"] == {"failure_domain": "R1", "status": "Active"}
+    assert cluster.lifecycle("s1") == "Allocated" and cluster.node("s1")["spec"]["labels"] == {"failure_domain": "R1"}
     sheet(cluster, DEVICES.replace("10:00", "11:00"))
     plan(cluster, "-f", *options, code=0)
 

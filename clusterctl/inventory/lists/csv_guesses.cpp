@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "inventory/lists/csv_rivals.h"
 #include "inventory/lists/csv_rows.h"
 #include "inventory/lists/csv_values.h"
 
@@ -35,7 +36,7 @@ constexpr std::string_view kRecordTitles =
     "created createdat updated updatedat lastupdate lastupdated modified lastmodified lastseen "
     "lastinventorydate lastaudit lastboot uptime comments kommentare commentaires comentarios";
 constexpr std::string_view kCountTitles =
-    "consoleports consoleserverports powerports poweroutlets interfaces frontports rearports "
+    "id consoleports consoleserverports powerports poweroutlets interfaces frontports rearports "
     "devicebays modulebays inventoryitems virtualdisks";
 
 bool is_one_of(const std::string& letters, std::string_view titles) {
@@ -66,6 +67,7 @@ class ColumnGuesses {
     each_unnamed(&ColumnGuesses::doubt_address);
     each_unnamed(&ColumnGuesses::doubt_login);
     each_unnamed(&ColumnGuesses::doubt_shared_host);
+    each_unnamed(&ColumnGuesses::note_possible_meaning);
     rank_by_values();
     settle_rivals(columns_);
     if (!has(Kind::kAddress)) find_address();
@@ -118,7 +120,8 @@ class ColumnGuesses {
 
   bool is_foreign(size_t i) const {
     const std::string& letters = columns_[i].letters;
-    return holds_any_of(letters, kBmcWords) || holds_any_of(letters, kForeignWords);
+    return holds_any_of(letters, kBmcWords) || holds_any_of(letters, kForeignWords) ||
+           may_be_of_hypervisor(columns_[i], columns_);
   }
 
   // "Address" may also be that of a building.
@@ -197,13 +200,21 @@ class ColumnGuesses {
     columns_[i].guessed = meaning;
   }
 
+  bool has_free_addresses(size_t i) const {
+    const bool free = columns_[i].kind == Kind::kLabel || columns_[i].kind == Kind::kUnusable;
+    return free && !columns_[i].named && !samples_[i].empty() && !is_foreign(i) && is_distinct(i) &&
+           std::ranges::all_of(samples_[i], holds_ip_addresses);
+  }
+
+  void note_possible_meaning(size_t i) {
+    columns_[i].could_be =
+        has_free_addresses(i) && !may_be_of_bmc(i) ? Kind::kAddress : columns_[i].kind;
+  }
+
   void find_address() {
     std::vector<size_t> found;
     for (size_t i = 0; i < columns_.size(); ++i) {
-      const bool free = columns_[i].kind == Kind::kLabel || columns_[i].kind == Kind::kUnusable;
-      if (free && !columns_[i].named && !samples_[i].empty() && !is_foreign(i) && is_distinct(i) &&
-          std::ranges::all_of(samples_[i], holds_ip_addresses))
-        found.push_back(i);
+      if (has_free_addresses(i)) found.push_back(i);
     }
     if (found.empty()) return;
     if (found.size() == 1 && !may_be_of_bmc(found[0]))
@@ -245,7 +256,8 @@ class ColumnGuesses {
     if (std::ranges::any_of(columns_, &CsvColumn::is_status)) return;
     columns_[i].is_status =
         is_one_of(columns_[i].letters, kStatusTitles) ||
-        (columns_[i].letters == "state" && std::ranges::any_of(samples_[i], is_active_status));
+        (columns_[i].letters == "state" && (std::ranges::any_of(samples_[i], is_active_status) ||
+                                            std::ranges::any_of(samples_[i], is_inactive_status)));
   }
 
   // As labels, these would make nodes drift whenever somebody edits their record.
@@ -253,7 +265,7 @@ class ColumnGuesses {
     CsvColumn& column = columns_[i];
     const auto is_count = [](const std::string& value) { return has_only(value, "0123456789.,"); };
     if (column.kind == Kind::kLabel &&
-        (is_one_of(column.letters, kRecordTitles) ||
+        (is_one_of(column.letters, kRecordTitles) || column.is_status ||
          std::ranges::all_of(samples_[i], is_timestamp) ||
          (is_one_of(column.letters, kCountTitles) && std::ranges::all_of(samples_[i], is_count))))
       column.kind = Kind::kRecordKeeping;

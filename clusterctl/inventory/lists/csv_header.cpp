@@ -27,7 +27,7 @@ constexpr ColumnTitles kColumnTitles[] = {
     {ColumnKind::kName, "name",
      "name nodename hostname host fqdn dnsname node servername server machinename machine "
      "computername devicename systemname vmname inventoryhostname rechnername nom nombre",
-     "assetname virtualmachine vm device computer system"},
+     "assetname virtualmachine vm guestname guest device computer system"},
     {ColumnKind::kAddress, "address",
      "ansiblehost sshhost sshaddress ip ipaddress ipaddr hostip nodeip serverip ipv4 ipv4address "
      "ipadresse adresseip address addr adresse primaryip primaryipv4 primaryip4 ipv6 ipv6address",

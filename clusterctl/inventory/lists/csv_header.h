@@ -44,6 +44,7 @@ struct CsvColumn {
   size_t rank = 0;                // Of two columns of one kind, that with the lower rank wins.
   bool named = false;             // --column has given its meaning.
   bool also_label = false, is_status = false;
+  Kind could_be = Kind::kLabel;  // what its title or its values allow, even if another column wins
 };
 
 struct CsvHeader {

@@ -12,7 +12,9 @@
 #include "inventory/lists/csv_guesses.h"
 #include "inventory/lists/csv_header.h"
 #include "inventory/lists/csv_notes.h"
+#include "inventory/lists/csv_rivals.h"
 #include "inventory/lists/csv_rows.h"
+#include "inventory/lists/csv_subheadings.h"
 #include "inventory/lists/csv_values.h"
 #include "inventory/lists/wiki_table.h"
 
@@ -36,9 +38,12 @@ class CsvMachines {
     for (const SheetOptions::Column& given : options_.columns) name_column(given);
     RowChoice choice(columns_, options_, out_);
     if (out_.has_problems()) return;
+    learn_subheadings();
     survey(choice);
     guess_columns(columns_, samples_, out_);
     if (!has_distinct_titles()) return;
+    check_rival_columns(columns_, first_rows_, out_);
+    if (out_.has_problems()) return;
     CsvReader reader = header_.rest;
     for (auto row = reader.next(); row && !out_.has_given_up();) {
       auto next = reader.next();
@@ -118,15 +123,23 @@ class CsvMachines {
     return true;
   }
 
+  void learn_subheadings() {
+    CsvReader reader = header_.rest;
+    while (const auto row = reader.next()) {
+      if (!is_no_data(*row) && !is_total(*row, false)) subheadings_.learn(*row);
+    }
+  }
+
   // Takes samples of the rows that count, and finds the columns whose values cannot be labels.
   void survey(const RowChoice& choice) {
     constexpr size_t kLongestLabel = 256, kMostSamples = 200;
     samples_.resize(columns_.size());
     CsvReader reader = header_.rest;
     while (const auto row = reader.next()) {
-      if (is_no_data(*row) || is_total(*row, false) || is_remark(*row) ||
+      if (is_no_data(*row) || is_total(*row, false) || is_remark(*row) || is_subheading(*row) ||
           !choice.fits_conditions(*row) || !choice.other_device(*row, false).empty())
         continue;
+      if (first_rows_.size() < kMostSamples) first_rows_.push_back(*row);
       for (size_t i = 0; i < std::min(row->cells.size(), columns_.size()); ++i) {
         const std::string& value = row->cells[i];
         if (samples_[i].size() < kMostSamples && !means_no_value(value))
@@ -183,6 +196,13 @@ class CsvMachines {
            row.cells.back().find(' ') != std::string::npos;
   }
 
+  // A serial number or a MAC address is enough for a machine, and looks like no other.
+  bool is_subheading(const CsvRow& row) const {
+    const std::string identity =
+        cell_of(row, Kind::kSerial) + cell_of(row, Kind::kMac) + cell_of(row, Kind::kUuid);
+    return subheadings_.has(row) && identity.find_first_of("0123456789") == std::string::npos;
+  }
+
   // A separator too many or too few shifts the values, and could move a password into a label.
   bool fits_header(const CsvRow& row) {
     const bool short_row = row.width < header_.row.cells.size() && has(Kind::kSecret);
@@ -202,8 +222,13 @@ class CsvMachines {
     }
     if (is_no_data(row)) return false;
     const bool total = is_total(row, last);
-    if (!total && !is_remark(row)) return fits_header(row);
-    (total ? found_.totals : found_.remarks).push_back(std::to_string(row.line));
+    if (total || is_remark(row)) {
+      (total ? found_.totals : found_.remarks).push_back(std::to_string(row.line));
+      return false;
+    }
+    if (!is_subheading(row)) return fits_header(row);
+    const std::string shown = shown_row(row), place = place_of(row);
+    found_.subheadings.push_back(shown == place ? place : shown + " in " + place);
     return false;
   }
 
@@ -226,6 +251,10 @@ class CsvMachines {
       found_.unchosen.push_back(shown_row(row));
     } else if (const std::string what = choice.other_device(row, unreachable); !what.empty()) {
       found_.other_devices.push_back(shown_row(row, what));
+    } else if (const size_t status = status_column();
+               is_inactive_status(row.cell(status)) && !choice.has_condition_on(status)) {
+      found_.out_of_use.push_back(shown_row(row, row.cell(status)));
+      found_.option_for_unused = typed_option("--where", columns_[status].title + "=*");
     } else {
       return take(row, choice);
     }
@@ -291,12 +320,17 @@ class CsvMachines {
     }
   }
 
+  // Returns a column beyond the last one if the sheet has none.
+  size_t status_column() const {
+    return static_cast<size_t>(std::ranges::find_if(columns_, &CsvColumn::is_status) -
+                               columns_.begin());
+  }
+
   void check_status(const CsvRow& row, const RowChoice& choice) {
-    const auto column = std::ranges::find_if(columns_, &CsvColumn::is_status);
-    const auto index = static_cast<size_t>(column - columns_.begin());
+    const size_t index = status_column();
     const std::string status = row.cell(index);
     if (means_no_value(status) || choice.is_chosen_by(index)) return;
-    found_.status_title = column->title;
+    found_.status_title = columns_[index].title;
     (is_active_status(status) ? found_.active_status : found_.other_status) = status;
     if (!is_active_status(status)) found_.inactive.push_back(shown_row(row, status));
   }
@@ -322,7 +356,10 @@ class CsvMachines {
   }
 
   void explain_empty_choice(const RowChoice& choice) {
-    if (!found_.other_devices.empty()) {
+    if (!found_.out_of_use.empty()) {
+      out_.problem("", "no server is active: " + first_few(found_.out_of_use),
+                   "to take them anyway, add " + found_.option_for_unused);
+    } else if (!found_.other_devices.empty()) {
       out_.problem("", "no row is a server: " + first_few(found_.other_devices),
                    "to take such rows anyway, name their role with -g or --where");
     } else if (!found_.unchosen.empty()) {
@@ -335,6 +372,8 @@ class CsvMachines {
   const SheetOptions& options_;
   ListedMachines& out_;
   std::vector<std::vector<std::string>> samples_;  // the first values of each column
+  std::vector<CsvRow> first_rows_;
+  Subheadings subheadings_;
   RowFindings found_;
 };
 

@@ -16,7 +16,7 @@ void note_items(ListedMachines& out, std::string_view lead, const std::vector<st
 void note_columns(const std::vector<CsvColumn>& columns,
                   const std::vector<std::vector<std::string>>& samples, ListedMachines& out) {
   using enum CsvColumn::Kind;
-  std::vector<std::string> labels, secrets, unusable, records, guesses;
+  std::vector<std::string> labels, secrets, unusable, records, of_record, guesses;
   for (size_t i = 0; i < columns.size(); ++i) {
     const CsvColumn& c = columns[i];
     if (samples[i].empty()) continue;
@@ -25,13 +25,15 @@ void note_columns(const std::vector<CsvColumn>& columns,
     if (c.kind == kLabel || c.also_label) labels.push_back(c.label);
     if (c.kind == kSecret) secrets.push_back(title);
     if (c.kind == kUnusable) unusable.push_back(title);
-    if (c.kind == kRecordKeeping) records.push_back(title);
+    if (c.kind == kRecordKeeping)
+      (c.is_status || c.letters == "id" ? of_record : records).push_back(title);
     if (!c.guessed.empty()) guesses.push_back(fmt::format("{} as the {}", title, c.guessed));
   }
   note_items(out, "these columns become labels", labels);
   note_items(out, "these columns are read by a guess, which --column overrules", guesses);
   note_items(out, "these columns may hold passwords and are left out", secrets);
   note_items(out, "these columns hold times, counts or comments and are left out", records);
+  note_items(out, "these columns become labels only with --column TITLE=label", of_record);
   note_items(
       out,
       "these columns are left out, because a label needs a title in a to z and at most 256 bytes",
@@ -44,6 +46,9 @@ void note_rows(const RowFindings& rows, ListedMachines& out) {
   note_items(out,
              "these rows are no servers and are left out, unless -g or --where names their role",
              rows.other_devices);
+  note_items(out,
+             "these rows are not active and are left out, unless you add " + rows.option_for_unused,
+             rows.out_of_use);
   note_items(out, "these names are no host names, so a new node gets another", rows.renamed);
   note_items(out, "these rows have several addresses, of which one is taken",
              rows.several_addresses);
@@ -51,6 +56,10 @@ void note_rows(const RowFindings& rows, ListedMachines& out) {
   if (!rows.remarks.empty())
     out.leave_out(fmt::format("line {} of {}", first_few(rows.remarks), out.file()),
                   "it has no name, address, serial or MAC address");
+  if (!rows.subheadings.empty())
+    out.leave_out(
+        fmt::format("{} of {}", first_few(rows.subheadings, kMostNamedInNote), out.file()),
+        "it looks like a subheading; if it is a machine, fill in a second cell");
   if (rows.inactive.empty()) return;
   const std::string condition = rows.active_status.empty()
                                     ? rows.status_title + "!=" + rows.other_status

@@ -13,7 +13,9 @@ namespace clusterctl::inventory {
 struct RowFindings {
   std::vector<std::string> totals, remarks;  // numbers of lines
   std::vector<std::string> unchosen, other_devices, inactive, renamed, several_addresses;
-  std::string spoilt;                                     // a note about the first spoilt label
+  std::vector<std::string> subheadings, out_of_use;
+  std::string option_for_unused;  // the --where that takes the rows of `out_of_use` too
+  std::string spoilt;             // a note about the first spoilt label
   std::string status_title, active_status, other_status;  // as the sheet spells them
 };
 

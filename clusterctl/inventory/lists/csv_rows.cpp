@@ -65,6 +65,10 @@ bool fits_any(const std::string& cell, const std::vector<std::string>& values) {
   });
 }
 
+bool is_status_among(const std::string& value, std::string_view words) {
+  return contains(split(words, ','), lower(trim(value.substr(0, value.find('(')))));
+}
+
 }  // namespace
 
 RowChoice::RowChoice(const std::vector<CsvColumn>& columns, const SheetOptions& options,
@@ -92,6 +96,10 @@ bool RowChoice::fits_conditions(const CsvRow& row) const {
 bool RowChoice::is_chosen_by(size_t column) const {
   return std::ranges::any_of(
       conditions_, [&](const Condition& c) { return c.column == column && !c.given->negated; });
+}
+
+bool RowChoice::has_condition_on(size_t column) const {
+  return std::ranges::count(conditions_, column, &Condition::column) > 0;
 }
 
 std::string RowChoice::other_device(const CsvRow& row, bool suspect) const {
@@ -142,9 +150,19 @@ bool is_active_status(const std::string& value) {
   constexpr std::string_view kActive =
       "active,aktiv,actif,activo,in use,in service,in production,in betrieb,en service,"
       "en production,production,operational,installed,deployed,ready to deploy,online,running,"
-      "poweredon,up,on,ok,live,true,yes";
-  const std::string status = lower(trim(value.substr(0, value.find('('))));
-  return contains(split(kActive, ','), status);
+      "poweredon,powered on,up,on,ok,live,true,yes";
+  return is_status_among(value, kActive);
+}
+
+bool is_inactive_status(const std::string& value) {
+  constexpr std::string_view kInactive =
+      "offline,planned,staged,failed,inventory,decommissioning,decommissioned,retired,archived,"
+      "disposed,broken,inactive,not active,disabled,out of service,in "
+      "stock,stopped,paused,suspended,poweredoff,"
+      "powered off,shut off,down,off,false,no,inaktiv,geplant,defekt,außer betrieb,inactif,hors "
+      "ligne,hors service,"
+      "planifié,inactivo,fuera de línea,planificado";
+  return is_status_among(value, kInactive);
 }
 
 }  // namespace clusterctl::inventory

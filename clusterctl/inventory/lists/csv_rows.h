@@ -25,6 +25,8 @@ class RowChoice {
 
   // Returns true if --where names the values that this column must have.
   bool is_chosen_by(size_t column) const;
+  // Returns true if --where says anything about this column.
+  bool has_condition_on(size_t column) const;
 
   // Remembers the values of a row that does not fit.
   void remember(const CsvRow& row);
@@ -46,5 +48,7 @@ class RowChoice {
 
 // Returns true for "Active", "In use" and the like.
 bool is_active_status(const std::string& value);
+// Returns true for "Offline", "Planned" and the like. A site's own word is neither of the two.
+bool is_inactive_status(const std::string& value);
 
 }  // namespace clusterctl::inventory

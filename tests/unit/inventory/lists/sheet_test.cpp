@@ -27,7 +27,7 @@ class SheetTest : public MachineListTest {
   const std::string devices_ =
       "Name,Status,Rack,Role,Type,Platform,IP Address\n"
       "s1,Active,R1,Server,R650,Debian 12,192.0.2.1/24\n"
-      "s2,Decommissioning,R2,Database server,R650,,192.0.2.2/24\n"
+      "s2,Burn-in,R2,Database server,R650,,192.0.2.2/24\n"
       "fw1,Active,R1,Firewall,PA-440,,192.0.2.254/24\n"
       "core1,Active,R1,Core,N9K,Cisco NX-OS,192.0.2.253/24\n"
       "con1,Active,R1,Console Server,CM7116,,192.0.2.252/24\n"
@@ -43,8 +43,8 @@ TEST_F(SheetTest, AllDataOfNetBoxGivesTheLabelsOfThePlaceAndTheIpv4Address) {
       "\"\n    s1\n\",Active,—,Oslo,R1,Swarm worker,2001:db8::1/64,7,AB1,12,192.0.2.1/24,"
       "203.0.113.1/24,\"a\nb\",\"x,y\",2026-01-02,2026-01-02T10:00:00.123+00:00,0,4\r\n");
   EXPECT_EQ(read, Json::parse(R"([{"name":"s1","identity":{"serial":"AB1"},
-      "spec":{"addr":"192.0.2.1","host_group":"service-worker","labels":{"status":"Active",
-      "site":"Oslo","rack":"R1","id":"7","position":"12","ipv4-address":"192.0.2.1/24",
+      "spec":{"addr":"192.0.2.1","host_group":"service-worker","labels":{
+      "site":"Oslo","rack":"R1","position":"12","ipv4-address":"192.0.2.1/24",
       "oob-ip":"203.0.113.1/24","tags":"x,y"}}}])"));
   EXPECT_EQ(guessed_, "addr");
 }
@@ -140,11 +140,74 @@ TEST_F(SheetTest, RowsThatAreNoServersAreLeftOutAndNamed) {
                                       "\"Panel 3 (left)\" (Patch Panel), \"Tray (top)\" (Misc), "
                                       "line 9 (PDU)"),
                             HasSubstr("as in -g Server=service-worker"),
-                            HasSubstr("not active: s2 (Decommissioning); to leave them out, add "
+                            HasSubstr("not active: s2 (Burn-in); to leave them out, add "
                                       "--where Status=Active")));
   group_map_ = {{"firewall", "service-worker"}};
   EXPECT_EQ(names(devices_), "fw1 s1 s2");
   EXPECT_THAT(refusal("name,role\nsw1,Switches\n"), HasSubstr("no row is a server: sw1"));
+}
+
+TEST_F(SheetTest, ColumnsThatDisagreeAreNamedAndTheAdvisedOptionSettlesIt) {
+  for (const auto& [text, ours, other] : std::vector<std::array<std::string, 3>>{
+           {"vmid,vm_name,node,ip\n101,n1,pve1,192.0.2.1\n", "vm_name=name", "node"},
+           {"vmid,vm_name,node,ip\n101,n1,pve1,192.0.2.1\n102,n2,pve1,192.0.2.2\n", "vm_name=name",
+            "node"},
+           {"VMName,ComputerName,IP\nn1,hv1,192.0.2.1\n", "VMName=name", "ComputerName"},
+           {"VM,Server,IP\nn1,hv1,192.0.2.1\n", "VM=name", "Server"},
+           {"Guest,Host,IP\nn1,hv1,192.0.2.1\n", "Guest=name", "Host"},
+           {"Name,State,Host,Guest IP Address\nn1,Powered On,esx1.example.com,192.0.2.1\n",
+            "Guest IP Address=address", "Host"},
+           {"Name,Host,LAN\nn1,203.0.113.1,192.0.2.1\n", "LAN=address", "Host"},
+           {"VM,Host IP,eth0\nn1,203.0.113.1,192.0.2.1\n", "eth0=address", "Host IP"},
+           {"Name,IP,VM IP\nn1,203.0.113.1,192.0.2.1\n", "VM IP=address", "IP"}}) {
+    columns_ = {};
+    EXPECT_THAT(refusal(text), AllOf(HasSubstr(ours), HasSubstr('"' + other + '"'))) << text;
+    columns_ = {ours};
+    EXPECT_THAT(names(text), testing::StartsWith("n1")) << text;
+    EXPECT_EQ(spec(text)["addr"], "192.0.2.1") << text;
+  }
+}
+
+TEST_F(SheetTest, NothingOfAHypervisorBecomesTheGuestsOwn) {
+  for (const char* text : {"vmid,node,ip\n101,pve1,192.0.2.1\n", "VM,Host IP\nn1,203.0.113.1\n",
+                           "Name,Host\nn1,esx1.example.com\n"})
+    EXPECT_THAT(refusal(text), HasSubstr("if it is the node's own")) << text;
+  const Json guest = entries("VM,Host,Host MAC\nn1,203.0.113.1,02:00:00:00:00:01\n")[0];
+  EXPECT_FALSE(guest["spec"].contains("addr") || guest.contains("identity"));
+  EXPECT_EQ(names("vmid,name,node,ip\n101,n1,pve1,192.0.2.1\n"), "n1");
+}
+
+TEST_F(SheetTest, ColumnsThatAgreeOrHaveAPlainTitleNeedNoOption) {
+  EXPECT_EQ(names("hostname,fqdn,ipv4,ipv6\nN1,n1.example.com,192.0.2.1,2001:db8::1\n"), "n1");
+  EXPECT_THAT(notes_, Not(HasSubstr("differ")));
+  EXPECT_EQ(spec("name,ip,public ip\nn1,192.0.2.1,203.0.113.1\n")["addr"], "192.0.2.1");
+  EXPECT_THAT(notes_, HasSubstr("unless you add --column 'public ip=address'"));
+}
+
+TEST_F(SheetTest, ASubheadingIsLeftOutAndANameAloneIsAMachine) {
+  const auto around = [](const std::string& row) {
+    return "name,address,role,rack\nn1,192.0.2.1,worker,r1\n" + row + "\nn2,192.0.2.2,worker,r1\n";
+  };
+  for (const char* row : {"Basement,,,", "basement", "RACK2,,,", "Büro:,,,", ",Basement,,",
+                          "Basement,Basement,Basement,Basement"}) {
+    EXPECT_EQ(names(around(row)), "n1 n2") << row;
+    EXPECT_THAT(notes_, HasSubstr("line 3")) << row;
+  }
+  for (const std::string name : {"n3", "web7", "web.example.com"})
+    EXPECT_EQ(names(around(name + ",,,")), "n1 n2 " + name);
+  EXPECT_EQ(names("name,rack\nalpha,r1\nbeta,\ngamma,r2\n"), "alpha beta gamma");
+}
+
+TEST_F(SheetTest, AnInactiveRowIsLeftOutUnlessWhereAsksForIt) {
+  const std::string text = "ID,Name,Status\n1,n1,Active\n2,n2,Offline\n3,n3,Planned\n4,n4,\n";
+  EXPECT_EQ(names(text), "n1 n4");
+  EXPECT_THAT(notes_, HasSubstr("--where 'Status=*': n2 (Offline), n3 (Planned)"));
+  EXPECT_FALSE(spec(text).contains("labels"));
+  EXPECT_THAT(refusal("Name,State\nn1,Powered Off\n"), HasSubstr("no server is active: n1"));
+  where_ = {"Status=*"};
+  EXPECT_EQ(names(text), "n1 n2 n3 n4");
+  where_ = {"Status=Offline"};
+  EXPECT_EQ(names(text), "n2");
 }
 
 TEST_F(SheetTest, WhereChoosesRows) {
@@ -157,7 +220,7 @@ TEST_F(SheetTest, WhereChoosesRows) {
     where_ = where;
     EXPECT_EQ(names(devices_), wanted) << where[0];
   }
-  where_ = {"Status=Decommissioning"};
+  where_ = {"Status=Burn-in"};
   EXPECT_EQ(names(devices_), "s2");
   EXPECT_THAT(notes_, AllOf(HasSubstr("left out: s1, fw1"), Not(HasSubstr("warning"))));
   where_ = {"tags=swarm"};
