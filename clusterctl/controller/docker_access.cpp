@@ -162,6 +162,7 @@ void add_docker_hosts(const DockerHosts& hosts, DockerAccess& out) {
                     {"addr", node->spec.addr},
                     {"port", ssh.port},
                     {"host_key", ssh.host_key}});
+    if (!ssh.jump.empty()) list.back()["jump"] = ssh.jump;
     if (ssh.host_key.empty()) {
       out.warnings.push_back({"no_host_key", "its host key is not known",
                               "`clusterctl node verify " + node->name + "` pins it", node->name});
@@ -206,7 +207,7 @@ Result<DockerAccess> docker_access(const Core& core, const std::optional<std::st
     hosts->resize(1);
   }
   out.context = {
-      {"cluster", {{"id", state->fleet->cluster.id}, {"name", state->fleet->cluster.name}}},
+      {"cluster", {{"id", state->fleet->cluster.id}, {"name", state->fleet->cluster.shown_name()}}},
       {"addr", vip.empty() ? first.spec.addr : vip},
       {"port", first.spec.ssh.port},
       {"virtual", !vip.empty()},

@@ -21,6 +21,12 @@ MANAGERS = ["m1", "m2", "m3"]
 PASSWORD = "it's $(a) \"secret\""
 CA = "-----BEGIN CERTIFICATE-----\nQUJD\n-----END CERTIFICATE-----\n"
 REGISTRY = {"registry_provider": "distribution", "registry_address": "192.0.2.4:5000"}
+# ssh takes the place of its settings from the account, and not from HOME.
+SSH_PARSER = """#!/bin/sh
+config=$HOME/.ssh/config
+[ -e "$config" ] || config=/dev/null
+[ "$1" != -G ] || exec /usr/bin/ssh -F "$config" "$@"
+"""
 
 
 def host_key(number):
@@ -39,11 +45,21 @@ class Workstation:
         self.ssh_says("ann@host: Permission denied (publickey).")
 
     def ssh_says(self, text):
-        (self.home / "bin/ssh").write_text(f"#!/bin/sh\necho '{text}' >&2; exit 255\n")
+        (self.home / "bin/ssh").write_text(f"{SSH_PARSER}echo '{text}' >&2; exit 255\n")
         (self.home / "bin/ssh").chmod(0o755)
 
     def run(self, *arguments):
         return self.cluster.cli("docker-context", *arguments, env=self.env)
+
+    def run_with(self, settings, mode=0o600):
+        """Runs the script with these settings of ssh. Root gives up its right to write a read-only file."""
+        config = self.home / ".ssh/config"
+        config.parent.mkdir(exist_ok=True)
+        config.unlink(missing_ok=True)
+        config.write_text(settings)
+        config.chmod(mode)
+        shell = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override", "sh"] if os.geteuid() == 0 else ["sh"]
+        return subprocess.run(shell, input=self.run("--script").stdout, env=self.env, check=False, capture_output=True, text=True)
 
     def docker(self, *arguments):
         return subprocess.run([shutil.which("docker", path=self.env["PATH"]), *arguments], env=self.env, check=True, capture_output=True, text=True).stdout
@@ -89,6 +105,34 @@ def test_a_second_run_keeps_the_users_linked_ssh_config_and_adds_one_line(desk):
     desk.run("prod", "--user", "ben")
     assert (desk.home / "dotfile").read_text() == "Include clusterctl/*.conf\n\nHost *\n  User me"
     assert (desk.home / ".ssh/config").is_symlink() and desk.url("prod") == "ssh://ben@" + VIP
+
+
+def test_the_users_settings_for_all_hosts_do_not_reach_the_context(desk):
+    general = "Host *\n  Port 2222\n  RemoteCommand tmux\n  RequestTTY force\n"
+    for settings in (general, general + "Include clusterctl/*.conf\n", "Host other\nInclude clusterctl/*.conf\n"):
+        desk.run_with(settings)
+        used = subprocess.check_output([desk.home / "bin/ssh", "-G", VIP, "docker"], env=desk.env, text=True)
+        assert "\nport 22\n" in used and "tmux" not in used and "requesttty auto" in used and f"{VIP}.keys" in used, settings
+
+
+def test_a_failure_names_the_line_to_add_or_move(desk):
+    for settings, mode, code, words in (
+            ("Host m2\n  IdentityFile ~/.ssh/work\n", 0o600, 69, f"Host {VIP}\n    IdentityFile ~/.ssh/work\n"),
+            (f"Host {VIP}\n  IdentityFile ~/.ssh/work\n", 0o600, 69, "ssh-copy-id"), ("Include ~/.ssh/clusterctl/*.conf\n", 0o400, 69, "ssh-copy-id"),
+            ("Host other\nInclude clusterctl/*.conf\n", 0o400, 74, "the Include in line 2"), ("", 0o400, 74, "make this its first line"),
+            ("Prot 22\n", 0o600, 65, "line 1: Bad configuration option")):
+        done = desk.run_with(settings, mode)
+        assert done.returncode == code and words in done.stderr, (settings, done.stderr)
+
+
+def test_a_jump_host_is_named_in_the_plan_and_when_the_address_does_not_answer(desk):
+    desk.ssh_says(f"ssh: connect to host {VIP} port 22: No route to host")
+    assert "see clusterctl status" in desk.run().stderr
+    desk.cluster.send("PATCH", "/v1/nodes/m2", {"spec": {"ssh": {"jump": "ops@192.0.2.200:2200"}}}).ok()
+    for options in (["--plan"], ["--script"], []):
+        assert "ProxyJump ops@192.0.2.200:2200" in desk.run(*options).stderr, options
+    assert "ProxyJump mine\n" in desk.run_with("Host m1\n  ProxyJump mine\n").stderr
+    assert "ProxyJump" not in desk.run_with(f"Host {VIP}\n  ProxyJump mine\n").stderr
 
 
 def test_a_run_after_a_broken_one_keeps_the_saved_ssh_config(desk):

@@ -49,6 +49,14 @@ Result<std::string> host_lines(const Json& context) {
   return out;
 }
 
+// The workstation may need another way than the controller, so this is only named.
+std::string jump_host_of(const Json& context) {
+  for (const Json& host : field(context, "hosts")) {
+    if (host.contains("jump")) return text(host, "jump");
+  }
+  return "";
+}
+
 // The script comes through a descriptor, because it holds the registry's password.
 Result<int> run_script(Session& session, const std::string& script) {
   const Fd file(::memfd_create("docker-context", MFD_CLOEXEC));
@@ -120,6 +128,12 @@ class DockerContextCommand final : public Command {
     auto values = values_of(session, *context);
     if (!values) return fail(values.error());
     session.warnings(*context);
+    if ((plan_ || script_) && !values->at("jump").empty()) {
+      session.note(
+          fmt::format("note: the controller uses a jump host; if your workstation needs it too, "
+                      "add `ProxyJump {}` under `Host {}` in ~/.ssh/config",
+                      values->at("jump"), values->at("address")));
+    }
     if (plan_) return show_what_is_written(session, *context, *values);
     if (auto added = add_registry(session, field(*context, "registry"), *values); !added)
       return fail(added.error());
@@ -182,6 +196,7 @@ class DockerContextCommand final : public Command {
                         {"address", *address},
                         {"port", std::to_string(number(field(context, "port")))},
                         {"hosts", *hosts},
+                        {"jump", jump_host_of(context)},
                         {"use", use_ ? "yes" : ""}};
   }
 
