@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/data_loss.h"
 #include "base/numbers.h"
 #include "base/strings.h"
 #include "controller/state/edit.h"
@@ -46,26 +45,18 @@ void read_budget(fleet::Problems& problems, const Json& patch, std::string& out)
               "a number from 1, or \"10%\"", ""});
 }
 
-// Ids and secrets on the nodes are derived from the name.
+// Ids and secrets on the nodes are derived from the name, so commissioned nodes keep the old one.
 void read_name(fleet::Problems& problems, const Json& patch, const fleet::Snapshot& fleet,
-               std::string& out) {
+               fleet::Cluster& out) {
   if (!patch.contains("name")) return;
   const std::string value = problems.take(get_string(patch, "name"));
   if (auto ok = fleet::check_word(value, "name of a cluster"); !ok) return problems.add(ok.error());
-  const auto in_use = std::find_if(fleet.nodes.begin(), fleet.nodes.end(), [](const auto& entry) {
+  const bool in_use = std::any_of(fleet.nodes.begin(), fleet.nodes.end(), [](const auto& entry) {
     return fleet::is_commissioned(entry.second);
   });
-  if (value != out && in_use != fleet.nodes.end()) {
-    problems.add(Code::kConflict,
-                 Problem{"cluster_in_use",
-                         fmt::format("the name cannot be changed while nodes are commissioned ({})",
-                                     in_use->second.name),
-                         with_decommission_loss(
-                             "their services depend on the name: decommission all nodes first"),
-                         ""});
-    return;
-  }
-  out = value;
+  if (value == out.shown_name()) return;
+  if (!in_use) out.name = value;
+  out.renamed_to = value == out.name ? "" : value;
 }
 
 }  // namespace
@@ -83,7 +74,7 @@ Result<fleet::Cluster> ClusterSettings::patch(const Json& patch, const IfMatch& 
   fleet::Cluster cluster = snapshot->cluster;
   if (auto ok = check_version("the cluster", cluster.version, if_match); !ok)
     return fail(ok.error());
-  read_name(problems, patch, *snapshot, cluster.name);
+  read_name(problems, patch, *snapshot, cluster);
   read_word(problems, patch, "accept_policy", {"always", "manual"}, cluster.accept_policy);
   read_word(problems, patch, "drift_policy", {"never", "ask", "auto"}, cluster.drift_policy);
   read_budget(problems, patch, cluster.max_unavailable);
@@ -91,7 +82,7 @@ Result<fleet::Cluster> ClusterSettings::patch(const Json& patch, const IfMatch& 
   if (cluster == snapshot->cluster || dry_run) return cluster;
   ++cluster.version;
   edit.change.cluster = cluster;
-  edit.change.add_event("cluster.updated", "", "", cluster.name);
+  edit.change.add_event("cluster.updated", "", "", cluster.shown_name());
   if (auto done = edit.commit(); !done) return fail(done.error());
   return cluster;
 }

@@ -57,7 +57,7 @@ Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request&
            {"user", node.spec.ssh.user.empty() ? c.core().settings().run_defaults.user
                                                : node.spec.ssh.user},
            {"public_key", controller::ssh_public_key(c.core().settings(), *c.core().state())},
-           {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.name}}},
+           {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.shown_name()}}},
            {"next", next_command(node)}};
   if (!joined->leave_secret.empty()) out["leave_secret"] = joined->leave_secret;
   return Response::json(out);

@@ -100,11 +100,15 @@ Result<ControllerSetup> read_setup(const ControllerOptions& options) {
   setup.tls = said ? get_bool(*listen, "tls").value_or(false)
                    : !setup.listen.empty() && !is_loopback_listen(setup.listen);
   const std::string name = get_string(config, "cluster_name", "default").value_or("default");
+  Status named = check_same(options, "--cluster-name", "cluster_name", options.cluster_name, name);
+  if (!named)
+    named.error().hint = "omit --cluster-name, and then run clusterctl cluster update --name " +
+                         options.cluster_name;
   const std::vector<Status> same{
       check_same(options, "--listen", "listen.tcp", options.listen, setup.listen),
       check_same(options, "--socket", "listen.unix", options.socket.string(),
                  setup.socket.string()),
-      check_same(options, "--cluster-name", "cluster_name", options.cluster_name, name),
+      named,
       // A daemon started with --state-dir may have no state_dir in its configuration.
       check_same(options, "--state-dir", "state_dir",
                  state.empty() ? "" : options.state_dir.string(), state)};

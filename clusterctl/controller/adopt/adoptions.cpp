@@ -71,7 +71,7 @@ Status put_adopted_records(Edit& edit, plan::Adoption& adoption) {
   if (adoption.after.cluster != before->cluster) {
     ++adoption.after.cluster.version;
     edit.change.cluster = adoption.after.cluster;
-    edit.change.add_event("cluster.updated", "", "", adoption.after.cluster.name);
+    edit.change.add_event("cluster.updated", "", "", adoption.after.cluster.shown_name());
   }
   return {};
 }

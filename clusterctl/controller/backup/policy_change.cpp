@@ -6,6 +6,7 @@
 #include <array>
 
 #include "backup/age.h"
+#include "base/names.h"
 #include "controller/backup/copies.h"
 #include "controller/backup/copy_folder.h"
 #include "controller/state/permission.h"
@@ -65,6 +66,22 @@ void restart_copies(const fleet::BackupPolicy& before, bool asks, Time now,
     ++after.copy.asked;
 }
 
+// A cluster's folder is NAME-ID, and keeps the name that the cluster had when it was made. A place
+// that cannot be listed gets the name that the nodes know, because that one stays the same.
+std::string folder_at_destination(const Core& core, const WantedPolicy& wanted) {
+  const fleet::Cluster cluster = core.fleet()->cluster;
+  const std::string ending = "-" + cluster.id;
+  const auto there =
+      backup::open_destination(destination_settings(core, wanted.policy.to, wanted.secret));
+  const auto top = there ? (*there)->list("") : fail(there.error());
+  if (!top || top->folders.contains(cluster.name + ending)) return cluster.name + ending;
+  for (const std::string& folder : top->folders) {
+    if (folder.ends_with(ending) && is_word(folder.substr(0, folder.size() - ending.size())))
+      return folder;
+  }
+  return cluster.shown_name() + ending;
+}
+
 Result<WantedPolicy> wanted_policy(const Core& core, const State& state, const Json& patch,
                                    const Caller& caller) {
   const fleet::Snapshot& fleet = *state.fleet;
@@ -117,6 +134,9 @@ Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, 
   if (!wanted) return fail(wanted.error());
   const bool tries =
       sets_destination(patch) && !wanted->policy.to.url.empty() && !core.settings().trial;
+  if (tries && wanted->policy.to.url != fleet::backups_of(*core.fleet()).policy.to.url)
+    wanted->policy.to.folder = folder_at_destination(core, *wanted);
+  const fleet::BackupDestination tried = wanted->policy.to;
   if (dry_run) return tries ? with_sets_there(core, *wanted) : wanted->policy;
   if (tries) {
     if (auto ok = try_destination(core, wanted->policy, wanted->secret); !ok)
@@ -126,6 +146,7 @@ Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, 
   const auto state = edit.state();
   wanted = wanted_policy(core, *state, patch, caller);  // The schedule may have gone on meanwhile.
   if (!wanted) return fail(wanted.error());
+  if (wanted->policy.to.url == tried.url) wanted->policy.to.folder = tried.folder;
   if (wanted->policy == fleet::backups_of(*state->fleet).policy) return wanted->policy;
   edit.change.backup_policy = wanted->policy;
   if (wanted->secret != destination_secret(*state)) {

@@ -84,7 +84,7 @@ Json status_view(const State& state, const catalog::Catalog& catalog, Time now,
                  const StatusParts& parts) {
   const auto views = plan::observe_members(*state.fleet, catalog);
   Json out{
-      {"cluster", state.fleet->cluster.name},
+      {"cluster", state.fleet->cluster.shown_name()},
       {"nodes", node_counts(*state.fleet)},
       {"services", service_counts(views)},
       {"leaders", catalog.leaders()},

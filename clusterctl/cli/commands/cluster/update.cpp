@@ -9,7 +9,7 @@ class ClusterUpdate final : public Command {
  public:
   ClusterUpdate() : Command("update", "Change the cluster's settings") {
     details =
-        "The name can be changed only while no node is commissioned.\n\n"
+        "A new name changes nothing on the nodes, and copied backups keep their folder.\n\n"
         "The drift policy decides what happens when a node differs from what was applied to it:\n"
         "  never  only mark the node\n"
         "  ask    also report it in clusterctl status\n"

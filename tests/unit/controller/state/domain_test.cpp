@@ -298,8 +298,8 @@ TEST_F(DomainTest, SettingsOfTheCluster) {
   ASSERT_TRUE(set({{"accept_policy", "always"}}));
   add_four();
   run(kCommissionAll);
-  EXPECT_EQ(set({{"name", "other"}}).error().reason, "cluster_in_use");
-  EXPECT_TRUE(set({{"name", "lab"}})) << "it has that name";
+  EXPECT_EQ(set({{"name", "other"}}).value().name, "lab") << "the nodes depend on it";
+  EXPECT_EQ(set({{"name", "lab"}}).value().renamed_to, "");
   const auto version = c().core().fleet()->cluster.version;
   restart();
   EXPECT_EQ(c().core().fleet()->cluster.version, version);
