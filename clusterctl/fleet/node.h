@@ -106,6 +106,7 @@ struct Warning {
   bool fault = false;  // No update can mend it, so it fails the job `verify` and no other.
   // The kind of job that cures it, or "none". Only codes whose cure varies have one.
   std::string remedy = {};
+  bool dismissed = false;  // Somebody has read it, so the status and jobs leave it out.
   bool operator==(const Warning&) const = default;
 };
 

@@ -178,6 +178,7 @@ static void convert(JsonFields& f, Warning& w) {
   f.required("door", w.door);
   f.required("fault", w.fault);
   f.unless_empty("remedy", w.remedy);
+  f.unless_empty("dismissed", w.dismissed);
 }
 
 static void convert(JsonFields& f, MonitorName& name) {

@@ -25,6 +25,11 @@ bool record_warnings(Node& node, const WarningReport& report) {
   const auto finding = [](const Warning& w) { return std::tie(w.service, w.code, w.message); };
   std::ranges::stable_sort(all, {}, finding);
   all.erase(std::ranges::unique(all, {}, finding).begin(), all.end());
+  for (Warning& w : all) {
+    w.dismissed = !w.fault && std::ranges::any_of(node.status.warnings, [&](const Warning& old) {
+      return old.dismissed && finding(old) == finding(w);
+    });
+  }
   return replace_warnings(node, std::move(all));
 }
 

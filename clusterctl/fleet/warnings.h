@@ -27,6 +27,7 @@ inline constexpr std::string_view kAuthorityLostWarning = "authority_lost";
 inline constexpr std::string_view kAuthorityUnfinishedWarning = "authority_unfinished";
 
 // Replaces the earlier warnings of this service and door. Returns true if the node has changed.
+// A dismissed warning stays so for as long as it is reported with the same words.
 bool record_warnings(Node& node, const WarningReport& report);
 // Returns true if the node had a warning.
 bool clear_warnings(Node& node);

@@ -293,6 +293,13 @@ void find_conditions(const Facts& facts, Findings& out) {
   }
 }
 
+std::string_view check_of_warning(const fleet::Warning& warning) {
+  if (warning.fault) return code::kNodeFault;
+  if (warning.code == fleet::kDriftedWarning) return fleet::condition::kDrifted;
+  const auto* row = std::ranges::find(kChecksOfWarnings, warning.code, &WarningCheck::warning);
+  return row == std::end(kChecksOfWarnings) ? "" : row->check;
+}
+
 void find_warnings(const Facts& facts, Findings& out) {
   for (const auto& [id, node] : facts.fleet.nodes) {
     if (node.status.warnings.empty() || !is_on_duty(facts, node)) continue;
@@ -300,22 +307,15 @@ void find_warnings(const Facts& facts, Findings& out) {
                                facts.fleet.cluster.drift_policy == "never" ||
                                facts.awaited.contains(id);
     for (const fleet::Warning& w : node.status.warnings) {
-      Finding finding{code::kNodeFault, &node, w.service + ": " + w.message, "", w.service};
+      const std::string_view check = check_of_warning(w);
+      if (check.empty() || (check == fleet::condition::kDrifted && drift_is_told)) continue;
+      Finding finding{check, &node, w.service + ": " + w.message, "", w.service};
       if (w.fault) {
         finding.subject = w.code;
         finding.advice = w.hint;
-      } else if (const auto* row =
-                     std::ranges::find(kChecksOfWarnings, w.code, &WarningCheck::warning);
-                 row != std::end(kChecksOfWarnings)) {
-        finding.code = row->check;
-        if (finding.code == code::kDiskLow && is_cured_by(w, "prune")) offer_prune(finding);
-        if (finding.code == code::kServiceUpdates && !is_cured_by(w, "patch"))
-          offer_upgrade(finding);
-      } else if (w.code == fleet::kDriftedWarning && !drift_is_told) {
-        finding.code = fleet::condition::kDrifted;
-      } else {
-        continue;
       }
+      if (check == code::kDiskLow && is_cured_by(w, "prune")) offer_prune(finding);
+      if (check == code::kServiceUpdates && !is_cured_by(w, "patch")) offer_upgrade(finding);
       out.push_back(std::move(finding));
     }
   }

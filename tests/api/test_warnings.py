@@ -2,6 +2,8 @@
 
 from typing import Any, List
 
+from callers import holder
+
 LONG = "the address pool 10.0.0.0/8 overlaps the route 10.0.1.0/24, which containers on an overlay network cannot reach"
 
 
@@ -83,3 +85,24 @@ def test_a_decommission_says_what_its_cleanup_has_left(daemon: Any) -> None:
     daemon.double.orders(cleanup="cleanup-warning:w1:base:packages_kept:docker.io stays")
     assert "warning: w1: docker.io stays" in daemon.cli("node", "decommission", "w1", "--level", "packages", "--yes").stderr
     assert not codes(daemon, "w1")
+
+
+def test_a_dismissed_warning_stays_hidden_until_its_text_changes(cluster: Any) -> None:
+    def shown() -> List[str]:
+        return [warning["code"] for warning in cluster.get("/v1/status").ok()["warnings"]]
+
+    cluster.double.orders(verify=["warning:m1:docker:address_pools:it is near", "warning:m1:docker:disk_space:little is free"])
+    run(cluster, "verify", "m1")
+    assert "clusterctl health dismiss address_pools" in cluster.cli("health", "mute", "address_pools", "--for", "1h", "--reason", "known").stderr
+    assert "health mute DiskLow" in cluster.ask("PUT", "/v1/health/dismissals/disk_space").problem(409, "counts_for_health")["hint"]
+    assert cluster.ask("PUT", "/v1/health/dismissals/pools").problem(404, "no_such_warning")["hint"] == "one of: address_pools"
+    assert cluster.cli("health", "dismiss", "-q").stdout.split() == shown() == ["address_pools", "disk_space"]
+    holder(cluster, "ann", "operator").send("PUT", "/v1/health/dismissals/address_pools").ok()
+    cluster.restart()
+    assert [warning["code"] for warning in run(cluster, "verify", "m1")["warnings"]] == shown() == ["disk_space"]
+    assert "it is near (dismissed)" in cluster.cli("node", "inspect", "m1").stdout
+    assert cluster.cli("health", "dismiss", "address_pools", "--undo").returncode == 0 and "address_pools" in shown()
+    assert cluster.cli("health", "dismiss", "address_pools").stdout == "address_pools is dismissed on m1\n"
+    cluster.double.orders(verify="warning:m1:docker:address_pools:it overlaps")
+    run(cluster, "verify", "m1")
+    assert shown() == ["address_pools"]

@@ -160,6 +160,19 @@ def test_pools_and_mtu_of_a_running_engine_are_only_warnings(monkeypatch: Any) -
     assert [one.get("refused") for one in docker_site_networks.planned_findings({"mtu": 1400, "bip": "10.0.1.1/24"}, interfaces)] == [True]
 
 
+@pytest.mark.parametrize("site, subnet, words", [
+    ("10.213.3.0/24", "10.0.1.0/24", ""), ("10.213.3.0/24", "10.250.0.0/24", ""), ("10.213.3.0/24", "fd00::/64", ""), ("10.0.18.0/24", "10.0.1.0/24", ""),
+    ("10.0.17.0/24", "10.0.1.0/24", "the next overlay"), ("10.213.3.0/24", "10.213.0.0/24", "the next overlay"),
+    ("10.0.1.0/24", "10.0.1.0/24", "the network shop")])
+def test_a_pool_that_overlaps_a_route_warns_only_when_a_network_comes_close(monkeypatch: Any, site: str, subnet: str, words: str) -> None:
+    monkeypatch.setattr(docker_site_networks, "site_routes", lambda: [route(site)])
+    monkeypatch.setattr(docker_site_networks, "mtu_of", lambda _name: 1500)
+    info, network = {"Swarm": {"Cluster": {"ID": "a"}}}, {"Name": "shop", "Driver": "overlay", "IPAM": {"Config": [{"Subnet": subnet}]}}
+    found = docker_site_networks.network_findings(info, [network], {"overlay": "eth0"})
+    assert "".join(finding["message"][:16] for finding in found) == words
+    assert codes(docker_site_networks.pool_remarks(info)) == ["address_pools"] and not docker_site_networks.pool_remarks({"Swarm": {}})
+
+
 @pytest.mark.parametrize("given, routes, pools, refused", [
     ([], [route("192.168.1.0/24")], [], False), ([], [route("10.0.0.0/24"), route("10.255.0.0/24")], ["10.248.0.0/14"], False),
     ([], [route("10.0.0.0/8", direct=False)], ["172.16.0.0/16"], False), (["10.0.0.0/16"], [route("10.0.1.0/24")], ["10.0.0.0/16"], True),

@@ -7,6 +7,7 @@
 #include "api/fields.h"
 #include "api/node_search.h"
 #include "api/resources.h"
+#include "controller/health/dismissals.h"
 #include "controller/health/look_requests.h"
 #include "controller/state/permission.h"
 #include "controller/views/health_view.h"
@@ -52,10 +53,19 @@ Result<Response> delete_mute(Controller& c, const Request& request) {
   return Response::no_content();
 }
 
+Result<Response> set_dismissal(Controller& c, const Request& request, bool dismissed) {
+  if (auto ok = http::no_body(request); !ok) return fail(ok.error());
+  const auto nodes =
+      controller::set_dismissed(c.core(), request.param("code"), dismissed, caller_of(request));
+  if (!nodes) return fail(nodes.error());
+  return Response::json({{"code", request.param("code")}, {"nodes", *nodes}});
+}
+
 Result<Response> list_workloads(const Controller& c, const Request& request) {
-  auto page = http::page_of(request,
-                            controller::workloads_view(*c.looks().looked(), c.core().clock().now()),
-                            "workloads", true, "name");
+  auto page = http::page_of(
+      request,
+      controller::workloads_view(*c.core().fleet(), *c.looks().looked(), c.core().clock().now()),
+      "workloads", true, "name");
   if (page && (page->contains("next") || !request.query_string("fields").empty()))
     page->erase("reboot");
   return list_answer(request, std::move(page), "workloads");
@@ -111,6 +121,10 @@ void add_health_routes(Router& router, Controller& c) {
              [&c](const Request& r) { return put_mute(c, r); });
   router.del("/v1/health/mutes/{code}", Right::kMuteChecks,
              [&c](const Request& r) { return delete_mute(c, r); });
+  router.put("/v1/health/dismissals/{code}", Right::kMuteChecks,
+             [&c](const Request& r) { return set_dismissal(c, r, true); });
+  router.del("/v1/health/dismissals/{code}", Right::kMuteChecks,
+             [&c](const Request& r) { return set_dismissal(c, r, false); });
   router.get(
       "/v1/workloads", Right::kRead, [&c](const Request& r) { return list_workloads(c, r); },
       http::paged());

@@ -1,4 +1,4 @@
-// The verdict on the cluster: `health`, and `health explain`, `mute` and `unmute`.
+// The verdict on the cluster: `health`, and `health explain`, `mute`, `unmute` and `dismiss`.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,8 +8,10 @@
 #include "base/strings.h"
 #include "cli/command.h"
 #include "cli/session.h"
+#include "cli/table.h"
 #include "cli/text.h"
 #include "cli/views/health_view.h"
+#include "cli/views/warning_list.h"
 #include "cli/wrap.h"
 
 namespace clusterctl::cli {
@@ -26,7 +28,7 @@ class HealthShow final : public Command {
         "Without a command, prints the verdict and then each failing check with its cures, the\n"
         "worst first. It can serve as a monitoring plugin.\n\n"
         "Exit codes: 0 ok, 1 warning, 2 critical, 3 unknown. It is also unknown when the daemon\n"
-        "cannot be asked. The commands explain, mute and unmute have the usual exit codes.";
+        "cannot be asked. The commands below health have the usual exit codes.";
   }
 
   Result<int> run(Session& session) override {
@@ -156,6 +158,67 @@ class HealthUnmute final : public Command {
   std::string code_;
 };
 
+class HealthDismiss final : public Command {
+ public:
+  HealthDismiss() : Command("dismiss", "Hide a warning that you have read") {
+    details =
+        "The warning leaves status, the overview and later jobs; node inspect still lists it. It\n"
+        "returns if its text changes, or on another node. Without a code, this lists the\n"
+        "warnings with their codes. A failing check can only be muted.\n\n"
+        "Example:\n"
+        "  clusterctl health dismiss address_pools";
+  }
+  void options(Options& o) override {
+    o.argument("WARNING", code_, "code of a warning", false);
+    o.flag("--undo", undo_, "show the warning again");
+  }
+
+  Result<int> run(Session& session) override {
+    if (code_.empty()) return list(session);
+    const auto done = session.call(undo_ ? "DELETE" : "PUT",
+                                   "/v1/health/dismissals/" + client::escape(code_), nullptr);
+    if (!done) return fail(done.error());
+    if (session.structured()) {
+      session.data(*done);
+    } else if (session.names_only()) {
+      session.line(text(*done, "code"));
+    } else {
+      session.line(fmt::format("{} is {} on {}", text(*done, "code"),
+                               undo_ ? "shown again" : "dismissed",
+                               some_nodes(texts(field(*done, "nodes")))));
+    }
+    return kExitOk;
+  }
+
+ private:
+  static Result<int> list(Session& session) {
+    const auto nodes = session.get_all("/v1/nodes", {}, "nodes");
+    if (!nodes) return fail(nodes.error());
+    Json all = Json::array();
+    std::set<std::string> codes;
+    Table table({"CODE", "NODE", "DISMISSED", "MESSAGE"}, {.free_text = "MESSAGE"});
+    for (const Json& node : *nodes) {
+      for (const Json& warning : field(field(node, "status"), "warnings")) {
+        all.emplace_back(warning)["node"] = text(node, "name");
+        codes.insert(text(warning, "code"));
+        table.add({text(warning, "code"), text(node, "name"),
+                   field(warning, "dismissed") == true ? "yes" : "no", text(warning, "message")});
+      }
+    }
+    if (session.structured()) {
+      session.data(all);
+    } else if (session.names_only()) {
+      for (const std::string& code : codes) session.line(code);
+    } else {
+      session.terminal.out(session.rendered(table));
+    }
+    return kExitOk;
+  }
+
+  std::string code_;
+  bool undo_ = false;
+};
+
 }  // namespace
 
 Noun health_noun() {
@@ -167,6 +230,7 @@ Noun health_noun() {
   noun.commands.push_back(std::make_unique<HealthExplain>());
   noun.commands.push_back(std::make_unique<HealthMute>());
   noun.commands.push_back(std::make_unique<HealthUnmute>());
+  noun.commands.push_back(std::make_unique<HealthDismiss>());
   return noun;
 }
 

@@ -28,7 +28,8 @@ std::string warning_list(const Json& warnings) {
   constexpr int kColumns = 80;
   Lines out;
   for (const Json& warning : warnings) {
-    const std::string words = subject_of_warning(warning) + ": " + text(warning, "message");
+    const std::string words = subject_of_warning(warning) + ": " + text(warning, "message") +
+                              (field(warning, "dismissed") == true ? " (dismissed)" : "");
     append_lines(out, wrap_text("  ", words, {kColumns, 4}));
     append_lines(out, wrap_text("      hint: ", text(warning, "hint"), {kColumns, 8}));
   }

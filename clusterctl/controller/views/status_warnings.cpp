@@ -13,6 +13,7 @@ Json status_warnings(const fleet::Snapshot& fleet) {
   std::map<std::tuple<std::string, std::string, std::string>, size_t> positions;
   for (const fleet::Node* node : fleet.sorted()) {
     for (const fleet::Warning& w : node->status.warnings) {
+      if (w.dismissed) continue;
       // The condition already tells the operator to update the node.
       if (w.code == fleet::kDriftedWarning &&
           fleet::has_condition(node->status, fleet::condition::kDrifted))

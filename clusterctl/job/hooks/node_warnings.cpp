@@ -115,6 +115,7 @@ void add_node_warnings(Job& job, const fleet::Snapshot& fleet) {
     const auto node = fleet.nodes.find(outcome.node);
     if (node == fleet.nodes.end() || !examined.contains(outcome.node)) continue;
     for (const fleet::Warning& w : node->second.status.warnings) {
+      if (w.dismissed) continue;
       if (w.service + w.message == outcome.service + outcome.message) continue;  // It is the error.
       // This was found before the upgrade that installs them.
       if (!job.request.version.empty() && w.code == fleet::kServiceUpdatesWarning) continue;
