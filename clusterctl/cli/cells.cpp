@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 
@@ -62,7 +63,8 @@ TableCell state_cell(const std::string& state) {
 TableCell event_message_cell(const Json& event) {
   const std::string message = text(event, "message");
   // The message of this event is only the node's address.
-  return {message, text(event, "type") == "node.added" ? "added at " + message : message};
+  return {message,
+          text(event, "type") == "node.added" ? "added at " + message : plain_sentence(message)};
 }
 
 }  // namespace clusterctl::cli

@@ -12,6 +12,7 @@
 #include "cli/cells.h"
 #include "cli/session.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 #include "cli/wrap.h"
 
 namespace clusterctl::cli {
@@ -231,7 +232,7 @@ void print_error(Terminal& terminal, const Error& error, size_t requested_nodes,
   // The command and the next prompt take a line each.
   const int room = std::max(1, terminal.height() - 2);
   for (size_t most = std::min(page.size(), static_cast<size_t>(room));; --most) {
-    const std::string text = wrap_message(page.with_entries(most, color), width);
+    const std::string text = wrap_message(plain_sentence(page.with_entries(most, color)), width);
     if (most <= 1 || std::ranges::count(text, '\n') <= room) return terminal.err(text);
   }
 }

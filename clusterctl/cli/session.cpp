@@ -7,6 +7,7 @@
 #include "base/mask.h"
 #include "base/strings.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 #include "cli/wrap.h"
 #include "inventory/inventory.h"
 
@@ -130,7 +131,7 @@ void Session::line(std::string_view text) {
   terminal.out(wrap_message(text, width) + "\n");
 }
 void Session::note(std::string_view text) {
-  if (!quiet) terminal.err(std::string(text) + "\n");
+  if (!quiet) terminal.err(plain_sentence(std::string(text), terminal.error_width() > 0) + "\n");
 }
 void Session::next(std::string_view text) {
   if (!quiet && !structured() && format != Format::kName) line("next: " + std::string(text));

@@ -226,3 +226,15 @@ def test_an_adopted_label_that_is_removed_from_the_record_leaves_the_swarm(daemo
     run(daemon, "node", "label", "w1", "zone-")
     daemon.wait(daemon.submit("update", nodes=["w1"])["id"], "succeeded")
     assert daemon.double.variables("labels")["w1"]["clusterctl_scheduler_labels"] == {"wanted": {}, "given": {"zone": "a"}, "new": True}
+
+
+def test_accounts_that_use_docker_on_all_managers_are_offered_and_the_commands_work(daemon):
+    users = {"m1": ["ann", "ops", "a b"], "m2": ["ops", "a b"], "w1": []}
+    put_members(daemon, {name: member(name, f"198.51.100.{number}", described={"docker_users": users[name]}) for number, name in enumerate(users, 1)})
+    offer, = (work for work in look(daemon, "198.51.100.1")["later"] if work["code"] == "docker_users")
+    assert daemon.cli("cluster", "adopt", "198.51.100.1", "--yes").returncode == 0
+    assert daemon.get("/v1/docker-context").ok()["users"] == []
+    for command in offer["hint"].split("`")[1::2]:
+        done = daemon.cli(*command.split()[1:], *["--yes"] * ("update" in command))
+        assert done.returncode == 0, done
+    assert daemon.get("/v1/docker-context").ok()["users"] == ["ops"] and "docker_users" in daemon.node("m2")["status"]["applied"]["services"]

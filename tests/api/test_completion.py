@@ -51,7 +51,7 @@ def test_live_names(known):
             (["job", "ls", "--filter", "node=n"], ["node=n1", "node=n2"]),
             (["node", "ls", "--filter=group=service-m"], ["--filter=group=service-master"]),
             (["node", "inspect", "--", "n"], ["n1", "n2"]),
-            (["health", ""], ["explain", "mute", "unmute"]),
+            (["health", ""], ["explain", "mute", "unmute", "dismiss"]),
             (["health", "explain", "Disk"], ["DiskFull", "DiskLow"]),
             (["health", "unmute", ""], []),
             (["workload", "ps", "--node", "m"], ["m1"]),

@@ -127,7 +127,7 @@ def test_scripts_get_the_released_columns_values_and_order(site):
 
 
 def test_a_refusal_of_many_nodes_fits_one_screen(site):
-    for command, told in (("node commission worker[1-200] --yes", "worker[1-200] (200 nodes): each is Allocated"), ("node rm worker[1-20]", "worker[1-20]"),
+    for command, told in (("node commission worker[1-200] --yes", "worker[1-200] (200 nodes): each is Commissioned"), ("node rm worker[1-20]", "worker[1-20]"),
                           ("node label nobody[1-20] a=b", '"nobody[1-20]"'), ("node drain nobody[1-1000]", '"nobody[1-1000]"')):
         text = shown(site, command)
         assert told in text and text.count("hint:") == 1

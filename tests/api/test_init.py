@@ -152,3 +152,9 @@ def test_the_whole_session_on_the_double(stopped, machine):
         assert done.returncode == 0, (command, done.stderr)
     assert on(machine, stopped, "cluster", "leave").returncode == 0
     assert stopped.get("/v1/nodes").ok()["nodes"] == []
+
+
+def test_init_on_the_manager_of_a_swarm_names_the_adoption(daemon, tmp_path):
+    (tmp_path / "run/docker/swarm").mkdir(parents=True)
+    (tmp_path / "run/docker/swarm/control.sock").touch()
+    assert "clusterctl cluster adopt USER@MANAGER" in init(daemon, "--no-start", "--root", str(tmp_path)).stderr

@@ -12,7 +12,7 @@ from terminal import InTerminal
 from working import plan_of, said
 
 VENDOR = re.compile(r"(?i)\b(ucp|dtr|mke|msr)(\b|_)")
-JARGON = re.compile(r"\b(site|observe|takeback|Allocated|Unallocated)\b")
+JARGON = re.compile(r"\b(site|observe|takeback|Allocated|Unallocated|service-master|service-worker|can-run-user-containers)\b")
 # These take several nodes, and have no --all for the reason given.
 WITHOUT_ALL = {
     "node get": "it lists all nodes without names", "cluster backup": "it chooses the members by itself",
@@ -54,7 +54,9 @@ def test_the_life_of_a_plain_swarm_shows_no_word_of_a_vendor(stopped):
             (0, "node commission n15 --capabilities registry --plan"), (0, "global set registry_storage=nfs registry_nfs_url=nfs://192.0.2.8/images"),
             (0, "global get"), (0, "node commission n15 --capabilities registry"), (65, "node commission n16 --capabilities registry"),
             (64, "node update --service dokcer --plan"), (64, "service upgrade swarm --version 2 --plan"),
-            (0, "node ls"), (0, "node inspect --all"), (0, "cluster info"), (0, "node decommission --all --plan")]
+            (0, "node ls"), (0, "node inspect --all"), (0, "cluster info"), (0, "node decommission --all --plan"),
+            (65, "node rm n14"), (65, "node drain n16"), (0, "node promote n14 --plan"), (0, "node history n14"), (0, "events"), (0, "audit ls"),
+            (64, "inventory import none.csv -g a=masters"), (0, "node decommission n14 --yes"), (0, "node ls")]
     for code, line in life:
         terminal = InTerminal([str(BINARY), *line.split()], bare.full_env(), columns=200, lines=60)
         try:
@@ -62,6 +64,9 @@ def test_the_life_of_a_plain_swarm_shows_no_word_of_a_vendor(stopped):
         finally:
             terminal.close()
         assert not VENDOR.search(terminal.said) and not JARGON.search(terminal.said) and "CCTJ" not in terminal.said, (line, terminal.said)
+        assert line != init or "clusterctl cluster adopt" in terminal.said
+    assert re.search(r"n14 .*Decommissioned\S* +- +- ", terminal.said)
+    assert re.search(r"n14 .* Decommissioned +active +worker", stopped.cli("node", "ls").stdout)
     assert stopped.get("/v1/join-tokens").ok()["tokens"] == []
     assert re.search(r"n15 .* Allocated .* service-worker +dtr-controller", stopped.cli("node", "ls").stdout)
     assert stopped.get("/v1/globals").ok()["vars"]["dtr_storage"] == "nfs"

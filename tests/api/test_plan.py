@@ -25,7 +25,7 @@ PLANLESS = {"node ls", "node inspect", "node get", "node history", "job ls", "jo
             "inventory export", "inventory import", "service ls", "revision ls", "manager ls", "plan", "status", "events", "ui", "version", "bug-report", "completion", "serve", "cluster init", "cluster join", "cluster leave", "cluster token",
             "backup", "restore", "config get", "config set", "context ls", "context set", "context rm", "context use",
             "bmc add", "bmc ls", "bmc update", "bmc rm", "bmc machines", "audit ls", "audit verify",
-            "node disk", "workload ls", "workload ps", "health explain", "health mute", "health unmute",
+            "node disk", "workload ls", "workload ps", "health explain", "health mute", "health unmute", "health dismiss",
             *("controller " + verb for verb in ("ls", "enable", "token", "join", "step-down", "rm", "disable"))}
 
 

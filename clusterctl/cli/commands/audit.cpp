@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/session.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -28,11 +29,12 @@ Table audit_table(const Json& records) {
     std::vector<std::string> nodes;
     for (const Json& name : field(r, "nodes")) nodes.push_back(clean(plain_text(name)));
     const std::string reason = text(r, "reason"), time = short_time(field(r, "time"));
+    const std::string what = text(r, "what"), why = reason.empty() ? "" : "; reason: " + reason;
     table.add_cells({text(r, "number"), TableCell(text(r, "time"), time.substr(0, 16)),
                      audit_caller(r), text(r, "from"), text(r, "act"),
                      TableCell(join(nodes, ","), ranges_up_to(nodes, 40)),
                      state_cell(text(r, "outcome")), job_id_cell(text(r, "job")),
-                     text(r, "what") + (reason.empty() ? "" : "; reason: " + reason)});
+                     TableCell(what + why, plain_sentence(what) + why)});
   }
   return table;
 }

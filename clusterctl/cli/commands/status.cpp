@@ -27,7 +27,9 @@ Json for_terminal(Json status) {
   for (const char* list : {"running_jobs", "failed_jobs"}) {
     if (!field(status, list).is_array()) continue;
     for (Json& job : status[list]) {
-      if (job.is_object()) job["id"] = short_ulid(text(job, "id"));
+      if (!job.is_object()) continue;
+      job["id"] = short_ulid(text(job, "id"));
+      job["title"] = plain_sentence(text(job, "title"));
     }
   }
   return status;

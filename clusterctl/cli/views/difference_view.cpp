@@ -8,6 +8,7 @@
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
+#include "base/plain_names.h"
 #include "base/strings.h"
 #include "cli/text.h"
 #include "cli/views/loss_view.h"
@@ -32,6 +33,15 @@ std::string value_text(const Json& value, bool whole) {
                                 ? clean(value.get_ref<const std::string&>())
                                 : clean(dump_json(value));
   return whole ? shown : fit(shown, kMaxValue);
+}
+
+// Gives the host groups of a change their plain names.
+Json in_plain_names(Json change) {
+  if (text(change, "field") != "host_group") return change;
+  for (const char* side : {"from", "to"}) {
+    if (change[side].is_string()) change[side] = plain_name(NameOf::kHostGroup, text(change, side));
+  }
+  return change;
 }
 
 std::string change_text(const Json& change, bool added, bool whole) {
@@ -65,7 +75,8 @@ std::string likeness_of(const Json& node, bool verbose) {
 }
 
 // Removals come first, and the others in the natural order of their names.
-std::vector<AlikeNodes> group_alike_nodes(const Json& nodes, bool verbose) {
+std::vector<AlikeNodes> group_alike_nodes(const Json& nodes, const Viewport& viewport) {
+  const bool verbose = viewport.verbose, plain = viewport.terminal && !verbose;
   std::vector<std::pair<std::string, const Json*>> sorted;
   for (const Json& node : nodes) sorted.emplace_back(text(node, "name"), &node);
   std::ranges::sort(sorted,
@@ -84,7 +95,8 @@ std::vector<AlikeNodes> group_alike_nodes(const Json& nodes, bool verbose) {
       auto& list = group.fields[text(change, "field")];
       const std::string key = text(change, "field") + "\n" + change_text(change, added, true);
       const size_t value = values.try_emplace({at, key}, list.size()).first->second;
-      if (value == list.size()) list.push_back({change_text(change, added, verbose), {}});
+      if (value == list.size())
+        list.push_back({change_text(plain ? in_plain_names(change) : change, added, verbose), {}});
       list[value].nodes.push_back(name);
     }
   }
@@ -131,7 +143,7 @@ Lines alike_nodes_lines(const AlikeNodes& group, const Viewport& viewport, const
 
 void add_node_differences(FittedText& out, const Json& nodes) {
   if (!nodes.empty()) out.add_lines({"nodes:"});
-  for (const AlikeNodes& group : group_alike_nodes(nodes, out.viewport().verbose)) {
+  for (const AlikeNodes& group : group_alike_nodes(nodes, out.viewport())) {
     const auto entry = [&](const Brevity& brevity) {
       return alike_nodes_lines(group, out.viewport(), brevity);
     };

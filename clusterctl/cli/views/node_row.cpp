@@ -93,7 +93,11 @@ TableCell capabilities_cell(const Json& node) {
   const Json& applied = status(node, "applied");
   const auto has = texts(field(applied, "capabilities")), wants = texts(spec(node, "capabilities"));
   if (contains(texts(field(applied, "services")), "ucp")) return shown(has, wants);
-  return {shown(has, wants), shown(capabilities_to_show(has), capabilities_to_show(wants))};
+  // A manager that also runs containers is unusual, and so is any change.
+  const bool usual =
+      text(node, "role") == "worker" && (has.empty() || wants.empty() || list(has) == list(wants));
+  const auto plain = usual ? extra_capabilities : capabilities_to_show;
+  return {shown(has, wants), shown(plain(has), plain(wants))};
 }
 
 std::string shown_availability(const Json& node) {
@@ -167,10 +171,16 @@ TableCell health_cell(const Json& node, Time now, const FleetHealth& health,
   return {shown_health(node, now, health, missed), brief, tone};
 }
 
+TableCell unless_it_has_left(const Json& node, TableCell cell) {
+  if (text(status(node, "lifecycle")) != "Decommissioned") return cell;
+  return {std::move(cell.exact), ""};
+}
+
 TableCell availability_cell(const Json& node) {
   const std::string shown = shown_availability(node);
-  return {shown, shown,
-          shown == "active" || shown.empty() ? StateTone::kPlain : StateTone::kWarning};
+  return unless_it_has_left(
+      node,
+      {shown, shown, shown == "active" || shown.empty() ? StateTone::kPlain : StateTone::kWarning});
 }
 
 std::string shown_role(const Json& node, const std::string& leader) {

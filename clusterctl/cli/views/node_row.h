@@ -32,6 +32,8 @@ std::string shown_health(const Json& node, Time now, const FleetHealth& health,
 // Returns the health with its tone. A terminal gets rounded ages.
 TableCell health_cell(const Json& node, Time now, const FleetHealth& health,
                       const UnreachableMembers& missed = {});
+// Empties the cell for a terminal if the node is decommissioned.
+TableCell unless_it_has_left(const Json& node, TableCell cell);
 // Returns the availability, in the tone of a warning unless the node is and stays active.
 TableCell availability_cell(const Json& node);
 // Returns "manager", "manager (leader)" or "worker".

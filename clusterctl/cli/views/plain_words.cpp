@@ -1,5 +1,7 @@
 #include "cli/views/plain_words.h"
 
+#include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include "base/plain_names.h"
@@ -18,7 +20,39 @@ constexpr std::pair<std::string_view, std::string_view> kPlainStages[] = {
     {"forget", "remove member"},
 };
 
+// A stored name means a state or a host group where it follows one of these.
+constexpr std::string_view kLeadsOfStoredNames[] = {
+    "is ",      " as ",    " to ",           "→ ",    "group ",   "group: ",
+    "groups (", "one of ", "Provisioning, ", "mean ", "manager, "};
+
+bool stands_for_stored_name(std::string_view before, std::string_view after) {
+  const bool goes_on = !after.empty() && (std::isalnum(static_cast<unsigned char>(after[0])) != 0 ||
+                                          after.find_first_of("-_.") == 0);
+  if (goes_on || std::ranges::count(before, '"') % 2 != 0) return false;
+  const bool counted = before.size() > 1 && before.ends_with(' ') &&
+                       before.find(" nodes (") != std::string_view::npos;
+  const bool mapped = before.ends_with('=') && before.find(" -g ") != std::string_view::npos;
+  return counted || mapped || (before.empty() && after.starts_with(" →")) ||
+         std::ranges::any_of(kLeadsOfStoredNames,
+                             [&](std::string_view lead) { return before.ends_with(lead); });
+}
+
 }  // namespace
+
+std::string plain_sentence(std::string sentence, bool for_terminal) {
+  if (!for_terminal) return sentence;
+  for (const std::string_view stored :
+       {"Allocated", "Unallocated", "service-master", "service-worker"}) {
+    const std::string plain = plain_name(NameOf::kHostGroup, plain_lifecycle(stored));
+    for (size_t at = sentence.find(stored); at != std::string::npos;
+         at = sentence.find(stored, at + 1)) {
+      const std::string_view all = sentence;
+      if (stands_for_stored_name(all.substr(0, at), all.substr(at + stored.size())))
+        sentence.replace(at, stored.size(), plain);
+    }
+  }
+  return sentence;
+}
 
 std::string plain_lifecycle(std::string_view lifecycle) {
   if (lifecycle == "Allocated") return "Commissioned";

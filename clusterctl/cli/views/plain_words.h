@@ -15,6 +15,10 @@ std::string plain_lifecycle(std::string_view lifecycle);
 std::string plain_stage(std::string_view stage);
 TableCell lifecycle_cell(const std::string& lifecycle);
 
+// Returns a title or a message with the plain names of states and host groups, if it is for a
+// terminal. Quoted text stays as it is.
+std::string plain_sentence(std::string sentence, bool for_terminal = true);
+
 // Returns the plain names, without the capability that means nothing in a plain swarm.
 std::vector<std::string> capabilities_to_show(std::vector<std::string> stored);
 // Also leaves out those that every worker has.

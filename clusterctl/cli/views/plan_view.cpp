@@ -180,7 +180,9 @@ std::vector<std::string> plan_nodes(const Json& plan) {
 }
 
 void add_plan(FittedText& out, const std::string& lead, const Json& plan, bool asks) {
-  out.add_lines(out.viewport().paragraph(lead, text(plan, "title")));
+  out.add_lines(out.viewport().paragraph(
+      lead,
+      plain_sentence(text(plan, "title"), out.viewport().terminal && !out.viewport().verbose)));
   if (out.viewport().verbose) {
     add_every_stage(out, plan);
   } else {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/name_lists.h"
+#include "base/names.h"
 #include "base/ssh_key.h"
 #include "base/strings.h"
 #include "fleet/vars.h"
@@ -70,6 +71,37 @@ void advise_on_missing_services(const catalog::Catalog& catalog, Adoption& adopt
   }
 }
 
+// Any update of one or two managers asks for that consent.
+std::string_view consent_for_update(const Adoption& adoption) {
+  const auto managers =
+      std::ranges::count(adoption.members, fleet::Role::kManager,
+                         [](const MemberOutcome& one) { return one.member->role; });
+  return managers < 3 ? " --allow-outage" : "";
+}
+
+// The variable makes these accounts as mighty as root on every node, so it is only offered.
+void advise_on_docker_users(Adoption& adoption) {
+  if (adoption.after.globals.contains("docker_users")) return;
+  std::optional<std::vector<std::string>> common;
+  for (const MemberOutcome* outcome : adoption.newcomers()) {
+    if (outcome->member->role != fleet::Role::kManager) continue;
+    const std::vector<std::string>& here = outcome->machine->report->docker_users;
+    if (!common) common = here;
+    std::erase_if(*common,
+                  [&](const std::string& user) { return !is_user(user) || !contains(here, user); });
+  }
+  if (!common || common->empty()) return;
+  adoption.later.push_back(
+      {"docker_users",
+       fmt::format("{} may use Docker on these managers; docker_users allows that on all nodes, "
+                   "also on new ones, and `docker-context` reads it",
+                   brief_names(*common)),
+       fmt::format("`clusterctl global set docker_users={}`, then `clusterctl node update "
+                   "--service docker_users{}`",
+                   join(*common, ","), consent_for_update(adoption)),
+       ""});
+}
+
 // The machines' remarks about this become one piece of later work.
 void advise_on_unattended_upgrades(const catalog::Catalog& catalog, Adoption& adoption) {
   const auto is_about_it = [](const Problem& remark) {
@@ -85,16 +117,12 @@ void advise_on_unattended_upgrades(const catalog::Catalog& catalog, Adoption& ad
       names.push_back(node.name);
   }
   if (names.empty()) return;
-  // Any update of one or two managers asks for that consent.
-  const auto managers =
-      std::ranges::count(adoption.members, fleet::Role::kManager,
-                         [](const MemberOutcome& one) { return one.member->role; });
   adoption.later.push_back(
       {"unattended_upgrades",
        "nothing keeps unattended upgrades from restarting Docker or containerd on " +
            brief_names(names),
        fmt::format("`clusterctl node update {} --service base{}`, which restarts nothing",
-                   names_for_shell(names), managers < 3 ? " --allow-outage" : ""),
+                   names_for_shell(names), consent_for_update(adoption)),
        ""});
 }
 
@@ -161,6 +189,7 @@ void advise_on_adoption(const fleet::Snapshot& before, const catalog::Catalog& c
     }
   }
   advise_on_unattended_upgrades(catalog, adoption);
+  advise_on_docker_users(adoption);
   advise_on_etcd(adoption);
   advise_on_address(before, adoption);
   advise_on_missing_services(catalog, adoption);
@@ -180,7 +209,7 @@ Json adoption_json(const fleet::Snapshot& before, const Adoption& adoption) {
   }
   return {{"members", std::move(members)},
           {"globals", std::move(globals)},
-          {"cluster_name", adoption.after.cluster.name},
+          {"cluster_name", adoption.after.cluster.shown_name()},
           {"etcd", adoption.etcd},
           {"vip", adoption.vip},
           {"needs", std::move(needs)},

@@ -111,6 +111,7 @@ MachineReport read_machine_report(const Json& fact) {
   out.versions = reported_map(fact, "versions");
   out.found = reported_texts(fact, "found");
   out.capabilities = reported_texts(fact, "capabilities");
+  out.docker_users = reported_texts(fact, "docker_users");
   out.vars = reported_object(fact, "vars");
   out.cluster_vars = reported_object(fact, "cluster_vars");
   out.etcd = reported_object(fact, "etcd");

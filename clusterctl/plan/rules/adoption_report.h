@@ -30,6 +30,7 @@ struct MachineReport {
   std::vector<SwarmMember> members;
   std::map<std::string, std::string> versions;
   std::vector<std::string> found, capabilities;
+  std::vector<std::string> docker_users;  // the members of its group docker
   Json vars = Json::object(), cluster_vars = Json::object();
   Json etcd = Json::object(), vip = Json::object(), note = Json::object();  // empty: none
   std::vector<Problem> needs;  // The code of each is the name of a variable.

@@ -18,6 +18,7 @@ options:
 author: [clusterctl]
 """
 
+import grp
 import os
 import re
 
@@ -39,6 +40,7 @@ from ansible.module_utils.docker_found import FOUND, SERVICE, program_stamp, rea
 from ansible.module_utils.docker_in_effect import settings_findings
 from ansible.module_utils.docker_service import Service
 from ansible.module_utils.docker_settings import DEFAULT_LOG_OPTIONS, Settings
+from ansible.module_utils.docker_site_networks import pool_remarks
 
 PATHS = {"type": "list", "elements": "path", "default": []}
 ARGUMENTS = {
@@ -104,6 +106,13 @@ def describe_surroundings(module: Any, told: Description) -> None:
         told.remark("restart_due", "the engine's program was replaced after its start, so the next restart runs another one")
 
 
+def docker_users() -> List[str]:
+    try:
+        return sorted(set(grp.getgrnam("docker").gr_mem) - {"root"})
+    except KeyError:
+        return []
+
+
 def describe(module: Any) -> Dict[str, Any]:
     told, service, info = Description("docker"), Service(module), engine_info()
     present = service.present()
@@ -119,6 +128,9 @@ def describe(module: Any) -> Dict[str, Any]:
         describe_packages(module, told, info.get("ServerVersion", ""))
         describe_settings(service, told, present)
         describe_surroundings(module, told)
+        told.fields["docker_users"] = docker_users()
+        for remark in pool_remarks(info):
+            told.remark(**remark)
         for finding in settings_findings(info, present, told.vars["docker_data_root"]):
             if finding.get("broken"):
                 told.problem(finding["code"], finding["message"] + ", but its settings name another folder", "correct data-root in " + service.path)

@@ -138,7 +138,7 @@ TEST(Refusals, TellAProblemOfManyNodesOnce) {
   const Problem busy{"busy", "w{} is Allocated",
                      "`clusterctl node check w{0}`, or `clusterctl node decommission w{0}`", "w{}"};
   EXPECT_EQ(refusal_of_workers(busy, 1000, true), R"(error: nothing is changed: 1000 problems
-  w[1-1000] (1000 nodes): each is Allocated [busy]
+  w[1-1000] (1000 nodes): each is Commissioned [busy]
       hint: `clusterctl node check 'w[1-1000]'`, or
             `clusterctl node decommission NAME`
 1000 nodes refused

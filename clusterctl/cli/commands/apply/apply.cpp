@@ -11,6 +11,7 @@
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/difference_view.h"
+#include "cli/views/plain_words.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -319,7 +320,10 @@ class Apply final : public FleetPlan {
     }
     for (const Json& job : field(answer, "jobs")) {
       const std::string id = text(job, "id");
-      session.line(session.names_only() ? id : fmt::format("job {}: {}", id, text(job, "title")));
+      session.line(session.names_only()
+                       ? id
+                       : fmt::format("job {}: {}", id,
+                                     plain_sentence(text(job, "title"), session.view_width() > 0)));
     }
     if (field(answer, "jobs").empty() && !session.names_only()) session.line("done");
     return kExitOk;

@@ -127,6 +127,7 @@ class ClusterAdopt final : public Command {
     Json rows;
     FirstContact wish = wish_;
     wish.known = known;
+    wish.adopts = true;
     wish.rows = &rows;
     wish.passwords = &passwords_;
     for (const std::string& address : addresses) {

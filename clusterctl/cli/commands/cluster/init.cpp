@@ -8,6 +8,7 @@
 #include "base/ssh_key.h"
 #include "base/strings.h"
 #include "cli/commands/cluster/commands.h"
+#include "cli/commands/cluster/first_step.h"
 #include "cli/commands/cluster/own_node.h"
 #include "cli/commands/join_token.h"
 #include "cli/controller_url.h"
@@ -26,7 +27,6 @@ namespace {
 constexpr std::chrono::milliseconds kReadyWait{60000}, kReadyPoll{200};
 constexpr std::string_view kDefaultListen = "0.0.0.0:9007";
 constexpr const char* kManagementUserName = "clusterctl";
-constexpr const char* kDiscoverCommand = "clusterctl discover USER@ADDRESS... --host-group manager";
 
 class ClusterInit final : public Command {
  public:
@@ -35,7 +35,8 @@ class ClusterInit final : public Command {
     details =
         "Run this as root. It creates the configuration, SSH key, state directory and systemd\n"
         "unit, starts the daemon, waits until it is ready, and prints the next step. Existing\n"
-        "files are kept, so it is safe to run again.\n\n"
+        "files are kept, so it is safe to run again. If you have a swarm already, go on with\n"
+        "clusterctl cluster adopt.\n\n"
         "With --accept-policy, -q or -o json it also prints a command by which one machine can\n"
         "join, as clusterctl cluster token create --join does. In a new cluster, machines that\n"
         "join wait for clusterctl node accept unless you pass --accept-policy always.\n\n"
@@ -369,17 +370,8 @@ class ClusterInit final : public Command {
       session.line(acceptance(text(out, "accept_policy")));
     }
     if (!vip_.empty()) session.line("the managers will share the address " + vip_);
-    if (!node_.empty()) session.line(fmt::format("to add machines by SSH: {}", kDiscoverCommand));
-    session.next(next());
+    print_step_after_init(session, root_, node_, record_);
     return kExitOk;
-  }
-
-  std::string next() const {
-    if (node_.empty()) return kDiscoverCommand;
-    if (text(field(record_, "status"), "lifecycle") == "Allocated") return "clusterctl status";
-    const std::string group = text(field(record_, "spec"), "host_group");
-    return fmt::format("clusterctl node commission {} --host-group={} --controller-host", node_,
-                       group.empty() ? "manager" : plain_name(NameOf::kHostGroup, group));
   }
 
   std::string listen_, policy_, cluster_, vip_, node_, addr_, group_, availability_,

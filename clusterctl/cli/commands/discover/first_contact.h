@@ -20,6 +20,7 @@ struct FirstContact {
   std::string controller_user;    // empty: that of the machine's node, or else "clusterctl"
   std::string fingerprints;       // a file of the keys that count as confirmed, or empty
   bool yes = false, plan = false, known = false, password_stdin = false;
+  bool adopts = false;  // The machines run a swarm already, so no commission follows.
   std::chrono::seconds connect_timeout{5};
   // For `node add`, these are the name of its one node and a patch of that node's spec.
   std::string name;

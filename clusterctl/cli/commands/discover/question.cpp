@@ -28,7 +28,7 @@ std::string offered_lines(size_t place, const Prospect& p, size_t login_width,
   if (p.is_this_machine) {
     notes.emplace_back(::geteuid() == 0 ? "This is the machine you are on, so it needs no login."
                                         : "This is the machine you are on.");
-    if (!p.node || !is_commissioned(*p.node))
+    if (!wish.adopts && (!p.node || !is_commissioned(*p.node)))
       notes.emplace_back("A commission will install Docker here too.");
   }
   if (!wish.fingerprints.empty() && !p.is_listed)

@@ -16,6 +16,7 @@
 #include "cli/text.h"
 #include "cli/views/job_view.h"
 #include "cli/views/loss_view.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/plan_view.h"
 
 namespace clusterctl::cli {
@@ -198,7 +199,7 @@ class Continue : public Command {
 
   bool confirm(Session& session, const Json& plan, const std::string& question) {
     told_ = field(plan, "warnings");
-    if (confirm_plan(session, plan, question)) return true;
+    if (confirm_plan(session, plan, plain_sentence(question))) return true;
     session.note("nothing was done");
     return false;
   }
@@ -207,7 +208,7 @@ class Continue : public Command {
     const std::string id = text(job, "id");
     show_job_warnings(session, job, told_);
     if (!detach_) return attach(session, id, true);
-    return say(session, job, text(job, "title"));
+    return say(session, job, plain_sentence(text(job, "title"), session.view_width() > 0));
   }
 
   std::string id_, timeout_, silence_, deadline_, budget_;

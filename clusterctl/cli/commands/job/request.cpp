@@ -9,6 +9,7 @@
 #include "cli/commands/job/attach.h"
 #include "cli/commands/job/output.h"
 #include "cli/text.h"
+#include "cli/views/plain_words.h"
 #include "cli/views/plan_view.h"
 
 namespace clusterctl::cli {
@@ -115,7 +116,10 @@ Result<int> start_job(Session& session, const Json& body, bool detach, const Jso
   if (session.structured()) {
     session.data(*job);
   } else {
-    session.line(session.names_only() ? id : fmt::format("job {}: {}", id, text(*job, "title")));
+    session.line(session.names_only()
+                     ? id
+                     : fmt::format("job {}: {}", id,
+                                   plain_sentence(text(*job, "title"), session.view_width() > 0)));
     session.next(fmt::format("clusterctl job wait {}", id));
   }
   return kExitOk;

@@ -91,7 +91,7 @@ std::string requested_text(const Json& r, bool plain) {
   if (const std::string group = text(r, "host_group"); !group.empty())
     out.push_back("group " + (plain ? plain_name(NameOf::kHostGroup, group) : group));
   const auto stored = texts(field(r, "capabilities"));
-  if (const auto names = plain ? capabilities_to_show(stored) : stored; !names.empty())
+  if (const auto names = plain ? extra_capabilities(stored) : stored; !names.empty())
     out.push_back("capabilities " + join(names, " "));
   if (const std::string labels = map_text(field(r, "labels")); !labels.empty())
     out.push_back("labels " + labels);
@@ -243,7 +243,8 @@ std::string details_of(const Json& node, const NodePageStyle& style, const Fleet
          row("Last seen", style.time(field(status, "last_seen"))) +
          row("Acceptance", state_cell(text(spec, "acceptance"))) +
          row("Allocation", text(spec, "allocation")) + row("Group", group_cell(node)) +
-         row("Role", text(node, "role")) + row("Capabilities", capabilities_cell(node)) +
+         row("Role", unless_it_has_left(node, text(node, "role"))) +
+         row("Capabilities", capabilities_cell(node)) +
          row("Availability", availability_cell(node)) +
          row("Health", health_cell(node, style.now, health)) + looked +
          row("Certificates", certificates_text(field(status, "services"))) +

@@ -56,7 +56,7 @@ class NodeLs final : public Command {
         "  ROLE          manager or worker, from group and capabilities; leader is the\n"
         "                manager that leads\n"
         "  GROUP         host group\n"
-        "  CAPABILITIES  what the node may run\n"
+        "  CAPABILITIES  what the node may run; a terminal omits the usual ones\n"
         "  HEALTH        healthy or what is wrong, and the age of that report; unknown if the\n"
         "                report is too old to tell\n\n"
         "Example:\n"
@@ -83,6 +83,8 @@ class NodeLs final : public Command {
     filters->note_misses(session, "node", selector_);
     if (none_at_all_) {
       session.next("clusterctl node add NAME --addr ADDRESS, or clusterctl inventory import FILE");
+      if (session.view_width() > 0 && !session.structured())
+        session.note("or, to take over a running swarm: clusterctl cluster adopt USER@MANAGER");
     }
     return kExitOk;
   }
@@ -127,15 +129,16 @@ class NodeLs final : public Command {
     for (const Json& node : nodes) {
       const Json& status = field(node, "status");
       const std::string role = shown_role(node, leader);
-      std::vector<TableCell> row{text(node, "id"),
-                                 text(node, "name"),
-                                 text(field(node, "spec"), "addr"),
-                                 lifecycle_cell(text(status, "lifecycle")),
-                                 availability_cell(node),
-                                 TableCell(role, role.ends_with("(leader)") ? "leader" : role),
-                                 group_cell(node),
-                                 capabilities_cell(node),
-                                 health_cell(node, now, health, missed)};
+      std::vector<TableCell> row{
+          text(node, "id"),
+          text(node, "name"),
+          text(field(node, "spec"), "addr"),
+          lifecycle_cell(text(status, "lifecycle")),
+          availability_cell(node),
+          unless_it_has_left(node, {role, role.ends_with("(leader)") ? "leader" : role}),
+          group_cell(node),
+          capabilities_cell(node),
+          health_cell(node, now, health, missed)};
       if (wide) {
         row.push_back(state_cell(text(status, "presence")));
         row.emplace_back(text(field(field(status, "services"), "docker"), "version"));
