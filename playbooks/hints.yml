@@ -1,5 +1,5 @@
 # Known causes of failures and what to do about them. The daemon reads this file at startup and uses a built-in copy if it is missing.
-# Add your site's own causes; see "Known causes" in docs/troubleshooting.md.
+# Your site's own causes belong in /etc/clusterctl/site/hints.yml; see "Known causes" in docs/troubleshooting.md.
 #
 # The first matching entry wins, so specific entries come before general ones.
 #   code         stable identifier of the cause, shown in the job
@@ -18,6 +18,9 @@ causes:
   - code: not_attempted
     text: "not attempted: first manager"
     hint: fix the cause on the first manager, then repeat the command
+  - code: work_unfinished
+    text: "clusterctl has unfinished work in the swarm"
+    hint: "activate drained nodes, repeat a move that broke off, and run `clusterctl workload rebalance`; --force leaves the swarm as it is"
   # These quote the error of another node, which must not pass for that of the target.
   - code: move_refused
     text: ["cannot be moved"]

@@ -55,6 +55,10 @@
       ansible.builtin.include_tasks: tasks/prune.yml
       when: clusterctl_pruned is defined
 
+    - name: Preview a release
+      ansible.builtin.include_tasks: tasks/check_release.yml
+      when: inventory_hostname in clusterctl_release.nodes | default([])
+
     - name: Preview a shutdown
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"

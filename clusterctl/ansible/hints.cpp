@@ -206,6 +206,10 @@ Result<Hints> Hints::parse(std::string_view text, std::string_view file_name) {
   return out;
 }
 
+void Hints::append(const Hints& more) {
+  entries_.insert(entries_.end(), more.entries_.begin(), more.entries_.end());
+}
+
 Result<Hints> Hints::read(const fs::path& file) {
   const auto text = read_file(file, 1 << 20);
   if (!text) return fail(text.error());

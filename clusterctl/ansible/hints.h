@@ -37,6 +37,8 @@ class Hints {
   static Result<Hints> read(const fs::path& file);
   // Returns the table that was compiled into the program.
   static Result<Hints> built_in();
+  // Adds these entries behind its own.
+  void append(const Hints& more);
 
   // Uses the first entry that matches. Its hint is filled in with `node` (where the task failed),
   // `service` and `target` (the node that the task was for; `node` if empty).

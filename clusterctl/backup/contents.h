@@ -15,6 +15,7 @@ inline constexpr int kFormat = 1;
 inline constexpr const char* kManifest = "clusterctl-backup.json";  // the first member
 inline constexpr const char* kConfigMember = "clusterctl.yml";
 inline constexpr const char* kSealingMember = "keys/sealing-key";
+inline constexpr const char* kSiteMember = "site";  // a folder
 inline constexpr const char* kStoreFile = "clusterctl.db";
 
 // These entries of the state directory are saved whole, below "state/".

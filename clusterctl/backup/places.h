@@ -12,6 +12,12 @@ inline constexpr const char* kGuardedDir = "/var/backups/clusterctl";
 
 using store::sealing_file_beside;
 
+// The site's own steps and hints lie beside the configuration. Without one, the path is empty.
+inline fs::path site_dir_beside(const fs::path& config) {
+  std::error_code ec;
+  return config.empty() ? fs::path() : fs::absolute(config, ec).parent_path() / "site";
+}
+
 inline fs::path cluster_backups_dir(const fs::path& state_dir) {
   return state_dir / "cluster-backups";
 }

@@ -112,6 +112,7 @@ class Restorer {
     if (done) done = check_records();
     if (done) done = fetch_cluster_archives();
     if (done) done = place_state();
+    if (done) done = place_site_files();
     // The configuration comes last, because the service cannot start without it.
     if (done) done = place_config();
     if (done) done = merge_sealing_keys();
@@ -227,6 +228,28 @@ class Restorer {
         return ok;
     }
     return {};
+  }
+
+  // Files that the machine still has stay, because they may be newer. An archive holds no modes.
+  Status place_site_files() {
+    const fs::path saved = scratch_ / kSiteMember, site = site_dir_beside(to_.config);
+    std::error_code ec;
+    if (!fs::exists(saved, ec) || fs::exists(site, ec)) return {};
+    Status done = created_.folder(site.parent_path(), 0755);
+    if (done) done = created_.folder(site, 0700);
+    for (fs::recursive_directory_iterator it(saved, ec), end; done && !ec && it != end;
+         it.increment(ec)) {
+      const fs::path path = site / path_below(saved, it->path());
+      if (it->is_directory(ec)) {
+        done = created_.folder(path, 0700);
+        continue;
+      }
+      const auto content = read_file(it->path(), kMaxMemberBytes);
+      if (!content) return fail(content.error());
+      done = created_.file(path, *content, content->starts_with("#!") ? 0700 : 0600);
+    }
+    errno = ec.value();
+    return ec ? fail(errno_error("list", saved)) : done;
   }
 
   Status place_config() {

@@ -202,6 +202,9 @@ Status write_members(ArchiveWriter& out, const SaveRequest& request, const SaveS
     manifest["cluster_archives"] = cluster_archives_json(request.cluster_archives);
   Status done = out.add(kManifest, dump_json(manifest, 2) + "\n");
   if (done) done = out.add(kConfigMember, source.config_text);
+  std::error_code ec;
+  if (const fs::path site = site_dir_beside(request.config); done && fs::is_directory(site, ec))
+    done = add_tree(out, kSiteMember, site);
   if (done) {
     done = add_state_and_keys(out, request, source.config, source.state_dir,
                               request.work_dir.empty() ? work_dir : request.work_dir);

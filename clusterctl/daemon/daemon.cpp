@@ -60,8 +60,11 @@ Status Daemon::run(const std::stop_token& stop) {
     }
     if (!alive) return alive;
     if (group_ && instant() >= next_digest_) {
-      const std::string digest = playbooks_digest(setup_.config);
-      group_->edit_report([&](lead::Report& report) { report.playbooks = digest; });
+      const std::string digest = playbooks_digest(setup_.config), site = site_digest(setup_.config);
+      group_->edit_report([&](lead::Report& report) {
+        report.playbooks = digest;
+        report.site = site;
+      });
       next_digest_ = instant() + kBetweenDigests;
     }
   }

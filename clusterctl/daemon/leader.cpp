@@ -35,11 +35,28 @@ std::function<double()> make_random_source() {
   };
 }
 
-// Prefers hints.yml beside the playbooks, which the operator may extend, to the built-in hints.
+// Prefers hints.yml beside the playbooks to the built-in hints. The site's own come before either.
 Result<ansible::Hints> read_hints(const DaemonConfig& config) {
   const fs::path file = config.playbooks / "hints.yml";
   std::error_code ec;
-  return fs::exists(file, ec) ? ansible::Hints::read(file) : ansible::Hints::built_in();
+  auto usual = fs::exists(file, ec) ? ansible::Hints::read(file) : ansible::Hints::built_in();
+  const fs::path site = backup::site_dir_beside(config.file);
+  if (!usual || site.empty() || !fs::exists(site / "hints.yml", ec)) return usual;
+  auto own = ansible::Hints::read(site / "hints.yml");
+  // A mistake here must not keep the daemon from starting after its machine's reboot.
+  if (!own) {
+    log::warn("the site's hints are ignored: {}", own.error().line());
+    return usual;
+  }
+  own->append(*usual);
+  return own;
+}
+
+// A broken link or an unreadable folder counts too, so that the steps fail and are not skipped.
+bool has_steps_in(const fs::path& site, std::string_view stage) {
+  std::error_code ec;
+  return !site.empty() && fs::symlink_status(site / (std::string(stage) + ".yml"), ec).type() !=
+                              fs::file_type::not_found;
 }
 
 // A controller that has joined again under a former name has no files, so the member's id counts.
@@ -200,6 +217,8 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.max_parallel_runs = config_.max_parallel_runs;
   out.keep_jobs = static_cast<size_t>(config_.keep_jobs);
   out.keep_audit = std::chrono::days(config_.audit_keep_days);
+  out.site_dir = backup::site_dir_beside(config_.file);
+  out.own_host.has_site_steps = std::bind_front(has_steps_in, out.site_dir);
   out.own_host.machine_id = this_machine_id();
   for (const std::string& name : this_host_names())
     out.own_host.addresses.insert(canonical_addr(name));

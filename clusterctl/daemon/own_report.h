@@ -16,6 +16,8 @@ lead::MemberAddress default_contact(const DaemonConfig& config);
 std::string api_url(const DaemonConfig& config, const lead::MemberAddress& contact, int port);
 // It reads all playbooks and roles.
 std::string playbooks_digest(const DaemonConfig& config);
+// It reads the site's own files, except hidden ones such as .git.
+std::string site_digest(const DaemonConfig& config);
 lead::Report first_report(const DaemonConfig& config, const lead::MemberAddress& contact);
 
 lead::Folders copied_folders(const DaemonConfig& config);

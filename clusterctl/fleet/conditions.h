@@ -23,6 +23,7 @@ inline constexpr std::string_view kLeaveRequested = "LeaveRequested";
 inline constexpr std::string_view kMaintenanceOverdue = "MaintenanceOverdue";
 inline constexpr std::string_view kNeedsVerification = "NeedsVerification";
 inline constexpr std::string_view kNotCleaned = "NotCleaned";
+inline constexpr std::string_view kNotReturned = "NotReturned";
 inline constexpr std::string_view kOldSshKey = "OldSshKey";
 inline constexpr std::string_view kOldSwarmCa = "OldSwarmCa";
 inline constexpr std::string_view kOldUnlockKey = "OldUnlockKey";

@@ -80,7 +80,9 @@ Status check_removable(const Node& node) {
   return fail(
       Code::kConflict, "commissioned",
       fmt::format("{} is {} and cannot be removed", node.name, word(node.status.lifecycle)),
-      with_decommission_loss(fmt::format("`clusterctl node decommission {}` first", node.name)));
+      with_decommission_loss(fmt::format("`clusterctl node release {0}` leaves it running in the "
+                                         "swarm; or run `clusterctl node decommission {0}` first",
+                                         node.name)));
 }
 
 bool set_spec(Node& node, NodeSpec spec) {

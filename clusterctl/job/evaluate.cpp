@@ -241,10 +241,10 @@ class Evaluation {
   NodeChange observe(const std::string& id, const std::string& name) {
     NodeChange change;
     change.id = id;
-    // The run talked to a manager, so it does not show whether this host answers.
+    // The run may have talked only to others, so it does not show whether this host answers.
     const plan::StageType& type = type_of(stage_.def);
     if (stage_.def.availability.count(id) || type.sends_labels || type.ties_services ||
-        (type.moves_data && type.through_manager))
+        type.runs_site_steps || (type.moves_data && type.through_manager))
       return change;
     const auto counts = result_.hosts().find(name);
     const auto cause = result_.cause(name);

@@ -12,6 +12,7 @@
 #include "job/hooks/maintenance.h"
 #include "job/hooks/power.h"
 #include "job/hooks/shutdown.h"
+#include "job/hooks/site_steps.h"
 #include "job/hooks/survey.h"
 #include "job/rolling/rollback.h"
 #include "job/rolling/rolling.h"
@@ -67,6 +68,7 @@ class Finish {
       settle_shutdown(job_, n, fleet_.nodes.at(n.node), changes.back());
       note_what_stayed(made, n, changes.back());
     }
+    settle_site_steps(job_, fleet_, catalog_, now_, changes);
     conclude(bad);
     warn_of_unfinished_rotation();
     tell_way_out_of_maintenance(job_, fleet_, changes);
@@ -339,6 +341,10 @@ class Finish {
 
   void conclude(int bad) {
     job_.ended = now_;
+    if (auto stop = bad == 0 ? stop_for_site_steps(job_) : std::nullopt) {
+      job_.reason = std::move(stop->reason);
+      job_.error = std::move(stop->error);
+    }
     if (job_.reason == "interrupted") {
       job_.state = State::kInterrupted;
     } else if (job_.reason == "cancelled") {

@@ -9,6 +9,7 @@
 
 #include "base/ids.h"
 #include "fleet/conditions.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::job {
 namespace {
@@ -31,7 +32,8 @@ std::string gate_pass(const fleet::Cluster& cluster, const Job& job, const Stage
   // In the first term there is no older controller to keep out, so looking leaves no trace.
   const bool claims = !is_read_only(stage.def) || (ours && cluster.term > 1);
   // An owed cleanup comes before the check that would find another cluster on the machine.
-  const bool may_take = !cleans(stage.def) || job.request.wipe || job.request.keep_existing;
+  const bool may_take = !plan::kind_of(job.kind).gives_up_access &&
+                        (!cleans(stage.def) || job.request.wipe || job.request.keep_existing);
   return fmt::format("{} {} {} {} {}", claims ? "claim" : "ask", cluster.term,
                      cluster.term_holder.empty() ? cluster.id : cluster.term_holder, cluster.id,
                      newcomer && may_take ? seconds_of_order(job) : 0);

@@ -36,6 +36,7 @@ const StageStatus* running_stage(const Job& job) {
 
 bool has_lost_its_nodes(const StageStatus& stage, const fleet::Snapshot& fleet, Time now) {
   if (type_of(stage.def).falls_silent || !hosts_of(stage.def).contacts_nodes) return false;
+  if (type_of(stage.def).runs_site_steps) return false;
   const auto nodes = partners(stage, fleet);
   return !nodes.empty() && std::all_of(nodes.begin(), nodes.end(), [&](const fleet::Node* n) {
     return n->status.presence == fleet::Presence::kDisappeared &&

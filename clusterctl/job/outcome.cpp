@@ -12,6 +12,7 @@
 #include "job/hooks/service_data.h"
 #include "job/rolling/rollback.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/power/power.h"
 
 namespace clusterctl::job {
@@ -84,6 +85,7 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
   }
   // An unreachable member is a result of an observation, not a failure of the job.
   if (counts_members(stage.def)) return;
+  if (returns_to_site(stage.def)) return;  // record_returns takes its result.
   if (stage.def.optional && !failure_that_leaves_data(stage, outcome))
     return warn_of_failures(job, stage, outcome);
   const bool undoing = stage.added_to_undo;

@@ -35,10 +35,6 @@ bool missed_its_aim(const Job& job, const std::string& node) {
   return has_failed(*n) || !job.reason.empty();
 }
 
-bool needs_undo(const Job& job, const std::string& node) {
-  return missed_its_aim(job, node) && !was_shut_out(*job.outcome(node));
-}
-
 // A change that is the aim of the job stays when it was made.
 bool is_aim(const Job& job, const std::string& node) {
   const NodeOutcome* n = job.outcome(node);
@@ -109,6 +105,10 @@ std::optional<StageStatus> handover_back(const Job& job, const fleet::Snapshot& 
 }
 
 }  // namespace
+
+bool needs_undo(const Job& job, const std::string& node) {
+  return missed_its_aim(job, node) && !was_shut_out(*job.outcome(node));
+}
 
 void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet) {
   if (stage.def.restores) return;

@@ -12,6 +12,9 @@
 
 namespace clusterctl::job {
 
+// Returns true if the node has not succeeded, and is to be as it was before the job.
+bool needs_undo(const Job& job, const std::string& node);
+
 // Adds an entry for each target that `stage` is about to change.
 void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& fleet);
 

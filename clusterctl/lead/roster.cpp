@@ -65,6 +65,10 @@ void find_differences(const Report& report, const Report& leader, std::vector<Fl
     out.push_back({"controllers_differ", "has other playbooks than the leader",
                    "install the same playbooks and roles on all controllers"});
   }
+  if (!report.site.empty() && !leader.site.empty() && report.site != leader.site) {
+    out.push_back({"controllers_differ", "has other site steps than the leader",
+                   "copy the folder site beside the configuration to all controllers"});
+  }
   std::vector<std::string> settings;
   for (const auto& [name, digest] : leader.settings) {
     const auto own = report.settings.find(name);
@@ -111,6 +115,7 @@ static void convert(JsonFields& f, Report& report) {
   f.field("settings", report.settings);
   f.field("keys", report.keys);
   f.field("lacks", report.lacks);
+  f.unless_empty("site", report.site);
   f.field("lead_trouble", report.lead_trouble);
   f.field("copy_trouble", report.copy_trouble);
   f.field("last_call", report.last_call);

@@ -21,6 +21,7 @@ inline constexpr std::string_view kUrlPrefix = "group/urls/";  // These outlast 
 struct Report {
   std::string url, fingerprint;  // of its API; only a leader with an open port has a fingerprint
   std::string version, playbooks;
+  std::string site = {};  // a digest of the site's own steps; earlier releases report none
   std::map<std::string, std::string> settings;  // digests of those that should be the same on all
   std::vector<std::string> keys;                // the ids of its sealing keys
   std::vector<std::string> lacks;               // the files of variables that it does not have

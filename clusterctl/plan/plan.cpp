@@ -8,6 +8,7 @@
 #include "fleet/input_checks.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/rules/faulty_engines.h"
 #include "plan/rules/host_names.h"
 #include "plan/rules/last_holder.h"
@@ -156,6 +157,7 @@ Result<Plan> make_plan(const fleet::Snapshot& snapshot, const catalog::Catalog& 
   if (auto last = check_last_holder(context, *plan))
     problems.add(Code::kConflict, std::move(*last));
   if (auto lost = check_scheduling(context, *plan)) problems.add(Code::kConflict, std::move(*lost));
+  if (auto out = check_all_returned(context, *plan)) problems.add(Code::kConflict, std::move(*out));
   if (auto fault = judge_engine_faults(context, *plan))
     problems.add(Code::kConflict, std::move(*fault));
   if (!problems.empty()) return problems.refuse("nothing is changed");

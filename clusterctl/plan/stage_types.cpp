@@ -53,6 +53,14 @@ constexpr StageType tying_services(std::string_view name) {
           .ties_services = true};
 }
 
+constexpr StageType steps_of_site(std::string_view name) {
+  return {.name = name,
+          .playbook = "site_steps.yml",
+          .effect = Effect::kMovesWork,
+          .fences = false,
+          .runs_site_steps = true};
+}
+
 constexpr StageType order_to_bmc(std::string_view name, std::string_view action, Effect effect,
                                  bool vital = false) {
   return {.name = name,
@@ -113,6 +121,8 @@ constexpr std::array kStageTypes{
     moving_data(stage_name::kUndoMove, true),
     tying_services(stage_name::kHoldServices),
     tying_services(stage_name::kReleaseServices),
+    steps_of_site(stage_name::kBeforeLeave),
+    steps_of_site(stage_name::kAfterReturn),
     StageType{.name = "survey",
               .playbook = "survey.yml",
               .effect = Effect::kReads,
@@ -169,6 +179,16 @@ constexpr std::array kStageTypes{
     StageType{.name = "unlock", .playbook = "unlock.yml"},
     StageType{.name = "release-address", .playbook = "release.yml"},
     StageType{.name = "adopt", .playbook = "adopt.yml"},
+    StageType{.name = stage_name::kCheckRelease,
+              .playbook = "check_release.yml",
+              .effect = Effect::kReads,
+              .vital = true,
+              .previews = true},
+    StageType{.name = stage_name::kRelease,
+              .playbook = "release_node.yml",
+              .proof = Proof::kReport,
+              .vital = true,
+              .ends_logins = true},
     StageType{.name = "step-down", .playbook = "site.yml"},
     StageType{.name = "put-back", .playbook = "site.yml"},
     StageType{.name = stage_name::kBackup,

@@ -30,6 +30,10 @@ inline constexpr const char* kMoveData = "move-data";
 inline constexpr const char* kUndoMove = "undo-move";
 inline constexpr const char* kHoldServices = "hold-services";
 inline constexpr const char* kReleaseServices = "release-services";
+inline constexpr const char* kBeforeLeave = "before-leave";
+inline constexpr const char* kAfterReturn = "after-return";
+inline constexpr const char* kCheckRelease = "check-release";
+inline constexpr const char* kRelease = "release";
 }  // namespace stage_name
 
 // Says what a stage does to its targets.
@@ -117,6 +121,8 @@ struct StageType {
   bool moves_data = false;
   // The run ties services to the targets that have their data, or ends that if the stage restores.
   bool ties_services = false;
+  // The run has the site's own tasks, which need not contact the targets (job/hooks/site_steps.h).
+  bool runs_site_steps = false;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;
 };

@@ -70,6 +70,7 @@ MEANWHILE = {
     "unlock": [job("unlock", "m3", vars={"swarm_unlock_key": "SWMKEY-1-x"})],
     "release-address": [*RECOVER, lose("m1"), job("release-address", "m3")],
     "adopt": [adopt],
+    "release": [job("release", "w2"), lambda daemon: do(daemon, "adopt", adoption=look(daemon, "m1")["id"])],
     "recover": RECOVER,
     "power-off": [ENTER, job("power-off", "w1")],
     "power-on": [ENTER, job("power-off", "w1"), job("power-on", "w1"), job("verify", "w1")],

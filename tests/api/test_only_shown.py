@@ -21,7 +21,7 @@ COMMANDS = {
     "docker-context": "--user ann",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
-    "bmc scan": "", "node power": "cycle w1", "node locate": "w1", "workload rebalance": "",
+    "bmc scan": "", "node power": "cycle w1", "node locate": "w1", "workload rebalance": "", "node release": "w1",
     "node prune": "w1", "cluster shutdown": "", "cluster start": "", "workload move": "db --from w1 --to m1",
 }
 

@@ -11,6 +11,7 @@ from conftest import add_fleet
 from harness import BINARY
 from terminal import InTerminal
 from test_maintenance import in_service, out_of_service
+from test_site_steps import give_steps
 from working import do, rebooted, said, stages_run
 
 BIND = 'mount --bind "$1" "$2" && shift 2 && exec "$@"'
@@ -64,6 +65,12 @@ def test_a_patch_goes_on_after_the_boot_too(hosting):
     job = cut_power_in_own_reboot(hosting, hosting.submit("patch", nodes=["m1"]), "another-boot")
     assert job["state"] == "succeeded" and stages_run(job)[-5:] == ["reboot", "boot", "verify", "takeback", "restore"], job
     in_service(hosting, "m1")
+
+
+def test_the_steps_of_the_site_return_the_controllers_machine_after_its_boot(hosting):
+    give_steps(hosting).double.orders(reboot="boots:m1:go")
+    job = cut_power_in_own_reboot(hosting, hosting.submit("reboot", nodes=["m1"]), "another-boot")
+    assert job["state"] == "succeeded" and stages_run(job)[-2:] == ["restore", "after-return"], job
 
 
 def test_a_run_that_dies_without_a_new_boot_does_not_pass_for_a_reboot(hosting):

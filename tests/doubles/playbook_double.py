@@ -17,6 +17,7 @@ from restore_double import reconnect, redirect, reinstall, repair, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
 from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, stop_tasks
+from site_double import check_release, release_node, site_steps
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
 from working_double import report_working
 
@@ -147,6 +148,7 @@ class Playbook(AdoptionMixin):
     fetch, labels, patch, rebalance, rollback = fetch, labels, patch, rebalance, rollback
 
     before_shutdown, stop_tasks, halt, start_tasks, prune = before_shutdown, stop_tasks, halt, start_tasks, prune
+    site_steps, check_release, release_node = site_steps, check_release, release_node
 
     def check(self):
         self.events.play("Check", self.targets)

@@ -73,6 +73,13 @@ def build(lab):
     return lab.sh("node1", "docker swarm unlock-key -q")
 
 
+def build_pair(lab):
+    """Makes node1 the manager of a swarm, and node2 its worker."""
+    on_each(["node1", "node2"], lambda node: install(lab, node))
+    token = lab.sh("node1", "docker swarm init --advertise-addr eth0 >/dev/null; docker swarm join-token -q worker")
+    lab.sh("node2", "docker swarm join --token %s %s:2377" % (token, lab.address("node1")))
+
+
 def serves(lab):
     return not any(ask(lab.address(node)) for node in WORKERS) and real_cluster.tasks(lab, "shop_db") == ["node4"]
 

@@ -3,14 +3,25 @@
 #include <algorithm>
 #include <vector>
 
+#include "controller/adopt/release.h"
 #include "controller/backup/assessments.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/hooks.h"
 #include "controller/power/bmc_results.h"
 #include "controller/rotate/ssh_key_hooks.h"
 #include "controller/rotate/swarm_key_hooks.h"
+#include "controller/state/core.h"
 
 namespace clusterctl::controller {
+namespace {
+
+Result<Json> name_site_steps(Core& core, const job::Job& job, const job::StageStatus& stage) {
+  return Json{{"clusterctl_site_dir", core.settings().site_dir.string()},
+              {"clusterctl_site_step", stage.def.name},
+              {"clusterctl_job_kind", job.kind}};
+}
+
+}  // namespace
 
 const StageHook& hook_of(std::string_view stage) {
   static constexpr StageHook kNoHook{};
@@ -23,6 +34,11 @@ const StageHook& hook_of(std::string_view stage) {
       {"repair", unpack_backup_folder, nullptr},
 
       {plan::kAssessStage, nullptr, judge_assessment},
+
+      {plan::stage_name::kBeforeLeave, name_site_steps},
+      {plan::stage_name::kAfterReturn, name_site_steps},
+      {plan::stage_name::kCheckRelease, name_own_keys, nullptr, preview_release},
+      {plan::stage_name::kRelease, name_own_keys},
 
       {"renew-ssh-key", prepare_ssh_rotation, nullptr, preview_ssh_rotation},
       {"read-ca", nullptr, begin_ca_rotation},
@@ -41,6 +57,7 @@ std::span<const ProposalHook> proposal_hooks() {
       // The plaintext of a backup is gone by the time that anybody sees the job end.
       {.at_end = remove_backup_work, .before_nodes = note_failed_backup},
       {.after_nodes = put_bmc_results},
+      {.after_nodes = end_schedules_after_release},
   };
   return kHooks;
 }

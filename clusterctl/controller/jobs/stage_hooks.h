@@ -21,7 +21,8 @@ struct State;
 // An error from either function fails the stage and stops the job.
 struct StageHook {
   std::string_view stage = {};
-  // Runs before the stage, and returns further variables for its run.
+  // Runs before the stage, and returns further variables for its run. It also runs for the survey
+  // of a stage that `previews`.
   Result<Json> (*before)(Core&, const job::Job&, const job::StageStatus&) = nullptr;
   // Runs after the stage has succeeded, and before that is stored.
   Status (*after)(Core&, const job::Job&, const job::StageStatus&) = nullptr;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "controller/jobs/side_runs.h"
+#include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
 #include "fleet/words.h"
 #include "job/hooks/survey.h"
@@ -118,6 +119,8 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
   if (questions.previewed) {
     input->stage_vars.update(questions.previewed->vars.own);
     input->stage_vars["clusterctl_previewing"] = true;
+    if (const auto before = hook_of(questions.previewed->name).before)
+      input->stage_vars.update(before(core, {}, stage).value_or(Json::object()));
   }
   if (questions.rebalance) {
     input->stage_vars["clusterctl_workloads"] = questions.rebalance->workloads;

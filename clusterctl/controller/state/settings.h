@@ -41,6 +41,7 @@ struct Settings {
   bool trial = false;
   std::string version;   // of this program
   fs::path backups_dir;  // the folder for backups of the cluster's data
+  fs::path site_dir;  // the folder of the site's own steps; empty if there is no configuration file
 };
 
 }  // namespace clusterctl::controller

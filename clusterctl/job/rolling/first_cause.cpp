@@ -42,7 +42,8 @@ void keep_first_cause(Job& job) {
 
 bool could_not_take_out(const Job& job, const NodeOutcome& node) {
   return holds_only_batches(job) && node.state == OutcomeState::kFailed && !was_shut_out(node) &&
-         (plan::stage_type(node.stage).drains || advises_options(node));
+         (plan::stage_type(node.stage).drains || plan::stage_type(node.stage).runs_site_steps ||
+          advises_options(node));
 }
 
 bool needs_downtime(const Job& job, const NodeOutcome& node) {

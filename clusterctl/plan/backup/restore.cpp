@@ -14,6 +14,7 @@
 #include "plan/backup/restore_rules.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/rules/tested_engines.h"
 
 namespace clusterctl::plan {
@@ -87,6 +88,7 @@ class RestorePlanner {
     auto half = make_plan(fleet_without_lost(), catalog_, joining);
     if (!half) return add_refusal(half.error(), problems_);
     in_ = std::move(*half);
+    std::erase_if(in_.stages, runs_site_steps);  // They must not hold up a restore.
     for (const Node* node : parties_.fresh) {
       if (in_.work.roles.at(node->id) == fleet::Role::kManager) continue;
       problems_.add(

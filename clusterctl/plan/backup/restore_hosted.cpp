@@ -8,6 +8,7 @@
 #include "fleet/identity/recognize.h"
 #include "plan/backup/restore_rules.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/site_steps.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -76,7 +77,8 @@ class RegistryRestorePlanner {
     auto half = make_plan(context_.snapshot(), context_.catalog(), joining);
     if (!half) return add_refusal(half.error(), problems_);
     plan_ = std::move(*half);
-    plan_.work.undo_cleanup.reset();  // A failure must not delete the restored data.
+    std::erase_if(plan_.stages, runs_site_steps);  // They must not hold up a restore.
+    plan_.work.undo_cleanup.reset();               // A failure must not delete the restored data.
     for (const Node* node : fresh_) plan_.work.parts[node->id] = kind_name::kCommission;
   }
 

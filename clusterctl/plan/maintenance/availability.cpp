@@ -8,6 +8,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/out_of_service.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/rules/majority.h"
 
 namespace clusterctl::plan {
@@ -140,17 +141,26 @@ class SetAvailability {
     if (to_ == Availability::kDrain) {
       note_address();
       plan_.stages = stages_of(context_, out);
-      std::erase_if(back.withdrawn, [&](const Node* n) { return only_serves_tasks(context_, *n); });
+      const auto stays_out = [&](const Node* n) { return only_serves_tasks(context_, *n); };
+      std::erase_if(back.withdrawn, stays_out);
+      std::erase_if(back.returning, stays_out);
       for (Stage& stage : stages_of(context_, back)) plan_.stages.push_back(std::move(stage));
       return;
     }
-    if (to_ == Availability::kPause) back.withdrawn.clear();
+    if (to_ == Availability::kPause) {
+      back.withdrawn.clear();
+      // A paused node counts as in service, so one that was drained returns to the site.
+      std::erase_if(back.returning, [](const Node* n) {
+        return last_availability(*n) != Availability::kDrain && !is_not_returned(*n);
+      });
+    }
     back.availability = std::move(availability);
     back.name = kind_;
     back.restores = false;
     plan_.stages = stages_of(context_, back);
-    plan_.stages.back().nodes = plan_.targets;  // in the order in which they were named
-    plan_.stages.back().vars.drain_deadline.reset();
+    Stage& sets = *std::ranges::find(plan_.stages, kind_, &Stage::name);
+    sets.nodes = plan_.targets;  // in the order in which they were named
+    sets.vars.drain_deadline.reset();
   }
 
   const Context& context_;

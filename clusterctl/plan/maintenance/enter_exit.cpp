@@ -114,7 +114,11 @@ Result<Plan> plan_maintenance_exit(const Context& context) {
   if (!lockable.empty()) plan.stages.push_back(context.stage("unlock", lockable, run));
   plan.stages.push_back(context.stage(stage_name::kVerify, targets, run));
   // A node that missed the last probe may be back. The verify stage finds out.
-  WayBack back{.withdrawn = targets, .handing = targets, .name = "return", .restores = false};
+  WayBack back{.withdrawn = targets,
+               .handing = targets,
+               .returning = targets,
+               .name = "return",
+               .restores = false};
   for (const Node* node : targets) {
     if (context.is_scheduled(*node)) back.availability[node->id] = availability_before(*node);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/rules/data_stages.h"
 
 namespace clusterctl::plan {
@@ -55,7 +56,7 @@ Stage drain_stage(const Context& context, const WayOut& way) {
 }  // namespace
 
 std::vector<Stage> stages_of(const Context& context, const WayOut& way) {
-  std::vector<Stage> out;
+  std::vector<Stage> out = steps_before_leaving(context, way.withdrawn, way.broken);
   const WayBack taken = reverse_of(context, way);
   if (auto hold = hold_stage(context, way.undrained)) out.push_back(std::move(*hold));
   if (!taken.withdrawn.empty()) {
@@ -79,21 +80,25 @@ std::vector<Stage> stages_of(const Context& context, const WayOut& way) {
 }
 
 WayBack reverse_of(const Context& context, const WayOut& way) {
+  NodeList returning = way.withdrawn;
+  returning.insert(returning.end(), way.broken.begin(), way.broken.end());
   return {.withdrawn = answering_with(context, way.withdrawn, &catalog::Service::withdraws),
           .handing = answering_with(context, way.handing, &catalog::Service::hands_over),
           .undrained = way.undrained,
+          .returning = std::move(returning),
           .needs_nodes = way.needs_nodes};
 }
 
 std::vector<Stage> stages_of(const Context& context, const WayBack& way) {
   std::vector<Stage> out;
   NodeList back = with_service(context, way.withdrawn, &catalog::Service::withdraws);
-  std::erase_if(back, [&](const Node* node) {
+  const auto stays_out = [&](const Node* node) {
     const auto set = way.availability.find(node->id);
     const Availability after =
         set == way.availability.end() ? availability_before(*node) : set->second;
     return after == Availability::kDrain && only_serves_tasks(context, *node);
-  });
+  };
+  std::erase_if(back, stays_out);
   const NodeList handing = with_service(context, way.handing, &catalog::Service::hands_over);
   back.insert(back.end(), handing.begin(), handing.end());
   if (!back.empty()) {
@@ -109,6 +114,9 @@ std::vector<Stage> stages_of(const Context& context, const WayBack& way) {
   }
   for (Stage& stage : out) stage.restores = way.restores;
   if (auto hold = hold_stage(context, way.undrained)) out.push_back(release_of(std::move(*hold)));
+  NodeList returning = way.returning;
+  std::erase_if(returning, stays_out);
+  if (auto steps = steps_after_return(context, returning)) out.push_back(std::move(*steps));
   return out;
 }
 

@@ -1,6 +1,6 @@
 // The one way out of service and back, for every kind that drains, restarts an engine or reboots.
-// Out: [hold-services] → [withdraw] → [handover] → [drain] → [observe].
-// Back: [takeback] → [restore] → [release-services].
+// Out: [before-leave] → [hold-services] → [withdraw] → [handover] → [drain] → [observe].
+// Back: [takeback] → [restore] → [release-services] → [after-return].
 // Internal to this room; used only during the planning call.
 #pragma once
 
@@ -20,6 +20,7 @@ struct WayOut {
   NodeList drained = {};
   NodeList undrained = {};                 // They restart with their tasks on them.
   NodeList handing = {};                   // They give up the managers' address.
+  NodeList broken = {};                    // They may hang, so the site's steps are only tried.
   std::set<std::string> kept_active = {};  // ids of those in `drained` that must keep their tasks
   std::set<std::string> not_through = {};  // ids of the managers that must not carry out the drain
   bool waits = true;                       // False if the tasks could not go anywhere else.
@@ -31,6 +32,7 @@ std::vector<Stage> stages_of(const Context& context, const WayOut& way);
 
 struct WayBack {
   NodeList withdrawn = {}, handing = {}, undrained = {};
+  NodeList returning = {};                                       // They get the site's steps.
   std::map<std::string, fleet::Availability> availability = {};  // by id
   std::string name = "restore";                                  // of the stage that sets it
   bool restores = true;     // False if another job has taken the nodes out of service.

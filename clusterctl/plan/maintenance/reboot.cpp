@@ -147,7 +147,10 @@ WayBack Reboot::take_out(const NodeList& batch) {
     return {};
   }
   // A node whose power is cut although it answers may hang, so nothing runs on it before.
-  if (context_.request().cut_power) way.withdrawn = way.handing = {};
+  if (context_.request().cut_power) {
+    way.withdrawn = way.handing = {};
+    way.broken = batch;
+  }
   add(stages_of(context_, way));
   WayBack back = reverse_of(context_, way);
   for (const Node* node : batch) back.availability[node->id] = availability_before(*node);

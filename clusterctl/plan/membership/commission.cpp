@@ -18,6 +18,7 @@
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/membership/pending.h"
 #include "plan/membership/ungrouped.h"
 #include "plan/request_rules.h"
@@ -340,7 +341,9 @@ void Commission::add_stages(const RunVars& vars) {
 }  // namespace
 
 Result<Plan> plan_commission(const Context& context) {
-  return Commission(context).make();
+  auto plan = Commission(context).make();
+  if (plan) add_steps_of_newcomers(context, *plan);
+  return plan;
 }
 
 std::optional<Stage> cleanup_for(const Plan& plan, const fleet::Snapshot& snapshot,

@@ -13,6 +13,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/out_of_service.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/power/power.h"
 #include "plan/request_rules.h"
 #include "plan/rules/adopted.h"
@@ -232,7 +233,7 @@ void Decommission::add_way_out() {
   WayOut way{.not_through = ids_of(targets_), .needs_successor = false, .observes = false};
   for (const Node* node : targets_) {
     if (request_.drain != "never" && peer_ && should_drain(*node)) way.drained.push_back(node);
-    if (!node->status.maintenance && is_intact(node)) way.withdrawn.push_back(node);
+    (!node->status.maintenance && is_intact(node) ? way.withdrawn : way.broken).push_back(node);
   }
   sort_by_name(way.drained);
   if (peer_) way.handing = way.withdrawn;
@@ -279,6 +280,8 @@ void Decommission::add_dead_stages(const RunVars& vars) {
   RunVars forget = vars;
   forget.lost = lost_members(context_, targets_);
   plan_.stages.push_back(context_.stage(stage_name::kForget, {peer_}, std::move(forget), gone));
+  for (Stage& steps : steps_before_leaving(context_, {}, targets_))
+    plan_.stages.push_back(std::move(steps));
   if (watch) plan_.stages.push_back(context_.stage(stage_name::kObserve, staying_, vars, gone));
 }
 

@@ -47,7 +47,8 @@ class PowerCycle final : public Reboot {
   void add_batch(const NodeList& batch) override {
     const bool silent = OutagePlanner::is_lost(*batch[0]);
     // The engine of a silent node may still run its tasks.
-    const WayOut held{.undrained = stays_in_maintenance(*batch[0]) ? NodeList{} : batch};
+    const NodeList leaving = stays_in_maintenance(*batch[0]) ? NodeList{} : batch;
+    const WayOut held{.undrained = leaving, .broken = leaving};
     if (silent) add(stages_of(context(), held));
     WayBack back = silent ? reverse_of(context(), held) : take_out(batch);
     add(bmc_stage(way_off(context().request(), *batch[0]), batch));

@@ -106,7 +106,7 @@ void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
       continue;
     }
     for (const Problem& notice : answer->second) {
-      if (notice.code == "would_free") {
+      if (notice.code == "would_free" || notice.code == "would_release") {
         notes[notice.message].push_back(name);
       } else if (plan.warnings.size() < kMostLines) {
         plan.warnings.push_back(notice);

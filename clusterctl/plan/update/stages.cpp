@@ -13,6 +13,7 @@
 #include "plan/kinds.h"
 #include "plan/maintenance/drain_again.h"
 #include "plan/maintenance/no_drain.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/rules/repair.h"
 
 namespace clusterctl::plan {
@@ -252,6 +253,11 @@ void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   add(std::move(converge), number);
   add(stage(stage_name::kVerify, batch), number);
   WayBack back = reverse_of(context_, way);
+  for (const Node* node : batch) {
+    if (is_not_returned(*node) && !node->status.maintenance &&
+        std::ranges::count(back.returning, node) == 0)
+      back.returning.push_back(node);
+  }
   for (const Node* node : way.drained) back.availability[node->id] = last_availability(*node);
   for (Stage& step : stages_of(context_, back)) add(std::move(step), number);
 }

@@ -8,11 +8,31 @@ import shlex
 import stat
 import tempfile
 
-from typing import Any, List
+from typing import Any, List, Optional
 
 from ansible.module_utils.clusterctl_problem import Problem
 
 DEFAULT_FILES = ".ssh/authorized_keys .ssh/authorized_keys2"
+# `cluster join` notes here which key `cluster leave` has to remove.
+MEMBERSHIP = "/etc/clusterctl/joined.json"
+OPTIONS = r'(?:[^\s"#]|"(?:\\"|[^"])*")(?:[^\s"]|"(?:\\"|[^"])*")*[ \t]+'
+
+
+def options_of(line: str, key: str) -> Optional[str]:
+    """Returns what precedes the key if the line lets that key log in. A key in a comment, in an option or as an authority does not."""
+    found = re.match(r"[ \t]*(%s)?%s(?:\s|$)" % (OPTIONS, r"[ \t]+".join(map(re.escape, key.split()))), line)
+    if not found:
+        return None
+    options = found.group(1) or ""
+    return None if "cert-authority" in re.split(r"[,\s]", re.sub(r'"(?:\\"|[^"])*"', "", options).lower()) else options
+
+
+def lines_of(text: str) -> List[str]:
+    return re.findall(r"[^\n]*\n|[^\n]+", text)
+
+
+def holds(text: str, key: str) -> bool:
+    return any(options_of(line, key) is not None for line in lines_of(text))
 
 
 def read(path: str) -> str:
@@ -64,14 +84,17 @@ def paths_in(setting: str, account: Any) -> List[str]:
     return sorted({os.path.realpath(os.path.join(account.pw_dir, re.sub(r"^~/", "", name))) for name in names})
 
 
+def sshd_settings(module: Any, user: str) -> str:
+    """Returns the settings for this user's login, also where a Match block decides them."""
+    client, _, server, port = this_connection()
+    sshd = module.get_bin_path("sshd")
+    return module.run_command([sshd, "-T", "-C", "user=%s,host=%s,addr=%s,laddr=%s,lport=%s" % (user, client, client, server, port)])[1] if sshd else ""
+
+
 def key_files(module: Any, user: str) -> List[str]:
-    """sshd says which files count for this login, also where a Match block decides it."""
     try:
         account = pwd.getpwnam(user)
     except KeyError as error:
         raise Problem("there is no user %s" % user) from error
-    client, _, server, port = this_connection()
-    sshd = module.get_bin_path("sshd")
-    settings = module.run_command([sshd, "-T", "-C", "user=%s,host=%s,addr=%s,laddr=%s,lport=%s" % (user, client, client, server, port)])[1] if sshd else ""
-    found = re.search(r"(?mi)^authorizedkeysfile (.*)$", settings)
+    found = re.search(r"(?mi)^authorizedkeysfile (.*)$", sshd_settings(module, user))
     return [path for path in paths_in(found.group(1) if found else DEFAULT_FILES, account) if os.path.isfile(path)]

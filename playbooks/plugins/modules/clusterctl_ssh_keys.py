@@ -37,34 +37,12 @@ files: {description: the files that hold the new key, type: list, elements: str,
 
 import json
 import os
-import re
 
-from typing import Dict, List, Optional
+from typing import Dict, List
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.clusterctl_key_files import key_files, read, replace
+from ansible.module_utils.clusterctl_key_files import MEMBERSHIP, holds, key_files, lines_of, options_of, read, replace
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-
-# `cluster join` notes here which key `cluster leave` has to remove.
-MEMBERSHIP = "/etc/clusterctl/joined.json"
-OPTIONS = r'(?:[^\s"#]|"(?:\\"|[^"])*")(?:[^\s"]|"(?:\\"|[^"])*")*[ \t]+'
-
-
-def options_of(line: str, key: str) -> Optional[str]:
-    """Returns what precedes the key if the line lets that key log in. A key in a comment, in an option or as an authority does not."""
-    found = re.match(r"[ \t]*(%s)?%s(?:\s|$)" % (OPTIONS, r"[ \t]+".join(map(re.escape, key.split()))), line)
-    if not found:
-        return None
-    options = found.group(1) or ""
-    return None if "cert-authority" in re.split(r"[,\s]", re.sub(r'"(?:\\"|[^"])*"', "", options).lower()) else options
-
-
-def lines_of(text: str) -> List[str]:
-    return re.findall(r"[^\n]*\n|[^\n]+", text)
-
-
-def holds(text: str, key: str) -> bool:
-    return any(options_of(line, key) is not None for line in lines_of(text))
 
 
 def with_new_key(texts: Dict[str, str], old: List[str], new: str, comment: str) -> Dict[str, str]:

@@ -101,6 +101,9 @@ argument_specs:
   forget:
     short_description: "Through a manager: remove lost members"
     options: *options
+  release:
+    short_description: Remove the controller's access and its blocks on updates
+    options: {}
   check_boot:
     short_description: Report what would keep the machine from booting
     options: *options

@@ -120,6 +120,9 @@ argument_specs:
   describe:
     short_description: "Read-only: describe the service on a machine that may be adopted"
     options: {}
+  before_release:
+    short_description: "Read-only: fail if clusterctl has unfinished work in the swarm"
+    options: {}
   before_adopt:
     short_description: "Read-only: fail unless the node is the member that is to be adopted"
     options: {}

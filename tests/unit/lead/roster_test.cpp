@@ -27,6 +27,16 @@ std::vector<std::string> problem_lines(const Roster& roster) {
   return out;
 }
 
+TEST(SiteStepsInRoster, OtherFilesAreReportedUnlessAnEarlierReleaseNamesNone) {
+  Roster roster = three_controllers();
+  for (Entry& entry : roster.entries) entry.report->site = "same";
+  roster.entries.back().report->site = "";
+  EXPECT_THAT(problem_lines(roster), ElementsAre());
+  roster.entries.back().report->site = "other";
+  EXPECT_THAT(problem_lines(roster),
+              ElementsAre("controllers_differ: c has other site steps than the leader"));
+}
+
 TEST(Roster, ADamagedFieldOfAReportIsNamed) {
   const Json sound = to_json(*three_controllers().entries[0].report);
   EXPECT_EQ(to_json(stored_report(dump_json(sound)).value()), sound);

@@ -24,6 +24,7 @@ CommandPtr make_node_patch(const JobKind& kind);
 CommandPtr make_node_power(const JobKind& kind);
 CommandPtr make_node_locate(const JobKind& kind);
 CommandPtr make_node_prune(const JobKind& kind);
+CommandPtr make_node_release(const JobKind& kind);
 CommandPtr make_cluster_shutdown(const JobKind& kind);
 CommandPtr make_cluster_start(const JobKind& kind);
 CommandPtr make_bmc_scan(const JobKind& kind);

@@ -62,6 +62,10 @@ std::string after_decommission(Session&, const Json&, const Nodes& names) {
                      names_for_shell(names), them, them);
 }
 
+std::string after_release(Session&, const Json&, const Nodes&) {
+  return "clusterctl cluster adopt USER@MANAGER takes released nodes back";
+}
+
 std::string after_unscheduling(Session&, const Json&, const Nodes& names) {
   return "clusterctl node activate " + names_for_shell(names) + " resumes scheduling";
 }
@@ -132,6 +136,7 @@ constexpr std::array kJobKinds{
             .next = after_decommission,
             .completes = NameKind::kCommissioned,
             .plans_cleanup = true},
+    JobKind{.name = "release", .make = make_node_release, .next = after_release},
     JobKind{.name = "maintenance-enter", .verb = "maintenance", .make = make_node_maintenance},
     JobKind{.name = "maintenance-exit", .verb = "maintenance"},
     JobKind{.name = "reboot", .make = make_node_reboot},

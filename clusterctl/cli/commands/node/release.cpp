@@ -1,0 +1,44 @@
+// The command `node release`, which ends the management of nodes and leaves them running.
+#include "base/name_lists.h"
+#include "cli/commands/job/command.h"
+#include "cli/commands/job/factories.h"
+
+namespace clusterctl::cli {
+namespace {
+
+class NodeRelease final : public JobCommand {
+ public:
+  explicit NodeRelease(const JobKind& kind)
+      : JobCommand(kind, "Stop managing nodes, and leave the swarm running") {
+    details = job_help(
+        "Removes the account, the sudo rule, the SSH keys and the blocks on updates that\n"
+        "clusterctl has put on the nodes, and then their records. Nothing restarts, and your own\n"
+        "accounts and keys stay. Managers and registries go only with all other nodes.\n"
+        "clusterctl cluster adopt takes the nodes back.\n\n"
+        "Example:\n"
+        "  clusterctl node release --all --plan");
+  }
+  void options(Options& o) override {
+    selection(o, "select every accepted node, commissioned or not");
+    flag(o, "force", "--force",
+         "also forget nodes that cannot be reached, and leave unfinished work in the swarm");
+    limits(o);
+    reason(o);
+    run_modes(o);
+  }
+
+ private:
+  bool looks() const override { return true; }
+  bool asks() const override { return true; }
+  std::string question(const std::vector<std::string>& nodes) const override {
+    return "Stop managing " + brief_names(nodes) + "?";
+  }
+};
+
+}  // namespace
+
+CommandPtr make_node_release(const JobKind& kind) {
+  return std::make_unique<NodeRelease>(kind);
+}
+
+}  // namespace clusterctl::cli

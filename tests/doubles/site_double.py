@@ -1,0 +1,20 @@
+"""The stand-in's playbooks for a site's steps and for a release."""
+
+
+def site_steps(playbook):
+    """Orders take the name of the step in place of a service."""
+    playbook.events.play("Site steps", playbook.targets)
+    playbook.service_task(playbook.targets, playbook.given.vars["clusterctl_site_step"], "", lambda host: True)
+
+
+def check_release(playbook):
+    playbook.events.play("Check the release", playbook.targets)
+    playbook.service_task(playbook.begin(playbook.targets), "base", "check", lambda host: False)
+
+
+def release_node(playbook):
+    playbook.events.play("Release the node", playbook.targets)
+    hosts = playbook.begin(playbook.targets)
+    playbook.service_task(hosts, "base", "release", lambda host: True)
+    for host in playbook.alive(hosts):
+        playbook.events.fact(host, "clusterctl_report", {"v": 1})
