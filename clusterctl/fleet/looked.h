@@ -28,6 +28,8 @@ struct Workload {
   bool published = false;      // It runs and has a port in the routing mesh.
   std::vector<std::string> waits_for = {};  // the members that it needs and that take no tasks
   std::string cause = {};                   // a word for `reason`: "no_image", "given_up" or empty
+  std::string stack = {};
+  std::vector<std::string> ports = {}, mounts = {}, constraints = {};  // as in a stack file
 
   bool is_short() const { return running < wanted; }
 };

@@ -14,7 +14,7 @@ constexpr double kLargestSkew = 1e10;
 constexpr size_t kMaxWarnings = 10, kMaxWorkloads = 2000, kMaxTasks = 20000, kMaxUsageRows = 30;
 constexpr size_t kMaxEndpoints = 16, kMaxTries = 64;
 constexpr int64_t kOldestEndpoint = 86400;  // seconds
-constexpr size_t kMaxDisks = 8;
+constexpr size_t kMaxDisks = 8, kMaxSettings = 20, kLongestSetting = 200;
 constexpr size_t kMaxRisks = 3 * kMaxWorkloads, kMaxMembers = 100, kLongestCommand = 8000;
 constexpr int64_t kLargestFigure = 1'000'000'000'000'000;  // Its percentages do not overflow.
 
@@ -67,6 +67,13 @@ std::vector<std::string> members_of(const Json& object, const char* key) {
   return out;
 }
 
+std::vector<std::string> settings_of(const Json& object, const char* key) {
+  auto out = get_strings(object, key).value_or(std::vector<std::string>());
+  out.resize(std::min(out.size(), kMaxSettings));
+  for (std::string& one : out) one = truncate_utf8(one_line(one), kLongestSetting);
+  return out;
+}
+
 std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   using enum fleet::DataRisk::Kind;
   static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{
@@ -95,7 +102,9 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
          get_bool(*one, "updating").value_or(false), line_of(*one, "reason", 500),
          get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on"),
          get_bool(*one, "balanced").value_or(false), get_bool(*one, "published").value_or(false),
-         members_of(*one, "waits_for"), line_of(*one, "cause")});
+         members_of(*one, "waits_for"), line_of(*one, "cause"), line_of(*one, "stack"),
+         settings_of(*one, "ports"), settings_of(*one, "mounts"),
+         settings_of(*one, "constraints")});
   }
   for (const Json* one : objects_of(given, "tasks", kMaxTasks)) {
     out.tasks.push_back({line_of(*one, "id"), line_of(*one, "service"), count_of(*one, "slot"),

@@ -4,7 +4,8 @@ import json
 
 from harness import TOP, wait_for
 
-WEB = {"name": "web", "mode": "replicated", "image": "nginx:1.27", "running": 2, "wanted": 2, "updating": False, "reason": ""}
+WEB = {"name": "web", "mode": "replicated", "image": "nginx:1.27", "running": 2, "wanted": 2, "updating": False, "reason": "",
+       "stack": "shop", "ports": ["443:8443"], "mounts": ["/etc/ssl:/etc/ssl:ro"], "constraints": ["node.labels.zone == dmz"]}
 NO_PLACE = "no suitable node (scheduling constraints not satisfied on 4 nodes)"
 DB = {"name": "db", "mode": "replicated", "image": "postgres:16", "running": 0, "wanted": 1, "updating": False, "reason": NO_PLACE}
 

@@ -54,6 +54,16 @@ def test_the_workloads_say_what_a_reboot_would_do_and_keep_their_redirected_tabl
     assert ["plain containers: vpn" in cluster.cli("node", "inspect", name).stdout for name in ("w1", "m1")] == [True, False]
 
 
+def test_a_terminal_shows_where_a_service_runs_and_what_ties_it_there(cluster):
+    cluster.double.orders(workloads={"services": [WEB], "tasks": [task("web", 1, "m1"), task("web", 2, "w1"), task("web", 2, "m2", desired="shutdown")]})
+    start_looking(cluster)
+    assert cluster.get("/v1/workloads").ok()["workloads"] == [dict(WEB, nodes=["m1", "w1"])]
+    assert "m1, w1  443:8443" in in_terminal(cluster, "workload", "ls")
+    shown = " ".join(in_terminal(cluster, "workload", "ps", "web").split())
+    assert "Stack: shop Ports: 443:8443 Mounts: /etc/ssl:/etc/ssl:ro Constraints: node.labels.zone == dmz" in shown
+    assert "443" not in cluster.cli("workload", "ls").stdout + cluster.cli("workload", "ps", "web").stdout
+
+
 def test_dangers_that_appear_during_a_rolling_job_do_not_stop_it(workers):
     start_looking(workers).double.orders(verify="gate:go")
     job = workers.submit("reboot", nodes=["w1", "w2"])

@@ -116,7 +116,7 @@ def test_the_command_after_a_deploy_renews_the_wait_which_then_ends_as_usual(swa
     found = risks(swarm)["strayed"]
     assert found["message"].startswith("a deploy has ended the wait of db for node-a, and it is on node-")
     run(swarm, found["command"])
-    assert look(swarm)["services"] == [dict(waiting, updating=True)] and not risks(swarm)
+    assert look(swarm)["services"] == [dict(waiting, updating=True, constraints=["node.labels.clusterctl.data.db == true"])] and not risks(swarm)
     put_back(swarm, "a")
     assert swarm.places("db") == places
     swarm.assert_as_deployed(spec)
@@ -160,3 +160,13 @@ def test_a_session_keeps_the_storage_that_it_was_sent(world):
         watch.rests_until = 0
         unseen.append(watch.judged["unseen"])
     assert unseen == ["m2, m3, w4", "m2, m3, w4", "m1, m2, m3, w4"]
+
+
+def test_a_running_task_dates_from_the_start_of_its_container(world, swarm):
+    swarm.add("db", "a b")
+    first, second = look(swarm)["tasks"]
+    container = {"Id": "c1", "Labels": {"com.docker.swarm.service.name": "db", "com.docker.swarm.task.id": first["id"]}}
+    world.answers.update({("GET", "/volumes"): {}, ("GET", "/containers/json"): [container, dict(container, Labels={})],
+                          ("GET", "/containers/c1/json"): {"State": {"StartedAt": "2020-01-02T03:04:05.678Z"}}})
+    own = world.answer("swarm", storage=True)["storage"]
+    assert look(swarm, a=own)["tasks"] == [dict(first, since="2020-01-02T03:04:05Z"), second]

@@ -156,3 +156,15 @@ def test_too_many_tasks_leave_out_those_that_run(monkeypatch):
     monkeypatch.setattr(swarm_workloads, "MOST_TASKS", 1)
     found = read_workloads(Scheduler(TWO, [RUNS, (2, "", "pending", "running", "")], UpdateStatus={"State": "rollback_started"}))
     assert found["truncated"] and found["services"][0]["updating"] and [task["state"] for task in found["tasks"]] == ["pending"]
+
+
+def test_a_service_is_listed_with_its_settings_but_without_the_options_of_volumes():
+    ports = [{"Protocol": "tcp", "PublishedPort": 443, "TargetPort": 8443}, {"Protocol": "udp", "TargetPort": 53, "PublishMode": "host"}]
+    mounts = [{"Type": "volume", "Source": "data", "Target": "/data", "VolumeOptions": {"DriverConfig": {"Options": {"o": "password=x"}}}},
+              {"Type": "bind", "Source": "/etc/ssl", "Target": "/ssl", "ReadOnly": True}, {"Type": "tmpfs", "Target": "/tmp"}]
+    scheduler = Scheduler(TWO, [RUNS], Endpoint={"Ports": ports})
+    scheduler.service["Spec"].update(Labels={"com.docker.stack.namespace": "shop"},
+                                     TaskTemplate={"ContainerSpec": {"Mounts": mounts}, "Placement": {"Constraints": ["node.role==manager"] * 25}})
+    found, = read_workloads(scheduler)["services"]
+    assert (found["stack"], found["ports"], found["mounts"]) == ("shop", ["443:8443", "53/udp (host)"], ["data:/data", "/etc/ssl:/ssl:ro"])
+    assert found["constraints"] == ["node.role==manager"] * 19 + ["and 6 more"]

@@ -13,19 +13,19 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.select import Select
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "api"))
+sys.path.extend(str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("api", "common"))
 from harness import TOP, wait_for
 
 WEB = TOP / "web"
 START = "dialog button.first:not([aria-disabled])"
 FLAGS = ("--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1440,1040", "--no-proxy-server",
-         "--disable-background-networking", "--disable-component-update", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
+         "--disable-background-networking", "--disable-component-update")
 
 
-def start_browser():
+def start_browser(host="127.0.0.1", flags=()):
     options = webdriver.ChromeOptions()
     options.binary_location = "/usr/bin/chromium"
-    for flag in FLAGS:
+    for flag in (*FLAGS, "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE " + host, *flags):
         options.add_argument(flag)
     if os.geteuid() == 0:
         options.add_argument("--no-sandbox")  # Chromium does not start as root otherwise.
@@ -120,8 +120,8 @@ class Page:
     def focused(self):
         return self.run("const one = document.activeElement; return one.dataset.node || one.id || one.textContent")
 
-    def emulate(self, width=1440, scheme="light"):
-        size = {"width": width, "height": 900, "deviceScaleFactor": 1, "mobile": False}
+    def emulate(self, width=1440, scheme="light", height=900):
+        size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", size)
         self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
         self.next_frame()

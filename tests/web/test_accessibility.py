@@ -9,7 +9,7 @@ VIEWS = {
     "/nodes": ".row", "/": ".problems", "/nodes?as=racks": ".cell", "/nodes/w1": "dl", "/jobs": ".jobs", "/jobs/last": ".line", "/events": ".events",
     "/?do=reboot&nodes=m1": ".quorum", "/?do=maintenance-enter&nodes=m1,m2": ".refusal", "/?do=accept&nodes=spare": ".keys",
     "/workloads": ".workloads", "/workloads/db": ".tasks", "/workloads?do=disk&nodes=w1": ".largest", "/backups": "section",
-    "/controllers": "section", "/hardware": "section", "/audit?as=verified": ".cure", "/account": ".flag",
+    "/patching": ".cards", "/controllers": "section", "/hardware": "section", "/audit?as=verified": ".cure", "/account": ".flag",
 }
 
 

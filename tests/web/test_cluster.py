@@ -30,7 +30,7 @@ def test_a_backup_is_made_checked_downloaded_and_removed(page, cluster, tmp_path
     page.act("Back up")
     page.job_is("succeeded")
     page.go("/")
-    page.shows("verified backup")
+    page.shows("Last backupVerified", ".card.well")
     page.go("/backups")
     page.shows("etcd, swarm", ".backups")
     page.shows("verified", ".backups")

@@ -148,4 +148,4 @@ def test_all_modules_are_preloaded_and_fit_the_budget(empty):
     assert {name for name in files if name.endswith(".js")} == {str(path.relative_to(WEB)) for path in (WEB / "js").rglob("*.js")}
     heads = [empty.ask("HEAD", "/" + name, headers={"Accept-Encoding": "gzip"}) for name in ["", *files]]
     assert {head.status for head in heads} == {200}
-    assert sum(int(head.headers["Content-Length"]) for head in heads) <= 79500
+    assert sum(int(head.headers["Content-Length"]) for head in heads) <= 150000

@@ -119,7 +119,7 @@ def test_workloads_say_why_they_are_short_and_where_they_run(page, watched):
     watched.double.orders(workloads=WORKLOADS)
     page.go("/")
     page.click("Show workloads", "[data-check=ReplicasMissing]")
-    page.lists(".workloads tbody tr:first-child > *", ["!db", "0 of 1", "replicated", DB["image"], NO_PLACE])
+    page.lists(".part:first-of-type .workloads tbody tr > *", ["!db" + DB["image"], "0 of 1", "none" + NO_PLACE, "", "", ""])
     page.click("db")
     page.shows(NO_PLACE, ".tasks")
     page.go("/nodes/w1")

@@ -11,7 +11,8 @@ def offers(page, where, selector):
 
 def test_a_viewer_is_offered_nothing_and_is_never_refused(page, cluster):
     page.open(cluster, "/account", holder(cluster, "ann", "viewer").token).shows("ann (viewer)", ".me")
-    for where, selector in {"/": ".services", "/nodes": ".tools", "/nodes/w1": "dl", "/backups": "section", "/jobs/last": ".results"}.items():
+    for where, selector in {"/": ".services", "/nodes": ".tools", "/nodes/w1": "dl", "/backups": "section", "/patching": ".cards",
+                            "/jobs/last": ".results"}.items():
         assert not [text for text in offers(page, where, selector) if text.endswith("…")], where
     page.shows("It takes the right read-logs")
     assert "Audit" not in page.texts("nav a")

@@ -230,7 +230,7 @@ LINKS = {
     "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
     "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
     "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "rebalance": "workloads=web",
-    "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1",
+    "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1", "release": "nodes=w1",
 }
 # These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.
 OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-off", "power-on", "power-cycle", "locate", "start"}

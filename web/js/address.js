@@ -42,3 +42,6 @@ export const filterHref = filter => href("/nodes", { q: filter });
 /** @param {string[]} names */
 export const nodesHref = names =>
   names.length === 1 ? `#/nodes/${names[0]}` : filterHref(`name=${names}`);
+
+/** @param {string} name */
+export const workloadHref = name => `#/workloads/${encodeURIComponent(name)}`;

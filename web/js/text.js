@@ -38,6 +38,20 @@ export function duration(ms) {
   return seconds % 60 && minutes < 10 ? `${minutes} min ${seconds % 60} s` : `${minutes} min`;
 }
 
+/**
+ * Returns "5 h ago" or "in 6 days".
+ * @param {string} when
+ */
+export function distance(when) {
+  const ms = Date.parse(when) - now();
+  const minutes = Math.round(Math.abs(ms) / 60000);
+  const hours = Math.round(minutes / 60);
+  if (!minutes) return ms > 5000 ? "in a moment" : "just now";
+  const long = hours < 48 ? `${hours} h` : `${Math.round(hours / 24)} days`;
+  const words = minutes < 90 ? `${minutes} min` : long;
+  return ms > 0 ? `in ${words}` : `${words} ago`;
+}
+
 /** @param {number} n */
 export const number = n => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 

@@ -18,6 +18,10 @@ interface Fleet {
   nodes: FleetNode[];
   services: Service[];
   lastJobs: Job[];
+  /** The last jobs of the kind patch have their summaries. */
+  patches: Job[];
+  patchPolicy: PatchPolicy;
+  backupPolicy: BackupPolicy;
   /** What each check means, by its code. */
   meanings: Record<string, string>;
 }
@@ -45,6 +49,7 @@ interface ViewData {
   backups?: Backup[];
   policy?: BackupPolicy;
   controllers?: ControllerGroup;
+  receivers?: Receiver[];
   bmcs?: Bmc[];
   machines?: Machine[];
   records?: AuditRecord[];
@@ -88,7 +93,7 @@ interface Field {
   secret?: boolean;
   label: string;
   /** The default is one line of text. */
-  type?: "flag" | "number" | "list" | "labels" | "variables";
+  type?: "flag" | "number" | "time" | "list" | "labels" | "variables";
   choices?: (fleet: Fleet) => string[];
   hint?: string;
   /** The command-line option, if it is not the field's name with hyphens. */
@@ -119,8 +124,9 @@ interface Preview {
   applicants?: Applicant[];
   note?: string;
   usage?: DiskUsage;
+  policy?: PatchPolicy;
   /** The result of the action, which stays in the dialog. */
-  found?: Discovery | Adoption | Invitation;
+  found?: Discovery | Adoption | Invitation | Deliveries;
 }
 
 /** How a family of actions talks to the daemon. */
@@ -148,6 +154,10 @@ interface Action {
   /** Fields behind "More options". */
   more?: string[];
   required?: string[];
+  /** Returns the text with which the fields start, unless the link has another. */
+  presets?: () => Record<string, string>;
+  /** Returns the words of the command that no filled field stands for. */
+  moreWords?: (input: Record<string, string>) => string[];
   /** Fields that the command takes without an option. The default is the job or the nodes. */
   positional?: string[];
   /** The nodes for which a link is shown. Only the daemon decides whether it is allowed. */

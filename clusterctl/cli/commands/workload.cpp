@@ -81,10 +81,12 @@ class WorkloadLs final : public Command {
         session.note(shown.empty() ? "the swarm has no services"
                                    : "no manager has reported what a reboot would do");
     } else {
-      show_workload_table(session, *answer, workload_table(shown, session.format == Format::kWide),
+      const bool in_terminal = session.terminal.text_width() > 0;
+      show_workload_table(session, *answer,
+                          workload_table(shown, session.format == Format::kWide, in_terminal),
                           workload_reasons(shown, session.terminal.table_width()),
                           short_ ? "no service lacks replicas" : "the swarm has no services");
-      if (!short_ && session.terminal.text_width() > 0)
+      if (!short_ && in_terminal)
         show_reboot(session, *answer, "\nIn a reboot of each node in turn:\n");
     }
     warn_of_old_list(session, *answer);
@@ -102,6 +104,7 @@ class WorkloadPs final : public Command {
         "Lists the tasks that have not ended, and the last failed one of each replica that is\n"
         "missing. Below the table, the scheduler says why a task does not run. -o wide shows\n"
         "that as a column, and adds the ids that -q prints.\n\n"
+        "In a terminal, the stack, ports, mounts and constraints of SERVICE follow.\n\n"
         "Example:\n"
         "  clusterctl workload ps web --node worker7";
   }
@@ -126,6 +129,9 @@ class WorkloadPs final : public Command {
           session, *answer, task_table(tasks, session.format == Format::kWide, session.today()),
           task_reasons(tasks, session.terminal.table_width()), "there are no tasks");
       if (const std::string plain = plain_containers(*answer); !plain.empty()) session.note(plain);
+      const int width = session.terminal.text_width();
+      const std::string settings = workload_settings(field(*answer, "workload"), width);
+      if (width > 0 && !settings.empty()) session.terminal.out("\n" + settings);
     }
     warn_of_old_list(session, *answer);
     return kExitOk;

@@ -5,6 +5,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/name_ranges.h"
 #include "base/strings.h"
 #include "cli/cells.h"
 #include "cli/wrap.h"
@@ -29,6 +30,10 @@ void add_hint_at_login(Lines& reasons, int width) {
                                   {width, 2}));
 }
 
+std::string listed_setting(const Json& workload, const char* key) {
+  return join(get_strings(workload, key).value_or(Lines()), ", ");
+}
+
 }  // namespace
 
 bool lacks_replicas(const Json& workload) {
@@ -40,18 +45,25 @@ std::string task_name(const Json& task) {
   return slot == 0 ? text(task, "service") : fmt::format("{}.{}", text(task, "service"), slot);
 }
 
-Table workload_table(const Json& workloads, bool wide) {
+Table workload_table(const Json& workloads, bool wide, bool in_terminal) {
   Lines headers{"NAME", "MODE", "RUNNING", "IMAGE"};
+  if (in_terminal) headers.insert(headers.end(), {"NODES", "PORTS"});
   if (wide) headers.emplace_back("REASON");
-  Table table(headers, {.give_way = {"MODE"}, .free_text = "IMAGE", .sorted_by = "NAME"});
+  Table table(headers, {.give_way = {"MODE", "PORTS"}, .free_text = "IMAGE", .sorted_by = "NAME"});
   for (const Json& one : workloads) {
     const std::string image = text(one, "image");
     const std::string running = fmt::format("{} of {}{}", text(one, "running"), text(one, "wanted"),
                                             field(one, "updating") == true ? " (updating)" : "");
-    table.add_cells(
-        {text(one, "name"), text(one, "mode"),
-         TableCell(running, running, lacks_replicas(one) ? StateTone::kBad : StateTone::kPlain),
-         wide ? image : image.substr(0, image.find("@sha256:")), text(one, "reason")});
+    std::vector<TableCell> cells{
+        text(one, "name"), text(one, "mode"),
+        TableCell(running, running, lacks_replicas(one) ? StateTone::kBad : StateTone::kPlain),
+        wide ? image : image.substr(0, image.find("@sha256:"))};
+    if (in_terminal) {
+      cells.emplace_back(join(name_ranges(get_strings(one, "nodes").value_or(Lines())), ", "));
+      cells.emplace_back(listed_setting(one, "ports"));
+    }
+    cells.emplace_back(text(one, "reason"));
+    table.add_cells(std::move(cells));
   }
   return table;
 }
@@ -94,6 +106,18 @@ std::string task_reasons(const Json& tasks, int width) {
     append_lines(out, wrap_text(fmt::format("{} ({}): ", who, state), message, {width, 2}));
   }
   add_hint_at_login(out, width);
+  return lines_text(out);
+}
+
+std::string workload_settings(const Json& workload, int width) {
+  Lines out;
+  const auto add = [&](const std::string& lead, const std::string& value) {
+    if (!value.empty()) append_lines(out, wrap_text(lead, value, {width, lead.size()}));
+  };
+  add("Stack:        ", text(workload, "stack"));
+  add("Ports:        ", listed_setting(workload, "ports"));
+  add("Mounts:       ", listed_setting(workload, "mounts"));
+  add("Constraints:  ", listed_setting(workload, "constraints"));
   return lines_text(out);
 }
 

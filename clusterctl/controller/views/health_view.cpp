@@ -112,6 +112,41 @@ Error no_such_workload(const fleet::Workloads& workloads, const std::string& ser
           {}};
 }
 
+using NamesByMember = std::map<std::string_view, std::string_view>;
+
+NamesByMember names_by_member(const fleet::Snapshot& fleet) {
+  NamesByMember names{{"", ""}};
+  for (const auto& [id, one] : fleet.nodes) {
+    for (const auto& [name, status] : one.status.services)
+      names.emplace(status.member_id, one.name);
+  }
+  return names;
+}
+
+// A member that is no node of the fleet goes by its id.
+std::string_view node_of_task(const fleet::WorkloadTask& task, const NamesByMember& names) {
+  const auto known = names.find(task.member_id);
+  return known == names.end() ? std::string_view(task.member_id) : known->second;
+}
+
+std::map<std::string_view, std::set<std::string>> places_by_service(
+    const fleet::Workloads& workloads, const NamesByMember& names) {
+  std::map<std::string_view, std::set<std::string>> places;
+  for (const fleet::WorkloadTask& task : workloads.tasks) {
+    // The swarm keeps calling a task running when it has lost the node.
+    if (task.state == "running" && task.desired != "shutdown" && task.desired != "remove")
+      places[task.service].emplace(node_of_task(task, names));
+  }
+  return places;
+}
+
+Json workload_json(const fleet::Workload& one, const std::set<std::string>& nodes) {
+  return {{"name", one.name},       {"mode", one.mode},     {"image", one.image},
+          {"running", one.running}, {"wanted", one.wanted}, {"updating", one.updating},
+          {"reason", one.reason},   {"stack", one.stack},   {"nodes", nodes},
+          {"ports", one.ports},     {"mounts", one.mounts}, {"constraints", one.constraints}};
+}
+
 }  // namespace
 
 Json health_view(const Assessment& now) {
@@ -130,21 +165,14 @@ Json health_view(const Assessment& now) {
   return out;
 }
 
-Json workloads_view(const fleet::Looked& looked, Time now) {
+Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now) {
   Json out = workloads_head(looked, now);
   Json& list = out["workloads"] = Json::array();
   if (!looked.workloads) return out;
   std::vector<fleet::Workload> sorted = looked.workloads->services;
   std::ranges::sort(sorted, {}, &fleet::Workload::name);
-  for (const fleet::Workload& one : sorted) {
-    list.push_back({{"name", one.name},
-                    {"mode", one.mode},
-                    {"image", one.image},
-                    {"running", one.running},
-                    {"wanted", one.wanted},
-                    {"updating", one.updating},
-                    {"reason", one.reason}});
-  }
+  auto places = places_by_service(*looked.workloads, names_by_member(fleet));
+  for (const fleet::Workload& one : sorted) list.push_back(workload_json(one, places[one.name]));
   if (!looked.workloads->unseen.empty())
     out["reboot_note"] =
         "the volumes and plain containers of " + looked.workloads->unseen + " have not been seen";
@@ -158,18 +186,16 @@ Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looke
   Json out = workloads_head(looked, now);
   Json& list = out["tasks"] = Json::array();
   if (!looked.workloads) return out;
-  if (!service.empty() &&
-      std::ranges::count(looked.workloads->services, service, &fleet::Workload::name) == 0)
-    return fail(no_such_workload(*looked.workloads, service));
-  std::map<std::string_view, std::string_view> names{{"", ""}};  // by member id
-  for (const auto& [id, one] : fleet.nodes) {
-    for (const auto& [name, status] : one.status.services)
-      names.emplace(status.member_id, one.name);
+  NamesByMember names = names_by_member(fleet);
+  if (!service.empty()) {
+    const auto& services = looked.workloads->services;
+    const auto found = std::ranges::find(services, service, &fleet::Workload::name);
+    if (found == services.end()) return fail(no_such_workload(*looked.workloads, service));
+    out["workload"] = workload_json(*found, places_by_service(*looked.workloads, names)[service]);
   }
   std::vector<std::pair<const fleet::WorkloadTask*, std::string_view>> tasks;
   for (const fleet::WorkloadTask& task : looked.workloads->tasks) {
-    const auto known = names.find(task.member_id);
-    const std::string_view on = known == names.end() ? task.member_id : known->second;
+    const std::string_view on = node_of_task(task, names);
     if ((service.empty() || task.service == service) && (!node || on == node->name))
       tasks.emplace_back(&task, on);
   }

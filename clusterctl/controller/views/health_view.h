@@ -13,7 +13,7 @@ namespace clusterctl::controller {
 Json health_view(const Assessment& now);
 
 // These return the bodies of GET /v1/workloads and /v1/workloads/tasks, before paging.
-Json workloads_view(const fleet::Looked& looked, Time now);
+Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now);
 // `node` may be null and `service` empty. Fails with kNotFound "no_such_workload".
 Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now,
                         const fleet::Node* node, const std::string& service);

@@ -58,6 +58,7 @@ def judge_all(swarm: Listing, members: Dict[str, Item]) -> Item:
         containers = [{"name": one["name"], "node": node, "restarts": one["restarts"]} for node, seen in rule.storage.items() for one in seen["containers"]]
         risks = Risks(rule, members)
         return {"reboot": rows_for_reboots(rule, {key: one["name"] for key, one in members.items()}), "risks": risks.lasting(),
+                "started": {task: when for seen in rule.storage.values() for task, when in seen.get("started", {}).items()},
                 "containers": sorted(containers, key=lambda one: str(one["name"]))[:MOST_ROWS], "unseen": risks.names(set(rule.nodes) - set(rule.storage))}
     except Exception as error:  # pylint: disable=broad-except
         return failure(error)
@@ -84,8 +85,9 @@ class DataWatch:
             self.thread.start()
             self.thread.join(patience)
         judged, waits, now = dict(self.judged), waiting.pop("waits", {}), places_of(swarm)
-        before = judged.pop("places", {})
+        before, started = judged.pop("places", {}), judged.pop("started", {})
         # The command of an older result would name the wrong node if the service has moved since.
         valid = [one for one in judged.get("risks", []) if before[one["service"]] == now.get(one["service"])]
         return {**workloads, **judged, **waiting, "risks": waiting.get("risks", []) + valid[:MOST_ROWS],
+                "tasks": [dict(row, since=started.get(row["id"], row["since"])) if row["state"] == "running" else row for row in workloads["tasks"]],
                 "services": [dict(row, **waits.get(row["name"], {})) for row in workloads["services"]]}

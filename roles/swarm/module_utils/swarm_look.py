@@ -1,5 +1,9 @@
 """The quick look at a node of the swarm. A manager lists the members, and a worker is judged by what it says itself."""
 
+import contextlib
+import re
+import time
+
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.clusterctl_engine import EngineError
@@ -16,6 +20,7 @@ from ansible.module_utils.swarm_workloads import list_swarm, workloads_of
 
 DEFAULTS = {"swarm_port": 2377}
 PATIENCE = 30  # An election takes up to 20 s.
+STARTS_SECONDS = 1
 
 Seen = Dict[str, Any]
 
@@ -127,10 +132,25 @@ def overlay(node: Node) -> Dict[str, Any]:
     return dict(try_overlay(node))
 
 
+def task_starts(node: Node) -> Dict[str, str]:
+    """Returns when the containers of tasks started, as far as the engine tells it quickly. The swarm renews its own times for each new leader."""
+    known, found, until = node.memory.get("task starts", {}), {}, time.monotonic() + STARTS_SECONDS
+    with contextlib.suppress(Fault, EngineError):
+        engine = LookEngine(node, STARTS_SECONDS)
+        for container in engine.get("/containers/json"):
+            task = (container.get("Labels") or {}).get("com.docker.swarm.task.id")
+            if task in known:
+                found[task] = known[task]
+            elif task and time.monotonic() < until:
+                found[task] = re.sub(r"\.\d+", "", engine.get("/containers/%s/json" % container["Id"])["State"]["StartedAt"])
+    node.memory["task starts"] = found
+    return found
+
+
 def storage(node: Node) -> Optional[Dict[str, Any]]:
     try:
         engine = LookEngine(node, 4)
-        return dict(read_storage(engine), root=engine.info()["DockerRootDir"])
+        return dict(read_storage(engine), root=engine.info()["DockerRootDir"], started=task_starts(node))
     except (Fault, EngineError):
         return None
 

@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_placement import at, satisfies
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_service import has_failed, has_no_node, idle_nodes, services_of
+from ansible.module_utils.swarm_settings import settings_of
 from ansible.module_utils.swarm_spread import Spread
 from ansible.module_utils.swarm_waits import is_open
 
@@ -176,7 +177,7 @@ def list_swarm(engine: Any) -> Listing:
 def workloads_of(swarm: Listing) -> Dict[str, Any]:
     nodes, services, current = swarm
     down, names = down_nodes(nodes), {service["ID"]: service["Spec"]["Name"] for service in services}
-    rows = [summary(service, current[service["ID"]], down) for service in services]
+    rows = [dict(summary(service, current[service["ID"]], down), **settings_of(service)) for service in services]
     rows = [dict(row, **balancing(service)) if row["running"] else row for row, service in zip(rows, services)]
     short = {service["ID"] for row, service in zip(rows, services) if row["running"] < row["wanted"]}
     rows = [dict(row, **awaited_nodes(service, current[service["ID"]], nodes)) if service["ID"] in short else row for row, service in zip(rows, services)]

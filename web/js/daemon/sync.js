@@ -79,19 +79,29 @@ async function loadAll() {
   }
   state.events = [...events, ...state.events.filter(one => one.seq > last && !before.has(one))];
   lastSeq = state.events.at(-1)?.seq ?? last;
-  const [changing, me, cluster, { jobs }, meanings] = await Promise.all([
+  const [changing, me, cluster, { jobs }, meanings, upkeep] = await Promise.all([
     loadChanging(),
     get("me?pass=true"),
     get("cluster"),
     get(`jobs?limit=10&fields=${JOB_FIELDS}`),
     state.fleet?.meanings ?? loadChecks(),
+    loadUpkeep(),
   ]);
   if (clusterId && clusterId !== cluster.id) {
     startOver(`Another cluster, “${cluster.name}”, now answers at this address.`);
   }
   clusterId = cluster.id;
   reloadedAt = Date.now();
-  return { ...changing, me, cluster, lastJobs: jobs, meanings };
+  return { ...changing, ...upkeep, me, cluster, lastJobs: jobs, meanings };
+}
+
+async function loadUpkeep() {
+  const [patchPolicy, backupPolicy, { jobs: patches }] = await Promise.all([
+    get("patch-policy"),
+    get("backups/policy"),
+    get(`jobs?kind=patch&limit=8&fields=${JOB_FIELDS},summary`),
+  ]);
+  return { patchPolicy, backupPolicy, patches };
 }
 
 /** Sets the marks of the checks, and returns their meanings. */

@@ -6,9 +6,10 @@ import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
 
 export const JOB_FIELDS = "id title state initiator created started ended error nodes.state"
   .split(" ")
-  .concat("stages.name", "stages.state", "stages.batch");
+  .concat("stages.name", "stages.state", "stages.batch", "summary.trouble");
 export const LOG_LINES = 5000;
 export const MOST_LISTED = 24; // The overview lists so many nodes.
+const STACK_FIELDS = "name,stack,running,wanted,updating,reason,nodes";
 const MOST_LANES = 60;
 const LOAD_MS = 5000; // Events come more often than looks.
 const NO_LOG = {
@@ -82,10 +83,11 @@ async function loadJob(id, withOutput, polls = false) {
 }
 
 /** @returns {Promise<WorkloadList>} */
-async function loadWorkloads() {
-  const list = await get("workloads");
+async function loadWorkloads(fields = "") {
+  const pageAfter = (after = "") => get(href("workloads", { fields, after }).slice(1));
+  const list = await pageAfter();
   while (list.next) {
-    const page = await get(`workloads?after=${encodeURIComponent(list.next)}`);
+    const page = await pageAfter(list.next);
     list.workloads.push(...page.workloads);
     list.reboot = page.reboot;
     list.next = page.next;
@@ -117,6 +119,21 @@ async function loadAudit({ node, who, act, outcome, since, after, as }) {
   };
 }
 
+/**
+ * Loads what the looks have found. The services are always read anew, to agree with the verdict.
+ * @param {boolean} forOverview @returns {Promise<ViewData>}
+ */
+async function loadLooked(forOverview) {
+  const listsNodes = !forOverview || (state.fleet?.nodes.length ?? 0) <= MOST_LISTED;
+  const isDue = listsNodes && (!state.view.load || Date.now() - loadReadAt >= LOAD_MS);
+  const [load, workloads] = await Promise.all([
+    isDue ? loadAll("load") : state.view.load,
+    forOverview ? loadWorkloads(STACK_FIELDS) : undefined,
+  ]);
+  if (isDue) loadReadAt = Date.now();
+  return { load, workloads };
+}
+
 /** @returns {Promise<ViewData>} */
 async function loadOpenView(polls = false) {
   const { view, id, name, query } = address();
@@ -129,12 +146,8 @@ async function loadOpenView(polls = false) {
     ]);
     return { node, history, tasks, load };
   }
-  if (view === "nodes" || (!view && (state.fleet?.nodes.length ?? 0) <= MOST_LISTED)) {
-    if (state.view.load && Date.now() - loadReadAt < LOAD_MS) return { load: state.view.load };
-    const load = await loadAll("load");
-    loadReadAt = Date.now();
-    return { load };
-  }
+  if (view === "nodes" || !view) return loadLooked(!view);
+  if (view === "patching") return get("notifications");
   if (view === "workloads") {
     const ofService = id ? loadTasks({ service: name }) : undefined;
     const [workloads, tasks] = await Promise.all([loadWorkloads(), ofService]);

@@ -1,6 +1,7 @@
 // Sums up the state of a node in one mark and a few words.
 import { cached, groupBy } from "../collections.js";
-import { clock, dotted, person } from "../text.js";
+import { isCutOff } from "../state.js";
+import { clock, dotted, person, plain } from "../text.js";
 
 /**
  * The gravest comes first. Sign and shape tell them apart; colour only helps.
@@ -56,7 +57,7 @@ function* findings({ spec, status, checks = {} }) {
     yield ["work", "rebooting"];
   } else if (maintenance) {
     const until = maintenance.until && `until ${clock(maintenance.until)}`;
-    yield ["out", dotted(maintenance.reason || "maintenance", person(maintenance.owner), until)];
+    yield ["out", dotted("maintenance", maintenance.reason, person(maintenance.owner), until)];
   } else if (BUSY[status.lifecycle]) {
     yield ["work", BUSY[status.lifecycle]];
   }
@@ -69,6 +70,20 @@ export const summary = cached((/** @type {FleetNode} */ node) => {
   const all = [...findings(node)].sort(([a], [b]) => GRAVITY.indexOf(a) - GRAVITY.indexOf(b));
   return { mark: all[0][0], words: all[0][1] };
 });
+
+/**
+ * Like `summary`, but it always has words, and calls nothing healthy while the page is cut off.
+ * @param {FleetNode} node @returns {{mark: Mark, words: string}}
+ */
+export function shownState(node) {
+  const { mark, words } = summary(node);
+  if (mark !== "well") return { mark, words: words || plain(node.status.lifecycle).toLowerCase() };
+  if (isCutOff()) return { mark: "unknown", words: "not known now" };
+  return { mark, words: dotted(MARKS.well.word, words) };
+}
+
+/** @param {FleetNode} node */
+export const roleOf = ({ role, status }) => (status.lifecycle === "Decommissioned" ? "" : role);
 
 /**
  * Counts the nodes by mark, gravest first.

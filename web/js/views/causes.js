@@ -35,6 +35,7 @@ const muteLine = ({ until, by, reason }) =>
 function causeLine(row, fleet, node) {
   const { code, severity, title, advice, since, job, muted } = row;
   const check = { check: code };
+  const isFirstStep = !node && row.remedies[0]?.after === advice;
   const twins = rowsOf(fleet).some(one => one !== row && one.title === title);
   return h(
     "li",
@@ -47,7 +48,7 @@ function causeLine(row, fleet, node) {
       findingLine(row),
       silence(row, fleet),
       h("div.folded", row.folded.map(findingLine)),
-      muted ? muteLine(muted) : h("p.advice", withCode(advice)),
+      muted ? muteLine(muted) : !isFirstStep && h("p.advice", withCode(advice)),
       cureCommands(row, node),
     ),
     h("span.since", "since ", time(since)),

@@ -22,6 +22,7 @@ const SHOWING = {
   inspect: (nodes, label, here) =>
     !here && nodes.length > 0 && viewLink(nodesHref(nodes), nodes[1] ? `${label}s` : label),
   workloads: (_, label) => viewLink("#/workloads", label),
+  "patch-policy": (_, label) => viewLink("#/patching", label),
   disk: ([first, second], label) =>
     actionLink("disk", { nodes: first }, second ? `${label} on ${first}` : label),
   observe: () => actionLink("observe"),
@@ -56,7 +57,8 @@ export function cureLinks(row, fleet, node) {
     const { action = "", nodes } = remedy;
     const label = labelOf(remedy);
     const showing = lookUp(SHOWING, action);
-    if (fleet.me.read_only && !["inspect", "workloads"].includes(action)) return null;
+    if (fleet.me.read_only && !["inspect", "workloads", "patch-policy"].includes(action))
+      return null;
     if (showing) return showing(node ? [node] : nodes, label, node);
     if (remedy.job && !action && !maySet("retry", "vars")) return null;
     const { kind, values } = workOf(remedy, node);

@@ -9,8 +9,8 @@ import { link, section, time } from "./parts.js";
 /** @typedef {FleetEvent & {nodes: string[]}} Line */
 
 const SAME_MOMENT_MS = 10000;
-const SELF_EXPLANATORY = ["node.lifecycle", "node.presence", "node.condition", "node.health"];
-const MINOR = ["job.stage", "job.queued", "health.changed"];
+const SELF_EXPLANATORY = /^(node\.(lifecycle|presence|condition|health)$|patch\.)/;
+const MINOR = ["job.stage", "job.queued", "health.changed", "node.lifecycle"];
 
 /**
  * Returns the newest line first.
@@ -34,7 +34,7 @@ function fold(events) {
 /** @param {Line} line @param {Fleet} fleet */
 function wording({ type, nodes, message, job }, fleet) {
   const title = type === "job.ended" && fleet.lastJobs.find(one => one.id === job)?.title;
-  const what = !SELF_EXPLANATORY.includes(type) && type.replace("node.", "").replace(/[._]/g, " ");
+  const what = !SELF_EXPLANATORY.test(type) && type.replace("node.", "").replace(/[._]/g, " ");
   return [
     nodes.length > 0 && h("b", nameOrCount(nodes), " "),
     plainText([title || what, message].filter(Boolean).join(": ")),
@@ -59,7 +59,7 @@ function eventList(lines, fleet) {
 /** @param {Fleet} fleet */
 export function recentEvents(fleet) {
   const lines = fold(state.events.filter(event => !MINOR.includes(event.type)));
-  return section("Events", link("#/events", "All"), eventList(lines.slice(0, 12), fleet));
+  return section("Events", link("#/events", "All"), eventList(lines.slice(0, 7), fleet));
 }
 
 /** @param {Fleet} fleet */

@@ -20,6 +20,7 @@ import { nodeView } from "./node.js";
 import { nodesView } from "./node_list.js";
 import { overview } from "./overview.js";
 import { MORE_VIEWS, link, placeholder, plainButton, sign } from "./parts.js";
+import { patchingView } from "./patching.js";
 import { workloadView, workloadsView } from "./workloads.js";
 
 /**
@@ -36,6 +37,7 @@ const VIEWS = {
   "jobs/": ["job", jobView],
   events: ["all-events", eventsView],
   audit: ["whole-audit", auditView],
+  patching: ["patching", patchingView],
   backups: ["all-backups", backupsView],
   controllers: ["all-controllers", controllersView],
   hardware: ["all-hardware", hardwareView],

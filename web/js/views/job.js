@@ -5,10 +5,11 @@ import { state } from "../state.js";
 import { clock, count, dotted, plainText, someNames } from "../text.js";
 import { actionLink } from "../work/links.js";
 import { maySteer } from "../work/rights.js";
-import { jobFacts, progress, stateMark } from "./job_list.js";
+import { jobFacts, jobMark, progress, stateMark } from "./job_list.js";
 import { jobLog } from "./job_log.js";
+import { jobNotes, jobOutcome } from "./job_outcome.js";
 import { timelineChart } from "./job_timeline.js";
-import { failure, headline, link, placeholder, section, sign, table, warnings } from "./parts.js";
+import { failure, headline, link, placeholder, section, sign, table } from "./parts.js";
 
 const MOST_ROWS = 200;
 const MOST_CAUSES = 5;
@@ -16,13 +17,13 @@ const MOST_CAUSES = 5;
 /** @param {Job} job */
 function controls(job) {
   const holds = !job.ended && (job.state === "paused" || job.pause_requested);
-  const canContinue = job.ended && job.state !== "succeeded" && !job.continued_by;
+  const canContinue = job.ended && !job.continued_by;
   const offered = {
     "job-pause": job.state === "running" && !holds && !job.cancel_requested,
     unpause: holds,
     cancel: !job.ended,
     resume: canContinue && job.resumable,
-    retry: canContinue,
+    retry: canContinue && job.state !== "succeeded",
   };
   const links = Object.entries(offered).map(
     ([kind, on]) => on && maySteer(job) && actionLink(kind, { job: job.id }),
@@ -119,14 +120,15 @@ export function jobView() {
   if (!job || !log) return placeholder(problem);
   const facts = dotted(jobFacts(job), job.ended && `ended ${clock(job.ended)}`, job.request.reason);
   return [
-    headline(stateMark(job), plainText(job.title), facts, controls(job)),
+    headline(jobMark(job), plainText(job.title), facts, controls(job)),
     activity(job, timeline?.current),
     h("p.unseen", { key: "spoken", role: "status" }, `Job ${job.state}`),
     !job.ended && remaining(log),
     causes(job),
-    warnings(job.warnings),
+    jobOutcome(job),
     job.freed?.map(one => h("p.note", `${one.node}: ${one.message}`)),
     timeline && job.started ? timelineChart(job, timeline, log) : progress(job),
+    jobNotes(job),
     jobLog(job, log, output),
     results(job),
   ];

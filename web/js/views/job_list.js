@@ -24,6 +24,10 @@ const NODE_STATES = ["succeeded", "failed", "cancelled", "running", "pending", "
 /** @param {{state: string}} jobOrNode */
 export const stateMark = jobOrNode => STATE_MARKS[jobOrNode.state] ?? "free";
 
+/** @param {Job} job @returns {Mark} */
+export const jobMark = job =>
+  job.state === "succeeded" && job.summary.trouble ? "warning" : stateMark(job);
+
 /** @param {Job} job */
 export function progress(job) {
   const groups = groupBy(job.nodes, node => node.state);
@@ -64,7 +68,7 @@ function jobLine(job) {
   return h(
     "li",
     { key: job.id, class: !job.ended && "running" },
-    sign(stateMark(job)),
+    sign(jobMark(job)),
     h(
       "div.what",
       link(`#/jobs/${job.id}`, plainText(job.title)),

@@ -1,9 +1,11 @@
-// Charts what each node of a job did when. Services that ran side by side share a piece.
+// Charts what each node of a job did when, and when each of the swarm's services was down.
+// Roles that ran side by side share a piece.
 import { address, viewHref } from "../address.js";
 import { groupBy, naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
-import { dotted, duration, now, plain } from "../text.js";
+import { clock, dotted, duration, now, plain } from "../text.js";
 import { stateMark } from "./job_list.js";
+import { downByService } from "./job_outcome.js";
 import { sign } from "./parts.js";
 
 /** @typedef {ReturnType<typeof scaleOf>} Scale */
@@ -14,10 +16,16 @@ const ROUND_TIMES = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7
 );
 const OUTCOMES = ["failed", "running", "changed", "unchanged"];
 const LETTER_PX = 8;
+const TOTALS_PX = 130;
 const TICK_PX = 90;
+const MOST_SERVICES = 60;
 
 /** @param {Job} job */
-const longestName = job => Math.max(5, ...job.nodes.map(node => node.name.length));
+const longestName = job =>
+  Math.max(
+    5,
+    ...[...job.nodes, ...downByService(job.summary.downtimes)].map(one => one.name.length),
+  );
 
 /**
  * Returns as many words as fit into so many letters.
@@ -37,8 +45,9 @@ function scaleOf(job) {
   const start = Date.parse(job.started ?? job.created);
   const elapsed = Math.max(1, (job.ended ? Date.parse(job.ended) : now()) - start);
   const length = (!job.ended && ROUND_TIMES.find(ms => ms > elapsed + 10000)) || elapsed;
-  const pixels =
-    Math.min(1680, innerWidth) - Math.min(innerWidth / 2, 80 + longestName(job) * LETTER_PX);
+  const margins =
+    80 + longestName(job) * LETTER_PX + (job.summary.downtimes.length ? TOTALS_PX : 0);
+  const pixels = Math.min(1680, innerWidth) - Math.min(innerWidth / 2, margins);
   /** @param {number} ms */
   const percent = ms => `${((ms / length) * 100).toFixed(2)}%`;
   /** @param {Piece} piece */
@@ -51,10 +60,10 @@ function scaleOf(job) {
       title: dotted(name, duration(to - from), outcome),
     };
   }
-  return { length, pixels, percent, box };
+  return { start, length, pixels, percent, box };
 }
 
-/** @param {Period} period */
+/** @param {Omit<Period, "state">} period */
 const timesOf = ({ started, ended }) => ({
   from: Date.parse(started ?? ""),
   to: ended ? Date.parse(ended) : now(),
@@ -156,12 +165,56 @@ function lane(node, timeline, log, scale) {
   );
 }
 
-/** @param {Scale} scale */
-function axis({ length, pixels, percent }) {
+/**
+ * A bar ends with the job if the job did not see the service return.
+ * @param {Downtime} downtime @param {Job} job @param {Scale} scale
+ */
+function downBar({ from, until, node }, job, scale) {
+  const times = timesOf({ started: from, ended: until ?? job.ended });
+  const { style } = scale.box({
+    from: Math.max(times.from, scale.start),
+    to: times.to,
+    name: "",
+    outcome: "",
+  });
+  const title = dotted(
+    node,
+    `down from ${clock(from, true)}${until ? ` to ${clock(until, true)}` : ""}`,
+  );
+  return h("span.piece.down", {
+    style,
+    title,
+    role: "img",
+    "aria-label": title,
+    class: !until && "open",
+  });
+}
+
+/** @param {Job} job @param {Scale} scale */
+function serviceLanes(job, scale) {
+  const rows = downByService(job.summary.downtimes);
+  const lanes = rows.slice(0, MOST_SERVICES).map(({ name, times, length, open }) =>
+    h(
+      "div.lane.service",
+      { key: `down ${name}` },
+      h("span.label", name),
+      h(
+        "span.track",
+        times.map(one => downBar(one, job, scale)),
+      ),
+      h("span.total", { class: open && "fault" }, open ? "not back" : length),
+    ),
+  );
+  const cut = rows.length > lanes.length && h("span.dim", ` (${lanes.length} of ${rows.length})`);
+  return rows.length > 0 && [h("h2", "When services were down", cut), lanes];
+}
+
+/** @param {Scale} scale @param {(ms: number) => string} labelOf */
+function axis({ length, pixels, percent }, labelOf = duration) {
   const step = ROUND_TIMES.find(ms => (ms / length) * pixels >= TICK_PX) ?? length / 2;
   const ticks = [];
   for (let ms = step; ms < length * 0.95; ms += step) {
-    ticks.push(h("i", { style: { left: percent(ms) } }, duration(ms)));
+    ticks.push(h("i", { style: { left: percent(ms) } }, labelOf(ms)));
   }
   return h("div.lane.axis", { "aria-hidden": true }, h("span"), h("span.track", ticks));
 }
@@ -176,12 +229,22 @@ export function timelineChart(job, timeline, log) {
     .sort((a, b) => naturalOrder(a.name, b.name))
     .map(node => lane(node, timeline, log, scale));
   const legend = OUTCOMES.map(word => h("span", h(`i.piece.${word}`), word));
+  const services = serviceLanes(job, scale);
   return h(
     "section.chart",
-    { key: "chart", "aria-label": "Timeline", style: { "--letters": longestName(job) } },
+    {
+      key: "chart",
+      class: services && "totals",
+      "aria-label": "Timeline",
+      style: { "--letters": longestName(job) },
+    },
     h("div.lane.stages", h("span.who", "Stage"), h("span.track", stages)),
     lanes,
     axis(scale),
     h("p.legend", legend),
+    services && [
+      services,
+      axis(scale, ms => new Date(scale.start + ms).toTimeString().slice(0, 8)),
+    ],
   );
 }

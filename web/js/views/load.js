@@ -8,15 +8,18 @@ import { section, time } from "./parts.js";
 export const ifCurrent = load =>
   load?.current && !isCutOff() && !state.view.problem ? load : undefined;
 
-/** @param {string} label @param {number} percent @param {string} words */
-function gauge(label, percent, words) {
-  const bar = h(
-    "div.bar",
-    h("i.succeeded", { style: { "flex-grow": percent } }),
-    h("i", { style: { "flex-grow": 100 - percent } }),
-  );
-  return h("div", h("dt", label), h("dd", h("b", `${percent}%`), words, bar));
+const HIGH_PERCENT = 75;
+const FULL_PERCENT = 90;
+
+/** @param {number} percent */
+export function meter(percent) {
+  const level = percent >= FULL_PERCENT ? "full" : percent >= HIGH_PERCENT && "high";
+  return h("i.meter", { class: level, style: { "--used": `${percent}%` } });
 }
+
+/** @param {string} label @param {number} percent @param {string} words */
+const gauge = (label, percent, words) =>
+  h("div", h("dt", label), h("dd", h("b", `${percent}%`), words, meter(percent)));
 
 /** @param {NodeLoad} load */
 const gauges = ({ cpu, memory, disks }) => [

@@ -2,7 +2,7 @@
 import { href } from "../address.js";
 import { h } from "../dom.js";
 import { isSilent, rowsOf, untold } from "../fleet/checks.js";
-import { MARKS, summary, troubleOf } from "../fleet/marks.js";
+import { MARKS, roleOf, shownState, troubleOf } from "../fleet/marks.js";
 import { place } from "../fleet/places.js";
 import { isCutOff, state } from "../state.js";
 import {
@@ -14,11 +14,21 @@ import {
   plainText,
   shortVersion,
 } from "../text.js";
-import { nodeActions } from "../work/links.js";
+import { actionLink, dismissLink, nodeActions } from "../work/links.js";
 import { causeLists } from "./causes.js";
 import { powerOf } from "./hardware.js";
 import { loadSection } from "./load.js";
-import { headline, link, placeholder, section, sign, table, time, warnings } from "./parts.js";
+import {
+  factList,
+  headline,
+  link,
+  placeholder,
+  section,
+  sign,
+  table,
+  time,
+  warnings,
+} from "./parts.js";
 import { rackFront } from "./racks.js";
 import { taskSection } from "./workloads.js";
 
@@ -46,7 +56,7 @@ function services(node) {
     time(fact.observed),
   ]);
   const heads = ["Service", "Version", "Role", "State", "Seen"];
-  return rows.length > 0 && section("Services", null, table("facts", heads, rows));
+  return rows.length > 0 && section("Cluster software", null, table("facts", heads, rows));
 }
 
 /** @param {FleetNode} node */
@@ -56,6 +66,7 @@ function machine({ id, spec, status, failure_domain: domain }) {
   const facts = {
     Address: spec.addr,
     Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
+    Status: plain(status.lifecycle),
     Group: plain(spec.host_group),
     Capabilities: plainCapabilities((status.applied ?? spec).capabilities).join(", "),
     Model: dotted(hardware?.vendor, hardware?.model),
@@ -71,10 +82,7 @@ function machine({ id, spec, status, failure_domain: domain }) {
     "Last seen": time(status.last_seen, true),
     Id: id,
   };
-  const rows = Object.entries(facts)
-    .filter(([, value]) => value)
-    .map(([key, value]) => h("div", { key }, h("dt", key), h("dd", value)));
-  return section("Machine", null, h("dl", rows));
+  return section("Machine", null, factList(facts));
 }
 
 /** @param {HistoryEntry} entry @param {string} node */
@@ -93,38 +101,44 @@ function historyLine({ time: when, type, message, by, reason, job }, node) {
   );
 }
 
+/** @param {FleetNode} node @param {Fleet} fleet */
+function nodeWarnings({ name, status }, fleet) {
+  const all = (status.warnings ?? []).map(one => ({
+    ...one,
+    message: `${one.service}: ${one.message}`,
+  }));
+  const dismissed = all
+    .filter(one => one.dismissed)
+    .map(({ code, message }) =>
+      h("p.none.acts", `Dismissed: ${message}`, actionLink("undismiss", { check: code })),
+    );
+  const open = all.filter(one => !one.dismissed);
+  return [warnings(untold(open, rowsOf(fleet, name)), dismissLink), dismissed];
+}
+
 /** @param {Fleet} fleet */
 export function nodeView(fleet) {
   const { node: loaded, history = [], tasks, load, problem } = state.view;
   if (!loaded) return placeholder(problem);
   const { name } = loaded;
   const node = { ...loaded, checks: fleet.nodes.find(one => one.name === name)?.checks };
-  const { mark, words } = summary(node);
+  const { mark, words } = shownState(node);
   const { rack } = place(node);
   const neighbours = fleet.nodes.filter(other => rack && place(other).rack === rack);
   const how = mark === "fault" && node.checks ? MARKS.fault.word : words; // The causes say why.
-  const nodeWarnings = (node.status.warnings ?? []).map(one => ({
-    ...one,
-    message: `${one.service}: ${one.message}`,
-  }));
   const lines = history.map(entry => historyLine(entry, name));
   const front = h("div.elevation", rackFront(neighbours, { here: name, tabStop: name }));
   return [
-    headline(
-      mark === "well" && isCutOff() ? "unknown" : mark,
-      name,
-      dotted(how, plain(node.status.lifecycle), node.role),
-      whereabouts(node),
-    ),
-    h("div.acts.hands", nodeActions([node])),
+    headline(mark, name, dotted(how, roleOf(node), node.spec.addr), whereabouts(node)),
+    h("div.acts.hands.controls", nodeActions([node])),
     h(
       "div.columns",
       h(
         "div",
         causeLists(fleet, name),
-        warnings(untold(nodeWarnings, rowsOf(fleet, name))),
-        services(node),
+        nodeWarnings(node, fleet),
         tasks && node.status.applied && taskSection("What runs here", tasks, fleet),
+        services(node),
         section("History", null, h("ol.events", lines)),
       ),
       h(

@@ -1,43 +1,25 @@
 // The view of all nodes: the filter, and its result as a list or as racks.
-import { address, replaceQuery, viewHref } from "../address.js";
+import { address, viewHref } from "../address.js";
 import { lookUp } from "../collections.js";
-import { h, withValue } from "../dom.js";
+import { h } from "../dom.js";
 import { filterNodes } from "../fleet/filter.js";
 import { tally } from "../fleet/marks.js";
 import { sortedGroups } from "../fleet/places.js";
 import { slashIsOn } from "../keyboard.js";
-import { redraw } from "../state.js";
 import { count, number } from "../text.js";
 import { actionLink, selectionBar } from "../work/links.js";
 import { GROUPINGS, nodeTable } from "./node_table.js";
-import { link, section, tallyWords } from "./parts.js";
+import { filterField, link, section, setQuery, tallyWords } from "./parts.js";
 import { racksView } from "./racks.js";
-
-/** @param {string} key */
-const setQuery = key =>
-  withValue(value => {
-    replaceQuery({ [key]: value });
-    redraw();
-  });
 
 /** @param {string} text @param {string} by @param {boolean} asRacks */
 function tools(text, by, asRacks) {
-  const filter = h("input", {
-    id: "filter",
-    type: "search",
-    value: text,
-    spellcheck: "false",
-    autocomplete: "off",
-    autocapitalize: "off",
-    placeholder: "Filter: a name, rack=c04, docker=20.10.21, is=away",
-    "aria-label": "Filter",
-    oninput: setQuery("q"),
-  });
+  const filter = filterField(text, "Filter: a name, rack=c04, docker=20.10.21, is=away");
   const options = Object.entries(GROUPINGS).map(([value, { label }]) =>
     h("option", { value }, label),
   );
   return h(
-    "div.tools",
+    "div.tools.controls",
     h("div.filter", filter, slashIsOn() && h("kbd", { "aria-hidden": true }, "/")),
     h(
       "label.by",

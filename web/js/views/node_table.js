@@ -2,11 +2,11 @@
 // They are grouped in blocks, which the browser lays out only when they come into sight.
 import { cached, chunks } from "../collections.js";
 import { h } from "../dom.js";
-import { MARKS, deviations, summary, troubleOf } from "../fleet/marks.js";
+import { MARKS, deviations, roleOf, shownState, summary, troubleOf } from "../fleet/marks.js";
 import { place, placeText, sortedGroups } from "../fleet/places.js";
-import { state, toggleSelection } from "../state.js";
+import { isCutOff, state, toggleSelection } from "../state.js";
 import { clock, count, plain, shortVersion } from "../text.js";
-import { ifCurrent } from "./load.js";
+import { ifCurrent, meter } from "./load.js";
 import { sign, tallyWords } from "./parts.js";
 
 /** @type {Record<string, {label: string, keyOf: (node: FleetNode) => string}>} */
@@ -64,7 +64,11 @@ function loadCells(load) {
   const fullest = load?.disks.map(disk => disk.percent).sort((a, b) => b - a)[0];
   const title = load && `Measured at ${clock(load.observed, true)}`;
   return [load?.cpu?.percent, load?.memory?.percent, fullest].map(percent =>
-    h("span.use", { role: "cell", title }, percent !== undefined && `${percent}%`),
+    h(
+      "span.use",
+      { role: "cell", title },
+      percent !== undefined && [meter(percent), `${percent}%`],
+    ),
   );
 }
 
@@ -100,9 +104,9 @@ function row(node, services, isTabStop, load) {
   const { name, status } = node;
   const selected = state.selection.has(name);
   const last = lastRow(node);
-  const inputs = `${selected} ${isTabStop} ${services} ${load?.observed}`;
+  const inputs = `${selected} ${isTabStop} ${services} ${load?.observed} ${isCutOff()}`;
   if (last.inputs === inputs) return last.view;
-  const { mark, words } = summary(node);
+  const { mark, words } = shownState(node);
   const link = h(
     "a",
     { href: `#/nodes/${name}`, tabindex: isTabStop ? 0 : -1, "data-node": name },
@@ -115,8 +119,8 @@ function row(node, services, isTabStop, load) {
     { key: name, role: "row", class: selected && "selected" },
     cell("pick", checkbox(`Select ${name}`, [name], -1)),
     h("span.name", { role: "rowheader" }, sign(mark), link),
-    h("span.how", { role: "cell", title: words || null }, words || plain(status.lifecycle)),
-    cell("role", node.role),
+    h("span.how", { role: "cell", title: words }, words),
+    cell("role", roleOf(node)),
     loadCells(load),
     cell("addr", node.spec.addr),
     cell("place", placeText(node)),

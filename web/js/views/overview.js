@@ -5,15 +5,17 @@ import { h } from "../dom.js";
 import { hasMajority, rowsOf, untold } from "../fleet/checks.js";
 import { filterTerm } from "../fleet/filter.js";
 import { number, shortVersion, someNames } from "../text.js";
-import { actionLink, selectionBar } from "../work/links.js";
+import { actionLink, apart, dismissLink, selectionBar } from "../work/links.js";
 import { mayUpdateAll, mayUpgrade } from "../work/offers.js";
-import { causeLists, noteLine } from "./causes.js";
+import { applications } from "./applications.js";
+import { causeLists } from "./causes.js";
 import { recentEvents } from "./events.js";
 import { jobList } from "./job_list.js";
 import { firstSteps } from "./node_list.js";
 import { nodeTable } from "./node_table.js";
 import { MORE_VIEWS, link, section, table, warnings } from "./parts.js";
 import { room } from "./racks.js";
+import { upkeepCards } from "./upkeep.js";
 import { managersAreSeen, verdictHeadline } from "./verdict.js";
 
 /**
@@ -66,47 +68,88 @@ function serviceRow(service, fleet) {
 /** @param {Fleet} fleet */
 function serviceTable(fleet) {
   const heads = ["Service", "Version", "Nodes", "May fail"];
-  const mayUpdate = mayUpdateAll(fleet.nodes);
-  const isShutDown = fleet.nodes.some(node =>
-    node.status.conditions.some(one => one.type === "ShutDown"),
-  );
-  const actions = [
+  const rows = fleet.services.map(service => serviceRow(service, fleet));
+  return section("Cluster software", null, table("services", heads, rows));
+}
+
+/** @param {Fleet} fleet */
+const isShutDown = ({ nodes }) =>
+  nodes.some(node => node.status.conditions.some(one => one.type === "ShutDown"));
+
+/** @param {Fleet} fleet */
+function mainActions(fleet) {
+  if (isShutDown(fleet)) return actionLink("start");
+  if (!fleet.services.length) return setUpActions(fleet);
+  const mayRestart = mayUpgrade(fleet.nodes);
+  return [
+    mayRestart && ["patch", "reboot"].map(kind => actionLink(kind, { all: true })),
+    actionLink("backup"),
+  ];
+}
+
+/** @param {Fleet} fleet */
+function setUpActions({ nodes, services }) {
+  const adopts = !services.length || nodes.some(node => node.status.adopted);
+  return [
+    actionLink("discover"),
+    actionLink("add"),
+    adopts && actionLink("adopt-look", {}, "Adopt a swarm"),
+    actionLink("variables"),
+  ];
+}
+
+/** @param {Fleet} fleet */
+function otherActions(fleet) {
+  const dangerous = [
+    !isShutDown(fleet) && actionLink("shutdown"),
+    actionLink("release", { all: true }, "Release all nodes"),
+  ];
+  const links = [
     actionLink("verify"),
-    mayUpdate && actionLink("update"),
+    mayUpdateAll(fleet.nodes) && actionLink("update"),
     actionLink("observe"),
     actionLink("prune"),
-    actionLink(isShutDown ? "start" : "shutdown"),
-    MORE_VIEWS.map(label => h("a.act.narrow", { href: `#/${label.toLowerCase()}` }, label)),
+    ...setUpActions(fleet),
+    apart(dangerous),
   ];
-  const rows = fleet.services.map(service => serviceRow(service, fleet));
-  return section("Services", actions, table("services", heads, rows));
+  return (
+    links.some(Boolean) && section("The whole cluster", null, h("div.acts.controls.below", links))
+  );
 }
 
 /** @param {Fleet} fleet */
 export function overview(fleet) {
   const { nodes, services, status } = fleet;
+  const hasCluster = services.length > 0;
   const others = untold(status.warnings ?? [], rowsOf(fleet));
   const listsNodes = nodes.length > 0 && nodes.length <= MOST_LISTED;
-  const left = h(
-    "div",
+  const lastJobs = jobList("Last jobs", fleet.lastJobs.filter(job => job.ended).slice(0, 5));
+  return [
+    verdictHeadline(fleet, h("div.acts.controls.main", mainActions(fleet))),
     causeLists(fleet),
-    noteLine(fleet),
-    warnings(others.map(one => ({ ...one, node: someNames(one.nodes) }))),
+    warnings(
+      others.map(one => ({ ...one, node: someNames(one.nodes) })),
+      dismissLink,
+    ),
     jobList("Running", status.running_jobs),
-    !services.length && !status.running_jobs.length && firstSteps(fleet),
+    hasCluster
+      ? [upkeepCards(fleet), applications(fleet)]
+      : !status.running_jobs.length && firstSteps(fleet),
     listsNodes
       ? section("Nodes", null, nodeTable(nodes, fleet, "none"), selectionBar(fleet))
       : room(nodes),
-    jobList("Last jobs", fleet.lastJobs.filter(job => job.ended).slice(0, 5)),
-  );
-  const right = h("div", services.length > 0 && serviceTable(fleet), recentEvents(fleet));
-  const adopts = !services.length || nodes.some(node => node.status.adopted);
-  const actions = h(
-    "div.acts",
-    actionLink("discover"),
-    actionLink("add"),
-    adopts && actionLink("adopt-look", {}, "Adopt a swarm"),
-    actionLink("variables"),
-  );
-  return [verdictHeadline(fleet, actions), h("div.columns", left, right)];
+    h(
+      "div.thirds",
+      { key: "thirds" },
+      lastJobs,
+      recentEvents(fleet),
+      hasCluster && serviceTable(fleet),
+    ),
+    hasCluster && otherActions(fleet),
+    h(
+      "p.acts.below.narrow",
+      { key: "views" },
+      MORE_VIEWS.map(label => h("a.act", { href: `#/${label.toLowerCase()}` }, label)),
+    ),
+  ];
 }

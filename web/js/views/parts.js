@@ -1,6 +1,8 @@
 // Small pieces that several views share.
-import { h } from "../dom.js";
+import { replaceQuery } from "../address.js";
+import { h, withValue } from "../dom.js";
 import { MARKS } from "../fleet/marks.js";
+import { redraw } from "../state.js";
 import { clock, number } from "../text.js";
 
 /** @type {Record<Level, Mark>} */
@@ -12,7 +14,7 @@ export const LEVEL_MARKS = {
 };
 
 /** A narrow window has no room for these views in its top bar, so the overview links to them. */
-export const MORE_VIEWS = ["Backups", "Controllers", "Hardware"];
+export const MORE_VIEWS = ["Patching", "Backups", "Controllers", "Hardware"];
 
 /**
  * Give a word unless one stands beside the sign.
@@ -52,7 +54,7 @@ export const copyable = command => [h("code", command), plainButton("Copy", copy
 
 /** @param {string} title @param {Child} extra @param {Child[]} content */
 export const section = (title, extra, ...content) =>
-  h("section.part", { key: title }, h("header", h("h2", title), extra), content);
+  h("section.part", { key: title }, h("header.controls", h("h2", title), extra), content);
 
 /** @param {Mark} mark @param {string} title @param {Child} facts @param {Child} [extra] */
 export const headline = (mark, title, facts, extra) =>
@@ -78,16 +80,57 @@ export function table(name, heads, rows) {
   return h(`table.${name}`, h("thead", h("tr", head)), h("tbody", body));
 }
 
+/**
+ * It leaves out the empty values.
+ * @param {Record<string, Child>} facts
+ */
+export function factList(facts) {
+  const given = Object.entries(facts).filter(([, value]) => value);
+  return h(
+    "dl",
+    given.map(([key, value]) => h("div", { key }, h("dt", key), h("dd", value))),
+  );
+}
+
+/** @param {string} key */
+export const setQuery = key =>
+  withValue(value => {
+    replaceQuery({ [key]: value });
+    redraw();
+  });
+
+/** @param {string} value @param {string} hint */
+export const filterField = (value, hint) =>
+  h("input", {
+    id: "filter",
+    type: "search",
+    value,
+    spellcheck: "false",
+    autocomplete: "off",
+    autocapitalize: "off",
+    placeholder: hint,
+    "aria-label": "Filter",
+    oninput: setQuery("q"),
+  });
+
 /** @param {string} message @param {string} [hint] */
 export const failure = (message, hint) =>
   h("div.because", { key: message, role: "alert" }, h("p", message), h("p.hint", withCode(hint)));
 
-/** @param {Reason[]} list */
-export function warnings(list) {
-  const items = list.map(({ node, message, hint }) => {
-    const text = node && !message.includes(node) ? `${node}: ${message}` : message;
-    return h("li", sign("warning", "Warning"), h("span", text, h("small", withCode(hint))));
-  });
+/** @param {Reason} reason */
+export const withNode = ({ node, message }) =>
+  node && !message.includes(node) ? `${node}: ${message}` : message;
+
+/** @template {Reason} T @param {T[]} list @param {(warning: T) => Child} [actionOf] */
+export function warnings(list, actionOf) {
+  const items = list.map(one =>
+    h(
+      "li",
+      sign("warning", "Warning"),
+      h("span", withNode(one), h("small", withCode(one.hint))),
+      actionOf?.(one),
+    ),
+  );
   return items.length > 0 && h("ul.warnings", { key: "warnings" }, items);
 }
 
@@ -100,3 +143,16 @@ export function placeholder(problem) {
     ? [h("h1", "This cannot be shown"), failure(problem.detail, problem.hint)]
     : h("p.none.big", "Asking the daemon…");
 }
+
+/**
+ * A card answers one question in a few large words, and then gives details.
+ * @param {string} title @param {Mark | null} mark @param {Child} answer @param {Child[]} details
+ */
+export const card = (title, mark, answer, ...details) =>
+  h(
+    "div.card",
+    { key: title, class: mark },
+    h("h2", title),
+    h("p.answer", mark && sign(mark), answer),
+    details.map(line => line && h("p", line)),
+  );

@@ -17,7 +17,7 @@ export const managersAreSeen = ({ nodes }) =>
 
 /** @param {Fleet} fleet */
 function facts(fleet) {
-  const { services, vip, backup, running_jobs: jobs } = fleet.status;
+  const { services, vip, running_jobs: jobs } = fleet.status;
   const quorums = Object.values(services);
   const spare = Math.min(...quorums.map(service => service.tolerates));
   const known = quorums.length > 0 && managersAreSeen(fleet);
@@ -27,8 +27,6 @@ function facts(fleet) {
     known && quorums.every(hasMajority) && margin,
     `${jobs.length ? count(jobs.length, "job") : "no job"} running`,
     known && vip && `${vip.address} is held by ${someNames(vip.holders) || "nobody"}`,
-    backup?.time && `verified backup ${duration(now() - Date.parse(backup.time))} old`,
-    backup?.problem,
   );
 }
 

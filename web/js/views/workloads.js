@@ -1,27 +1,24 @@
 // The swarm's services and their tasks, as a manager has last reported them.
-import { address } from "../address.js";
+import { address, workloadHref } from "../address.js";
 import { naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
-import { isCutOff, state } from "../state.js";
-import { count, dotted, number } from "../text.js";
+import { byStack, isCurrent, stateOf } from "../fleet/workloads.js";
+import { state } from "../state.js";
+import { count, dotted, number, someNames } from "../text.js";
 import { actionLink } from "../work/links.js";
 import { noteList } from "./causes.js";
 import { outlookTable } from "./outlook.js";
-import { headline, link, placeholder, section, sign, table, time } from "./parts.js";
-
-/** @param {WorkloadReport} report */
-const isCurrent = report => report.current && !isCutOff() && !state.view.problem;
-
-/** @param {Workload} workload */
-const isShort = ({ running, wanted }) => running < wanted;
-
-/** @param {Workload} workload @param {WorkloadReport} report @returns {Mark} */
-function markOf(workload, report) {
-  if (!isCurrent(report)) return "unknown";
-  if (workload.updating) return "work";
-  if (isShort(workload)) return "warning";
-  return workload.wanted ? "well" : "free";
-}
+import {
+  factList,
+  filterField,
+  headline,
+  link,
+  placeholder,
+  section,
+  sign,
+  table,
+  time,
+} from "./parts.js";
 
 /** @param {Workload} workload */
 const replicas = ({ running, wanted }) => `${number(running)} of ${number(wanted)}`;
@@ -30,10 +27,10 @@ const replicas = ({ running, wanted }) => `${number(running)} of ${number(wanted
 const remark = ({ updating, reason }) => dotted(updating && "being updated", reason);
 
 /** @param {string} name */
-const workloadLink = name => link(`#/workloads/${encodeURIComponent(name)}`, name);
+const workloadLink = name => link(workloadHref(name), name);
 
 /** @param {WorkloadReport} report */
-function freshness(report) {
+export function freshness(report) {
   const { observed, note } = report;
   const when = time(observed, true);
   if (isCurrent(report)) return h("p.none", "Reported at ", when, note && `; ${note}`, ".");
@@ -89,30 +86,61 @@ function rebootSection(list, rows = []) {
   return rows.length > 0 && isCurrent(list) && section(title, null, note, outlookTable(rows));
 }
 
-/**
- * Services that lack replicas come first.
- * @param {Fleet} fleet
- */
+/** @param {string[]} texts */
+const lines = texts => texts.map(text => h("div", text));
+
+/** @param {Workload} one @param {WorkloadList} list */
+const workloadRow = (one, list) => [
+  [sign(...stateOf(one, list)), workloadLink(one.name), h("small", one.image)],
+  [replicas(one), h("small", one.mode !== "replicated" && one.mode)],
+  [someNames([...one.nodes].sort(naturalOrder)) || "none", h("small", remark(one))],
+  lines(one.ports),
+  lines(one.mounts.map(mount => mount.replace(/:[^:]*/, ""))),
+  lines(one.constraints),
+];
+
+/** @param {Workload} one @param {string} filter */
+function matches({ name, stack, image, nodes, ports, mounts, constraints }, filter) {
+  const text = [name, stack, image, nodes, ports, mounts, constraints].join(" ").toLowerCase();
+  return filter
+    .toLowerCase()
+    .split(/\s+/)
+    .every(word => text.includes(word));
+}
+
+/** @param {Fleet} fleet */
 export function workloadsView(fleet) {
   const { workloads: list, problem } = state.view;
   if (!list) return placeholder(problem);
-  const rows = [...list.workloads]
-    .sort((a, b) => +isShort(b) - +isShort(a) || naturalOrder(a.name, b.name))
-    .map(one => [
-      [sign(markOf(one, list)), workloadLink(one.name)],
-      replicas(one),
-      one.mode,
-      one.image,
-      remark(one),
-    ]);
-  const heads = ["Service", "Running", "Mode", "Image", "Why fewer run"];
+  const { q: filter = "" } = address().query;
+  const found = list.workloads.filter(one => matches(one, filter));
+  const names = new Set(found.map(one => one.name));
+  const heads = ["Service", "Running", "Nodes", "Ports", "Mounts", "Constraints"];
+  const stacks = byStack(found).map(([stack, services]) =>
+    section(
+      stack ? `Stack ${stack}` : "Without a stack",
+      h("span.dim", count(services.length, "service")),
+      table(
+        "workloads",
+        heads,
+        services.map(one => workloadRow(one, list)),
+      ),
+    ),
+  );
+  const hasAny = list.workloads.length > 0;
+  const field = filterField(filter, "Filter: a name, node or volume");
   return [
     h("h1", "Workloads"),
-    rows.length > 0 && h("p", actionLink("rebalance")),
+    hasAny &&
+      h("div.tools.controls", { key: "tools" }, h("div.filter", field), actionLink("rebalance")),
     freshness(list),
-    rows.length > 0 && table("workloads", heads, rows),
-    !rows.length && list.observed && h("p.none", "The swarm has no services."),
-    rebootSection(list, list.reboot),
+    stacks,
+    hasAny && !found.length && h("p.none.big", "No service matches this filter."),
+    !hasAny && list.observed && h("p.none", "The swarm has no services."),
+    rebootSection(
+      list,
+      list.reboot?.filter(row => !filter || names.has(row.name)),
+    ),
     noteList(fleet),
     h(
       "p.none",
@@ -123,18 +151,33 @@ export function workloadsView(fleet) {
   ];
 }
 
+/** @param {Workload} workload */
+function definition({ stack, image, ports, mounts, constraints }) {
+  const [Ports, Mounts, Constraints] = [ports, mounts, constraints].map(texts =>
+    texts.length ? lines(texts) : h("span.dim", "none"),
+  );
+  return section(
+    "Definition",
+    null,
+    factList({ Stack: stack, Image: image, Ports, Mounts, Constraints }),
+  );
+}
+
 /** @param {Fleet} fleet */
 export function workloadView(fleet) {
   const { workloads: list, tasks, problem } = state.view;
   if (!list || !tasks) return placeholder(problem);
   const name = address().name;
   const one = list.workloads.find(workload => workload.name === name);
-  const facts = one && dotted(`${replicas(one)} running`, one.mode, one.image, remark(one));
+  const facts = one && dotted(`${replicas(one)} running`, one.mode, remark(one));
   const rows = list.reboot?.filter(row => row.kind === "service" && row.name === name);
+  const move = one?.mode === "replicated" && actionLink("workload-move", { workload: name });
   return [
-    headline(one ? markOf(one, list) : "unknown", name, facts),
-    one?.mode === "replicated" && h("p", actionLink("workload-move", { workload: name })),
-    taskSection("Tasks", tasks, fleet),
-    rebootSection(list, rows),
+    headline(one ? stateOf(one, list)[0] : "unknown", name, facts, h("div.acts.controls", move)),
+    h(
+      "div.columns",
+      h("div", taskSection("Tasks", tasks, fleet), rebootSection(list, rows)),
+      one && definition(one),
+    ),
   ];
 }

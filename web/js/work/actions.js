@@ -2,6 +2,7 @@
 import { CLUSTER_ACTIONS } from "./cluster_actions.js";
 import { CONTROLLER_ACTIONS } from "./controller_actions.js";
 import { HARDWARE_ACTIONS } from "./hardware_actions.js";
+import { HEALTH_ACTIONS } from "./health_actions.js";
 import * as methods from "./methods.js";
 import * as offers from "./offers.js";
 
@@ -10,7 +11,8 @@ const always = () => true;
 const USUAL = ["timeout", "vars", "keep_on_failure"];
 const MOVING = ["deadline", "accept_downtime", "abrupt", "change_services", "leave_data"];
 const DRAINING = ["max_unavailable", ...MOVING];
-const ROLLING = [...DRAINING, "max_failures", "drain", ...USUAL];
+const PACE = ["until", "batch_wait"];
+const ROLLING = [...PACE, ...DRAINING, "max_failures", "drain", ...USUAL];
 const BOOTING = [...DRAINING, "skip_boot_check"];
 const IN_USE = ["keep_existing", "wipe"];
 const LEAVING = [...MOVING, "copy_binds", "no_drain", "force", "powered_off", "cut_power"];
@@ -69,9 +71,10 @@ export const ACTIONS = {
     more: ["services", ...PLACEMENT, ...ROLLING, "always"],
     offered: offers.changeable,
   },
-  reboot: { label: "Reboot", more: ["owner", ...BOOTING], offered: offers.changeable },
+  reboot: { label: "Reboot", more: ["owner", ...PACE, ...BOOTING], offered: offers.changeable },
   patch: {
     label: "Patch",
+    fields: PACE,
     more: ["no_reboot", "with_services", "canary", "owner", ...BOOTING, "max_failures"],
     offered: offers.changeable,
   },
@@ -80,7 +83,7 @@ export const ACTIONS = {
     title: "Patch %s with the cluster's services",
     command: "node patch --with-services",
     method: methods.patchWithServices,
-    more: ["canary", ...DRAINING],
+    more: ["canary", ...PACE, ...DRAINING],
   },
   rebalance: {
     label: "Rebalance",
@@ -152,6 +155,14 @@ export const ACTIONS = {
     rare: true,
     danger: true,
   },
+  release: {
+    label: "Release",
+    title: "Stop managing %s",
+    more: ["force"],
+    offered: node => offers.inUse(node) && node.role === "worker",
+    rare: true,
+    danger: true,
+  },
   "service-upgrade": {
     label: "Upgrade",
     command: "service upgrade",
@@ -174,19 +185,6 @@ export const ACTIONS = {
     offered: offers.examinable,
     single: true,
     rare: true,
-  },
-  mute: {
-    label: "Mute",
-    command: "health mute",
-    method: methods.mute,
-    required: ["mute_for", "reason"],
-    positional: ["check"],
-  },
-  unmute: {
-    label: "Unmute",
-    command: "health unmute",
-    method: methods.unmute,
-    positional: ["check"],
   },
 
   discover: {
@@ -267,6 +265,7 @@ export const ACTIONS = {
   ...CLUSTER_ACTIONS,
   ...CONTROLLER_ACTIONS,
   ...HARDWARE_ACTIONS,
+  ...HEALTH_ACTIONS,
 
   resume: { label: "Resume", command: "job resume", method: methods.continuation, more: CONSENTS },
   retry: {

@@ -1,5 +1,6 @@
 // The rows of the table of actions that are about the whole cluster.
 import * as methods from "./cluster_methods.js";
+import { POLICY_ACTIONS } from "./policy_actions.js";
 
 /** @type {Record<string, string>} */
 export const ROTATIONS = {
@@ -100,6 +101,7 @@ export const CLUSTER_ACTIONS = {
     command: "cluster start",
     more: ["leave_data"],
   },
+  ...POLICY_ACTIONS,
   "release-address": { label: "Release the address", title: "Keep the virtual address off %s" },
   ...Object.fromEntries(
     Object.entries(ROTATIONS).map(([what, words]) => [

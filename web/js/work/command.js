@@ -29,6 +29,7 @@ export function commandOf({ kind, action, input }) {
   const words = [
     ...positional.flatMap(key => entries.filter(entry => entry.key === key).flatMap(valuesOf)),
     ...entries.filter(entry => !positional.includes(entry.key)).flatMap(optionOf),
+    ...(action.moreWords?.(input) ?? []),
   ];
   return ["clusterctl", action.command ?? `node ${kind}`, ...words.map(quote)].join(" ");
 }

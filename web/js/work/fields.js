@@ -1,14 +1,28 @@
 // The table of form fields, by their names in the REST API, and the parsing of their text.
 import { Refused } from "../daemon/requests.js";
-import { plain } from "../text.js";
+import { now, plain } from "../text.js";
 import { hasRole } from "./offers.js";
 
 /** @param {Fleet} fleet */
 const members = fleet => fleet.nodes.filter(node => node.status.applied).map(node => node.name);
 
+/**
+ * A time of day means the next one in the browser's time zone. The daemon judges all other text.
+ * @param {string} text
+ */
+function nextTime(text) {
+  const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text) ?? [];
+  if (!hours) return text;
+  const time = new Date(now());
+  if (time.setHours(+hours, +minutes, 0, 0) <= now()) time.setDate(time.getDate() + 1);
+  return time.toISOString().replace(".000", "");
+}
+
 /** @type {Record<string, Field>} */
 export const FIELDS = {
   nodes: { label: "Nodes", type: "list" },
+  all: { label: "All nodes", type: "flag" },
+  selector: { label: "Only nodes with these labels", hint: "rack=c04" },
   job: { label: "Job" },
   check: { label: "Check" },
   reason: { label: "Reason", hint: "kept in the history", remark: true },
@@ -68,6 +82,16 @@ export const FIELDS = {
     private: true,
     words: () => ["--passphrase-file", "FILE"],
   },
+  days: { label: "Days", hint: "sun, second tue, or 15" },
+  window: { label: "Window", hint: "02:00-05:00" },
+  time_zone: { label: "Time zone", hint: "Europe/Berlin" },
+  until: {
+    label: "End by",
+    type: "time",
+    hint: "05:00",
+    words: text => ["--until", nextTime(text)],
+  },
+  batch_wait: { label: "Wait between batches", hint: "5m" },
   every: { label: "Interval", hint: "1d, or off" },
   at: { label: "Time of day (UTC)", hint: "02:30" },
   keep: { label: "Backups to keep", hint: "7, or all" },
@@ -191,6 +215,7 @@ function parsePairs(text, field) {
 /** @type {Record<string, (text: string, field: Field) => unknown>} */
 const PARSERS = {
   text: text => text,
+  time: nextTime,
   flag: () => true,
   number: jsonOrText,
   list: text => text.split(/[\s,]+/).filter(Boolean),

@@ -10,7 +10,7 @@ import { badInput, FIELDS, parseInput } from "./fields.js";
 import { job } from "./methods.js";
 
 const TYPING_PAUSE_MS = 300;
-const TARGETS = ["nodes", "job", "check", "adoption"];
+const TARGETS = ["nodes", "all", "job", "check", "adoption"];
 const CHOICES = ["nodes", "selector", "host_group", "services", "bmcs"];
 
 /** @type {Form | null} */
@@ -36,15 +36,24 @@ export function currentForm() {
   const action = lookUp(ACTIONS, query.do);
   if (!action || !state.fleet) return (form = null);
   if (form) return form;
-  const named = Object.keys(query).filter(key => lookUp(FIELDS, key));
+  const named = Object.keys(query).filter(
+    key => lookUp(FIELDS, key) && (key !== "selector" || action.more?.includes(key)),
+  );
   const preset = named.filter(
     key => !FIELDS[key].private && (FIELDS[key].type !== "flag" || query[key] === "true"),
   );
-  const shown = [action.required ?? [], action.fields ?? [], action.method ? [] : "reason", named];
+  const presets = action.presets?.() ?? {};
+  const shown = [
+    action.required ?? [],
+    action.fields ?? [],
+    action.method ? [] : "reason",
+    named,
+    Object.keys(presets),
+  ];
   form = {
     kind: query.do,
     action,
-    input: Object.fromEntries(preset.map(key => [key, query[key]])),
+    input: { ...presets, ...Object.fromEntries(preset.map(key => [key, query[key]])) },
     shown: new Set(shown.flat().filter(key => !TARGETS.includes(key) || asksFor(action, key))),
     emptyInLink: CHOICES.filter(key => query[key]?.trim() === ""),
     phase: "planning",

@@ -15,34 +15,49 @@ const namesIn = values => `${values?.nodes ?? ""}`.split(",").filter(Boolean);
  * @param {string} kind @param {Values} [values] @param {Child} label
  */
 export function actionLink(kind, values, label = ACTIONS[kind].label) {
-  const { method } = ACTIONS[kind];
+  const { method, danger } = ACTIONS[kind];
   if (state.fleet?.me.read_only && method?.needsWriter) return null;
   if (!state.fleet?.me.manages_controllers && method?.needsOwner) return null;
   const given = Object.keys(values ?? {}).filter(key => values?.[key]);
   if (!mayDo(kind, namesIn(values)) || !given.every(key => maySet(kind, key))) return null;
   const href = viewHref({ do: kind, ...values });
-  return h("a.act", { key: `${kind} ${label}`, href }, label, "…");
+  return h("a.act", { key: `${kind} ${label}`, href, class: danger && "danger" }, label, "…");
 }
+
+/**
+ * A fault cannot be dismissed.
+ * @param {{code: string, fault?: boolean}} warning
+ */
+export const dismissLink = ({ code, fault }) => !fault && actionLink("dismiss", { check: code });
+
+/**
+ * Sets dangerous actions apart from the others.
+ * @param {Child[]} links
+ */
+export const apart = links => links.some(Boolean) && h("div.acts.apart", { key: "apart" }, links);
 
 /**
  * Returns the links that suit at least one of the nodes. Each is for those that it suits.
  * @param {FleetNode[]} nodes
  */
 export function nodeActions(nodes) {
-  /** @param {boolean} rare */
-  const links = rare =>
+  /** @param {boolean} rare @param {boolean} danger */
+  const links = (rare, danger) =>
     Object.entries(ACTIONS).map(([kind, { label, offered, single, ...action }]) => {
       if (!offered || Boolean(action.rare) !== rare || (single && nodes.length > 1)) return null;
+      if (Boolean(action.danger) !== danger) return null;
       const names = nodes
         .filter(node => offered(node) && mayDo(kind, [node.name]))
         .map(node => node.name);
       const text = names.length < nodes.length ? `${label} (${nameOrCount(names)})` : label;
       return names.length > 0 && actionLink(kind, { nodes: names.join() }, text);
     });
+  const more = [...links(true, false), apart(links(true, true))];
   return [
-    links(false),
-    links(true).some(Boolean) &&
-      h("details", { key: "more" }, h("summary.act", "More"), h("div.acts", links(true))),
+    links(false, false),
+    apart(links(false, true)),
+    more.some(Boolean) &&
+      h("details", { key: "more" }, h("summary.act", "More"), h("div.acts", more)),
   ];
 }
 
@@ -51,7 +66,7 @@ export function selectionBar(fleet) {
   const nodes = fleet.nodes.filter(node => state.selection.has(node.name));
   if (!nodes.length) return null;
   return h(
-    "div.chosen",
+    "div.chosen.controls",
     { key: "chosen" },
     h("b", { role: "status" }, `${count(nodes.length, "node")} selected`),
     plainButton("Select none", () => redraw({ selection: new Set() })),

@@ -145,36 +145,6 @@ export const diskUsage = {
 };
 
 /** @param {Values} values */
-const checkOf = ({ check }) => encodeURIComponent(check);
-
-/** @type {Method} */
-export const mute = {
-  needsWriter: true,
-  async preview(_, values) {
-    const { code, severity } = await get(`health/checks/${checkOf(values)}`);
-    const verdict = severity === "unknown" ? "still counts" : "does not count";
-    const effect = `${code} sends no notifications and ${verdict} in the verdict`;
-    return { note: `${effect}, until the time is over or it gets worse.` };
-  },
-  async start(_, values) {
-    const body = { for: values.mute_for, reason: values.reason };
-    await send("PUT", `health/mutes/${checkOf(values)}`, body);
-  },
-};
-
-/** @type {Method} */
-export const unmute = {
-  needsWriter: true,
-  async preview(_, values) {
-    const { code } = await get(`health/checks/${checkOf(values)}`);
-    return { note: `${code} counts in the verdict and sends notifications again.` };
-  },
-  async start(_, values) {
-    await send("DELETE", `health/mutes/${checkOf(values)}`);
-  },
-};
-
-/** @param {Values} values */
 const newNode = ({ name, ssh_user: user, ssh_port: port, jump, host_key, ...spec }) => ({
   name,
   spec: { ...spec, ssh: { user, port, jump, host_key } },

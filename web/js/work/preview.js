@@ -16,6 +16,7 @@ import {
 import { FIELDS } from "./fields.js";
 import { replan, setInput } from "./form.js";
 import { actionLink } from "./links.js";
+import { deliveryTable, policyPreview } from "./policy_preview.js";
 import { usageView } from "./usage.js";
 
 /** @type {Record<string, string>} */
@@ -41,6 +42,10 @@ const STAGES = {
   reboot: "reboot and wait",
   unlock: "unlock it if autolock has locked it",
   "step-down": "give up its vote",
+  "before-leave": "run your site's steps before it leaves",
+  "after-return": "run your site's steps after its return",
+  "check-release": "see that it can run on without clusterctl",
+  release: "remove clusterctl's account, keys and blocks on updates",
 };
 const MOST_CHANGES = 100;
 
@@ -197,8 +202,9 @@ const invitationView = ({ line, expires }) => [
   h("p.command.invitation", copyable(line)),
 ];
 
-/** @param {Discovery | Adoption | Invitation} found */
+/** @param {Discovery | Adoption | Invitation | Deliveries} found */
 function foundView(found) {
+  if ("results" in found) return deliveryTable(found);
   if ("line" in found) return invitationView(found);
   if (found.state === "running") return h("p.none", { role: "status" }, "Searching…");
   if ("address" in found) return swarmView(found);
@@ -216,8 +222,9 @@ function foundView(found) {
 }
 
 /** @param {Preview} preview @param {Form} form */
-export function previewView({ plan, changes, applicants, note, usage, found }, form) {
+export function previewView({ plan, changes, applicants, note, usage, policy, found }, form) {
   if (found) return foundView(found);
+  if (policy) return policyPreview(policy);
   if (usage) return usageView(usage);
   return [
     applicants && hostKeys(applicants, form),

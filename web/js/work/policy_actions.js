@@ -1,0 +1,104 @@
+// These rows of the table of actions set the patch policy and test the notifications.
+import { send } from "../daemon/requests.js";
+import { state } from "../state.js";
+
+/** The daemon first asks the nodes, or waits for the receivers. */
+const PATIENT_MS = 90000;
+
+/**
+ * The command line takes each optional setting back with these words.
+ * @type {Record<string, string>}
+ */
+const TAKING_BACK = {
+  selector: "--selector=off",
+  host_group: "--host-group=off",
+  max_unavailable: "--max-unavailable=off",
+  batch_wait: "--batch-wait=off",
+  with_services: "--without-services",
+  accept_downtime: "--no-downtime",
+  no_reboot: "--reboot",
+  change_services: "--no-change-services",
+  allow_outage: "--no-outage",
+  force: "--no-force",
+};
+const CALENDAR = ["days", "window", "time_zone"];
+const OPTIONAL = Object.keys(TAKING_BACK);
+
+/** @returns {Values} */
+const stored = () => state.fleet?.patchPolicy ?? {};
+
+function presets() {
+  const policy = stored();
+  const given = [...CALENDAR, ...OPTIONAL].filter(key => policy[key]);
+  return {
+    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    ...Object.fromEntries(given.map(key => [key, String(policy[key])])),
+    ...(policy.batch_wait && { batch_wait: `${policy.batch_wait}s` }),
+  };
+}
+
+/** @param {Values} values */
+const emptied = values => OPTIONAL.filter(key => stored()[key] && !values[key]);
+
+/**
+ * The form has the whole policy, so an empty field takes its setting back.
+ * @param {Values} values
+ */
+const wholePolicy = values => ({
+  ...Object.fromEntries(emptied(values).map(key => [key, stored()[key] === true ? false : null])),
+  ...values,
+});
+
+/** @param {(values: Values) => object} bodyOf @returns {Method} */
+const changing = bodyOf => ({
+  needsWriter: true,
+  preview: async (_, values) => ({
+    policy: await send(
+      "PATCH",
+      "patch-policy?dry_run=true&look=true",
+      bodyOf(values),
+      "",
+      PATIENT_MS,
+    ),
+  }),
+  start: async (_, values) => void (await send("PATCH", "patch-policy", bodyOf(values))),
+});
+
+/** @type {Record<string, Action>} */
+export const POLICY_ACTIONS = {
+  "patch-policy": {
+    label: "Schedule patches",
+    title: "Set the schedule of patches",
+    command: "cluster patch-policy",
+    method: changing(wholePolicy),
+    required: CALENDAR,
+    fields: ["with_services"],
+    more: OPTIONAL,
+    presets,
+    moreWords: input => emptied(input).map(key => TAKING_BACK[key]),
+  },
+  "patch-resume": {
+    label: "Resume schedule",
+    title: "Patch in the next window again",
+    command: "cluster patch-policy --resume",
+    method: changing(() => ({ resume: true })),
+  },
+  "patch-off": {
+    label: "Turn off",
+    title: "Turn the schedule of patches off",
+    command: "cluster patch-policy --days off",
+    method: changing(() => ({ days: "off" })),
+  },
+  "notification-test": {
+    label: "Send a test",
+    title: "Send a test message",
+    command: "notification test",
+    method: {
+      needsWriter: true,
+      preview: async () => ({ note: "Each receiver gets one message." }),
+      async start(_, values, form) {
+        form.preview = { found: await send("POST", "notifications/test", values, "", PATIENT_MS) };
+      },
+    },
+  },
+};
