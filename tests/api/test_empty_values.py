@@ -152,7 +152,7 @@ def emptied(body):
 def test_no_empty_field_widens_another_route(workers):
     choosing = {path for _, path, one in operations()
                 if has_choice(resolved(one.get("requestBody", {})).get("content", {}).get("application/json", {}).get("schema", {}))}
-    assert choosing == {"/v1/jobs", *BODIES, *ABOUT_ONE_NODE}
+    assert choosing == {"/v1/jobs", "/v1/patch-policy", *BODIES, *ABOUT_ONE_NODE}
     before, found = contiv.everything(workers), set()
     for path, bodies in BODIES.items():
         for field, body in itertools.chain(*map(emptied, bodies)):
@@ -163,6 +163,12 @@ def test_no_empty_field_widens_another_route(workers):
                 workers.ask("DELETE", "/v1/tokens/ann")
     report(found)
     assert contiv.everything(workers) == before
+
+
+def test_only_null_widens_the_patch_policy(daemon):
+    daemon.send("PATCH", "/v1/patch-policy", {"selector": "rack=a", "host_group": "service-worker"}).ok()
+    for field, empty in itertools.product(["selector", "host_group"], EMPTIES):
+        assert daemon.send("PATCH", "/v1/patch-policy?dry_run=true", {field: empty}).status == (200 if empty is None else 400), (field, empty)
 
 
 def test_contivs_routes_refuse_empty_nodes(allocated):

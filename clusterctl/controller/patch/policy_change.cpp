@@ -35,7 +35,9 @@ Result<Json> changed_patch_work(const Core& core, const Json& before, const Json
   for (const auto& [key, unset] : unset_patch_work().items()) {
     if (!body.contains(key)) continue;
     work[key] = body[key];
-    if (body[key].is_null() || body[key] == unset || body[key] == "off") work.erase(key);
+    // An empty text takes no choice of nodes back, since it may come from a variable that is unset.
+    const bool stays_unset = body[key] == unset && !before.contains(key);
+    if (body[key].is_null() || body[key] == "off" || stays_unset) work.erase(key);
   }
   auto request = patch_request_of(with_stored_names(core, std::move(work)));
   if (!request) return fail(request.error());
