@@ -38,7 +38,9 @@ class CsvMachines {
     for (const SheetOptions::Column& given : options_.columns) name_column(given);
     RowChoice choice(columns_, options_, out_);
     if (out_.has_problems()) return;
-    learn_subheadings();
+    subheadings_.learn(header_.rest, columns_, [this](const CsvRow& row) {
+      return !is_no_data(row) && !is_total(row, false);
+    });
     survey(choice);
     guess_columns(columns_, samples_, out_);
     if (!has_distinct_titles()) return;
@@ -121,13 +123,6 @@ class CsvMachines {
       return false;
     }
     return true;
-  }
-
-  void learn_subheadings() {
-    CsvReader reader = header_.rest;
-    while (const auto row = reader.next()) {
-      if (!is_no_data(*row) && !is_total(*row, false)) subheadings_.learn(*row);
-    }
   }
 
   // Takes samples of the rows that count, and finds the columns whose values cannot be labels.

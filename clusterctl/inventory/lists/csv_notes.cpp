@@ -59,7 +59,7 @@ void note_rows(const RowFindings& rows, ListedMachines& out) {
   if (!rows.subheadings.empty())
     out.leave_out(
         fmt::format("{} of {}", first_few(rows.subheadings, kMostNamedInNote), out.file()),
-        "it looks like a subheading; if it is a machine, fill in a second cell");
+        "it looks like a subheading; if it is a machine, give its address or role");
   if (rows.inactive.empty()) return;
   const std::string condition = rows.active_status.empty()
                                     ? rows.status_title + "!=" + rows.other_status

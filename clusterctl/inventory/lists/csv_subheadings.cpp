@@ -27,8 +27,29 @@ bool is_merged_row(const CsvRow& row) {
 
 }  // namespace
 
-void Subheadings::learn(const CsvRow& row) {
-  if (row.has_one_value() || is_merged_row(row)) return;
+void Subheadings::learn(const CsvReader& rows, const std::vector<CsvColumn>& columns,
+                        const std::function<bool(const CsvRow&)>& counts) {
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i].kind >= CsvColumn::Kind::kLabel) filled_down_.insert(i);
+  }
+  for (CsvReader reader = rows; const auto row = reader.next();) {
+    if (counts(*row)) std::erase_if(filled_down_, [&](size_t i) { return row->cell(i).empty(); });
+  }
+  for (CsvReader reader = rows; const auto row = reader.next();) {
+    if (counts(*row)) learn_from(*row);
+  }
+}
+
+CsvRow Subheadings::without_filled_down(CsvRow row) const {
+  for (const size_t i : filled_down_) {
+    if (i < row.cells.size() && !holds_ip_addresses(row.cells[i])) row.cells[i].clear();
+  }
+  while (row.cells.size() > 1 && row.cells.back().empty()) row.cells.pop_back();
+  return row;
+}
+
+void Subheadings::learn_from(const CsvRow& row) {
+  if (without_filled_down(row).has_one_value() || is_merged_row(row)) return;
   last_line_ = row.line;
   all_detailed_ =
       all_detailed_ && row.cells.size() > 2 && std::ranges::any_of(row.cells, holds_ip_addresses);
@@ -44,7 +65,8 @@ void Subheadings::learn(const CsvRow& row) {
   }
 }
 
-bool Subheadings::has(const CsvRow& row) const {
+bool Subheadings::has(const CsvRow& whole) const {
+  const CsvRow row = all_detailed_ && !is_merged_row(whole) ? without_filled_down(whole) : whole;
   if (!row.has_one_value() && !is_merged_row(row)) return false;
   const size_t column = is_merged_row(row) ? 0 : row.cells.size() - 1;
   if (column >= columns_.size() || columns_[column].stems.empty()) return false;

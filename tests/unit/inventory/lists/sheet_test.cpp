@@ -195,6 +195,8 @@ TEST_F(SheetTest, ASubheadingIsLeftOutAndANameAloneIsAMachine) {
   }
   for (const std::string name : {"n3", "web7", "web.example.com"})
     EXPECT_EQ(names(around(name + ",,,")), "n1 n2 " + name);
+  EXPECT_EQ(names("no,name,ip,site\n1,n1,192.0.2.1,a\n2,Basement,,a\n3,n2,192.0.2.2,a\n4,n3,,a\n"),
+            "n1 n2 n3");
   EXPECT_EQ(names("name,rack\nalpha,r1\nbeta,\ngamma,r2\n"), "alpha beta gamma");
 }
 
