@@ -1,5 +1,5 @@
 // A JSON response that is held back until something has happened, for the query parameter `wait`.
-// It is a stream, so it occupies no worker. Only the stream thread calls the two functions.
+// It is a stream, so it occupies no worker. The two functions run under the lock of all streams.
 #pragma once
 
 #include <chrono>

@@ -21,6 +21,7 @@ Json client_version(const Session& session) {
   return {{"version", session.version},
           {"commit", session.build.commit},
           {"package", session.build.package},
+          {"httplib", session.build.httplib},
           {"api", kApi}};
 }
 

@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/process.h"
 #include "base/strings.h"
+#include "http/engine.h"
 #include "look/program.h"
 #include "run/runs.h"
 
@@ -38,9 +39,11 @@ extern const char* const kCommit;  // cmake/write_commit.cmake defines it.
 const Build& this_build() {
   // The version of a package is chosen after the program is built, so scripts/package adds a file.
   static const Build kBuild{
-      kCommit, one_line(trim(
-                   read_file(self_path().parent_path() / "../share/clusterctl/package-version", 200)
-                       .value_or("")))};
+      kCommit,
+      one_line(
+          trim(read_file(self_path().parent_path() / "../share/clusterctl/package-version", 200)
+                   .value_or(""))),
+      http::library_version()};
   return kBuild;
 }
 

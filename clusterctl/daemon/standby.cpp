@@ -14,6 +14,7 @@
 #include "daemon/installation.h"
 #include "daemon/listeners.h"
 #include "daemon/own_report.h"
+#include "http/capacity.h"
 #include "http/problem.h"
 #include "store/sealing_keys.h"
 
@@ -144,7 +145,8 @@ Standby::~Standby() {
 Status Standby::start() {
   const DaemonConfig& config = setup_.config;
   engine_ = std::make_unique<http::Engine>(
-      http::options_for(1024), http::Application{[this](http::Request& r) { return answer(r); }});
+      http::options_for(1, 1024, http::task_limit()),
+      http::Application{[this](http::Request& r) { return answer(r); }});
   if (auto ok = open_socket(*engine_, config, true); !ok) return ok;
   if (auto ok = engine_->start(); !ok) return ok;
   copying_ = std::jthread([this](const std::stop_token& stop) { keep_copying(stop); });

@@ -29,7 +29,7 @@ class Part(NamedTuple):
     formerly: str = ""  # --part also accepts these names, of parts that were merged into this one.
 
 
-UNIT = "clusterctl/ tests/unit/*/ CMake cmake/"
+UNIT = "clusterctl/ tests/unit/*/ CMake cmake/ scripts/fetch-httplib"
 API = "clusterctl/ playbooks/catalog.yml playbooks/hints.yml docs/ tests/api/ tests/doubles/ tests/crash/"
 GROUP = "clusterctl/lead clusterctl/store/ clusterctl/daemon/ tests/crash/"
 CLUSTER = "playbooks/ roles/base/ roles/docker/ roles/etcd/ roles/swarm/ roles/ucarp/"
@@ -133,7 +133,7 @@ PARTS = [
     Part("lab-datacenter-restore", "lab", "lab", 20, "UCP, DTR and volplugin come back", "lab/test_datacenter_restore.py",
          covers=DATACENTER + " *restore *recover *reinstall *repair"),
     Part("lab-package-12", "lab", "lab", 29, "the package and the unit tests on Debian 12", "lab/test_package.py",
-         covers=PACKAGE + " scripts/setup CMake cmake/", formerly="lab-fresh"),
+         covers=PACKAGE + " scripts/setup scripts/fetch-httplib CMake cmake/", formerly="lab-fresh"),
     Part("lab-package-13", "lab", "lab", 20, "the package on Debian 13", "lab/test_package.py", "trixie", covers=PACKAGE),
     Part("lab-controllers", "lab", "lab", 22, "three packaged controllers lose a leader, reboot", "lab/test_controllers.py lab/test_controllers_reboot.py",
          covers=GROUP + " packaging/ *own_reboot *controllers_turn *out_of_service"),

@@ -48,7 +48,7 @@ def test_a_page_of_another_site_is_refused(daemon):
     b"GET /healthz HTTP/1.1\r\nHost: localhost\r\nContent-Type: a/b\r\nContent-Type: application/json\r\n\r\n",
     b"GET  /healthz\r\n\r\n",
     b"\x00\x01\x02\r\n\r\n",
-    b"GET /healthz HTTP/1.1\nHost: localhost\nX: y\n\n"])
+    b"GET /healthz HTTP/1.1\nHost: localhost\nX: y\n\n\r\n"])
 def test_ambiguous_requests_are_refused_and_the_daemon_lives(daemon, raw):
     connection = daemon.connection()
     connection.connect()

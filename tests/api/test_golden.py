@@ -65,7 +65,7 @@ class Recorder:
         text = re.sub(r"(?m)^\S+ \S+  health\.\w+  .*\n", "", text)  # These events come when the daemon gets to them.
         text = re.sub(r"uid:\d+", "uid:0", text)
         text = re.sub(r"uid:0 \(\S+\)", "uid:0 (root)", text)
-        text = re.sub(r"(ansible: +|playbooks: +)\S.*", r"\1<VERSION>", text)
+        text = re.sub(r"(ansible: +|playbooks: +|httplib: +)\S.*", r"\1<VERSION>", text)
         text = re.sub(r"(?<=<VERSION>) \(commit \S+\)", "", text)
         text = re.sub(r"(Id: +)\S+", r"\1<ID>", text)
         text = re.sub(r"\b[0-9a-f]{64}\b", "<SHA256>", text)

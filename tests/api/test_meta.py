@@ -90,8 +90,10 @@ def test_large_bodies_are_413_and_the_daemon_lives(daemon):
     assert daemon.get("/healthz").status == 200
 
 
-def test_a_megabyte_of_url_is_414(daemon):
-    assert daemon.get("/v1/nodes?selector=" + "x" * (1 << 20)).status == 414
+def test_a_long_url_is_414_and_a_megabyte_of_it_ends_the_connection(daemon):
+    assert daemon.get("/v1/nodes?selector=" + "x" * 60000).status == 414
+    with pytest.raises(ConnectionError):
+        daemon.get("/v1/nodes?selector=" + "x" * (1 << 20))
     assert daemon.get("/healthz").status == 200
 
 

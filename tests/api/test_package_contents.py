@@ -29,6 +29,7 @@ def test_what_the_package_holds(package, tmp_path):
     assert not (root / "etc").exists() and len(list(root.rglob("systemd/system/clusterctl.service"))) == 1
     shown = subprocess.run([root / "usr/bin/clusterctl", "version", "--server", f"unix:{tmp_path}/none"], capture_output=True, text=True).stdout
     assert "(package " + output("dpkg-deb", "-f", package, "Version") in shown
+    assert "cpp-httplib " + re.search(r"httplib: +([\d.]+)", shown)[1] in output("dpkg-deb", "-f", package, "Description")
     for name in ("playbooks", "roles", "ansible.cfg", "inventory/clusterctl"):
         assert output("diff", "-r", "-x", "__pycache__", TOP / name, root / "usr/share/clusterctl" / name) == ""
     assert (root / "usr/share/clusterctl/inventory/clusterctl").stat().st_mode & 0o111 == 0o111

@@ -1,5 +1,5 @@
 // These helpers are shared by all fuzz targets, each of which defines fuzz_one().
-// A fuzz program has one thread.
+// Only the target for HTTP has more than one thread.
 #pragma once
 
 #include <source_location>

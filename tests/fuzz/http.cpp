@@ -1,56 +1,82 @@
-// The input is what a client sends on one connection.
+// The input is what a client sends on one connection to the real server.
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <mutex>
+#include <utility>
+
 #include "base/strings.h"
 #include "harness.h"
 #include "http/body.h"
+#include "http/engine.h"
 #include "http/paging.h"
-#include "http/request_reader.h"
-#include "http/response_writer.h"
 #include "http/target.h"
 
 namespace clusterctl::fuzz {
 namespace {
 
-using State = http::RequestReader::State;
-
 // The limits are small, so that short inputs reach them.
-constexpr http::RequestLimits kLimits{300, 600, 12, 200};
+constexpr http::RequestLimits kLimits{600, 200};
 constexpr size_t kLargeBody = 500;
 
-struct Received {
-  std::vector<http::RawRequest> requests;
-  std::string refusal;
+void check_refusal(std::string_view target, const http::Response& problem) {
+  require(problem.status / 100 == 4, "a refusal blames the client", problem.body);
+  require_line(Json::parse(problem.body).at("detail").get<std::string>());
+  http::Request refused;
+  refused.target = target;
+  require_line(http::loggable_path(refused));
+}
+
+class Server {
+ public:
+  Server() {
+    const std::string path = empty_folder() / "socket";
+    require(engine_.listen_unix(path, "") && engine_.start(), "the server starts");
+    address_.sun_family = AF_UNIX;
+    path.copy(address_.sun_path, sizeof address_.sun_path - 1);
+  }
+
+  // Returns the requests that reach the application.
+  std::vector<http::Request> receive(std::string_view input) {
+    const Fd client(socket(AF_UNIX, SOCK_STREAM, 0));
+    require(connect(client.get(), reinterpret_cast<sockaddr*>(&address_), sizeof address_) == 0,
+            "the server accepts");
+    send(client.get(), input.data(), input.size(), MSG_NOSIGNAL);
+    shutdown(client.get(), SHUT_WR);
+    std::string answers;
+    std::array<char, 4096> piece;
+    while (const ssize_t n = recv(client.get(), piece.data(), piece.size(), 0)) {
+      if (n < 0 && errno != EINTR) break;
+      if (n > 0) answers.append(piece.data(), static_cast<size_t>(n));
+    }
+    while (engine_.connections(http::Transport::kUnix) > 0) std::this_thread::yield();
+    require(answers.empty() || answers.starts_with("HTTP/1.1 "), "an answer is HTTP", answers);
+    require(answers.find("HTTP/1.1 5") == answers.npos, "no answer blames the server", answers);
+    size_t served = 0;
+    for (size_t at = 0; (at = answers.find("HTTP/1.1 204", at)) != answers.npos; ++at) ++served;
+    const std::lock_guard lock(mutex_);
+    require(served == requests_.size(), "each request gets one answer", answers);
+    return std::exchange(requests_, {});
+  }
+
+ private:
+  http::Response handle(const http::Request& request) {
+    const std::lock_guard lock(mutex_);
+    requests_.push_back(request);
+    return http::Response::no_content();
+  }
+  static http::BodyLimit body_limit(const http::Request& head) {
+    return {head.method == "PUT" ? kLargeBody : 0};
+  }
+
+  sockaddr_un address_{};
+  std::mutex mutex_;
+  std::vector<http::Request> requests_;
+  http::Engine engine_{{.limits = kLimits},
+                       {[this](http::Request& r) { return handle(r); }, check_refusal, body_limit}};
 };
 
-Received receive(const std::vector<std::string_view>& pieces) {
-  http::RequestReader reader(kLimits);
-  reader.on_large_body([](const http::RawRequest& request) {
-    return http::BodyLimit{request.method == "PUT" ? kLargeBody : 0};
-  });
-  Received out;
-  for (const std::string_view piece : pieces) {
-    for (reader.feed(piece); reader.state() == State::kReady; reader.feed(""))
-      out.requests.push_back(reader.take());
-    reader.take_expectation();
-    if (reader.state() == State::kBad) break;
-    require(reader.held() <= kLimits.header_bytes + kLargeBody, "the reader's memory is limited");
-  }
-  if (reader.state() != State::kBad) return out;
-  const http::Rejection& rejection = reader.rejection();
-  require(rejection.status / 100 == 4, "a refusal blames the client");
-  require_line(rejection.message);
-  http::Request refused;
-  refused.target = reader.partial().target;
-  require_line(http::loggable_path(refused));
-  out.refusal = rejection.reason;
-  return out;
-}
-
-bool same_request(const http::RawRequest& a, const http::RawRequest& b) {
-  return a.method == b.method && a.target == b.target && a.minor == b.minor && a.body == b.body &&
-         a.keep_alive == b.keep_alive && a.headers.fields() == b.headers.fields();
-}
-
-void check_framing(const http::RawRequest& request) {
+void check_framing(const http::Request& request) {
   const auto length = request.headers.get("Content-Length");
   const bool chunked = request.headers.count("Transfer-Encoding") > 0;
   require(!length || !chunked, "a body has one framing");
@@ -82,30 +108,19 @@ void read_target(http::Request& request) {
   accepted(http::number_cursor(*page));
 }
 
-void read_like_a_handler(const http::RawRequest& raw) {
-  http::Request request;
-  request.method = raw.method;
-  request.target = raw.target;
-  request.headers = raw.headers;
-  request.body = raw.body;
+void read_like_a_handler(http::Request& request) {
   read_target(request);
   accepted(http::json_body(request));
   accepted(http::if_match(request));
   accepted(http::idempotency_key(request));
-  http::accepts_gzip(request.headers);
 }
 
 }  // namespace
 
 void fuzz_one(std::string_view input) {
-  const Received whole = receive({input});
-  for (const size_t longest : {1, 40}) {
-    const Received cut = receive(pieces_of(input, longest));
-    require(std::ranges::equal(whole.requests, cut.requests, same_request) &&
-                whole.refusal == cut.refusal,
-            "the pieces do not matter", whole.refusal + " / " + cut.refusal);
-  }
-  for (const http::RawRequest& request : whole.requests) {
+  // It is never destroyed, because its threads use static objects of the library.
+  static auto* const server = new Server;
+  for (http::Request& request : server->receive(input)) {
     check_framing(request);
     read_like_a_handler(request);
   }

@@ -28,7 +28,7 @@ class Target(NamedTuple):
 TARGETS = {
     "archive": Target(2000, "backup/age_header backup/archive backup/cluster_archive backup/contents backup/restore"),
     "events": Target(2000, "ansible/events ansible/facts ansible/run_result ansible/timeline look/answer run/redactor"),
-    "http": Target(10000, "http/body http/request_reader http/target"),
+    "http": Target(4000, "http/body http/exchange http/intake http/refusals http/target"),
     "inventory": Target(2000, "inventory/host_* inventory/plain_references inventory/source* inventory/survey inventory/values"),
     "json": Target(6000, "base/json base/numbers fleet/identity/evidence fleet/input_checks fleet/spec_*"),
     "keys": Target(3000, "access/join_token access/pass backup/age_keys base/base64 base/mask base/ssh_key"),

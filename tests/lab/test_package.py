@@ -167,6 +167,7 @@ def test_a_purge_on_a_terminal_asks(m):
 def test_the_first_release_installed_by_hand_is_taken_over(m):
     if m.release != "bookworm":
         pytest.skip("does not apply: the first release compiles on Debian 12 only")
+    m.on("node1", "apt-get install -y --no-install-recommends libcpp-httplib-dev")
     m.on("node1", f"git clone -q /srv/clusterctl.git old; cd old; git checkout -q {FIRST_RELEASE}; "
                   "cmake --preset release -DCLUSTERCTL_TESTS=OFF -DCMAKE_BUILD_TYPE=None; cmake --build build --target clusterctl -j 2; "
                   "install -m 755 build/bin/clusterctl /usr/bin/; mkdir /usr/share/clusterctl; cp -r playbooks roles ansible.cfg /usr/share/clusterctl/")

@@ -39,12 +39,14 @@ MOST_SOURCES = 35  # .cpp files in one folder
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dev/dependencies.md.
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
+    "httplib.h": ["http/library.h"],
     "curl/*": ["client/*", "base/curl_handles.h", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
     "cctz/*": ["controller/patch/calendar.h"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],
-    "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "backup/content_md5.cpp", "store/sealed_value.cpp", "http/tls.cpp", "base/digest.cpp", "client/server_trust.cpp"],
+    "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "backup/content_md5.cpp", "store/sealed_value.cpp", "http/tls.cpp", "http/intake.cpp", "http/library.h",
+                  "base/digest.cpp", "client/server_trust.cpp"],
     "spdlog/*": ["base/log.cpp"],
     "iconv.h": ["base/text_file.cpp"],
     "nlohmann/*": ["base/json.h"],

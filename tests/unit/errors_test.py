@@ -50,7 +50,7 @@ def codes_of_text(text):
         yield word, STATUS[code]
     for code, one, other in re.findall(r"Code::k(\w+),\s*Problem\{\s*(?:\w+ \? " + WORD + r"\s*: )?" + WORD, text):
         yield from ((word, STATUS[code]) for word in (one, other) if word)
-    for status, word in re.findall(r"\b(?:refuse|problem_response)\((\d{3}),\s*" + WORD, text):
+    for status, word in re.findall(r"\b(?:refuse|problem_response)\(\s*(\d{3}),\s*" + WORD, text):
         yield word, status
     if "Code::kUnauthenticated, std::move(reason)" in text:
         yield from ((word, "401") for word in re.findall(r"\brefuse\(" + WORD, text))

@@ -13,6 +13,7 @@ void add_meta_routes(Router& router, Controller& c, About about) {
     return Response::json({{"version", about.version},
                            {"commit", about.build.commit},
                            {"package", about.build.package},
+                           {"httplib", about.build.httplib},
                            {"api", 1},
                            {"ansible", about.ansible},
                            {"playbooks", about.playbooks},

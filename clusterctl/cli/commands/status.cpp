@@ -109,6 +109,9 @@ class VersionCommand final : public Command {
         session.line("ansible:   " + text(daemon, "ansible"));
         session.line("playbooks: " + text(daemon, "playbooks"));
       }
+      // Only a daemon uses the library, and an older daemon has none.
+      const std::string httplib = answer ? text(daemon, "httplib") : session.build.httplib;
+      if (!httplib.empty()) session.line("httplib:   " + httplib);
     }
     if (!answer) return fail(answer.error());
     if (number(field(daemon, "api")) != kApi) {

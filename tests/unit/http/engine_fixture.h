@@ -11,6 +11,7 @@
 #include <string>
 
 #include "fakes/fake_steady.h"
+#include "fakes/pause.h"
 #include "http/engine.h"
 #include "http/raw_client.h"
 
@@ -71,6 +72,20 @@ class FeedSource final : public StreamSource {
   size_t read_ = 0;
 };
 
+// Returns when the engine has done all that it can: the other threads were asleep in several looks
+// in a row.
+inline void wait_until_threads_sleep() {
+  for (int quiet = 0; quiet < 3; fakes::pause()) {
+    ++quiet;
+    for (const auto& task : fs::directory_iterator("/proc/self/task")) {
+      const auto stat = read_file(task.path() / "stat");
+      if (task.path().filename() != std::to_string(gettid()) && stat &&
+          stat->find(") S ") == std::string::npos)
+        quiet = 0;
+    }
+  }
+}
+
 class EngineTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -106,6 +121,7 @@ class EngineTest : public testing::Test {
     options_.now = [this] { return time_.now(); };
   }
   void advance(std::chrono::milliseconds d) {
+    wait_until_threads_sleep();
     time_.advance(d);
     engine_->wake();
   }

@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include "base/process.h"
 #include "fakes/pause.h"
+#include "fakes/sanitized.h"
 #include "http/engine_fixture.h"
 
 namespace clusterctl::http {
@@ -38,6 +40,74 @@ TEST_F(EngineTest, ReadsBodiesWithLengthAndInChunks) {
   client.send("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\n");
   answer = client.ask(std::string(1 << 20, 'a'));
   EXPECT_EQ(Json::parse(answer.body)["body_size"], 1 << 20);
+}
+
+TEST_F(EngineTest, UnusualRequestsAreServedAndKeepTheConnection) {
+  start();
+  std::string deep, many;
+  for (int i = 0; i < 2000; ++i) deep += "/a";
+  for (int i = 0; i < 98; ++i) many += "A: " + std::string(600, 'b') + "\r\n";
+  const std::tuple<std::string, std::string, std::string> requests[] = {
+      {"POST", "/x", "Cookie: " + std::string(9000, 'c') + "\r\n"},
+      {"POST", "/x", "Cookie: " + std::string(65'000, 'c') + "\r\n"},
+      {"POST", "/x", many},
+      {"PUT", deep, ""},
+      {"GET", "/x", "Range: bytes=0-1\r\n"},
+      {"OPTIONS", "//x/", ""},
+      {"PROPFIND", "/x", ""},
+      {"POST", "/x", "Content-Type: multipart/form-data\r\n"},
+      {"POST", "/x",
+       "Content-Type: application/x-www-form-urlencoded\r\nContent-Encoding: identity\r\n"},
+      {"POST", "/x",
+       "Accept: text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2\r\n"},  // Java sends this.
+      {"GET", "/x",
+       "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: "
+       "13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"},
+  };
+  auto client = tcp();
+  for (const auto& [method, target, fields] : requests) {
+    for (const char* body : {"Content-Length: 2\r\n\r\n{}",
+                             "Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n"}) {
+      const RawAnswer answer =
+          client.ask(method + " " + target + " HTTP/1.1\r\nHost: x\r\n" + fields + body);
+      ASSERT_EQ(answer.status, 200) << method << fields.substr(0, 40) << answer.body;
+      const Json seen = Json::parse(answer.body);
+      EXPECT_TRUE(seen["method"] == method && seen["target"] == target && seen["body_size"] == 2)
+          << seen;
+    }
+  }
+}
+
+TEST_F(EngineTest, SloppyAcceptAndRangeAreIgnoredWithoutABody) {
+  start();
+  for (const std::string field : {"Accept: json", "Range: bytes=x"})
+    EXPECT_EQ(tcp().ask("GET /shared HTTP/1.1\r\nHost: x\r\n" + field + "\r\n\r\n").body.size(),
+              shared_->size());
+  EXPECT_EQ(
+      tcp().ask("POST / HTTP/1.1\r\nHost: x\r\nAccept: json\r\nContent-Length: 1\r\n\r\n.").status,
+      400);
+  EXPECT_EQ(handled_, 2);
+}
+
+TEST_F(EngineTest, AnErrorOfTheApplicationKeepsTheConnection) {
+  start();
+  auto client = tcp();
+  EXPECT_EQ(client.ask("GET /throw HTTP/1.1\r\nHost: x\r\n\r\n").status, 500);
+  EXPECT_EQ(client.ask(kGet).status, 200);
+}
+
+TEST_F(EngineTest, AllConnectionsUpToTheLimitAreKept) {
+  if (raise_descriptor_limit(8192) < 8192) GTEST_SKIP() << "not enough file descriptors";
+  ASSERT_EQ(options_.max_connections, 2000U);
+  if (fakes::kSanitized || RawClient::over_tls()) options_.max_connections = 100;
+  start();
+  std::vector<RawClient> clients;
+  while (clients.size() < options_.max_connections) {
+    clients.push_back(tcp());
+    clients.back().send("GET / HTTP/1.1\r\nHost: x\r\nCookie: " + std::string(9000, 'c'));
+  }
+  for (auto& client : clients) ASSERT_EQ(client.ask("\r\n\r\n").status, 200);
+  for (auto& client : clients) ASSERT_EQ(client.ask(kGet).status, 200);
 }
 
 TEST_F(EngineTest, ExpectContinueIsAnswered) {
@@ -82,8 +152,9 @@ TEST_F(EngineTest, HeadHasNoBodyAndNoContentHasNone) {
 
 TEST_F(EngineTest, ClosesWhenAsked) {
   start();
-  for (const char* request : {"GET / HTTP/1.1\r\nHost: x\r\nConnection: keep-alive, Close\r\n\r\n",
-                              "GET / HTTP/1.0\r\n\r\n"}) {
+  for (const char* request :
+       {"GET / HTTP/1.1\r\nHost: x\r\nConnection: keep-alive, Close\r\n\r\n",
+        "GET / HTTP/1.0\r\n\r\n", "GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"}) {
     auto client = tcp();
     client.send(request);
     EXPECT_TRUE(client.receive_all().starts_with("HTTP/1.1 200"));
@@ -124,6 +195,7 @@ TEST_F(EngineTest, ASharedBodyIsSentWithoutACopyAndGoesWithItsClients) {
     slow.back().send("GET /shared HTTP/1.1\r\nHost: x\r\n\r\n");
     ASSERT_TRUE(slow.back().readable(20'000));
   }
+  EXPECT_GT(shared_.use_count(), 20);
   slow.clear();
   while (shared_.use_count() != 1) fakes::pause();
 }
