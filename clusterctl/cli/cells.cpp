@@ -62,6 +62,10 @@ TableCell state_cell(const std::string& state) {
 
 TableCell event_message_cell(const Json& event) {
   const std::string message = text(event, "message");
+  if (text(event, "type") == "job.stage") {
+    const std::string stage = message.substr(0, message.find(' '));
+    return {message, plain_stage(stage) + message.substr(stage.size())};
+  }
   // The message of this event is only the node's address.
   return {message,
           text(event, "type") == "node.added" ? "added at " + message : plain_sentence(message)};

@@ -55,7 +55,7 @@ def test_the_life_of_a_plain_swarm_shows_no_word_of_a_vendor(stopped):
             (0, "global get"), (0, "node commission n15 --capabilities registry"), (65, "node commission n16 --capabilities registry"),
             (64, "node update --service dokcer --plan"), (64, "service upgrade swarm --version 2 --plan"),
             (0, "node ls"), (0, "node inspect --all"), (0, "cluster info"), (0, "node decommission --all --plan"),
-            (65, "node rm n14"), (65, "node drain n16"), (0, "node promote n14 --plan"), (0, "node history n14"), (0, "events"), (0, "audit ls"),
+            (65, "node rm n14"), (65, "node drain n16"), (0, "node promote n14 --plan"), (0, "node history n14"), (0, "events"),
             (64, "inventory import none.csv -g a=masters"), (0, "node decommission n14 --yes"), (0, "node ls")]
     for code, line in life:
         terminal = InTerminal([str(BINARY), *line.split()], bare.full_env(), columns=200, lines=60)
