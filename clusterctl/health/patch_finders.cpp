@@ -5,6 +5,16 @@
 #include "health/finders.h"
 
 namespace clusterctl::health {
+namespace {
+
+std::string step_before_resume(const fleet::PatchPolicy& policy) {
+  if (!policy.failed_job.empty()) return "repair what has stopped job " + policy.failed_job;
+  return policy.hold && policy.hold->code == "restored"
+             ? "make sure that no other controller of this cluster is in use"
+             : "remove the cause";
+}
+
+}  // namespace
 
 void find_patch_trouble(const Facts& facts, Findings& out) {
   const fleet::PatchPolicy& policy = fleet::patch_policy_of(facts.fleet);
@@ -20,7 +30,7 @@ void find_patch_trouble(const Facts& facts, Findings& out) {
   out.push_back({.code = code::kPatchingStopped,
                  .message = policy.hold ? policy.hold->message
                                         : fmt::format("{}: {}", headline_of(*last), last->message),
-                 .advice = policy.hold ? policy.hold->hint : last->hint,
+                 .advice = step_before_resume(policy),
                  .by_hand = true});
 }
 

@@ -78,12 +78,20 @@ def new_mails(lab):
             for path in lab.sh("node1", "ls -tr /var/mail/box/new/*", check=False).split()]
 
 
+def has_told_everything(lab):
+    """A slow deployment opens an incident, whose end is a mail too."""
+    events = lab.sh("node1", "curl -fsS --unix-socket /run/clusterctl/clusterctl.sock 'http://localhost/v1/events?limit=1000'")
+    is_open = {event["incident"]: event["type"] == "health.raised" for event in json.loads(events)["events"] if event.get("incident")}
+    return not any(is_open.values()) and not ask(lab, "notification ls")["receivers"][0]["pending"]
+
+
 class Night:
     """Sets a window that starts in a moment, and notes what has changed when its mail has come."""
 
     FACTS = ("dpkg-query -W lab-tool", "cat /proc/sys/kernel/random/boot_id", "find /var/lib/docker/volumes -name mark -printf '%l\\n' | sort")
 
     def __init__(self, lab, seconds=3600):
+        until(lambda: has_told_everything(lab), 300, "earlier incidents are over")
         before = [on_each(lab, fact) for fact in self.FACTS]
         lab.sh("node1", "rm -f /var/mail/box/new/*")
         start = time.time() + 10

@@ -85,6 +85,8 @@ class PatchPolicyText {
     row("Last:", text(field(last, "window"), "text") + ", " + result);
     for (const std::string& job : texts(field(last, "jobs"))) row("", "job " + job);
     row("", text(last, "message"));
+    if (text(last, "result") != "failed" && field(policy_, "hold").is_null())
+      row("", text(last, "hint"));
   }
 
   void add_obstacles(std::string_view title, const Json& obstacles) {
