@@ -176,6 +176,8 @@ SCENES = {
         before="add_cluster\nclusterctl global set haproxy_on=managers\nclusterctl node update --yes",
         after="""nodes_are Allocated 'node[1-3]' '.status.applied.services[-1] == "swarm"'"""),
     ("docs/load-balancer.md", "On machines of their own"): Scene(after="""nodes_are Allocated node7 '.status.applied.services[-1] == "haproxy"'"""),
+    ("docs/first-patch.md", "See what survives a reboot"): Scene(),
+    ("docs/first-patch.md", "Set the schedule"): Scene(after="answers backups/policy '.every == 86400'", shows="Next:"),
     ("docs/patching.md", "Patch on a schedule"): Scene(after="answers patch-policy '.days == \"Sunday\"'", shows="Next:"),
     ("docs/patching.md", "Install the updates"): Scene(
         """add_cluster; orders '{"*": "updates:node4:linux-image"}'""", after="""jq -e '[.reboot_log[][0]] == ["node4"]' double/cluster.json""",
