@@ -31,6 +31,19 @@ def test_a_drain_opens_a_downtime_and_the_return_closes_it(swarm):
     assert opened == dict(closed, until=None) and closed["service"] == "db" and 100 <= closed["until"] - closed["from"] < 130
 
 
+@pytest.mark.parametrize("during_patch", [False, True])
+def test_the_return_leaves_to_the_drain_only_the_gaps_that_it_has_watched(swarm, during_patch):
+    """A new leader renews the times of running tasks, so a second report would lengthen the gap."""
+    worked = {}
+    for stops in (during_patch, not during_patch):
+        worked = call(swarm, "note", "a", worked=worked)["worked"]
+        swarm.clock.sleep(2)
+        if stops:
+            swarm.stop(swarm.workload("db").healthy[0]["ID"])
+        swarm.settle()
+    assert bool(call(swarm, "compare", "a", worked=worked, returns=True)["downtimes"]) == during_patch
+
+
 @pytest.mark.parametrize("node, undrained", [("a", True), ("a", False), ("c", False)], ids=["no drain", "no reboot", "another node"])
 def test_a_gap_that_no_drain_has_watched_is_read_from_the_tasks(swarm, node, undrained):
     worked = call(swarm, "note", node, undrained=undrained)["worked"]
@@ -39,7 +52,7 @@ def test_a_gap_that_no_drain_has_watched_is_read_from_the_tasks(swarm, node, und
         swarm.stop(swarm.workload(name).on({"a"})[0]["ID"])
     swarm.settle()
     found, = call(swarm, "compare", node, worked=worked)["downtimes"]
-    assert (found["service"], found["at_most"], found["until"] - found["from"] > 50) == ("db", undrained, undrained)
+    assert (found["service"], found["at_most"], found["until"] - found["from"] > 50) == ("db", True, undrained)
 
 
 def test_a_service_that_keeps_failing_is_reported_only_by_the_batch_in_which_it_broke(swarm):

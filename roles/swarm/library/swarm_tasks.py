@@ -24,7 +24,7 @@ options:
   accept_downtime: {description: Tasks that find no node are not waited for., type: bool, default: false}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   storage: {description: "What the nodes have said about their mounts, by member id.", type: dict, default: {}}
-  returns: {description: The job puts the nodes back into service (account)., type: bool, default: false}
+  returns: {description: The job puts the nodes back into service (account and compare)., type: bool, default: false}
   awaits: {description: The result of C(account) for this node (await_return)., type: dict, default: {}}
   worked: {description: The last result of C(note) or C(compare)., type: dict, default: {}}
   undrained: {description: The nodes restart under their tasks (note)., type: bool, default: false}

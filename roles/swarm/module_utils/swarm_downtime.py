@@ -8,13 +8,15 @@ from ansible.module_utils.clusterctl_tasks import state_of
 from ansible.module_utils.swarm_service import KEPT_TASKS, Item, Service, changed_at, seconds_of
 
 
-class Loss(NamedTuple):
-    """The moment at which a slot has lost its task. With `at_most`, a task may still have run after it."""
-    at: float
-    at_most: bool
+class Batch(NamedTuple):
+    began: float
+    nodes: Set[str]
+    undrained: bool  # The nodes restart under their tasks, and tell late that those have ended.
+    drained: Optional[float]  # From then on, a drain has watched the tasks of the nodes.
 
 
 def running_since(service: Service) -> Optional[float]:
+    """This is too late if the swarm has got a new leader since, which renews the times of all running tasks."""
     return min(map(changed_at, service.healthy), default=None)
 
 
@@ -22,26 +24,27 @@ def downtime(name: str, since: float, until: Optional[float], at_most: bool = Fa
     return {"service": name, "from": since, "until": until, "at_most": at_most}
 
 
-def loss_of(service: Service, slot: List[Item], began: float, restarted: Set[str]) -> Optional[Loss]:
-    """Swarm creates the next task as soon as it learns that one has ended. A node that has `restarted` under its tasks tells it late."""
-    older = [task for task in slot if seconds_of(task["CreatedAt"]) < began]
+def loss_of(service: Service, slot: List[Item], batch: Batch) -> Optional[float]:
+    """Returns when the slot has first lost a task unwatched. Swarm creates the next task as soon as it learns that one has ended."""
+    older = [task for task in slot if seconds_of(task["CreatedAt"]) < batch.began]
     if older and older[-1] in service.healthy:
         return None
     is_forgotten = not older and len(slot) >= KEPT_TASKS
-    if is_forgotten or (older and older[-1].get("NodeID") in restarted):
-        return Loss(began, True)
+    if is_forgotten or (older and batch.undrained and older[-1].get("NodeID") in batch.nodes):
+        return batch.began
     tasks = slot[max(0, len(older) - 1):]
-    ends = [seconds_of(successor["CreatedAt"]) for successor in tasks[1:]] + [changed_at(tasks[-1])]
-    losses = [end for task, end in zip(tasks, ends) if state_of(task) in ("failed", "complete", "rejected")]
-    return Loss(max(began, losses[0]), len(losses) > 1) if losses else None
+    ends: List[float] = [seconds_of(successor["CreatedAt"]) for successor in tasks[1:]] + [changed_at(tasks[-1])]
+    for task, end in zip(tasks, ends):
+        is_watched = batch.drained and end >= batch.drained and task.get("NodeID") in batch.nodes
+        if state_of(task) in ("failed", "complete", "rejected") and not is_watched:
+            return max(batch.began, end)
+    return None
 
 
-def last_loss(service: Service, slots: List[List[Item]], began: float, restarted: Set[str]) -> Optional[Loss]:
-    """Reads from the history of the tasks since when none has run. This covers what no drain has watched."""
-    losses = [loss for loss in (loss_of(service, slot, began, restarted) for slot in slots) if loss]
-    if not losses or len(losses) < len(slots):
-        return None
-    return Loss(max(loss.at for loss in losses), any(loss.at_most for loss in losses))
+def last_loss(service: Service, slots: List[List[Item]], batch: Batch) -> Optional[float]:
+    """Reads from the history of the tasks the earliest time from which none may have run."""
+    losses = [loss for loss in (loss_of(service, slot, batch) for slot in slots) if loss]
+    return max(losses) if losses and len(losses) == len(slots) else None
 
 
 def container_downtime(before: Item, found: Optional[Item], works: bool) -> Optional[Item]:

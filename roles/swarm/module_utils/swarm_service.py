@@ -44,7 +44,7 @@ def seconds_of(timestamp: str) -> float:
 
 
 def changed_at(task: Item) -> float:
-    """Returns when the task reached its state. A new leader renews UpdatedAt of all tasks."""
+    """Returns when the task reached its state. A new leader renews this for running tasks, and UpdatedAt for all."""
     return seconds_of(at(task, "Status.Timestamp") or task["UpdatedAt"])
 
 

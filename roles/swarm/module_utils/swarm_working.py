@@ -3,6 +3,7 @@
 The controller keeps the note between runs. It has these keys:
 
 at:         when it was made
+renewed:    when a later stage of the same batch has made it again
 hosts:      the nodes of the batch
 undrained:  true if they restart under their tasks
 services:   {beginning of the id: [digest of the definition, tasks that were lacking, tasks of a global service on those nodes]}
@@ -19,7 +20,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import WANTED, excerpt, reason_of, state_of
 from ansible.module_utils.swarm_aftermath import interruption
-from ansible.module_utils.swarm_downtime import Loss, downtime, last_loss, running_since
+from ansible.module_utils.swarm_downtime import Batch, downtime, last_loss, running_since
 from ansible.module_utils.swarm_mounts import is_allowed_on
 from ansible.module_utils.swarm_mover import REPORT_PAUSE, Mover, pause_after
 from ansible.module_utils.swarm_revival import revive
@@ -103,18 +104,16 @@ class Look:
         """Returns True if a task is on its first try, which may be a long download or a slow start."""
         return any(slot[-1]["DesiredState"] in WANTED and not has_no_node(slot[-1]) and not service.ends_at_once(slot) for slot in self.ill_slots(service))
 
-    def downtime_of(self, service: Service, stopped: float) -> Optional[Item]:
+    def downtime_of(self, service: Service, batch: Batch, stopped: float) -> Optional[Item]:
         """`stopped` is the time at which a drain has taken its last task, or 0."""
         noted, slots = self.note["services"].get(service.id[:ID_LENGTH]), self.judged_slots(service)
         if service.is_periodic or not (stopped or (noted and noted[1] < max(1, service.wanted))):
             return None
         is_down = self.is_short(service) and not any(self.is_proven(service, slot) for slot in slots)
-        loss = Loss(stopped, False) if stopped else last_loss(service, slots, self.note["at"], self.own if self.note.get("undrained") else set())
+        lost, back = stopped or last_loss(service, slots, batch), running_since(service)
         if is_down:
-            loss = loss or Loss(self.note["at"], True)
-            return dict(downtime(service.name, loss.at, None, loss.at_most))
-        back = running_since(service)
-        return dict(downtime(service.name, loss.at, back, loss.at_most)) if loss and back and (stopped or loss.at < back) else None
+            return dict(downtime(service.name, lost or batch.began, None, not stopped))
+        return dict(downtime(service.name, lost, back, not stopped)) if lost and back and (stopped or lost < back) else None
 
     def finding(self, service: Service) -> Item:
         slot: List[Item] = max(self.ill_slots(service), key=lambda tasks: str(tasks[-1]["CreatedAt"]), default=[])
@@ -176,7 +175,7 @@ class Working(Mover):
             note["partial"] = True
         if unfinished:  # A patch or a failed job has begun with these nodes.
             entries.update({key: old for key, old in earlier.get("services", {}).items() if entries.get(key, old)[0] == old[0]})
-            note.update(at=earlier["at"], undrained=earlier["undrained"] or note["undrained"])
+            note.update(at=earlier["at"], renewed=note["at"], undrained=earlier["undrained"] or note["undrained"])
         return {"worked": dict(note, services=entries) if entries else note, "not_back": [], "unseen": notices}
 
     def compare(self) -> Item:
@@ -221,7 +220,10 @@ class Working(Mover):
         return [look.finding(service) for service in sorted(short, key=lambda one: not any(task.get("NodeID") in look.own for task in one.tasks[-2:]))]
 
     def downtimes(self, look: Look) -> Item:
-        found = (look.downtime_of(service, self.params["awaits"].get(service.id, 0)) for service in look.services)
+        """`returns` is set after a drain or a restart, and not after a mere patch."""
+        note, undrained = look.note, bool(look.note.get("undrained"))
+        batch = Batch(note["at"], look.own, undrained, note.get("renewed", note["at"]) if self.params["returns"] and not undrained else None)
+        found = (look.downtime_of(service, batch, self.params["awaits"].get(service.id, 0)) for service in look.services)
         return {"downtimes": [one for one in found if one]}
 
     def ended_waits(self, look: Look) -> List[Item]:

@@ -26,6 +26,7 @@
     op: compare
     members: "{{ hostvars | swarm_all_scheduled(ansible_play_hosts) }}"
     worked: "{{ swarm_note }}"
+    returns: "{{ clusterctl_job_returns | default(false) }}"
     awaits: "{{ (clusterctl_departures | default({})).values() | selectattr('awaits', 'defined') | map(attribute='awaits') | list | combine }}"
     leave_data: "{{ swarm_leave_data }}"
     wait: "{{ swarm_drain_wait }}"
