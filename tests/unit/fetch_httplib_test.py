@@ -30,7 +30,8 @@ PINNED = header("1.9.0")
 class World:
     def __init__(self, top, url):
         self.top = top
-        settings = {"version": "1.9.0", "sha256": hashlib.sha256(PINNED.encode()).hexdigest(), "keyring": top / "keyring.gpg", "debian": url, "suites": "(gone stable)"}
+        settings = {"version": "1.9.0", "sha256": hashlib.sha256(PINNED.encode()).hexdigest(), "keyring": top / "keyring.gpg",
+                    "debian": url, "suites": "(gone stable)"}
         text = SCRIPT.read_text()
         for name, value in settings.items():
             text, count = re.subn(f"(?m)^{name}=.*", f"{name}={value}", text)
@@ -59,7 +60,8 @@ class World:
         fields = f"Format: 3.0 (native)\nVersion: {version}\nChecksums-Sha256:\n" + checksum_line(archive, archive.name)
         md5 = f"Files:\n {hashlib.md5(archive.read_bytes()).hexdigest()} {archive.stat().st_size} {archive.name}\n"
         dsc = self.write(f"{POOL}/cpp-httplib_{version}.dsc", "Source: cpp-httplib\n" + fields + md5)
-        index = self.write("dists/stable/main/source/Sources", f"Package: cpp-httplib\nBinary: none\nDirectory: {POOL}\n" + fields + checksum_line(dsc, dsc.name))
+        index = self.write("dists/stable/main/source/Sources",
+                           f"Package: cpp-httplib\nBinary: none\nDirectory: {POOL}\n" + fields + checksum_line(dsc, dsc.name))
         self.write("dists/stable/Release", "Suite: stable\nDate: Wed, 01 Jan 2025 00:00:00 UTC\nSHA256:\n" + checksum_line(index, "main/source/Sources"))
         subprocess.run("""export GNUPGHOME=$(mktemp -d); trap 'gpgconf --kill gpg-agent; rm -rf "$GNUPGHOME"' EXIT; set -e
                           gpg --batch --passphrase '' --quick-generate-key test ed25519 sign; gpg --export >keyring.gpg
