@@ -138,7 +138,7 @@ def task_starts(node: Node) -> Dict[str, str]:
     with contextlib.suppress(Fault, EngineError):
         engine = LookEngine(node, STARTS_SECONDS)
         for container in engine.get("/containers/json"):
-            task = (container.get("Labels") or {}).get("com.docker.swarm.task.id")
+            task = (container.get("Labels") or {}).get("com.docker.swarm.task.id", "")
             if task in known:
                 found[task] = known[task]
             elif task and time.monotonic() < until:
