@@ -4,6 +4,7 @@ import contextlib
 import tarfile
 
 import pytest
+import yaml
 from mail_server import PASSWORD, MailServer
 
 from harness import wait_for
@@ -44,6 +45,13 @@ def test_the_test_command_sends_one_mail_to_all_addresses(stopped, mail, tls, lo
     assert (done.returncode, done.stdout) == (0, "mail: the server has accepted the test message\n"), done
     assert (server.logins, server.recipients, len(server.mails)) == (logins, addresses, 1)
     assert server.mails[0]["Subject"].startswith("Cluster default: this is a test message") and not server.mails[0].defects
+
+
+def test_the_example_in_the_help_is_a_valid_configuration(stopped):
+    example = next(part for part in stopped.cli("notification", "test", "--help").stdout.split("\n\n") if part.startswith("notifications:"))
+    stopped.config_file.write_text(example.replace("/etc/clusterctl", str(stopped.directory)) + "\n" + yaml.safe_dump(stopped.config))
+    done = stopped.cli("serve", "--config", str(stopped.config_file), "--state-dir", str(stopped.state_dir), "--check-config")
+    assert done.returncode == 0 and len(yaml.safe_load(example)["notifications"]) == 2, done
 
 
 def test_no_login_and_no_mail_goes_out_without_verified_tls(stopped, mail):

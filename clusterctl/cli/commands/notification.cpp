@@ -37,16 +37,14 @@ class NotificationList final : public Command {
 class NotificationTest final : public Command {
  public:
   NotificationTest() : Command("test", "Send a test message, and say whether it was accepted") {
+    // The example has brackets, because the help does not keep deeper indentation.
     details =
-        "Receivers stand in /etc/clusterctl/clusterctl.yml. These are mail and a chat:\n"
-        "  notifications:\n"
-        "    - url: smtp://mail.example.com:587\n"
-        "      from: cluster@example.com\n"
-        "      to: ops@example.com\n"
-        "      user: cluster@example.com\n"
-        "      password_file: /etc/clusterctl/mail.password\n"
-        "    - url_file: /etc/clusterctl/chat.url\n"
-        "      only: trouble\n\n"
+        "Add receivers to /etc/clusterctl/clusterctl.yml. These are mail and a chat:\n\n"
+        "notifications: [\n"
+        "  {url: \"smtp://mail.example.com:587\",\n"
+        "  from: cluster@example.com, to: ops@example.com,\n"
+        "  user: cluster@example.com, password_file: /etc/clusterctl/mail.password},\n"
+        "  {url_file: /etc/clusterctl/chat.url, only: trouble}]\n\n"
         "Both files need mode 600. After a change, run `systemctl restart clusterctl`.\n"
         "The exit code is 1 if a receiver has not accepted the message.";
   }

@@ -373,11 +373,14 @@ audit verify:
   json: ["audit verify"]
   refuse: ["audit verify --anchor 7"]
   complete: ["audit verify --"]
+notification:
+  refuse: ["notification nothing"]
+  complete: ["notification "]
 notification ls:
   show: ["notification ls"]
   json: ["notification ls"]
   refuse: ["notification ls mail"]
-  complete: ["notification "]
+  complete: ["notification ls --"]
 notification test:
   refuse: ["notification test"]
   complete: ["notification test --"]
