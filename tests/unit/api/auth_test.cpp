@@ -225,7 +225,7 @@ TEST_F(ServiceTest, FromSocketToHandler) {
   EXPECT_EQ(client.ask("GET /v1/who HTTP/1.1\r\nHost: evil\r\n" + token + "\r\n").status, 403);
   EXPECT_EQ(client.ask("GET /no HTTP/1.1\r\nHost: localhost\r\n\r\n").status, 401);
   EXPECT_EQ(client.ask("GET /no HTTP/1.1\r\nHost: localhost\r\n" + token + "\r\n").status, 404);
-  answer = client.ask("BREW /v1/who HTTP/1.1\r\nHost: localhost\r\n" + token + "\r\n");
+  answer = client.ask("PURGE /v1/who HTTP/1.1\r\nHost: localhost\r\n" + token + "\r\n");
   EXPECT_EQ(answer.status, 405);
   EXPECT_EQ(answer.headers["allow"], "GET, HEAD, OPTIONS");
   EXPECT_EQ(client.ask("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n").body, "ok\n");
