@@ -23,7 +23,7 @@ def report_of(daemon, window):
 
 
 def tour_of_patch_policy(daemon):
-    daemon.double.orders(fetch=["gate:window", "fail:2"], survey="pinned:m1:db.1:firm")
+    daemon.double.orders(fetch=["gate:window", "fail-host:m1:base:the mirror is gone"], survey="pinned:m1:db.1:firm")
     window = open_window(daemon, allow_outage=True, force=True)
     daemon.double.wait_gate("window")
     daemon.get(PATH).ok()

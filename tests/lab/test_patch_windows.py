@@ -109,11 +109,11 @@ class Night:
         assert not with_other_data
 
 
-def take_screenshots(lab, name):
+def take_screenshots(lab, name, user):
     if folder := os.environ.get("CLUSTERCTL_SCREENSHOTS"):
         clusterctl(lab, "cluster patch-policy --days sun --window 02:00-05:00 --time-zone Europe/Berlin")
         subprocess.run([sys.executable, product.ROOT / "tests/web/screenshots.py", f"https://{lab.address('node1')}:9007", f"{folder}/{name}"],
-                       input=clusterctl(lab, f"cluster token create --name {name} -q"), text=True, check=False)
+                       input=clusterctl(lab, f"cluster token create --name {user} -q"), text=True, check=False)
 
 
 def test_the_package_makes_a_cluster_that_sends_mail(lab):
@@ -149,7 +149,7 @@ def test_the_plan_of_a_policy_lists_the_deployed_services_and_none_stops_it(lab)
 def test_a_good_night_outlasts_the_controllers_reboot_and_sends_one_mail(lab):
     offer_update(lab, reboot_of("node1", "node2"))
     night = Night(lab)
-    take_screenshots(lab, "good")
+    take_screenshots(lab, "good", "ops")
     assert (night.last["result"], night.patched, night.rebooted) == ("done", NODES, ["node1", "node2"])
     assert len(night.mails) == 1 and "A backup was made first" in night.text and not incomplete_services(lab)
     summary = ask(lab, "job inspect " + night.last["job"])["summary"]
@@ -175,7 +175,7 @@ def test_a_service_that_does_not_come_back_stops_the_night_and_the_policy(lab):
     lab.sh("node3", "touch " + BROKEN)
     offer_update(lab, reboot_of("node3"))
     night = Night(lab)
-    take_screenshots(lab, "failed")
+    take_screenshots(lab, "failed", "ann")
     assert (night.last["result"], night.rebooted, night.policy["hold"]["code"]) == ("failed", ["node3"], "job_failed")
     assert not {"node1", "node4"} & set(night.patched)
     assert "store_objects1 has not come back" in night.text and "clusterctl job resume " + night.last["job"] in night.text
