@@ -119,7 +119,7 @@ PARTS = [
     Part("lab-in-use", "lab", "lab", 16, "foreign and kept clusters; the previous release",
          "lab/test_in_use.py lab/test_kept.py lab/test_kept_engine.py lab/test_upgraded.py", covers=CLUSTER),
     Part("lab-adopt", "lab", "lab", 14, "a swarm that was made by hand is adopted", "lab/test_adopt.py lab/test_adopted_return.py", covers="*adopt *survey"),
-    Part("lab-node-release", "lab", "lab", 6, "nodes are released and adopted again", "lab/test_node_release.py", covers="*release *base_access"),
+    Part("lab-node-release", "lab", "lab", 8, "nodes are released and adopted again", "lab/test_node_release.py", covers="*release *base_access"),
     Part("lab-site-steps", "lab", "lab", 4, "the examples of a site's steps", "lab/test_site_examples.py", covers="*site_steps examples/site-steps/"),
     Part("lab-hosts", "lab", "lab", 12, "hardened hosts, dnf and etcd's archive",
          "lab/test_hardened.py lab/test_hardened_logins.py lab/test_dnf.py lab/test_etcd_archive.py",

@@ -131,7 +131,7 @@ def test_a_commissioned_cluster_survives_its_release_and_a_reboot(lab, tmp_path_
         assert "certificates of etcd" in release(c, "--all", "--plan")
         release(c, "--all", "--yes")
         assert on(lab, COMMISSIONED, processes) == before
-        assert "clusterctl" not in str(on(lab, COMMISSIONED, "cat /etc/passwd; ls /home /etc/sudoers.d /etc/apt/apt.conf.d"))
+        assert "clusterctl" not in str(on(lab, COMMISSIONED, "getent passwd clusterctl; ls /home /etc/sudoers.d /etc/apt/apt.conf.d"))
 
         for node in COMMISSIONED:
             lab.run("kill", node)

@@ -122,7 +122,7 @@ class ReleasePlanner {
     vars.own = Json::object();
     NodeList first, last;
     for (const Node* node : targets_)
-      (node->status.applied && !only_serves_tasks(context_, *node) ? last : first).push_back(node);
+      (std::ranges::count(managers, node) > 0 ? last : first).push_back(node);
     add(stage_name::kRelease, first, vars);
     add(stage_name::kRelease, last, vars);
   }
