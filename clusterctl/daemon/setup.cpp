@@ -1,5 +1,6 @@
 #include "daemon/setup.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/places.h"
@@ -10,6 +11,16 @@
 #include "store/sealing_keys.h"
 
 namespace clusterctl::daemon {
+namespace {
+
+// The daemon's user owns the state, and only that user can judge the receivers' secret files.
+bool uses_receivers_as_this_user(const fs::path& state_dir) {
+  struct stat info{};
+  return ::stat(state_dir.c_str(), &info) == 0 && info.st_uid == ::geteuid() &&
+         ::access(backup::trial_marker(state_dir).c_str(), F_OK) != 0;
+}
+
+}  // namespace
 
 Status DaemonSetup::check() {
   if (auto ok = open_catalog(); !ok) return ok;
@@ -19,6 +30,9 @@ Status DaemonSetup::check() {
   // Any user may check a configuration, and only the daemon's can read its key.
   const auto keys = store::SealingKeys::open(sealing_place(config));
   if (!keys && keys.error().code != Code::kForbidden) return fail(keys.error());
+  if (uses_receivers_as_this_user(config.state_dir)) {
+    if (auto ok = notify::read_secrets(config.receivers); !ok) return ok;
+  }
   return check_programs(config);
 }
 

@@ -105,7 +105,7 @@ std::vector<std::string> summary_lines(const Summary& s) {
     out.push_back(fmt::format("The job has no full record of what was down during the work on {}.",
                               brief_names(s.unwatched)));
   }
-  if (!s.left.empty() && (s.packages || !out.empty()))
+  if (!s.left.empty() && (s.succeeded || s.packages || !out.empty()))
     out.push_back(fmt::format("The work on {} is still to be done.", brief_names(s.left)));
   return out;
 }

@@ -106,6 +106,22 @@ def test_mail_gets_the_outcome_of_each_job_and_a_chat_for_trouble_only_the_failu
     assert list(body) == ["text"] and "has failed.\n\nWhy: @\u200bchannel ‹!here>" in body["text"] and "What to do: repair it" in body["text"]
 
 
+def test_a_job_that_runs_out_of_time_is_not_mailed_as_a_success(cluster, mail):
+    server = mail()
+    cluster.config["notifications"] = [server.receiver()]
+    cluster.restart()
+    cluster.cli("node", "reboot", "m2", "--until", "1h", "--batch-time", "2h")
+    wait_for(lambda: server.raw, "the mail")
+    text = server.mails[0].get_content()
+    assert "has run out of time." in text and "The work on m2 is still to be done." in text and "`clusterctl job resume " in text
+
+
+def test_checking_the_configuration_finds_a_missing_secret_file(daemon):
+    daemon.config_file.write_text(yaml.safe_dump(dict(daemon.config, notifications=[{"url_file": "/nonexistent"}])))
+    done = daemon.cli("serve", "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), "--check-config")
+    assert done.returncode == 64 and "/nonexistent of chat cannot be read" in done.stderr
+
+
 def test_a_patch_window_makes_one_mail(cluster, mail):
     server, updates = mail(), "updates:m2:linux-image"
     cluster.config["notifications"] = [server.receiver()]

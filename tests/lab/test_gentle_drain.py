@@ -127,11 +127,11 @@ def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab
     lab.sh("node2", f"docker run -d --name stays --restart always --network plain --stop-timeout 1 {IMAGE} /busybox sleep 9999; "
                     f"docker run -d --name ends --stop-timeout 1 {IMAGE} /busybox sleep 9999")
     assert "app_pinned" in c.cli("node", "reboot", "node2", "--plan", "--accept-downtime").stdout
-    job = c.do("reboot", ["node2"], accept_downtime=True)
+    job = c.do("reboot", ["node2"], state="failed", accept_downtime=True)
+    assert job["error"].startswith("the container ends has not come back on node2")
     assert stack.places() == {"pinned": ["node2"]}
     assert lab.sh("node2", "docker ps --format '{{.Names}}' -f name=stays -f name=ends") == "stays"
-    said = "\n".join(warnings_of(job))
-    assert "interrupted: app_pinned had no running task for about" in said and "ends (its restart policy does not start it)" in said
+    assert "interrupted: app_pinned had no running task for about" in "\n".join(warnings_of(job))
     lab.sh("node2", "docker rm -f stays")
     c.until(lambda: lab.sh("node1", "docker network rm plain", check=False), 60, "the network is free")
 

@@ -9,6 +9,7 @@
 #include "controller/backup/hooks.h"
 #include "controller/jobs/resumable.h"
 #include "fleet/patch_policy.h"
+#include "job/rolling/time_gate.h"
 #include "job/summary.h"
 
 namespace clusterctl::controller {
@@ -82,6 +83,8 @@ std::vector<const job::Job*> jobs_of_event(const State& state, const Event& even
 std::string ending_of_job(const State& state, const Event& event) {
   const job::Job* job = kept_job(state, event.job);
   if (!job) return fmt::format("{} has ended: {}", event.job, event.message);
+  if (job->state == job::State::kSucceeded && job::ran_out_of_time(*job))
+    return fmt::format("\"{}\" has run out of time", job->title);
   const bool by_itself = job->state == job::State::kSucceeded || job->state == job::State::kFailed;
   return fmt::format("\"{}\" {} {}", job->title, by_itself ? "has" : "was", to_word(job->state));
 }
@@ -121,6 +124,10 @@ void add_cause_lines(const State& state, const Event& event, std::vector<std::st
   if (has_failed) {
     add("Why: ", job->error);
     add("What to do: ", job->hint);
+  }
+  if (job && !has_failed) {
+    const auto late = std::ranges::find(job->warnings, job::kOutOfTime, &Problem::code);
+    if (late != job->warnings.end()) add("What to do: ", late->hint);
   }
   if (const fleet::PatchReport* window = window_of_event(state, event)) {
     add("Why: ", window->message);

@@ -86,7 +86,8 @@ Json workloads_head(const fleet::Looked& looked, Time now) {
   const auto& known = looked.workloads;
   std::string note;
   if (!known) {
-    note = looked.off.empty() ? "no manager has reported the workloads yet" : looked.off;
+    note = looked.off.empty() ? "no manager has reported the workloads yet; try again in a minute"
+                              : looked.off;
   } else if (now - known->observed > fleet::kManagersAge) {
     note = "no manager has reported the workloads for " + format_duration(now - known->observed);
   }

@@ -35,8 +35,8 @@ class ClusterPatchPolicy final : public Command {
   ClusterPatchPolicy() : Command("patch-policy", "Show or set when the nodes patch themselves") {
     details =
         "Without options, it shows the policy, which is off until it has --days, --window and\n"
-        "--time-zone. Options that you leave out keep their values, and the value off unsets "
-        "one.\n\n"
+        "--time-zone. Options that you leave out keep their values. --days off turns it off\n"
+        "again, and off also unsets an optional value.\n\n"
         "In each window the daemon runs clusterctl node patch, if the cluster is healthy, and\n"
         "after a backup if those have a schedule. It begins no node that is unlikely to finish\n"
         "in time, and goes on in the next window. After a failure it waits for you.\n\n"
@@ -114,6 +114,7 @@ class ClusterPatchPolicy final : public Command {
     if (text(policy, "days").empty())
       return session.next("--days, --window and --time-zone turn it on");
     if (!changes) return;
+    if (!field(policy, "refusals").empty()) session.note("the policy is saved all the same");
     const auto told = session.get("/v1/notifications");
     if (told && field(*told, "receivers").empty())
       session.next("nobody is told of a window's result yet; see docs/notifications.md");

@@ -97,7 +97,11 @@ Result<Json> JobCommand::request(Session& session) const {
     if (given) body[field] = true;
   }
   if (all_) body["all"] = true;
-  if (given("until")) body["until"] = full_end_time(given_value("until"), session.today());
+  if (given("until")) {
+    const auto until = full_end_time(given_value("until"), session.today());
+    if (!until) return fail(until.error());
+    body["until"] = *until;
+  }
   if (auto done = complete(body); !done) return fail(done.error());
   if (looks()) body["look"] = true;
   if (skip_drain_) body["drain"] = "never";

@@ -4,11 +4,11 @@
 #include <string>
 
 #include "base/clock.h"
+#include "base/error.h"
 
 namespace clusterctl::cli {
 
-// Turns "05:00" into the next such time, and "3h" into a time from now. Any other text stays, for
-// the daemon to read or refuse.
-std::string full_end_time(const std::string& typed, Time now);
+// Turns "05:00" into the next such time, and "3h" into a time from now. A full time stays as it is.
+Result<std::string> full_end_time(const std::string& typed, Time now);
 
 }  // namespace clusterctl::cli
