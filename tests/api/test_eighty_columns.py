@@ -89,7 +89,7 @@ def test_nodes_come_in_natural_order_with_their_states_and_the_age_of_their_heal
     assert re.findall(r"^\S+", text, re.M)[1:-1] == ["m1", "m2", "m3", LONG, *WORKERS]
     assert re.search(r"^worker200  198.51.100.200  Commissioned +active +worker +healthy \(\d+[sm] ago\)$", text, re.M)
     assert re.search(r"^%s\n +198.51.100.201  Unused .* Failed$" % LONG, text, re.M)
-    assert text.endswith("(-o wide also shows ID, CAPABILITIES and GROUP)\n") and "\x1b" not in text
+    assert text.endswith("(-o wide also shows ID and GROUP)\n") and "\x1b" not in text
     colours = coloured(site, "node ls")
     assert "\x1b[32mhealthy (" in colours and "\x1b[33mFailed\x1b[0m" in colours and "\x1b[31munhealthy: docker" in colours
     wide = coloured(site, "node ls -o wide --no-color")
@@ -146,7 +146,7 @@ def test_messages_follow_standard_error_and_the_join_line_stays_whole(site):
         while piece := os.read(ours, 4096):
             said += piece
     os.close(ours)
-    assert said.decode().split() == redirected.split() and max(map(len, said.decode().splitlines())) <= 40
+    assert said.decode().split() == redirected.replace("Allocated", "Commissioned").split() and max(map(len, said.decode().splitlines())) <= 40
     assert re.search(r"^ *clusterctl cluster join \S+ --token CCTJ-\S+$", shown(site, "cluster token create --join"), re.M)
 
 

@@ -41,7 +41,7 @@ def test_every_help_fits_and_keeps_its_words_and_examples():
     assert max(map(len, output("serve", "--help").splitlines())) <= 80
 
 
-def test_the_top_page_gives_one_way_to_start():
+def test_the_top_page_gives_one_way_to_start_and_one_to_adopt():
     page = output("--help")
-    assert re.findall(r"^  clusterctl ([a-z]+(?: [a-z]+)?)", page, re.M) == ["cluster init", "discover", "node commission"]
+    assert re.findall(r"^  clusterctl ([a-z]+(?: [a-z]+)?)", page, re.M) == ["cluster init", "discover", "node commission", "cluster init", "cluster adopt"]
     assert "clusterctl serve" not in page
