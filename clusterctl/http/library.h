@@ -11,8 +11,9 @@
 #define CPPHTTPLIB_KEEPALIVE_TIMEOUT_CHECK_INTERVAL_USECOND 30'000'000
 #define CPPHTTPLIB_LISTEN_BACKLOG 4096
 // One field, such as a cookie, may fill the whole head.
-#define CPPHTTPLIB_HEADER_MAX_LENGTH 65536
 #define CPPHTTPLIB_MAX_LINE_LENGTH 65536
+// Since a field is one line, this limits only the extensions of all chunks of a body together.
+#define CPPHTTPLIB_HEADER_MAX_LENGTH 1048576
 
 // The library limits each field but not their sum, and calls no handler before the head is
 // complete. So its reads go through the Intake, which counts them.

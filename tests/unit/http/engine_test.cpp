@@ -36,6 +36,9 @@ TEST_F(EngineTest, ReadsBodiesWithLengthAndInChunks) {
       "POST /x HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
       "3;name=value\r\nabc\r\n00A\r\n0123456789\r\n0\r\nTrailer: x\r\n\r\n");
   EXPECT_EQ(Json::parse(answer.body)["body_size"], 13);
+  client.send("POST /x HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+  for (int i = 0; i < 500; ++i) client.send("1;" + std::string(200, 'x') + "\r\na\r\n");
+  EXPECT_EQ(Json::parse(client.ask("0\r\n\r\n").body)["body_size"], 500);
   // The limit itself is allowed.
   client.send("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\n");
   answer = client.ask(std::string(1 << 20, 'a'));
