@@ -94,7 +94,7 @@ PARTS = [
          covers="roles/swarm/ *keep_data *out_of_service *shutdown *outlook"),
     Part("lab-unattended", "lab", "lab", 45, "the same under requests: reboot, upgrade, patch", "lab/test_unattended.py", alone=True,
          covers="roles/swarm/ roles/ucarp/ *out_of_service *services_gate"),
-    Part("lab-patch-windows", "lab", "lab", 20, "the same in four windows of the patch policy", "lab/test_patch_windows.py", alone=True,
+    Part("lab-patch-windows", "lab", "lab", 28, "the same in four windows of the patch policy", "lab/test_patch_windows.py", alone=True,
          covers="clusterctl/controller/patch/ *time_gate"),
     Part("lab-nfs", "lab", "lab", 10, "own kernels: a start-first PostgreSQL on NFS", "lab/test_shared_data.py", alone=True, covers="roles/swarm/"),
     Part("lab-restic", "lab", "lab", 1, "a volume is backed up and restored", "lab/test_volume_backup.py", covers="docs/volume-backup.md"),
