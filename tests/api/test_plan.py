@@ -22,6 +22,7 @@ def test_small_commands_plan_and_change_nothing(fleet):
 # Commands that change nothing that could be planned: they look, concern a job, a token, a mute or the controllers, prepare the machine they run on (some with
 # --dry-run), or name another spelling.
 PLANLESS = {"node ls", "node inspect", "node get", "node history", "job ls", "job inspect", "job logs", "job wait", "job cancel", "job pause", "cluster info", "global get",
+            "notification ls", "notification test",
             "inventory export", "inventory import", "service ls", "revision ls", "manager ls", "plan", "status", "events", "ui", "version", "bug-report", "completion", "serve", "cluster init", "cluster join", "cluster leave", "cluster token",
             "backup", "restore", "config get", "config set", "context ls", "context set", "context rm", "context use",
             "bmc add", "bmc ls", "bmc update", "bmc rm", "bmc machines", "audit ls", "audit verify",
