@@ -84,7 +84,8 @@ def test_the_pin_stays_when_the_controller_gets_another_name(offering):
 
 
 def test_a_host_that_is_no_address_stays_out_of_the_script(offering):
-    offering.get("/v1/join/install", headers={"Host": "localhost:1'; id; '"}, via="tls").problem(403, "unknown_host")
+    offering.get("/v1/join/install", headers={"Host": "localhost:1'; id; '"}, via="tls").problem(400, "bad_header")
+    offering.get("/v1/join/install", headers={"Host": "localhost';id;'"}, via="tls").problem(403, "unknown_host")
 
 
 def test_nothing_is_offered_without_tls(offering):

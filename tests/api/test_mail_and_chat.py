@@ -47,6 +47,14 @@ def test_the_test_command_sends_one_mail_to_all_addresses(stopped, mail, tls, lo
     assert server.mails[0]["Subject"].startswith("Cluster default: this is a test message") and not server.mails[0].defects
 
 
+def test_a_dry_run_of_the_test_message_is_refused_and_sends_nothing(stopped, mail):
+    """A read-only token may ask for dry runs."""
+    server = mail()
+    stopped.config["notifications"] = [server.receiver()]
+    stopped.start().ask("POST", "/v1/notifications/test?dry_run=true").problem(400, "unknown_key")
+    assert not server.raw
+
+
 def test_the_example_in_the_help_is_a_valid_configuration(stopped):
     example = next(part for part in stopped.cli("notification", "test", "--help").stdout.split("\n\n") if part.startswith("notifications:"))
     stopped.config_file.write_text(example.replace("/etc/clusterctl", str(stopped.directory)) + "\n" + yaml.safe_dump(stopped.config))

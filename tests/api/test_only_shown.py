@@ -18,7 +18,7 @@ COMMANDS = {
     "node move": "n1 192.0.2.98", "node pause": "w1", "node promote": "w1", "node reboot": "w1", "node reject": "pending", "node rename": "n1 n9",
     "node replace": "w1 --with n1", "node rm": "n1", "node update": "w1", "node verify": "m[1-3] w1",
     "cluster rotate": "ssh-key", "node patch": "--all",
-    "docker-context": "--user ann",
+    "docker-context": "--user ann", "cluster patch-policy": "--days sun --window 02:00-05:00 --time-zone UTC",
     "node unlock": "m1 --var swarm_unlock_key=SWMKEY-1-x", "service upgrade": "docker --version 26.1",
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
     "bmc scan": "", "node power": "cycle w1", "node locate": "w1", "workload rebalance": "", "node release": "w1",

@@ -16,6 +16,7 @@ JARGON = re.compile(r"\b(site|observe|takeback|Allocated|Unallocated|service-mas
 # These take several nodes, and have no --all for the reason given.
 WITHOUT_ALL = {
     "node get": "it lists all nodes without names", "cluster backup": "it chooses the members by itself",
+    "cluster patch-policy": "it takes all nodes without a selector",
     "node promote": "a cluster has few managers", "node demote": "a cluster needs a manager",
     "node confirm-hardware": "each machine is confirmed by name", "cluster recover": "the names are the new managers",
     "cluster token": "its selector is a scope", "bmc rm": "the names are BMCs", "bmc scan": "the names are BMCs",

@@ -7,7 +7,7 @@ from test_plan import commands
 # What one such command needs besides names; the others need nothing.
 MORE = {"node allocate": ["--as", "spare"], "node label": ["x=1"], "node commission": ["-g", "service-worker", "--yes"], "node decommission": ["--yes"], "node promote": ["--yes"],
         "node demote": ["--yes"], "node update": ["--yes"], "node maintenance": ["--yes"], "node reboot": ["--yes"], "node patch": ["--yes"],
-        "node power": ["--yes"], "node prune": ["--yes"]}
+        "node power": ["--yes"], "node prune": ["--yes"], "node release": ["--yes"]}
 BEFORE = {"node maintenance": ["enter"], "node power": ["off"], "cluster token": ["revoke"]}
 # They only look, or concern no daemon's things, or one thing.
 LOOK = {"node get", "node inspect", "global get", "context rm", "node replace"}

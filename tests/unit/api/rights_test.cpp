@@ -170,10 +170,12 @@ TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
     std::erase_if(out, [&](const std::string& route) { return always.contains(route); });
     return out;
   };
-  EXPECT_THAT(also("?dry_run=true", ""),
-              UnorderedElementsAre(
-                  "PATCH /v1/cluster", "PATCH /v1/patch-policy", "POST /v1/nodes/{n}/rename",
-                  "POST /v1/nodes/{n}/confirm-hardware", "POST /v1/sealing-key/rotate"));
+  // The route for a test message then refuses the parameter (tests/api/test_mail_and_chat.py).
+  EXPECT_THAT(
+      also("?dry_run=true", ""),
+      UnorderedElementsAre("PATCH /v1/cluster", "PATCH /v1/patch-policy",
+                           "POST /v1/notifications/test", "POST /v1/nodes/{n}/rename",
+                           "POST /v1/nodes/{n}/confirm-hardware", "POST /v1/sealing-key/rotate"));
   EXPECT_THAT(
       also("", R"({"dry_run": true})"),
       UnorderedElementsAre("POST /v1/jobs", "POST /v1/jobs/{id}/resume", "POST /v1/jobs/{id}/retry",
