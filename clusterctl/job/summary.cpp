@@ -11,7 +11,7 @@
 namespace clusterctl::job {
 namespace {
 
-// What the stages of all jobs have done to one node.
+// This sums up the work of all jobs on one node.
 struct NodeEffects {
   size_t packages = 0;
   size_t at_reboot = 0;  // These packages are installed only with the reboot.

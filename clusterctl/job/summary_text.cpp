@@ -26,7 +26,7 @@ std::chrono::seconds length_of(const Downtime& downtime) {
   return std::chrono::round<std::chrono::seconds>(*downtime.until - downtime.from);
 }
 
-// What is not back comes first, and then what was down longest.
+// Services that are still down come first, and then those that were down longest.
 std::vector<DowntimeSum> sums_of(const std::vector<Downtime>& downtimes) {
   std::vector<DowntimeSum> out;
   for (const Downtime& one : downtimes) {

@@ -174,7 +174,7 @@ std::string event_text(const State& state, const Event& event) {
   return trim(join(lines, "\n"));
 }
 
-// What is no longer known counts as trouble, so that no filter hides it.
+// A node or job that is no longer stored counts as trouble, so that no filter hides it.
 bool is_trouble(const State& state, const Event& event) {
   const Trouble rule = wording_of(event).trouble;
   if (rule == Trouble::kIfNodeIsGone) {

@@ -1,4 +1,4 @@
-// What chats and mail servers are sent.
+// These tests check the messages for chats and mail servers.
 #include <gmock/gmock.h>
 
 #include "base/strings.h"
