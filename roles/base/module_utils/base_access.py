@@ -1,5 +1,6 @@
 """Tells the controller's access to a machine from that of its owner. packaging/first-contact and `cluster join` make the former."""
 
+import filecmp
 import os
 import pwd
 import re
@@ -47,12 +48,17 @@ class Access:
     def has_other_login(self) -> bool:
         return has_password(self.user) or bool(self.other_keys(self.user))
 
+    def is_as_in_skel(self, name: str) -> bool:
+        same, _, _ = filecmp.cmpfiles(self.home, "/etc/skel", [name], shallow=False)
+        return bool(same)
+
     def has_other_files(self) -> bool:
         """useradd, Ansible and the login itself make the files that do not count."""
         usual = {".ssh", ".ssh/authorized_keys", ".sudo_as_admin_successful"}
-        for folder, _, names in os.walk(self.home):
+        for folder, folders, names in os.walk(self.home):
+            names += [one for one in folders if os.path.islink(os.path.join(folder, one))]
             for name in (os.path.relpath(os.path.join(folder, one), self.home) for one in names):
-                if name not in usual and not name.startswith((".ansible/", ".cache/")) and not os.path.lexists("/etc/skel/" + name):
+                if name not in usual and not name.startswith((".ansible/", ".cache/")) and not self.is_as_in_skel(name):
                     return True
         return False
 
