@@ -54,8 +54,12 @@ class Lab:
     def sh(self, node, command, check=True):
         """Runs a command as root. Tests do so all the time, and `scripts/lab exec` asks the engine three questions more."""
         env = dict(self.env, DOCKER_HOST=self.settings["DOCKER_HOST"])
-        return subprocess.run(["docker", "exec", f"clusterctl-{self.settings['LAB_NAME']}-{node}", "sh", "-c", command], env=env,
-                              check=check, text=True, capture_output=True, timeout=600).stdout.strip()
+        done = subprocess.run(["docker", "exec", f"clusterctl-{self.settings['LAB_NAME']}-{node}", "sh", "-c", command], env=env,
+                              check=False, text=True, capture_output=True, timeout=600)
+        if check and done.returncode:
+            print(done.stdout, done.stderr)  # The exception shows neither.
+            done.check_returncode()
+        return done.stdout.strip()
 
     def feed(self, node, command, data):
         """Runs a command as root with these bytes as its input, and returns the bytes of its output."""

@@ -80,6 +80,19 @@ def update_paused_after_its_first_node(lab):
     return job
 
 
+def complaint(lab, node, command):
+    """Runs a command that must fail, and returns its output as one line."""
+    return " ".join(lab.sh(node, f"! {command} 2>&1").split())
+
+
+def test_a_machine_with_the_new_version_cannot_join_the_old_controllers(lab):
+    install(lab, "node4", package_build.package())
+    join = re.search(r"clusterctl controller join .*", lab.sh("node1", "clusterctl controller token"))[0]
+    said = complaint(lab, "node4", join)
+    assert f"the leader has version {VERSION}, and this machine " in said
+    assert sorted(roles(lab)) == MANAGERS
+
+
 def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job):
     before, running, listed = starts(lab), containers(lab), roles(lab)
     leader, *standbys = sorted(listed, key=listed.get)
@@ -92,6 +105,7 @@ def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job
         wait_for_the_group(lab)
         if node == standbys[0]:
             until(lambda: ", and the leader " + VERSION in json.dumps(ask(lab, "health")), 180, "a report of the unfinished upgrade")
+            assert f"the daemon {VERSION} (API 1): use the same version" in complaint(lab, node, "clusterctl notification test")
     assert ask(lab, "job inspect " + job)["state"] == "paused"
     assert restarted_since(lab, before) == set() and containers(lab) == running
 
