@@ -1,13 +1,13 @@
 ---
 argument_specs:
   main:
-    short_description: The role swarm makes each node a member of the swarm
+    short_description: Makes each node a member of the swarm
     options: &options
       scheduler_provider:
         type: str
         default: swarm-mode
         choices: [swarm-mode, ucp-swarm]
-        description: A plain swarm (C(swarm-mode)), or a swarm with UCP on top (C(ucp-swarm)).
+        description: A plain swarm, or one with UCP on top.
       swarm_port:
         type: int
         default: 2377
