@@ -16,7 +16,7 @@ import time
 TOP = pathlib.Path(__file__).resolve().parents[2]
 START = ["-I", "-c", "import json, sys; exec(json.loads(sys.stdin.readline()))"]
 MARK = "clusterctl-look "
-IMPORT = re.compile(r"^from ansible\.module_utils(?:\.(\w+) import| import (\w+))", re.M)
+IMPORT = re.compile(r"^ *from ansible\.module_utils(?:\.(\w+) import| import (\w+))", re.M)
 FOLDERS = [TOP / "playbooks/look", TOP / "playbooks/plugins/module_utils", *sorted(TOP.glob("roles/*/module_utils"))]
 DUE = 15
 
