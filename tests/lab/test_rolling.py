@@ -9,7 +9,7 @@ import pytest
 
 import product
 from costs import Costs, run_within
-from real_cluster import both_say, carries_no_manager_part, create, give_image, tasks
+from real_cluster import both_say, carries_no_manager_part, create, give_image, leader, tasks
 
 ALL = ["node1", "node2", "node3", "node4"]
 
@@ -112,12 +112,13 @@ def engine_starts(lab, nodes):
 def test_an_update_rolls_over_a_real_cluster(lab, c):
     c.do("commission", ["node2", "node3"])
     give_image(lab, "node2", "node3")
-    before = engine_starts(lab, ALL)
+    before, first_leader = engine_starts(lab, ALL), leader(lab, "node1")
     c.rest("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": {"debug": True}}}, status=200)
     out = c.cli("node", "update", "--yes")
     assert "succeeded" in out.stdout
     job = c.job()
-    assert [s["nodes"] for s in job["stages"] if s["name"] == "site"] == [["node1"], ["node2"], ["node3"], ["node4"]]
+    batches = [s["nodes"] for s in job["stages"] if s["name"] == "site"]
+    assert sorted(batches) == [[node] for node in ALL] and batches[2:] == [[first_leader], ["node4"]]
     assert {e["state"] for e in job["undo"]} == {"undone"} and len(job["undo"]) == 4 + 3, "four drains and three handovers"
     after = engine_starts(lab, ALL)
     for node in ALL:
