@@ -60,6 +60,17 @@ def test_a_recovery_keeps_the_database_of_a_late_worker_and_releases_it_at_its_e
     swarm.assert_as_deployed(spec)
 
 
+@pytest.mark.parametrize("renewed", [False, True], ids=["on a worker", "on the restored manager"])
+@pytest.mark.parametrize("old_place, held", [({}, False), ({"disk": "b"}, True)], ids=["moved", "spread"])
+def test_a_restore_holds_a_database_only_if_todays_labels_do_not_pin_it(swarm, renewed, old_place, held):
+    spec = swarm.add("db", "b", stays=held, Placement={"Constraints": ["node.labels.disk == b"]})
+    swarm.nodes["b"]["Status"]["State"] = "unknown"
+    if renewed:
+        swarm.nodes["a"]["Spec"]["Labels"] = {"disk": "b"}
+    before_removal(Waits(swarm, []), {}, True, {"a"}, {"a": {"disk": "b"}, "b": old_place})
+    assert (swarm.services["db"]["Spec"] != spec) == held
+
+
 @pytest.mark.parametrize("dead", [False, True])
 def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty(swarm, dead):
     swarm.add("db", "a", Placement={"Constraints": ["node.labels.disk == a"]})

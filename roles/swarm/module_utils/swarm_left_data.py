@@ -2,12 +2,12 @@
 
 import time
 
-from typing import Dict, Iterable, List, Set
+from typing import Dict, Iterable, List, Optional, Set
 
-from ansible.module_utils.clusterctl_placement import at, listing
+from ansible.module_utils.clusterctl_placement import at, listing, satisfies
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_tasks import state_of
-from ansible.module_utils.swarm_mounts import Rule, consent_for, constraints_of, is_allowed_on
+from ansible.module_utils.swarm_mounts import PIN, Rule, consent_for, constraints_of, is_allowed_on
 from ansible.module_utils.swarm_service import CHANGE_LABEL, Item, Service, seconds_of
 from ansible.module_utils.swarm_waits import Homes, Waits
 
@@ -64,11 +64,19 @@ def homes_before(rule: Rule, service: Service, away: Set[str]) -> Homes:
     return dict(homes)
 
 
-def before_removal(waits: Waits, lost: Dict[str, str], recovers: bool, restarted: Iterable[str] = ()) -> List[Item]:
+def will_be_pinned(rule: Rule, service: Service, labels: Dict[str, Item]) -> bool:
+    """Judges by the labels that the members are about to get. Since the backup, a label may have spread, or moved together with the data."""
+    pins = list(filter(PIN.match, constraints_of(service)))
+    nodes = {key: with_spec(node, {"Labels": labels[key]}) if key in labels else node for key, node in rule.nodes.items()}
+    allowed = {key for key, node in nodes.items() if all(satisfies(node, one) for one in pins)}
+    return bool(pins) and (len(set(map(rule.name_of, allowed))) < 2 or (rule.is_pinned(service) and allowed <= set(rule.homes(service).values())))
+
+
+def before_removal(waits: Waits, lost: Dict[str, str], recovers: bool, restarted: Iterable[str] = (), labels: Optional[Dict[str, Item]] = None) -> List[Item]:
     """Lets the services with data on the `lost` members wait for machines with these host names, and returns notices.
 
     After a recovery or a restore, swarm also replaces the tasks of each other node that is late. Such a job keeps the labels of the lost
-    members for them, whereas a replacement hands them to another machine.
+    members for them, whereas a replacement hands them to another machine. A restore passes today's `labels` by member id.
     """
     rule = waits.read()
     late = {key for key, node in rule.nodes.items() if recovers and (key in restarted or at(node, "Status.State") != "ready")} - set(lost)
@@ -77,7 +85,8 @@ def before_removal(waits: Waits, lost: Dict[str, str], recovers: bool, restarted
         homes = homes_before(rule, service, set(lost) | late) if recovers else rule.homes(service)
         data = {node: rule.places(service, node, slot) for slot, node in homes.items() if node in lost or node in late}
         by_label = any("node.labels." in one for one in constraints_of(service))
-        if not any(data.values()) or (rule.is_pinned(service) and not service.wait and (recovers or not by_label)):
+        pinned = will_be_pinned(rule, service, labels) if labels else rule.is_pinned(service)
+        if not any(data.values()) or (pinned and not service.wait and (recovers or not by_label)):
             continue
         held = not rule.may_leave(service) and service.label(CHANGE_LABEL) != "false"
         if held:

@@ -43,6 +43,10 @@ class Succession(Manager):
     def shares_its_id(self) -> bool:
         return self.own_id == self.saved_id and not self.is_saved_machine()
 
+    def saved_key(self) -> str:
+        """The saved manager's labels are kept under this key."""
+        return str(self.saved_name or self.about.get("addr") or self.own_id)
+
     def name_of(self, node: Item) -> str:
         return str((self.saved_name if node["ID"] == self.saved_id else self.recorded_name(node["ID"])) or member(node)["name"])
 
@@ -54,7 +58,7 @@ class Succession(Manager):
             node = self.engine.get(path)
             if self.is_saved_machine():
                 return self.renew(node)
-            self.kept.setdefault(self.saved_name or self.about.get("addr") or self.own_id, self.records.labels_of(node))
+            self.kept.setdefault(self.saved_key(), self.records.labels_of(node))
             self.engine.post(path + "/update", dict(node["Spec"], Labels={}, Availability="drain"), {"version": node["Version"]["Index"]})
             return True
 
@@ -149,9 +153,11 @@ class Succession(Manager):
         if self.is_saved_machine() and len(self.nodes()) == 1:
             return []
         lost = {node["ID"]: member(node)["name"] for node in self.old_managers()}
+        labels = {node["ID"]: self.records.labels_of(node) for node in self.nodes()}
         if self.shares_its_id():
             lost[self.own_id] = self.about.get("name") or self.saved_name or "the saved manager"
-        return list(before_removal(self.waits(), lost, True, {self.own_id}))
+            labels[self.own_id] = self.kept[self.saved_key()]
+        return list(before_removal(self.waits(), lost, True, {self.own_id}, labels))
 
     def pin_by_name(self) -> None:
         """The saved machine returns with another member id."""
