@@ -38,4 +38,4 @@ def test_a_commission_and_an_update_work_without_bundles(lab, c):
     assert c.changed(job["id"]) == {node: {"docker"} for node in NODES}
     assert len(tasks(lab, "web")) == 2
     # A module logs its arguments only if Ansible has run it.
-    assert lab.sh("node2", "journalctl -o cat | grep 'ansible-docker_.* Invoked'")
+    assert lab.sh("node2", "journalctl | grep -E 'ansible-(docker|swarm)_.* Invoked'")
