@@ -125,7 +125,7 @@ const std::vector<Check> kOutages{
 
 const std::vector<Check> kUpkeep{
   {.code = kDataLeftBehind, .level = kCritical, .title = "nothing ties {} to the node with the data",
-   .meaning = "A swarm service was waiting for the node that has its data, and a deploy or rollback has removed the constraint that held it. This is also reported during jobs and maintenance, and blocks no job.",
+   .meaning = "A swarm service was waiting for the node that has its data, and a deploy has removed the constraint that held it. This is also reported during jobs and maintenance, and blocks no job.",
    .advice = "put the constraint back now; what the service has written elsewhere stays there",
    .fallback = kShowReboot, .find = find_data_risks},
   {.code = kWorkloadInterrupted, .mark = Mark::kWarning, .title = "{}",

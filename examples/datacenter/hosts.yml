@@ -1,5 +1,5 @@
 ---
-# Three controllers, a registry of three nodes, and a worker with volumes. docs/datacenter.md explains this folder.
+# Three managers with UCP, a registry of three nodes, and a worker with volumes. docs/datacenter.md explains this folder.
 all:
   children:
     service-master:

@@ -202,8 +202,8 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
         fleet::describe_backup(backup)));
     plan.notes.push_back(fmt::format(
         "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its "
-        "node labels back when it joins again, and services that need them wait until then. Those "
-        "that are not pinned start elsewhere, without their volumes.",
+        "node labels back when it joins again, and services that need them or its volumes wait "
+        "until then.",
         context.snapshot().nodes.at(plan.targets[0]).name,
         saved == backup.services.end() ? "the manager that was saved" : saved->second.node));
   }
