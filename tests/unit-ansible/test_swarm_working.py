@@ -153,6 +153,57 @@ def test_a_start_ends_the_wait_of_a_database_even_if_the_shutdown_took_its_last_
     swarm.assert_as_deployed(spec)
 
 
+ABSENCES = pytest.mark.parametrize("leave, come_back", [
+    (lambda swarm: take_out(swarm, "a"), lambda swarm: put_back(swarm, "a")),
+    (lambda swarm: whole_cluster(swarm, "stop"), lambda swarm: whole_cluster(swarm, "start"))], ids=["maintenance", "shutdown"])
+BACK_END = {"Networks": [{"Target": "back"}]}
+
+
+@ABSENCES
+def test_a_task_without_attempts_runs_again_although_docker_failed_to_clean_up_after_its_stop(swarm, leave, come_back):
+    spec = swarm.add("db", "a", **THREE_ATTEMPTS, **ON_A)
+    swarm.crash("db", 3)
+    leave(swarm)
+    swarm.tasks[-1]["Status"].update(State="failed", Message="started", Err="error while removing network: unknown network back")
+    come_back(swarm)
+    assert swarm.places("db") == "a"
+    swarm.assert_as_deployed(spec)
+
+
+@pytest.mark.parametrize("has_data", [True, False])
+@pytest.mark.parametrize("settings", [ON_A, {}], ids=["pinned", "not pinned"])
+def test_the_end_of_a_maintenance_starts_only_the_service_that_gave_up_without_its_database(swarm, settings, has_data):
+    swarm.add("db", "a", **BACK_END, **settings)
+    needy = {**THREE_ATTEMPTS, **BACK_END}
+    spec = swarm.add("worker", "b", **needy) if has_data else swarm.create(definition("worker", 1, **needy), "b", "v0").spec
+    swarm.create(definition("broken", 1, **needy), "c")
+    swarm.create(definition("unrelated", 1, Networks=[{"Target": "other"}], **THREE_ATTEMPTS), "c")
+    swarm.crash("broken", 4)
+    swarm.clock.sleep(600)
+    take_out(swarm, "a")
+    for name in ("worker", "unrelated"):
+        while swarm.wanted(name):
+            swarm.crash(name, 1)
+    put_back(swarm, "a")
+    assert [name for name in swarm.services if swarm.places(name)] == ["db", "worker"]
+    assert swarm.services["worker"]["Spec"] == spec
+
+
+def test_a_start_gives_another_try_to_a_service_that_was_up_before_its_database(swarm, monkeypatch):
+    specs = [swarm.add("db", "a", **BACK_END), swarm.create(definition("worker", 1, **THREE_ATTEMPTS, **BACK_END), "b", "v0").spec]
+    whole_cluster(swarm, "stop")
+    advance, up_at = swarm.advance, swarm.clock.now + 100
+
+    def with_slow_database(task):
+        swarm.crashes = {"worker": 1} if swarm.clock.now < up_at else {}
+        if task["ServiceID"] != "db" or not task["NodeID"] or not swarm.crashes:
+            advance(task)
+
+    monkeypatch.setattr(swarm, "advance", with_slow_database)
+    assert whole_cluster(swarm, "start")["findings"] == []
+    swarm.assert_as_deployed(*specs)
+
+
 def test_a_task_goes_straight_to_the_node_that_has_its_image(swarm):
     swarm.create(definition(replicas=1), "a", "v0")
     take_out(swarm, "a", storage=lacking_image(swarm, "b"))

@@ -16,7 +16,7 @@ from ansible.module_utils.swarm_destinations import hold_for_need, unmet_need, w
 from ansible.module_utils.swarm_foresight import foresee, read_rule
 from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_mover import pause_after
-from ansible.module_utils.swarm_revival import revive_drained
+from ansible.module_utils.swarm_revival import Dependants, revive_drained
 from ansible.module_utils.swarm_service import services_of
 from ansible.module_utils.swarm_waits import FORGOTTEN_SECONDS
 
@@ -75,12 +75,15 @@ class Scheduler(Manager):
         waits, wanted = self.waits(), self.params["availability"]
         if not self.check:
             self.prepare_services(waits, entry)
+        dependants = Dependants(waits, {entry["id"]}) if (entry["availability"], wanted) == ("drain", "active") and not self.check else None
         if self.listed()["availability"] != wanted:
             self.set_spec(entry["id"], Availability=wanted)
         if wanted != "drain" and not self.check:
             if entry["availability"] == "drain":
                 revive_drained(waits, entry["id"])
             waits.settle([entry["id"]], self.params["wait"])
+        if dependants:
+            dependants.revive(self.params["wait"])
         now = entry if self.check else self.listed()
         return {"before": entry["availability"], "availability": now["availability"], "slots": slots, "notices": waits.warnings}
 

@@ -5,14 +5,16 @@ Swarm replaces an ended task if its node breaks a new constraint. Unlike a force
 
 import json
 
-from typing import List
+from typing import Dict, List, Set
 
 from ansible.module_utils.clusterctl_placement import at
-from ansible.module_utils.clusterctl_tasks import state_of
+from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_changes import kept_off
-from ansible.module_utils.swarm_mounts import has_data_per_slot
-from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, services_of
+from ansible.module_utils.swarm_mounts import has_data_per_slot, may_call
+from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_node, services_of
 from ansible.module_utils.swarm_waits import SCHEDULER_PATIENCE, Waits, comes_true
+
+STOP_SECONDS = 60  # A program may refuse its clients so long before its task has ended.
 
 
 def read_service(waits: Waits, service_id: str) -> List[Service]:
@@ -55,9 +57,62 @@ def set_labels(waits: Waits, service: Service, nodes: List[str], present: bool) 
         waits.edit_node(node, {DATA_LABEL + service.name: "true" if present else None})
 
 
+def was_stopped(task: Item) -> bool:
+    """Swarm calls a stopped task failed if the engine has trouble with the cleanup, as when two tasks remove their network at once."""
+    had_started = at(task, "Status.Message") == "started"
+    return bool(state_of(task) == "shutdown" or (state_of(task) == "failed" and had_started and "non-zero exit" not in reason_of(task)))
+
+
 def revive_drained(waits: Waits, node_id: str) -> None:
     """Revives the slots whose last task a drain of this node has stopped."""
     ended = waits.engine.get("/tasks", {"filters": json.dumps({"node": [node_id], "desired-state": ["shutdown"]})}, timeout=60)
-    limited = [task for task in ended if state_of(task) == "shutdown" and task.get("Slot") and at(task, "Spec.RestartPolicy.MaxAttempts")]
+    limited = [task for task in ended if was_stopped(task) and task.get("Slot") and at(task, "Spec.RestartPolicy.MaxAttempts")]
     for service in (one for key in sorted({task["ServiceID"] for task in limited}) for one in read_service(waits, key)):
         revive(waits, service, [slot for slot in service.dead_slots() if slot[-1]["ID"] in {task["ID"] for task in limited}])
+
+
+class Dependants:
+    """These services have failed while one that they may call was down with its node. The constructor has to run while the `nodes` are drained."""
+
+    def __init__(self, waits: Waits, nodes: Set[str]) -> None:
+        self.waits = waits
+        self.down_since: Dict[str, float] = {}
+        for service in self.read():
+            ends = [changed_at(task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)]
+            if ends and service.missing():
+                self.down_since[service.id] = max(ends) - STOP_SECONDS
+
+    def read(self) -> List[Service]:
+        """The list is empty if no service limits its restarts."""
+        listed = self.waits.engine.get("/services", timeout=60)
+        if not any(at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts") for one in listed):
+            return []
+        return list(services_of(listed, self.waits.engine.get("/tasks", timeout=60), set()))
+
+    def with_needs(self) -> Dict[Service, List[Service]]:
+        """Returns each of them with the services that it may have missed."""
+        services, found = self.read() if self.down_since else [], {}
+        for service in (one for one in services if at(one.spec, "TaskTemplate.RestartPolicy.MaxAttempts")):
+            failed = max((changed_at(task) for task in service.tasks if has_failed(task)), default=0.0)
+            needs = [one for one in services if one.id in self.down_since and one is not service and self.down_since[one.id] <= failed and may_call(service, one)]
+            if needs:
+                found[service] = needs
+        return found
+
+    def have_settled(self) -> bool:
+        """A task that has found no node is waited for only while none of the needed services is back."""
+        return all(any(one.healthy for one in needs)
+                   and all(has_no_node(task) or (task in one.healthy and one.is_steady(task)) for one in [service, *needs] for task in one.current)
+                   for service, needs in self.with_needs().items())
+
+    def revive(self, seconds: float) -> bool:
+        """Returns True if any of them got another try."""
+        comes_true(self.have_settled, seconds, pause=1)
+        revived = False
+        for service, needs in self.with_needs().items():
+            since = min((self.down_since[one.id] for one in needs if one.healthy), default=float("inf"))
+            revived |= revive(self.waits, service, [slot for slot in service.dead_slots() if has_failed(slot[-1]) and changed_at(slot[-1]) >= since])
+        if revived:
+            self.waits.settle(patience=seconds)
+            comes_true(self.have_settled, seconds, pause=1)
+        return revived

@@ -10,9 +10,9 @@ from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
-from ansible.module_utils.clusterctl_tasks import is_live, state_of
+from ansible.module_utils.clusterctl_tasks import is_live
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
-from ansible.module_utils.swarm_revival import revive
+from ansible.module_utils.swarm_revival import Dependants, revive, was_stopped
 from ansible.module_utils.swarm_service import Service, has_no_node, idle_nodes, services_of
 
 Item = Dict[str, Any]
@@ -121,11 +121,15 @@ class Shutdown(Manager):
             time.sleep(1)
         waits = self.waits()
         waits.undo_all()
+        dependants = Dependants(waits, {entry["id"] for entry in self.members()})
         self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members() if node["name"] not in self.params["unfit"]})
         for service in self.services():
-            revive(waits, service, [slot for slot in service.dead_slots() if state_of(slot[-1]) == "shutdown"])
+            revive(waits, service, [slot for slot in service.dead_slots() if was_stopped(slot[-1])])
         waits.settle()
-        short = [service for service in self.await_tasks() if service.missing() and not service.is_periodic]
+        services = self.await_tasks()
+        if dependants.revive(self.params["wait"]):
+            services = self.await_tasks()
+        short = [service for service in services if service.missing() and not service.is_periodic]
         waiting = [service for service in waits.settle() if service.missing()]
         findings = [finding("not_back", "these services lack tasks after the start: " + listing([one.name for one in short]),
                             "clusterctl workload ps says why")] if short else []

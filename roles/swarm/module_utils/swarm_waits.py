@@ -344,12 +344,12 @@ class Waits(Changes):
         return comes_true(placed, seconds)
 
 
-def comes_true(condition: Callable[[], bool], seconds: float) -> bool:
+def comes_true(condition: Callable[[], bool], seconds: float, pause: float = 0.2) -> bool:
     until = time.time() + seconds
     while not condition():
         if time.time() >= until:
             return False
-        time.sleep(0.2)
+        time.sleep(pause)
     return True
 
 
