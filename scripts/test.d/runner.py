@@ -111,7 +111,9 @@ def choose_suites(options: argparse.Namespace) -> dict[Task, str]:
 
 
 def left_for_release() -> list[Part]:
-    return history.unproven([PART_BY_NAME[name] for name in RELEASE_SET])
+    """A release also needs every other part whose latest run has failed."""
+    failed = [part for part in PARTS if part.name not in RELEASE_SET and history.entry_of(part).latest == "failed"]
+    return failed + history.unproven([PART_BY_NAME[name] for name in RELEASE_SET])
 
 
 def choose_release() -> dict[Task, str]:

@@ -72,6 +72,13 @@ def test_release_goes_on_after_a_break_and_starts_again_only_if_code_changes(tre
     assert tree.rows("--release") == ["c", "a"]
 
 
+def test_release_also_runs_another_part_that_stands_as_failed(tree):
+    tree.suite()
+    tree.write(TABLE, "b - - 0.0 failed\n")
+    commit_release_set(tree)
+    assert tree.rows("--release") == ["b", "c", "a"]
+
+
 def test_release_fails_if_a_part_skips_a_test(tree):
     tree.write("tests/a/test_more.py", "import pytest\ndef test_skips():\n    pytest.skip('weed is missing')\n")
     commit_release_set(tree)
