@@ -94,7 +94,7 @@ class Dependants:
         services, found = self.read() if self.down_since else [], {}
         for service in (one for one in services if at(one.spec, "TaskTemplate.RestartPolicy.MaxAttempts")):
             failed = max((changed_at(task) for task in service.tasks if has_failed(task)), default=0.0)
-            needs = [one for one in services if one.id in self.down_since and one is not service and self.down_since[one.id] <= failed and may_call(service, one)]
+            needs = [one for one in services if one is not service and self.down_since.get(one.id, float("inf")) <= failed and may_call(service, one)]
             if needs:
                 found[service] = needs
         return found
