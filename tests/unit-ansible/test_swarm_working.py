@@ -204,6 +204,26 @@ def test_a_start_gives_another_try_to_a_service_that_was_up_before_its_database(
     swarm.assert_as_deployed(*specs)
 
 
+@pytest.mark.parametrize("end_wait", [lambda swarm: put_back(swarm, "a"), lambda swarm: call(swarm, "rebalance", "a b c")], ids=["activate", "rebalance"])
+def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(swarm, end_wait):
+    specs = [swarm.add("db", "a"), swarm.create(definition("worker", 1, **THREE_ATTEMPTS), "b", "v0").spec]
+    whole_cluster(swarm, "stop")
+    swarm.switch("a", "down")
+    whole_cluster(swarm, "start")
+    swarm.crash("worker", 3)
+    swarm.switch("a", "ready")
+    assert not swarm.places("worker")
+    end_wait(swarm)
+    swarm.assert_as_deployed(*specs)
+
+
+def test_a_shutdown_does_not_wait_for_a_task_in_its_restart_delay(swarm):
+    swarm.create(definition("hourly", 1, RestartPolicy={"Delay": 3600 * 10**9}), "a")
+    swarm.rest("hourly")
+    assert whole_cluster(swarm, "stop")["findings"] == []
+    assert swarm.tasks[-1]["Status"]["State"] == "ready"
+
+
 def test_a_task_goes_straight_to_the_node_that_has_its_image(swarm):
     swarm.create(definition(replicas=1), "a", "v0")
     take_out(swarm, "a", storage=lacking_image(swarm, "b"))

@@ -75,7 +75,7 @@ class Scheduler(Manager):
         waits, wanted = self.waits(), self.params["availability"]
         if not self.check:
             self.prepare_services(waits, entry)
-        dependants = Dependants(waits, {entry["id"]}) if (entry["availability"], wanted) == ("drain", "active") and not self.check else None
+        dependants = Dependants(waits, {entry["id"]}, entry["availability"] == "drain") if wanted == "active" and not self.check else None
         if self.listed()["availability"] != wanted:
             self.set_spec(entry["id"], Availability=wanted)
         if wanted != "drain" and not self.check:

@@ -35,8 +35,6 @@ def is_balanced(service: Service) -> bool:
 class Mover(Manager):
     """`state` is handed from one call of the module to the next."""
 
-    start_patience = 0  # seconds that tasks get to start at the end of their wait for a node
-
     def __init__(self, engine: object, params: Item, check: bool = False) -> None:
         super().__init__(engine, params, check)
         self.state: State = params["state"]
@@ -117,6 +115,9 @@ class Mover(Manager):
         """A deadline that was given limits the whole work. The default one starts anew with each task that has moved."""
         return bool(time.time() - (self.state["began"] if self.params["strict"] else self.state["progress"]) >= self.params["wait"])
 
+    def end_waits(self) -> None:
+        self.changer.settle()
+
     def work(self) -> Item:
         """Returns when the work is done, when something has to be done on other nodes, or when there is news about what it waits for."""
         called = time.time()
@@ -126,7 +127,7 @@ class Mover(Manager):
             self.state["began"] = called
             self.wait_for("a leader of the swarm", self.nodes)
             self.changer.undo_all()  # A run that broke off may have left something.
-            self.changer.settle(patience=self.start_patience)
+            self.end_waits()
             self.note_progress()
         if self.state.pop("tuning", False):
             self.note_tuning()

@@ -10,10 +10,13 @@ from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_tasks import in_one_line
 from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off, scaled
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
+from ansible.module_utils.swarm_revival import Dependants
 from ansible.module_utils.swarm_service import Item, Service, idle_nodes, services_of
 from ansible.module_utils.swarm_spread import SCALE, Move, Spread
 from ansible.module_utils.swarm_state import Round
 from ansible.module_utils.swarm_ways import CHANGE, room_of
+
+START_PATIENCE = 60  # Tasks that have waited for their node get so many seconds to start.
 
 
 def places_of(service: Service) -> List[str]:
@@ -25,7 +28,10 @@ def counted(number: int) -> str:
 
 
 class Rebalance(Mover):
-    start_patience = 60
+    def end_waits(self) -> None:
+        dependants = Dependants(self.changer, {node["ID"] for node in self.nodes()}, drained=False)
+        self.changer.settle(patience=START_PATIENCE)
+        dependants.revive(START_PATIENCE)
 
     def rebalance(self) -> Item:
         result = self.work()

@@ -72,14 +72,17 @@ def revive_drained(waits: Waits, node_id: str) -> None:
 
 
 class Dependants:
-    """These services have failed while one that they may call was down with its node. The constructor has to run while the `nodes` are drained."""
+    """These services have failed while one that they may call was down with its node.
 
-    def __init__(self, waits: Waits, nodes: Set[str]) -> None:
+    The constructor has to run before the `nodes` are activated and their waits end. Unless they are `drained`, they have come back by themselves.
+    """
+
+    def __init__(self, waits: Waits, nodes: Set[str], drained: bool = True) -> None:
         self.waits = waits
         self.down_since: Dict[str, float] = {}
         for service in self.read():
             ends = [changed_at(task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)]
-            if ends and service.missing():
+            if ends and (service.missing() if drained else service.wait and any(task.get("NodeID") in nodes for task in service.current)):
                 self.down_since[service.id] = max(ends) - STOP_SECONDS
 
     def read(self) -> List[Service]:

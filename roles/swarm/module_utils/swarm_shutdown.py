@@ -101,11 +101,12 @@ class Shutdown(Manager):
         return {"findings": findings + [dict(finding("", ""), **one) for one in waits.warnings]}
 
     def await_end(self, nodes: Set[str], seconds: float) -> Set[str]:
-        """Returns the services whose tasks still run. Those of a dead node never end."""
+        """Returns the services whose tasks still run. Those of a dead node never end, nor do those that wait out a restart delay."""
         until = time.monotonic() + seconds
         while True:
             alive = nodes & {entry["id"] for entry in self.members() if entry["state"] == "ready"}
-            left = {task["ServiceID"] for task in self.tasks() if task.get("ServiceID") and task.get("NodeID") in alive and is_live(task)}
+            left = {task["ServiceID"] for task in self.tasks()
+                    if task.get("ServiceID") and task.get("NodeID") in alive and is_live(task) and task["DesiredState"] != "ready"}
             if not left or time.monotonic() >= until:
                 return left
             time.sleep(1)
