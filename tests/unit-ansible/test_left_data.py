@@ -60,6 +60,15 @@ def test_a_recovery_keeps_the_database_of_a_late_worker_and_releases_it_at_its_e
     swarm.assert_as_deployed(spec)
 
 
+def test_a_recovery_keeps_the_slot_numbers_of_a_service_that_was_scaled_down(swarm):
+    spec = swarm.add("db", "a b", volume("data{{.Task.Slot}}"), stays=False)
+    swarm.tasks[0]["Slot"] = 3
+    before_removal(Waits(swarm, []), {}, True, {"a", "b"})
+    Waits(swarm, []).settle(patience=90)
+    assert {task["Slot"]: task["NodeID"] for task in swarm.wanted("db")} == {3: "a", 2: "b"}
+    swarm.assert_as_deployed(spec)
+
+
 @pytest.mark.parametrize("renewed", [False, True], ids=["on a worker", "on the restored manager"])
 @pytest.mark.parametrize("old_place, held", [({}, False), ({"disk": "b"}, True)], ids=["moved", "spread"])
 def test_a_restore_holds_a_database_only_if_todays_labels_do_not_pin_it(swarm, renewed, old_place, held):

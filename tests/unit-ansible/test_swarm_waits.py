@@ -141,6 +141,41 @@ def test_after_a_shutdown_each_task_waits_for_its_late_node_through_other_jobs(s
     swarm.assert_as_deployed(spec)
 
 
+def test_a_start_changes_no_definition_before_it_has_seen_the_last_task_placed(swarm, monkeypatch):
+    """Swarm replaces a task that had no node at the moment of a change, even if it gets one right afterwards. Its node may be paused by then."""
+    spec = swarm.add("db", "c b a", volume("data{{.Task.Slot}}"))
+    whole_cluster(swarm, "stop")
+    get, post, seen, outdated = swarm.get, swarm.post, set(), []
+
+    def get_and_note(path, query=None, **options):
+        if path == "/tasks":
+            seen.update(task["ID"] for task in swarm.tasks)
+        return get(path, query, **options)
+
+    def post_and_replace_late(path, body, query):
+        if path.startswith("/services"):
+            outdated.extend(task["ID"] for task in swarm.wanted("db") if task["ID"] not in seen)
+        post(path, body, query)
+        while outdated and path.startswith("/nodes"):
+            swarm.stop(outdated.pop())
+
+    monkeypatch.setattr(swarm, "get", get_and_note)
+    monkeypatch.setattr(swarm, "post", post_and_replace_late)
+    whole_cluster(swarm, "start")
+    swarm.assert_as_deployed(spec)
+    assert len(swarm.tasks) == 6
+
+
+def test_a_replica_that_crashes_while_the_later_ones_wait_returns_to_its_own_volume(swarm):
+    swarm.add("db", "c b a", volume("data{{.Task.Slot}}"))
+    whole_cluster(swarm, "stop")
+    swarm.switch("b", "down")
+    whole_cluster(swarm, "start")
+    swarm.stop(swarm.wanted("db")[0]["ID"], "task: non-zero exit (1)")
+    swarm.settle()
+    assert swarm.places("db") == "c"
+
+
 def test_a_wait_from_the_shutdown_of_an_earlier_release_goes_on(swarm):
     spec = swarm.add("db", "c")
     swarm.deploy(kept_off(swarm.workload("db"), ["a", "b"], 1))

@@ -18,7 +18,7 @@ from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_move_plan import shape_of, with_pins
 from ansible.module_utils.swarm_move_record import (COMMITTED, COPYING, DONE, UNDONE, change_record, create_record, moving_services, recorded_moves,
                                                     remove_record, true_side)
-from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, constraint_against, has_failed, idle_nodes, record_of, services_of
+from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, has_failed, idle_nodes, record_of, services_of
 from ansible.module_utils.swarm_waits import SCHEDULER_PATIENCE, TRIES, Homes, Waits, comes_true, is_open, labels_of, waiting_spec, with_new_placement
 
 STEADY_SECONDS = 5  # Swarm watches an updated task for as long.
@@ -65,10 +65,8 @@ class Services:
         pins = entry["pins"] if closed else [pair[::-1] for pair in entry["pins"]]
         pinned = Service(dict(service.raw, Spec=with_pins(service.spec, pins)), [], set())
         wait = {"waits": {str(slot): [node, self.rule.name_of(node)] for slot, node in homes.items()}, "for": [self.node(side)]}
-        spec = with_new_placement(pinned, waiting_spec(pinned, wait, counts[self.node(side)] if len(counts) > 1 else 0, at_once=True))
-        record = record_of(spec)
-        spec["TaskTemplate"]["Placement"]["Constraints"] += map(constraint_against, closed)
-        return with_record(spec, pinned.spec, dict(record, nodes=record["nodes"] + closed, closed=closed))
+        spec = with_new_placement(pinned, waiting_spec(pinned, wait, counts[self.node(side)] if len(counts) > 1 else 0, at_once=True), closed)
+        return with_record(spec, pinned.spec, dict(record_of(spec), closed=closed))
 
     def lead(self, side: str, closed: Iterable[str] = ()) -> None:
         """Lets the services wait for one side, and keeps their tasks off the `closed` sides. The second update is for docker service rollback."""

@@ -98,11 +98,17 @@ def waiting_spec(service: Service, wait: Item, most: int = 0, replicas: Optional
     return with_record(spec, service.spec, record)
 
 
-def with_new_placement(service: Service, spec: Item) -> Item:
+def later_homes(wait: Item, started: int) -> List[str]:
+    """Returns the nodes whose slots have not been started yet. An earlier replica that crashes must not go there."""
+    homes = {int(slot): node for slot, (node, _name) in wait["waits"].items()}
+    return sorted(set(homes.values()) - {node for slot, node in homes.items() if slot <= started})
+
+
+def with_new_placement(service: Service, spec: Item, avoid: Iterable[str] = ()) -> Item:
     """The scheduler forgets a pending task when its service gets a new version. A constraint that every node meets makes swarm replace it."""
-    no_node = "version-%d" % service.raw["Version"]["Index"]
-    spec["TaskTemplate"]["Placement"]["Constraints"].append(constraint_against(no_node))
-    return with_record(spec, service.spec, dict(record_of(spec), nodes=[no_node]))
+    barred = ["version-%d" % service.raw["Version"]["Index"], *avoid]
+    spec["TaskTemplate"]["Placement"]["Constraints"] += map(constraint_against, barred)
+    return with_record(spec, service.spec, dict(record_of(spec), nodes=barred))
 
 
 def has_older_pending_task(service: Service) -> bool:
@@ -168,7 +174,8 @@ class Waits(Changes):
         self.mark(rule, service, set(counts))
         wait = dict(service.wait, waits={str(slot): [node, rule.name_of(node)] for slot, node in homes.items()},
                     **{"for": sorted(absent | set(service.wait.get("for", [])))}, **({"until": int(time.time()) + seconds} if seconds else {}))
-        if may_swap(rule, service, absent) and len(service.on(absent)) == len(service.healthy):
+        numbered_in_order = sorted(homes) == list(range(1, len(homes) + 1))  # Scaling up from 0 gives only these slots.
+        if may_swap(rule, service, absent) and len(service.on(absent)) == len(service.healthy) and numbered_in_order:
             self.rewrite(service, wait, replicas=0)
         else:
             self.rewrite(service, wait, min(counts.values()) if len(counts) > 1 else 0, service.wait.get("replicas", [0, None])[1])
@@ -190,17 +197,17 @@ class Waits(Changes):
             if (node_id in homes) != (label in labels_of(node)):
                 self.edit_node(node_id, {label: "true" if node_id in homes else None})
 
-    def rewrite(self, service: Service, wait: Item, most: int = 0, replicas: Optional[int] = None, at_once: bool = False) -> None:
-        """Writes the definition twice, so that docker service rollback does not end the wait."""
+    def rewrite(self, service: Service, wait: Item, most: int = 0, replicas: Optional[int] = None, at_once: bool = False, times: int = 2) -> None:
+        """Writes the definition, by default twice, so that docker service rollback does not end the wait."""
         self.use_newest_api()
         written = 0
         for _try in range(TRIES):
             listed = [one for one in self.engine.get("/services", {"filters": json.dumps({"id": [service.id]})}) if one["ID"] == service.id]
-            if not listed or written == 2:
+            if not listed or written == times:
                 return
             fresh = Service(listed[0], [], set())
             spec = waiting_spec(fresh, wait, most, replicas, at_once)
-            written += self.write(fresh.raw, with_new_placement(fresh, spec))
+            written += self.write(fresh.raw, with_new_placement(fresh, spec, later_homes(wait, replicas) if replicas else ()))
         raise Problem("the service %s keeps changing, so it cannot be kept on the nodes that have its data" % service.name)
 
     def edit_node(self, node_id: str, labels: Dict[str, Optional[str]], availability: Optional[Dict[str, str]] = None) -> None:
@@ -326,8 +333,10 @@ class Waits(Changes):
         for node in (one for one in self.engine.get("/nodes", timeout=20) if one["ID"] in homes - takers and at(one, "Spec.Availability") == "active"):
             self.edit_node(node["ID"], {PAUSED_LABEL: "true"}, {"active": "pause"})
         self.unpause(takers)
-        self.rewrite(service, service.wait, **options)
+        # Swarm replaces a task that has no node at the moment of a write. The replacement might come when other nodes are the takers.
+        self.rewrite(service, service.wait, times=1, **options)
         if self.await_placed(service, total):
+            self.rewrite(service, service.wait, times=1, **options)
             return True
         if "replicas" in options:
             self.rewrite(service, service.wait, replicas=total - 1)
