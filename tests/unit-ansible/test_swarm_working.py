@@ -212,6 +212,7 @@ def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(sw
     whole_cluster(swarm, "start")
     swarm.crash("worker", 3)
     swarm.switch("a", "ready")
+    swarm.tasks[0]["Status"]["Timestamp"] = swarm.clock.stamp()  # After its boot, the node reports the stopped task again.
     assert not swarm.places("worker")
     end_wait(swarm)
     swarm.assert_as_deployed(*specs)

@@ -11,7 +11,7 @@ from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_changes import kept_off
 from ansible.module_utils.swarm_mounts import has_data_per_slot, may_call
-from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_node, services_of
+from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_node, seconds_of, services_of
 from ansible.module_utils.swarm_waits import SCHEDULER_PATIENCE, Waits, comes_true
 
 STOP_SECONDS = 60  # A program may refuse its clients so long before its task has ended.
@@ -63,6 +63,13 @@ def was_stopped(task: Item) -> bool:
     return bool(state_of(task) == "shutdown" or (state_of(task) == "failed" and had_started and "non-zero exit" not in reason_of(task)))
 
 
+def stopped_at(service: Service, task: Item) -> float:
+    """A node that boots reports its stopped tasks again with a new time, so the creation of a successor counts if it is earlier."""
+    slot = service.slots().get(service.slot(task), [])
+    successors = slot[slot.index(task) + 1:] if task in slot else []
+    return float(min([changed_at(task)] + [seconds_of(one["CreatedAt"]) for one in successors]))
+
+
 def revive_drained(waits: Waits, node_id: str) -> None:
     """Revives the slots whose last task a drain of this node has stopped."""
     ended = waits.engine.get("/tasks", {"filters": json.dumps({"node": [node_id], "desired-state": ["shutdown"]})}, timeout=60)
@@ -81,7 +88,7 @@ class Dependants:
         self.waits = waits
         self.down_since: Dict[str, float] = {}
         for service in self.read():
-            ends = [changed_at(task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)]
+            ends = [stopped_at(service, task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)]
             if ends and (service.missing() if drained else service.wait and any(task.get("NodeID") in nodes for task in service.current)):
                 self.down_since[service.id] = max(ends) - STOP_SECONDS
 
