@@ -128,7 +128,9 @@ def test_an_update_ends_by_itself_after_the_leader_has_lost_power(site):
     job = site.on("node4", "clusterctl node update --max-unavailable 1 --allow-outage --yes --detach -q 2>/dev/null")
 
     def sites():
-        return [stage["state"] for stage in site.ask("node4", f"job inspect {job}")["stages"] if stage["name"] == "site"]
+        record = site.ask("node4", f"job inspect {job}")
+        assert record["state"] in ("queued", "running"), json.dumps(record) + site.on("node4", f"clusterctl job logs {job} | tail -60") + site.journal("node4")
+        return [stage["state"] for stage in record["stages"] if stage["name"] == "site"]
 
     until(lambda: sites()[:2] == ["succeeded", "running"], 900, "the second node is being changed")
     site.lab.run("kill", "node4")
