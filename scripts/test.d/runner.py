@@ -91,10 +91,13 @@ def read_options() -> argparse.Namespace:
         raise ValueError("--due takes a number of minutes from 1 to 99999")
     if options.part and options.suites:
         raise ValueError("name either suites or parts, not both")
-    if options.due and (options.soak or os.environ.get("CLUSTERCTL_TEST_SOAK") == "1"):
+    soaks = options.soak or os.environ.get("CLUSTERCTL_TEST_SOAK") == "1"
+    if options.release and soaks:
+        raise ValueError("--release skips what has passed, even without all repetitions; use --soak with --full or --part")
+    if options.due and soaks:
         raise ValueError("--due does not know how long all repetitions take; use --soak with --full or --part")
     if options.release and any((options.full, options.rest, options.part, options.due, options.suites)):
-        raise ValueError("--release chooses its parts itself; it goes only with --plan, --soak and -v")
+        raise ValueError("--release chooses its parts itself; it goes only with --plan and -v")
     options.full = bool(options.full or options.release or options.part or options.due or options.soak)
     if options.full and options.rest:
         raise ValueError("--rest does not go with --full, --part, --due or --soak, which run the full tier")

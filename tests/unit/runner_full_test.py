@@ -65,6 +65,7 @@ def test_release_goes_on_after_a_break_and_starts_again_only_if_code_changes(tre
     tree.write("docs/page.md", "changed")
     tree.commit()
     assert tree.rows("--release") == []
+    assert "--release skips what has passed" in tree.run("--release", "--soak").stderr
     tree.write("roles/d/main.yml", "changed")
     refused = tree.run("--release")
     assert refused.returncode == 64 and "roles/d/main.yml has changed" in refused.stderr
