@@ -129,7 +129,7 @@ def test_an_update_ends_by_itself_after_the_leader_has_lost_power(site):
 
     def sites():
         record = site.ask("node4", f"job inspect {job}")
-        assert record["state"] in ("queued", "running"), json.dumps(record) + site.on("node4", f"clusterctl job logs {job} | tail -60") + site.journal("node4")
+        assert record["state"] in ("queued", "running"), record["error"]
         return [stage["state"] for stage in record["stages"] if stage["name"] == "site"]
 
     until(lambda: sites()[:2] == ["succeeded", "running"], 900, "the second node is being changed")

@@ -104,6 +104,19 @@ def test_a_manager_counts_while_a_new_leader_waits_for_its_registration(plugin, 
     assert plugin("filter", "clusterctl_swarm").judge.reported_member(member(entry))["reachable"] is counts
 
 
+@pytest.mark.parametrize("first, later, wait, state", [
+    pytest.param(node("w", state="unknown"), "ready", 30, "ready", id="registers"),
+    pytest.param(node("w", state="unknown"), "down", 30, "down", id="has died"),
+    pytest.param(node("w", state="unknown"), "ready", 0, "unknown", id="no time left"),
+    pytest.param(node("w", state="down"), "ready", 30, "down", id="was down before"),
+    pytest.param(dict(node("w", state="unknown"), Description={}), "ready", 30, "unknown", id="has never registered"),
+    pytest.param(node("w", "manager", state="unknown", manager={"Reachability": "unreachable"}), "down", 30, "unknown", id="lost manager")])
+def test_a_verify_after_an_election_waits_for_the_nodes_that_register_again(step, first, later, wait, state):
+    made, _ = step(Swarm, {("GET", "/info"): {"Swarm": {"LocalNodeState": "active", "NodeID": "id-m", "ControlAvailable": True}}}, wait=wait)
+    made.nodes = iter([[M, first], [M, node("w", state=later)]]).__next__
+    assert {one["id"]: one["state"] for one in made.status()["members"]} == {"id-m": "ready", "id-w": state}
+
+
 def test_a_node_joins_through_the_leader(step):
     follower = node("a", "manager", manager={"Reachability": "reachable", "Addr": "10.0.0.2:2377"})
     asked = step(Manager, {("GET", "/nodes"): [follower, M], ("GET", "/swarm"): SWARM})[0].ask()

@@ -42,7 +42,7 @@ argument_specs:
       swarm_verify_wait:
         type: int
         default: 30
-        description: Seconds that a verification waits for the swarm to report the node as healthy.
+        description: Seconds that a verification waits for the swarm to report the node as healthy, and for all nodes to reach a new leader.
       swarm_drain_wait:
         type: int
         default: 600

@@ -37,6 +37,11 @@ def member(node):
     }
 
 
+def is_registering(entry: dict) -> bool:
+    """After an election, the leader soon calls each node ready or down. An entry without a name is left from a failed join, and stays unknown."""
+    return entry["state"] == "unknown" and bool(entry["name"]) and (not entry["voter"] or "still_votes" in entry)
+
+
 def has_autolock(swarm: dict) -> bool:
     """`swarm` is that part of the engine's /info. Only a manager knows the answer."""
     return bool((((swarm.get("Cluster") or {}).get("Spec") or {}).get("EncryptionConfig") or {}).get("AutoLockManagers"))
@@ -101,7 +106,9 @@ class Swarm(object):
             fine = found["state"] == "active" and (own["reachable"] if own else not found["control"]) and found["ingress_subnets"] != []
             # Waiting does not help a node that is in no swarm, is locked, or whose engine stays down.
             gone = found["state"] in ("inactive", "locked") if found["answers"] else engine_stays_down()
-            if fine or gone or time.time() >= until:
+            # A node that has yet to register gets no tasks, and would count as unavailable for the next batch.
+            settled = not any(map(is_registering, found["members"]))
+            if (fine and settled) or gone or time.time() >= until:
                 if found["state"] in ("active", "pending") and not found["members"] and found["control"]:
                     found["probed"] = self.probed_managers(found["node_id"])
                 return found
