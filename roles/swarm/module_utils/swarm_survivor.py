@@ -5,7 +5,7 @@ import json
 import os
 import time
 
-from typing import Any, Dict, List, Set, Tuple
+from typing import Any, Dict, Iterator, List, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
@@ -141,20 +141,27 @@ class Survivor:
         """Makes a swarm with one manager from the folder. Without `restart`, the engine is only restarted if it does not get there otherwise."""
         if not position(self.folder.log_folder)["has_data"]:
             raise Problem("%s holds no data of a manager: recover from another manager, or from a backup" % self.folder.path)
+        with self.unlocked_key():
+            listening = gossip_sockets()
+            if not restart and not self.initialise(addresses) and not has_lost_its_networks(listening):
+                return
+            self.restart_outside_swarm()
+            if self.has_uncommitted_entries():
+                commit_all(self.folder.newest_segment())
+                self.changes.append("committed the last entries of the log")
+            with self.unlocked_key():  # The engine has locked it again if the first attempt got as far as a leader.
+                wrong = self.initialise(addresses)
+                if wrong:
+                    raise Problem("the engine does not make a new swarm, even after a restart (%s): see `journalctl -u docker`" % wrong)
+
+    @contextlib.contextmanager
+    def unlocked_key(self) -> Iterator[None]:
+        """After a failure, it puts the locked key back. After a success, the engine locks it."""
         found, usable = read_text(self.folder.key_file), self.usable_key()
         try:
             if usable != found:
                 self.folder.write_key(usable)
-            listening = gossip_sockets()
-            wrong = "the engine is restarted first" if restart else self.initialise(addresses)
-            if wrong or has_lost_its_networks(listening):
-                self.restart_outside_swarm()
-                if self.has_uncommitted_entries():
-                    commit_all(self.folder.newest_segment())
-                    self.changes.append("committed the last entries of the log")
-                wrong = self.initialise(addresses)
-            if wrong:
-                raise Problem("the engine does not make a new swarm, even after a restart (%s): see `journalctl -u docker`" % wrong)
+            yield
         except (Problem, OSError):
             if usable != found and read_text(self.folder.key_file) == usable:
                 self.folder.write_key(found)
