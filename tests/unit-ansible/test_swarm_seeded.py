@@ -89,6 +89,7 @@ def test_no_task_leaves_its_data_through_crashes_late_nodes_and_other_jobs_and_a
         with_a_crash(swarm, draw, lambda: whole_cluster(swarm, "start"))
     jobs = [lambda: swarm.join("new"), lambda: take_out(swarm, other, accept_downtime=True), lambda: put_back(swarm, other),
             lambda: put_back(swarm, other, "pause"), lambda: call(swarm, "rebalance", NODES), lambda: call(swarm, "undo", NODES)]
+    jobs += [lambda: (whole_cluster(swarm, "stop"), whole_cluster(swarm, "start"))] if shuts_down else []
     for job in draw.sample(jobs, 3):
         with_a_crash(swarm, draw, job)
     wiped = [name for name, homes in swarm.homes.items() if late in homes.values() and swarm.has_left(late) and draw.random() < 0.3]

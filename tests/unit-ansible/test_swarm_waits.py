@@ -176,6 +176,41 @@ def test_a_replica_that_crashes_while_the_later_ones_wait_returns_to_its_own_vol
     assert swarm.places("db") == "c"
 
 
+def start_without(swarm, late):
+    whole_cluster(swarm, "stop")
+    swarm.switch(late, "down")
+    whole_cluster(swarm, "start")
+
+
+def test_a_drain_is_refused_while_replicas_with_their_own_volumes_wait_for_a_late_node(swarm):
+    swarm.add("db", "b a c", volume("data{{.Task.Slot}}"))
+    start_without(swarm, "c")
+    assert table(swarm, "b")["db"]["refused"]
+    with pytest.raises(Problem, match="bring back c first"):
+        take_out(swarm, "b", accept_downtime=True)
+
+
+def test_a_second_shutdown_before_a_late_node_is_back_keeps_each_replica_with_its_own_volume(swarm):
+    spec = swarm.add("db", "b a c", volume("data{{.Task.Slot}}"))
+    start_without(swarm, "c")
+    start_without(swarm, "c")
+    swarm.switch("c", "ready")
+    put_back(swarm, "c")
+    swarm.assert_as_deployed(spec)
+
+
+@pytest.mark.parametrize("places, source", [("b a c", "data{{.Task.Slot}}"), ("b a b c", "data{{.Task.Slot}}"), ("b b a c", "data")])
+def test_a_drain_keeps_replicas_with_their_data_if_a_start_has_not_ended_their_wait(swarm, monkeypatch, places, source):
+    spec = swarm.add("db", places, volume(source))
+    whole_cluster(swarm, "stop")
+    with monkeypatch.context() as patch:
+        patch.setattr("ansible.module_utils.swarm_waits.is_over", lambda *_arguments: False)
+        whole_cluster(swarm, "start")
+        take_out(swarm, "b", accept_downtime=True)
+    put_back(swarm, "b")
+    swarm.assert_as_deployed(spec)
+
+
 def test_a_wait_from_the_shutdown_of_an_earlier_release_goes_on(swarm):
     spec = swarm.add("db", "c")
     swarm.deploy(kept_off(swarm.workload("db"), ["a", "b"], 1))

@@ -57,17 +57,36 @@ def strayed(nodes: List[Item], services: List[Service]) -> Dict[str, List[str]]:
     return found
 
 
+def used_nodes(service: Service) -> Set[str]:
+    return {task["NodeID"] for task in service.current if task.get("NodeID")}
+
+
+def has_room_elsewhere(service: Service, homes: Homes) -> bool:
+    """To lead tasks home, a wait is loosened. Until it ends, a task that loses its node may then start on another replica's."""
+    counts = collections.Counter(homes.values())
+    return len(counts) > 1 and service.wait.get("most", [0, 0])[1] != min(counts.values())
+
+
 def may_swap(rule: Rule, service: Service, absent: Set[str]) -> bool:
     """Swarm gives waiting slots to returning nodes in any order."""
     homes = set(rule.homes(service).values())
-    return has_data_per_slot(service) and len((homes & absent) | (homes - {task.get("NodeID") for task in service.current})) > 1
+    return has_data_per_slot(service) and len((homes & absent) | (homes - used_nodes(service))) > 1
+
+
+def can_wait_in_order(service: Service, homes: Homes, absent: Set[str]) -> bool:
+    """Replicas can be started in order only after the service was scaled to 0, which must stop no task on another node."""
+    if "replicas" in service.wait:
+        return used_nodes(service) <= absent or not used_nodes(service) & absent
+    return len(service.on(absent)) == len(service.healthy) and sorted(homes) == list(range(1, service.wanted + 1))
 
 
 def why_not_held(rule: Rule, service: Service, absent: Set[str]) -> Optional[Item]:
     """Returns the reason and the cure if the service can neither leave these nodes nor wait for them."""
     homes, swaps = rule.homes(service), may_swap(rule, service, absent)
-    if swaps and "replicas" not in service.wait and (len(service.on(absent)) < len(service.healthy) or sorted(homes) != list(range(1, service.wanted + 1))):
-        return {"why": "each replica has a volume of its own, and swarm may swap two that wait", "cure": "take its nodes one at a time"}
+    if swaps and not can_wait_in_order(service, homes, absent):
+        late = sorted(rule.name_of(node) for node in set(homes.values()) - used_nodes(service) - absent if not is_open(rule.nodes.get(node)))
+        return {"why": "each replica has a volume of its own, and swarm may swap two that wait",
+                "cure": "bring back %s first" % listing(late) if late else "take its nodes one at a time"}
     if service.wait or (rule.is_pinned(service) and not swaps):
         return None
     if service.label(CHANGE_LABEL) == "false":
@@ -165,7 +184,8 @@ class Waits(Changes):
         for service in self.needed(rule, absent):
             homes = rule.homes(service)
             awaited = absent & set(homes.values()) or absent
-            if seconds or not service.wait or not awaited <= set(service.wait.get("for", [])):
+            may_stray = absent & used_nodes(service) and has_room_elsewhere(service, homes)
+            if seconds or may_stray or not service.wait or not awaited <= set(service.wait.get("for", [])):
                 self.hold(rule, service, homes, awaited, seconds)
 
     def hold(self, rule: Rule, service: Service, homes: Homes, absent: Set[str], seconds: int = 0) -> None:
@@ -178,7 +198,8 @@ class Waits(Changes):
         if may_swap(rule, service, absent) and len(service.on(absent)) == len(service.healthy) and numbered_in_order:
             self.rewrite(service, wait, replicas=0)
         else:
-            self.rewrite(service, wait, min(counts.values()) if len(counts) > 1 else 0, service.wait.get("replicas", [0, None])[1])
+            wanted, started = service.wait.get("replicas", [None, None])
+            self.rewrite(service, wait, min(counts.values()) if len(counts) > 1 else 0, None if started == wanted else started)
         self.changes.append("let the service %s wait for %s" % (service.name, listing(sorted(map(rule.name_of, counts)))))
         if service.loses_rollback_unasked():
             self.warn_of_lost_rollback(service.name)
@@ -317,8 +338,10 @@ class Waits(Changes):
         homes = rule.homes(service)
         counts = collections.Counter(homes.values())
         if "replicas" in service.wait:
-            placed = sum(bool(task.get("NodeID")) for task in service.current)
-            for slot in range(placed + 1, len(homes) + 1):
+            placed = {task["Slot"] for task in service.current if task.get("NodeID")}
+            if max(placed, default=0) > len(placed):  # An earlier replica has lost its node, and would take the next one's.
+                return
+            for slot in range(len(placed) + 1, len(homes) + 1):
                 if not is_open(rule.nodes.get(homes[slot])) or not self.place(service, set(counts), {homes[slot]}, slot, {"replicas": slot}):
                     return
         elif all(is_open(rule.nodes.get(node)) for node in counts) and any(not task.get("NodeID") for task in service.current):
