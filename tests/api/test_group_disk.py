@@ -23,10 +23,10 @@ def first_on_own_disk(size):
 
 def run_out_of_space(controller):
     """etcd has allocated its log in advance, so it notices only at its next start or much later."""
-    os.kill(controller.etcd_pid(), 9)
     for spare in (controller.state_dir / "group/etcd/member/wal").glob("*.tmp"):
-        spare.unlink()
+        spare.rename(controller.state_dir / spare.name)  # If it were deleted, the kill would free its space.
     fill(controller)
+    os.kill(controller.etcd_pid(), 9)
 
 
 def test_a_controller_warns_of_little_space_and_founds_no_group_there():
