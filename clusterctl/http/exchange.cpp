@@ -51,6 +51,16 @@ void copy_head(const Response& response, httplib::Response& out) {
   out.set_header("Date", current_date());
 }
 
+// The library holds two copies of a chunk until the client has taken it, for each of the followers.
+bool write_in_pieces(httplib::DataSink& sink, std::string_view text) {
+  constexpr size_t kPiece = 8 << 10;
+  for (size_t start = 0; start < text.size(); start += kPiece) {
+    const std::string_view piece = text.substr(start, kPiece);
+    if (!sink.write(piece.data(), piece.size())) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Exchange::Exchange(Context context, Intake& intake, std::string id, httplib::Request& in,
@@ -238,7 +248,7 @@ void Exchange::stream(Response response) {
   out_.set_chunked_content_provider(
       response.content_type, [&followers, follower](size_t, httplib::DataSink& sink) {
         const bool whole = followers.run(
-            *follower, [&](std::string_view text) { return sink.write(text.data(), text.size()); });
+            *follower, [&](std::string_view text) { return write_in_pieces(sink, text); });
         if (whole) sink.done();
         return whole;
       });
