@@ -61,10 +61,15 @@ def used_nodes(service: Service) -> Set[str]:
     return {task["NodeID"] for task in service.current if task.get("NodeID")}
 
 
+def limit_per_node(homes: Homes) -> int:
+    """Returns the limit that keeps a waiting replica off the others' nodes, or 0 if none is needed."""
+    counts = collections.Counter(homes.values())
+    return min(counts.values()) if len(counts) > 1 else 0
+
+
 def has_room_elsewhere(service: Service, homes: Homes) -> bool:
     """To lead tasks home, a wait is loosened. Until it ends, a task that loses its node may then start on another replica's."""
-    counts = collections.Counter(homes.values())
-    return len(counts) > 1 and service.wait.get("most", [0, 0])[1] != min(counts.values())
+    return limit_per_node(homes) not in (0, service.wait.get("most", [0, 0])[1])
 
 
 def may_swap(rule: Rule, service: Service, absent: Set[str]) -> bool:
@@ -199,7 +204,7 @@ class Waits(Changes):
             self.rewrite(service, wait, replicas=0)
         else:
             wanted, started = service.wait.get("replicas", [None, None])
-            self.rewrite(service, wait, min(counts.values()) if len(counts) > 1 else 0, None if started == wanted else started)
+            self.rewrite(service, wait, limit_per_node(homes), None if started == wanted else started)
         self.changes.append("let the service %s wait for %s" % (service.name, listing(sorted(map(rule.name_of, counts)))))
         if service.loses_rollback_unasked():
             self.warn_of_lost_rollback(service.name)
