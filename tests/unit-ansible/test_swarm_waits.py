@@ -190,6 +190,15 @@ def test_a_drain_is_refused_while_replicas_with_their_own_volumes_wait_for_a_lat
         take_out(swarm, "b", accept_downtime=True)
 
 
+def test_a_replica_that_loses_its_node_while_later_ones_wait_is_not_led_to_the_next_node(swarm):
+    swarm.add("db", "b a c", volume("data{{.Task.Slot}}"))
+    start_without(swarm, "c")
+    scheduler(swarm, "c").hold()
+    swarm.switch("b", "down")
+    put_back(swarm, "a")
+    assert [(task["Slot"], task["NodeID"]) for task in swarm.wanted("db") if task["NodeID"]] == [(2, "a")]
+
+
 def test_a_second_shutdown_before_a_late_node_is_back_keeps_each_replica_with_its_own_volume(swarm):
     spec = swarm.add("db", "b a c", volume("data{{.Task.Slot}}"))
     start_without(swarm, "c")
