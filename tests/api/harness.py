@@ -29,6 +29,11 @@ SLOW = float(os.environ.get("CLUSTERCTL_SLOW", 1))
 SEED = int(os.environ.get("CLUSTERCTL_TEST_SEED", 0))
 
 
+def growth_limit(megabytes):
+    """Sanitizers need a multiple of the memory; there only the order of magnitude is looked at."""
+    return megabytes * (1 << 20) * (10 if "ASAN_OPTIONS" in os.environ else 1)
+
+
 def wait_for(condition, what, seconds=30):
     """The first true value of `condition()`; machines that run tests are slow at times, so the limit is generous."""
     end = time.monotonic() + seconds * SLOW

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from harness import FINAL, wait_for
+from harness import FINAL, growth_limit, wait_for
 
 
 def raw_log(daemon, job):
@@ -70,11 +70,6 @@ def shims(daemon):
         except OSError:
             continue
     return out
-
-
-def growth_limit(megabytes):
-    """Sanitizers need a multiple of the memory; there only the order of magnitude is looked at."""
-    return megabytes * (1 << 20) * (10 if "ASAN_OPTIONS" in os.environ else 1)
 
 
 @pytest.fixture
