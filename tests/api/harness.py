@@ -265,6 +265,18 @@ class Daemon:
                 continue
         return found
 
+    def shims(self):
+        """Returns the pids of the run shims, each of which leads a session. The leak sanitizer's helper has a shim's command line too,
+        and if that helper is killed, the process that it checks never ends."""
+        found = []
+        for pid in self.processes():
+            try:
+                if os.getsid(pid) == pid and b"run-shim" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
+                    found.append(pid)
+            except OSError:
+                continue
+        return found
+
     def own_processes(self):
         """Returns the pids of what runs even while the daemon is idle."""
         return [self.process.pid]

@@ -1,6 +1,7 @@
 """The controller dies at random instants under concurrent work; an independent checker reads what really ran (tests/crash)."""
 
 import pathlib
+import subprocess
 import sys
 
 import pytest
@@ -10,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "crash"))
 import checker  # noqa: E402
 import repetitions  # noqa: E402
 import storm  # noqa: E402
-from harness import SEED  # noqa: E402
+from harness import SEED, Daemon, wait_for  # noqa: E402
 
 
 def held(kills, power_cuts, seed):
@@ -29,6 +30,14 @@ def test_nothing_is_lost_doubled_orphaned_or_stuck(kills, power_cuts, seed):
 @pytest.mark.parametrize("seed", repetitions.choose(1, range(100, 104)))
 def test_nothing_is_lost_in_a_long_storm(seed):
     held(80, 8, seed)
+
+
+def test_a_helper_with_a_shims_command_line_is_not_taken_for_a_shim(tmp_path):
+    daemon = Daemon(tmp_path)
+    command = [sys.executable, "-c", "import sys; sys.stdin.read()", "run-shim", tmp_path]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True) as shim, subprocess.Popen(command, stdin=subprocess.PIPE):
+        wait_for(lambda: len(daemon.processes()) == 2, "both processes")
+        assert daemon.shims() == [shim.pid]
 
 
 def call(run, pid=1):

@@ -61,17 +61,6 @@ def status_of(pid):
     return out
 
 
-def shims(daemon):
-    out = []
-    for pid in daemon.processes():
-        try:
-            if b"run-shim" in pathlib.Path("/proc/%d/cmdline" % pid).read_bytes():
-                out.append(pid)
-        except OSError:
-            continue
-    return out
-
-
 @pytest.fixture
 def two(daemon):
     daemon.add("m1", "service-master")
@@ -161,7 +150,7 @@ def test_two_hundred_thousand_lines_cost_seconds_and_no_memory(two, capsys):
     job = two.submit("check", nodes=["m1"])["id"]
     wait_for((two.double.directory / "end.waiting").exists, "200,000 lines", 180)
     took = time.monotonic() - begin
-    shim = max(status_of(pid)["VmHWM"] for pid in shims(two))
+    shim = max(status_of(pid)["VmHWM"] for pid in two.shims())
     two.double.open_gate("end")
     two.wait(job, "succeeded", 120)
     lines = raw_log(two, job).count(b"\n")

@@ -146,7 +146,7 @@ def test_a_controller_that_has_lost_the_lead_sends_no_order(c, loss):
         ucs.intercept = lambda request: logged_in.set() or (go_on.wait(60) and None)
         job = c.submit("power-off", nodes=["n1"], cut_power=True)["id"]
         assert logged_in.wait(120)
-        shim = wait_for(lambda: [pid for pid in c.processes() if b"run-shim" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes()], "the shim")[0]
+        shim = wait_for(c.shims, "the shim")[0]
         os.kill(shim, signal.SIGSTOP)
         lease.write_text(f"{boot} 1 1\n" if loss == "deadline" else f"{boot} {later} 2\n")
         go_on.set()

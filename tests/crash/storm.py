@@ -130,16 +130,15 @@ class Storm:
         self.daemon.kill()
         self.daemon.start()
 
-    def one_of_the_run_killed(self, which):
-        found = [pid for pid in self.daemon.processes() if pid != self.daemon.process.pid and which in command_of(pid)]
-        if found:
-            end(self.dice.choice(found))
+    def kill_one_of(self, pids):
+        if pids:
+            end(self.dice.choice(pids))
 
     def shim_killed(self):
-        self.one_of_the_run_killed("run-shim")
+        self.kill_one_of(self.daemon.shims())
 
     def ansible_killed(self):
-        self.one_of_the_run_killed("ansible-playbook")
+        self.kill_one_of([pid for pid in self.daemon.processes() if "ansible-playbook" in command_of(pid)])
 
     def power_cut(self):
         """Everything stops at the same moment, then nothing of it is there any more."""
