@@ -3,7 +3,7 @@
 # user-mode Linux or QEMU. So the engine freezes, kills and removes it like any other.
 
 # shellcheck disable=SC2034  # The other parts read them.
-declare -A boot_seconds=([host]=120 [own]=400 [qemu]=600) shutdown_seconds=([host]=30 [own]=200 [qemu]=200)
+declare -A boot_seconds=([host]=300 [own]=400 [qemu]=600) shutdown_seconds=([host]=30 [own]=200 [qemu]=200)
 
 # In user-mode Linux, nodes of every release run this one's kernel. Debian 13's 6.12 corrupts its page tables when ucarp forks, and panics.
 # shellcheck disable=SC2034

@@ -47,7 +47,9 @@ PARTS = [
     Part("api-failover", "api", "api", 3, "three failovers; deadline and gates, each alone", "api/test_group_storm.py", covers=GROUP),
     Part("api-pairs", "api", "api", 5, "each kind of job in the pause of each rolling one", "api/test_job_pairs.py",
          covers="clusterctl/job/ clusterctl/plan/ clusterctl/controller/jobs/"),
-    Part("api-asan", "api", "api_asan", 22, "API and CLI with the address sanitizer", "api/ api/test_controllers.py api/test_find_leader.py", covers=API),
+    # Each of its daemons and shims has a session of its own, and Linux may give each session as much processor time as a whole lab.
+    Part("api-asan", "api", "api_asan", 22, "API and CLI with the address sanitizer", "api/ api/test_controllers.py api/test_find_leader.py", alone=True,
+         covers=API),
     Part("web", "web", "web", 7, "the page; accessibility of every view; proxies", "web/", covers="web/ clusterctl/api/ docs/proxies.md"),
     Part("asan", "asan", "asan", 14, "all unit tests with the address sanitizer", covers=UNIT),
     Part("fuzz-network", "fuzz", "fuzz", 10, "a minute each: http, json, keys and sse", "fuzz/", "http or json or keys or sse",
