@@ -4,7 +4,7 @@ import time
 
 import pytest
 import repetitions
-from vip_lab import (MANAGERS, SHARE, UNIT, WATCHDOG, alone, answering, converge, everywhere, fixtures, holder, holders, moved, others, seconds_until,
+from vip_lab import (MANAGERS, SHARE, UNIT, WATCHDOG, alone, answering, converge, everywhere, fixtures, holder, holders, look, moved, others, seconds_until,
                      settled, timed_silence, vip)
 
 ROUNDS = repetitions.rounds(1, 3)
@@ -185,4 +185,19 @@ def test_own_check_command_and_a_cluster_where_all_are_unhealthy(ucarp):
     last = others(holder(ucarp))[0]
     ucarp.on(last, "touch '%s'" % mark)
     seconds_until(ucarp, lambda: holders(ucarp) == [last], "one node is healthy again, and holds")
+    converge(ucarp).must()
+
+
+def test_verify_of_a_survivor_whose_services_are_back_ends_after_the_provider_has_restarted(ucarp):
+    mark, main_pid = "/tmp/healthy", "systemctl show -p MainPID --value " + UNIT
+    # The watchdog needs longer for ten checks than verify does for one look.
+    settings = everywhere(ucarp_check_command=["test", "-e", mark], ucarp_check_interval=1, ucarp_interval=1, ucarp_check_failures=10)
+    converge(ucarp, **settings).must()
+    for other in others("node1"):
+        ucarp.on(other, f"systemctl stop {WATCHDOG} {UNIT}")
+    seconds_until(ucarp, lambda: "demoted" in ucarp.on("node1", "ls /run/clusterctl-ucarp") and has_steady_holder(ucarp), "the unhealthy survivor holds")
+    assert look(ucarp, ["node1"], {"ucarp_verify_wait": 1}, **settings)["node1"]["healthy"], "dead services are no fault of the address"
+    before = ucarp.on("node1", f"touch {mark}; {main_pid}")
+    assert look(ucarp, ["node1"], {"ucarp_verify_wait": 60}, **settings)["node1"]["healthy"]
+    assert ucarp.on("node1", main_pid) != before and holders(ucarp) == ["node1"]
     converge(ucarp).must()

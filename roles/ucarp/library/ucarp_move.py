@@ -45,10 +45,10 @@ from ansible.module_utils.ucarp_connections import Change, accepting, change_for
 from ansible.module_utils.ucarp_handover import SAFETY_SECONDS, pass_on
 from ansible.module_utils.ucarp_network import ask, carriers, links, place
 from ansible.module_utils.ucarp_ports import WEB_PORTS, accepts, answering, container_ports, service_ports, task_ports
-from ansible.module_utils.ucarp_providers import CONFIG, RUN, applied, applied_provider
+from ansible.module_utils.ucarp_providers import CONFIG, applied, applied_provider
 from ansible.module_utils.ucarp_sockets import Connection, open_connections
 from ansible.module_utils.ucarp_standing import ANSWERED_FILE, ASIDE, DRAINED, USUAL
-from ansible.module_utils.ucarp_standing import has_lowest_priority, holds, main_pid, restart, standing, write_standing
+from ansible.module_utils.ucarp_standing import has_lowest_priority, holds, is_demoted, main_pid, restart, standing, write_standing
 from ansible.module_utils.ucarp_verify import UNITS, address_problem
 
 Result = Dict[str, Any]
@@ -103,7 +103,7 @@ class Manager:
         answers, pid = answering(address, vip, published), main_pid(self.module)
         return {"view": {
             "vip": vip, "address": address, "holds": holds(), "standing": standing(), "skew": int(self.config["skew"]), "lowest": has_lowest_priority(pid),
-            "healthy": not applied_provider("").why_not_taking_part(pid) and not os.path.exists(RUN + "/demoted"), "services": services,
+            "healthy": not applied_provider("").why_not_taking_part(pid) and not is_demoted(), "services": services,
             "answers": sorted(answers), "offers": sorted(answers & (published | WEB_PORTS | in_use)), "tasks": sorted(tasks),
             "answered": read_note(ANSWERED_FILE)}}
 

@@ -43,7 +43,7 @@ from ansible.module_utils.ucarp_check import problems
 from ansible.module_utils.ucarp_connections import end_changes
 from ansible.module_utils.ucarp_network import Finding, links
 from ansible.module_utils.ucarp_providers import CONFIG, PROVIDERS, RUN, applied, applied_provider, disable_package_unit, refuse_other_provider
-from ansible.module_utils.ucarp_standing import ANSWERED_FILE, ASIDE_FILE
+from ansible.module_utils.ucarp_standing import ANSWERED_FILE, ASIDE_FILE, holds, is_demoted
 from ansible.module_utils.ucarp_verify import UNITS, address_problem, package_version
 
 ARMED = "/var/lib/clusterctl-node/ucarp-armed.json"
@@ -76,12 +76,24 @@ class Node(object):
         self.p = dict(self.p, **other)
         fact = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": self.p["vip"], "changes": ["wrote " + CONFIG] if other else []}
         fact["version"] = package_version(self.module, self.provider.name)
-        wrong = still_wrong(lambda: self.wrong(fact), self.p["wait"], 0.1, lambda: stays_down(self.module, list(UNITS)))
+        was_demoted = is_demoted()
+        wrong = self.lasting_problem(fact)
+        if was_demoted and not wrong and fact["role"] == "holder":
+            # Once the watchdog sees that the services are back, it restarts the provider, and nobody may hold the address for some seconds.
+            # A job must not end before that. If the services stay down, their own roles report it.
+            still_wrong(is_demoted, self.p["wait"], 0.1)
+            wrong = self.lasting_problem(fact)
         fact["message"], fact["healthy"] = wrong, not wrong
         return {"fact": fact}
 
+    def lasting_problem(self, fact: dict) -> str:
+        return still_wrong(lambda: self.wrong(fact), self.p["wait"], 0.1, lambda: stays_down(self.module, list(UNITS)))
+
     def wrong(self, fact):
-        return address_problem(self.module, self.p, show_all(self.module, list(UNITS))[0], fact)
+        wrong = address_problem(self.module, self.p, show_all(self.module, list(UNITS))[0], fact)
+        if not wrong and fact["role"] == "holder" and not holds():
+            return "this node gave the address up while it was being checked"
+        return wrong
 
     # -- release --
 

@@ -42,6 +42,11 @@ def holds() -> bool:
     return bool(read_text(RUN + "/held"))
 
 
+def is_demoted() -> bool:
+    """Returns whether the watchdog takes the node's services for dead."""
+    return os.path.exists(RUN + "/demoted")
+
+
 def main_pid(module: Any) -> str:
     return str(show(module, UNIT)[0].get("MainPID", "0"))
 
