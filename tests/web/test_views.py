@@ -4,6 +4,7 @@ import pytest
 from selenium.webdriver.common.keys import Keys
 
 import joining
+from looking import WORKLOADS
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
 
@@ -21,6 +22,21 @@ def test_a_silent_rack_is_named_and_its_nodes_get_no_update(page, cluster):
     page.shows("2 nodes selected")
     # w1 does not answer, and m1 must not stop while m3 is missing.
     assert page.texts(".chosen > .act") == ["Start maintenance (w1)…", "Drain…", "Verify…", "Label…"]
+
+
+@pytest.mark.parametrize("old, loaded, new, selector", [
+    ("/", ".stacks", "/workloads", ".workloads"), ("/nodes/w1", "dl", "/nodes/w2", "dl"), ("/workloads/db", ".tasks", "/workloads/web", ".tasks")])
+def test_a_frame_during_navigation_draws_no_view_with_the_data_of_another(page, watched, old, loaded, new, selector):
+    watched.double.orders(workloads=WORKLOADS)
+    page.open(watched, old).find(loaded)
+    # The browser changes the address at once, and sends hashchange later. A frame can come between the two.
+    before, between = page.run("""return import("./js/state.js").then(({drawNow}) => {
+        const draw = () => (drawNow(), document.title), before = draw();
+        location.hash = arguments[0];
+        return [before, draw()] })""", new)
+    assert between == before
+    page.until(lambda: new.split("/")[-1] in page.driver.title, "the new view")
+    page.find(selector)
 
 
 def test_the_overview_shortens_long_events(page, cluster):

@@ -48,6 +48,8 @@ async function start() {
 
 history.scrollRestoration = "manual";
 drawWith(() => {
+  // The address changes before hashchange arrives. Until then, the state holds the old view's data.
+  if (shown.path !== address().path) return;
   drawPage();
   drawDialog();
 });
