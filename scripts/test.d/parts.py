@@ -39,7 +39,8 @@ DATACENTER = VENDORS + " roles/volplugin/ examples/datacenter/"
 PACKAGE = "packaging/ scripts/package clusterctl/daemon/installation"
 
 PARTS = [
-    Part("lint", "lint", "lint", 8, "linters; clang-tidy on every file", "unit/", covers="clusterctl/ roles/ playbooks/ scripts/ .ci/ .clang-tidy"),
+    Part("lint", "lint", "lint", 8, "all linters on every file", "unit/",
+         covers="clusterctl/ roles/ playbooks/ scripts/ tests/ examples/ inventory/ packaging/ .ci/ .clang-tidy CMake cmake/"),
     Part("unit", "unit", "unit", 8, "unit tests with a random seed", covers=UNIT),
     Part("api", "api", "api", 15, "API and CLI; long crash and model tests", "api/", covers=API),
     Part("api-group", "api", "api", 3, "the life of a group of controllers", "api/test_controllers.py api/test_find_leader.py", covers=GROUP),
@@ -184,7 +185,7 @@ PARTS = [
 # scripts/test --release runs these parts in this order. The longest come first, so that no processor idles at the end.
 RELEASE_SET = """
 lab-datacenter-restore lab-package-13 tour-12 lab-drains lab-controllers lab-move lab-usual-stacks lab-restore tsan lab-adopt lab-requests lab-chain
-lab-13-recover roles-engines lab-lived api-storm lab-data-health lab-released lab-unbundled lab-from-s3 lab-nfs
+lint lab-13-recover roles-engines lab-lived api-storm lab-data-health lab-released lab-unbundled lab-from-s3 lab-nfs
 """.split()
 
 

@@ -102,13 +102,64 @@ def test_an_unknown_check_is_refused_before_any_runs(tree):
     assert not steps_of(tree)
 
 
-def test_clang_tidy_reads_every_room_of_an_unchanged_tree_and_otherwise_the_changed_ones(tree):
-    tree.append("clusterctl/base/one.cpp", DIVISION)
+def record_lint(tree, latest="passed", commit=""):
+    """Commits the tree, and then a run of the part lint on it."""
     tree.commit()
+    commit = commit or tree.passes("git", "rev-parse", "HEAD").strip()
+    tree.append("scripts/test.d/last-green.txt", f"lint {commit} 2027-01-01T00:00:00Z 1.0 {latest}\n")
+    tree.commit()
+
+
+@pytest.mark.parametrize("check, name, fault", [
+    ("python", "tests/größe one.py", "print(unknown)\n"),
+    ("tidy", "clusterctl/base/one.cpp", DIVISION),
+    ("tidy", "clusterctl/base/not_included.h", ZERO_POINTER),
+], ids=["python", "source", "header"])
+def test_a_slow_linter_reads_a_file_that_is_new_or_has_changed_since_its_green_run(tree, check, name, fault):
+    tree.append(name, fault)
+    record_lint(tree)
+    assert "--full reads all" in tree.passes(*LINT, check)
+    assert name in tree.fails(*LINT, "--full", check)
+    new = name.replace(".", "_new.")
+    tree.append(new, fault)
+    output = tree.fails(*LINT, check)
+    assert new in output and name not in output
+    (tree.top / new).unlink()
+    tree.append(name, "\n")
+    tree.commit()
+    assert name in tree.fails(*LINT, check)
+
+
+def test_a_changed_module_or_header_fails_the_unchanged_file_that_uses_it(tree):
+    tree.append("tests/doubling.py", HELPER)
+    tree.append("tests/caller.py", "from doubling import double\ndouble(1)\n")
+    tree.append("clusterctl/base/one.h", "inline int divisor() { return 1; }\n")
+    tree.append("clusterctl/two/a.cpp", '#include "base/one.h"\nint divide() { return 1 / divisor(); }\n')
+    record_lint(tree)
+    tree.replace("tests/doubling.py", "number: int", "number: int, other: int")
+    tree.replace("clusterctl/base/one.h", "return 1", "return 0")
+    output = tree.fails(*LINT, "python", "tidy")
+    assert re.search("caller.py:.*no-value-for-parameter", output) and re.search("two/a.cpp:.*DivideZero", output), output
+
+
+@pytest.mark.parametrize("record, changed", [
+    ({"latest": "failed"}, "README.md"),
+    ({"commit": "0123456789ab"}, "README.md"),
+    ({"commit": "-"}, "README.md"),
+    ({}, ".clang-tidy"),
+    ({}, "scripts/test.d/pylintrc"),
+    ({}, "scripts/test.d/lint.exempt"),
+], ids=str)
+def test_every_file_is_read_without_a_green_run_with_the_same_settings(tree, record, changed):
+    tree.append("clusterctl/base/one.cpp", DIVISION)
+    record_lint(tree, **record)
+    tree.append(changed, "\n")
     assert "DivideZero" in tree.fails(*LINT, "tidy")
-    tree.append("clusterctl/main.cpp", "// A change.\n")
-    assert re.findall(r"clang-tidy read (\w+)", tree.passes(*LINT, "tidy")) == ["main"]
-    assert "DivideZero" in tree.fails(*LINT, "--full", "tidy")
+
+
+def test_clang_tidy_reads_a_named_room_although_it_is_unchanged(tree):
+    tree.append("clusterctl/base/one.cpp", DIVISION)
+    record_lint(tree)
     assert "DivideZero" in tree.fails("scripts/test.d/lint.tidy", "base")
     assert "no room 'bass'" in tree.fails("scripts/test.d/lint.tidy", "bass")
 

@@ -188,13 +188,19 @@ def test_ci_ends_with_its_numbers_whatever_fails(tree, broken, counts):
     assert done.stdout.splitlines()[-1].startswith(counts + " failed") and (done.returncode == 0) == (broken == "nothing")
 
 
-def test_the_second_step_lints_every_room_and_runs_the_tour_on_debian_13(tree):
+def test_the_second_step_lints_the_changes_and_runs_the_tour_on_debian_13(tree):
     tree.project("")
-    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2 $(nice)" = "--full 19" ]\n')
+    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2 $(nice)" = " 19" ]\n')
     tree.write("tests/unit/a_test.py", PASSES)
     tree.write("tests/tour/test_tour.py", "import os\ndef test_release():\n    assert os.environ['CLUSTERCTL_TEST_RELEASE'] == 'trixie'\n")
     assert tree.rows("--rest", "lint", "tour") == ["lint", "tour"]
     assert tree.read("lab-calls") == "image bookworm\nimage trixie\n"
+
+
+def test_the_part_lint_reads_every_file(tree):
+    tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2" = --full ]\n')
+    tree.write("tests/unit/a_test.py", PASSES)
+    assert tree.rows("--part", "lint") == ["lint"]
 
 
 @pytest.mark.skipif(not os.path.exists("/proc/self/autogroup"), reason="does not apply: this kernel does not share time among sessions")
