@@ -6,6 +6,7 @@ import pathlib
 
 import ansible.module_utils
 import pytest
+from lazy_dicts import with_lazy_filters
 from python_file import load
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -27,14 +28,15 @@ def plugin():
     """Loads a plugin by its kind and name, whether it is shared or belongs to a role."""
     def find(kind, name):
         path, = [*PLUGINS.glob("%s/%s.py" % (kind, name)), *TOP.glob("roles/*/%s/%s.py" % (ROLE_FOLDERS[kind], name))]
-        return load(path, "%s_%s" % (kind, name))
+        module = load(path, "%s_%s" % (kind, name))
+        return with_lazy_filters(module) if kind == "filter" else module
 
     return find
 
 
 @pytest.fixture(scope="session")
 def role_filter():
-    return lambda role: load(TOP / "roles" / role / "filter_plugins" / (role + ".py"), "role_filter_" + role)
+    return lambda role: with_lazy_filters(load(TOP / "roles" / role / "filter_plugins" / (role + ".py"), "role_filter_" + role))
 
 
 @pytest.fixture

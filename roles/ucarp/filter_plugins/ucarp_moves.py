@@ -113,7 +113,7 @@ class Aftermath(Managers):
     def finding(self, port: int, blocks: bool) -> Data:
         """Only of a service's port is it known that its owner still wants it there."""
         owner = self.owners.get(port)
-        is_wanted = owner and (self.services is None or any(owner.items() <= one.items() for one in self.services))
+        is_wanted = owner and (self.services is None or any(all(one.get(key) == owner[key] for key in owner) for one in self.services))
         subject = "port %d of service %s" % (port, owner["name"]) if owner else "port %d" % port
         if not self.holder:
             message, hint = "%s could not be tried, because no manager that answers holds the virtual address" % subject, "clusterctl status shows why"
