@@ -37,6 +37,7 @@ STACK = "roles/distribution/ roles/registry roles/haproxy *upgrade *patch *out_o
 VENDORS = "roles/ucp/ roles/dtr/ tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr"
 DATACENTER = VENDORS + " roles/volplugin/ examples/datacenter/"
 PACKAGE = "packaging/ scripts/package clusterctl/daemon/installation"
+TOUR = "clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py"
 
 PARTS = [
     Part("lint", "lint", "lint", 8, "all linters on every file", "unit/",
@@ -59,8 +60,8 @@ PARTS = [
          covers="clusterctl/inventory/ clusterctl/base/ clusterctl/discover/ *selector *subnet"),
     Part("fuzz-other", "fuzz", "fuzz", 2, "the same: archive and events", "fuzz/", covers="clusterctl/backup/ clusterctl/ansible/ clusterctl/look/ *redactor"),
     Part("tsan", "tsan", "tsan", 20, "all unit tests with the thread sanitizer", covers=UNIT),
-    Part("tour-12", "tour", "tour", 25, "the tour on Debian 12", "tour/", covers="clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py",
-         release="bookworm"),
+    Part("tour-12", "tour", "tour", 25, "the tour on Debian 12", "tour/", covers=TOUR, release="bookworm"),
+    Part("tour-13", "tour", "tour", 25, "the tour on Debian 13, with its long steps", "tour/", covers=TOUR, release="trixie"),
     Part("roles", "roles", "roles", 5, "roles and plugins without nodes", "unit-ansible/ roles/test_static.py",
          covers="roles/ playbooks/ ansible.cfg tests/doubles/bmc/"),
     Part("roles-cluster", "roles", "role_nodes", 24, "commission, compare and repair", "roles/test_lab.py roles/test_lab_compare.py roles/test_lab_health.py",

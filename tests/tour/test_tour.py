@@ -100,9 +100,15 @@ def test_the_database_moves_to_the_worker_with_every_row(cluster, app):
     wait_for(lambda: [job["kind"] for job in cluster.ask("job ls") if not job.get("ended")], [], 300)
 
 
-def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app):
+@pytest.fixture(scope="module", name="site")
+def package_archive_on_the_spare_machine(lab):
     site = Site(lab, SPARE)
     site.serve_packages()
+    return site
+
+
+@pytest.mark.full
+def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app, site):
     site.make_known(*NODES, SPARE)
     version = site.newer_version("docker.io")
     site.offer_newer("docker.io", version + "+lab-1")
@@ -113,8 +119,9 @@ def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app):
     both_say(lab, "node1", MANAGERS)
 
 
-def test_a_patch_reboots_only_the_node_that_needs_it_and_fails_no_request(lab, cluster, app):
-    site, boots = Site(lab, SPARE), cluster.boots()
+@pytest.mark.full
+def test_a_patch_reboots_only_the_node_that_needs_it_and_fails_no_request(lab, cluster, app, site):
+    boots = cluster.boots()
     site.offer_own("lab-tool", "1")
     for node in ("node1", WORKER):
         lab.feed(node, "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb", lab.feed(SPARE, "cat /srv/archive/lab-tool_1.deb", b""))
@@ -158,8 +165,8 @@ KEYS = {
 }
 
 
-# A new authority for etcd would take too long for every commit, so only the tour on Debian 12 makes one.
-@pytest.mark.parametrize("key", [key for key in KEYS if key != "etcd-ca" or product.RELEASE == "bookworm"])
+@pytest.mark.full
+@pytest.mark.parametrize("key", KEYS)
 def test_a_rotation_replaces_the_key_and_restarts_no_container(cluster, app, key):
     digest = f"key=$({KEYS[key]}); echo \"$key\" | sha256sum"
     keys, containers = cluster.on_each(digest, MANAGERS), app.containers(NODES)
@@ -182,6 +189,7 @@ def test_a_recovery_from_one_manager_keeps_the_application(lab, cluster, app):
     cluster.wait_until_healthy(NotCleaned=OTHER_MANAGERS, Drifted=["node1"])
 
 
+@pytest.mark.usefixtures("site")  # The last step expects the archive to survive.
 def test_a_restore_on_a_fresh_machine_brings_back_controller_and_application(lab, cluster, app):
     cluster.sh(f"clusterctl discover ops@{lab.address(SPARE)} --host-group service-master --label controller-host=true --yes")
     cluster.run("cluster backup")
