@@ -129,7 +129,9 @@ def test_large_packets_that_get_lost_in_one_direction_name_the_two_nodes(lab, c)
 
 def joins_ingress(lab, node):
     """An engine tries to join a new ingress network only when its node changes, so this changes a label."""
-    lab.sh("node1", f"docker node update --label-add changed=$(date +%s) {node}")
+    # Swarm refuses the change if it gives the node an address in that network at the same moment.
+    answer = lab.sh("node1", f"docker node update --label-add changed=$(date +%s) {node} 2>&1", check=False)
+    assert answer == node or "out of sequence" in answer
     return "ingress_sbox" in lab.sh(node, "ls /run/docker/netns")
 
 
