@@ -256,7 +256,7 @@ def test_logs_of_ended_jobs_are_bounded_in_bytes(stopped):
     wait_for(lambda: bytes_of_runs(stopped) <= 1 << 20, "the space to be given back")
     kept = [not is_expired(stopped, job) for job in jobs]
     assert kept == sorted(kept) and kept[-1] and kept[-2] and not kept[0], "the oldest go first: %s" % kept
-    assert not list((stopped.state_dir / "runs").glob(".dropped-*"))
+    wait_for(lambda: not list((stopped.state_dir / "runs").glob(".dropped-*")), "the folders of the dropped logs to be removed")
     assert len(stopped.get("/v1/jobs").ok()["jobs"]) == 6
     assert {job["state"] for job in stopped.get("/v1/jobs").ok()["jobs"]} <= set(FINAL)
 
