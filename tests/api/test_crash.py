@@ -32,6 +32,33 @@ def test_nothing_is_lost_in_a_long_storm(seed):
     held(80, 8, seed)
 
 
+@pytest.fixture
+def half_removed(stopped, monkeypatch):
+    """Returns a storm after which m2 cannot join: the manager w1 is in maintenance, and its decommission has failed."""
+    monkeypatch.setattr(storm, "WORKERS", ["w1"])
+    weather = storm.Storm(stopped, SEED, set(), operators=0)
+    weather.begin()
+    stopped.double.orders()
+    stopped.commission("w1")
+    for kind, name in (("promote", "w1"), ("decommission", "m2"), ("maintenance-enter", "w1")):
+        stopped.wait(stopped.submit(kind, nodes=[name])["id"], "succeeded")
+    stopped.double.orders(cleanup="fail:2")
+    stopped.wait(stopped.submit("decommission", nodes=["w1"])["id"], "failed")
+    assert stopped.lifecycle("w1") == "Cancelled"
+    return weather
+
+
+def test_all_nodes_return_after_a_failed_decommission_in_maintenance(half_removed):
+    assert half_removed.way_on() == []
+    assert {half_removed.daemon.lifecycle(name) for name in ("m2", "w1")} == {"Allocated"}
+
+
+def test_a_node_that_stays_refused_is_a_violation(half_removed, monkeypatch):
+    monkeypatch.setattr(storm, "WORKERS", [])
+    (line,) = half_removed.way_on()
+    assert line.startswith("m2 (Decommissioned) cannot commission") and "w1 is in maintenance" in line
+
+
 def test_a_helper_with_a_shims_command_line_is_not_taken_for_a_shim(tmp_path):
     daemon = Daemon(tmp_path)
     command = [sys.executable, "-c", "import sys; sys.stdin.read()", "run-shim", tmp_path]

@@ -37,6 +37,10 @@ UPKEEP = [order % name for name in WORKERS for order in ("runs:%s:web", "updates
 TROUBLE = (OSError, http.client.HTTPException)
 
 
+class Refused(Exception):
+    """The state of the cluster does not allow a job."""
+
+
 def alive(action):
     """`action` again and again until a daemon answers it: what a client with an Idempotency-Key does."""
     while True:
@@ -176,28 +180,42 @@ class Storm:
         return wrong + checker.check(self.daemon, accepted, [event["seq"] for event in events])
 
     def way_on(self):
-        """From wherever a node is, without a hand on it: every one of them can serve again. As refusals say it: who is in maintenance
-        comes out first, then the managers."""
+        """Every node can return to service through jobs alone. One that is refused waits for the others, as long as any of them gets further."""
         self.daemon.double.orders()
-        for name in sorted(MANAGERS + WORKERS, key=lambda name: self.daemon.lifecycle(name) != "Maintenance"):
-            for attempt in range(4):
-                lifecycle = self.daemon.lifecycle(name)
-                marks = {c["type"] for c in self.daemon.node(name)["status"]["conditions"]}
-                if lifecycle == "Allocated" and not marks & {"Failed", "Interrupted", "NeedsVerification"}:
-                    break
-                kind = {"Allocated": "update" if attempt else "verify", "Maintenance": "maintenance-exit" if attempt % 2 == 0 and "Dirty" not in marks else "update", "Cancelled": "decommission"}.get(
-                    lifecycle, "commission")
-                group = {"host_group": GROUPS[name[0]]} if kind == "commission" else {}
-                more = dict(group, allow_outage=True, max_unavailable="100%") if kind == "update" else group
-                answer = self.daemon.send("POST", "/v1/jobs", dict(more, kind=kind, nodes=[name]))
-                if answer.status != 202:
-                    return ["%s (%s) cannot %s: %s" % (name, lifecycle, kind, answer.body[:400])]
-                job = self.daemon.wait(answer.json["id"])
-                if job["state"] != "succeeded" and kind == "commission":
-                    return ["%s (%s) cannot %s: %s" % (name, lifecycle, kind, job["error"])]
-            else:
-                return ["%s is %s with %s and does not come back" % (name, lifecycle, ", ".join(sorted(marks)))]
-        return []
+        waiting, before = sorted(MANAGERS + WORKERS, key=lambda name: self.daemon.lifecycle(name) != "Maintenance"), None
+        while True:
+            refused = {}
+            for name in waiting:
+                try:
+                    if found := self.bring_back(name):
+                        return found
+                except Refused as refusal:
+                    refused[name] = str(refusal)
+            waiting = {name: self.daemon.lifecycle(name) for name in refused}
+            if not waiting or waiting == before:
+                return list(refused.values())
+            before = waiting
+
+    def bring_back(self, name):
+        for attempt in range(4):
+            lifecycle = self.daemon.lifecycle(name)
+            marks = {c["type"] for c in self.daemon.node(name)["status"]["conditions"]}
+            if lifecycle == "Allocated" and not marks & {"Failed", "Interrupted", "NeedsVerification"}:
+                return []
+            kind = {"Allocated": "update" if attempt else "verify", "Maintenance": "maintenance-exit" if attempt % 2 == 0 and "Dirty" not in marks else "update", "Cancelled": "decommission"}.get(
+                lifecycle, "commission")
+            group = {"host_group": GROUPS[name[0]]} if kind == "commission" else {}
+            more = dict(group, allow_outage=True, max_unavailable="100%") if kind == "update" else group
+            answer = self.daemon.send("POST", "/v1/jobs", dict(more, kind=kind, nodes=[name]))
+            if answer.status != 202:
+                line = "%s (%s) cannot %s: %s" % (name, lifecycle, kind, answer.body[:400])
+                if answer.status == 409:
+                    raise Refused(line)
+                return [line]
+            job = self.daemon.wait(answer.json["id"])
+            if job["state"] != "succeeded" and kind == "commission":
+                return ["%s (%s) cannot %s: %s" % (name, lifecycle, kind, job["error"])]
+        return ["%s is %s with %s and does not come back" % (name, lifecycle, ", ".join(sorted(marks)))]
 
     def report(self):
         jobs = {}
