@@ -57,6 +57,20 @@ struct DataRisk {
   std::vector<std::string> members = {};  // those that have the data
 };
 
+// What a manager says about the guards of volumes.
+struct GuardWork {
+  bool needed = true;    // Some service may have local data, or guards still stand.
+  std::string due = {};  // a digest of the work that is due; empty if there is none
+  bool survey = true;    // False if tasks only have to be led to their data.
+};
+
+// The runs that keep the guards have failed several times in a row.
+struct GuardsFailure {
+  Time since{};
+  std::string why;
+  bool operator==(const GuardsFailure&) const = default;
+};
+
 struct Workloads {
   Time observed{};
   std::vector<Workload> services;
@@ -67,6 +81,7 @@ struct Workloads {
   std::vector<ServiceOutlook> reboot = {};  // for a reboot of each node in turn, the worst first
   std::string unseen = {};                  // names the nodes that have not reported their storage
   std::string data_failure = {};            // why `reboot` is missing and `risks` is incomplete
+  std::optional<GuardWork> guards = {};
 };
 
 // The time in which a workload has lacked replicas. One whose tasks keep failing is whole at times.
@@ -97,6 +112,7 @@ struct Looked {
   std::optional<Time> workloads_missed;  // Since then, healthy managers have not reported them.
   std::map<std::string, Shortage> shortages;  // by the name of the workload
   std::shared_ptr<const Overlay> overlay = std::make_shared<Overlay>();
+  std::optional<GuardsFailure> guards_failure;
 };
 
 // Facts from a manager count as current for this long.

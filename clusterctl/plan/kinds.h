@@ -223,6 +223,9 @@ struct Kind {
   // The controller loses its access to the nodes that succeed, and removes their records
   // (job/hooks/release.h).
   bool gives_up_access = false;
+  // The guards of volumes are neither placed nor lifted while the job runs, and it never waits for
+  // them. Set it if the swarm may not answer, or if the job removes them itself.
+  bool suspends_guard_runs = false;
   Weight weight = Weight::kCluster;
 };
 

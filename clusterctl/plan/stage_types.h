@@ -57,6 +57,13 @@ enum class Proof {
   kReport         // clusterctl_report is an object. The job keeps it (StageStatus::reports).
 };
 
+// Says whether the guards of volumes must stand before a stage (controller/guards/keeper.h).
+enum class Guards {
+  kNone,      // It makes no task start elsewhere.
+  kWanted,    // They are placed first. If that fails, the job goes on with a warning.
+  kRequired,  // If that fails, the stage does not start, since nothing else keeps the data safe.
+};
+
 // One row of the table. A row must list its columns in this order.
 struct StageType {
   std::string_view name = {};
@@ -123,6 +130,7 @@ struct StageType {
   bool ties_services = false;
   // The run has the site's own tasks, which need not contact the targets (job/hooks/site_steps.h).
   bool runs_site_steps = false;
+  Guards guards = Guards::kNone;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;
 };
