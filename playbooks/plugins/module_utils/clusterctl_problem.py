@@ -13,6 +13,16 @@ from ansible.module_utils.common.text.converters import to_native
 class Problem(Exception):
     """Says what is wrong, where, and what to do. A module fails with it and nothing else."""
 
+    def __init__(self, message: object = "", code: str = "") -> None:
+        """The daemon decides by `code`, which the module passes on in its result."""
+        super().__init__(message)
+        self.code = code
+
+
+def code_of(error: Exception) -> dict:
+    """Returns the arguments of fail_json that carry the error's code."""
+    return {"code": error.code} if isinstance(error, Problem) and error.code else {}
+
 
 def in_words(error, place="file"):
     """The line for a Problem, or for an OSError, which may not know where it happened."""

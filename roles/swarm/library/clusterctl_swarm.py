@@ -236,7 +236,7 @@ alike: {description: ids of members with the name and address of one that has no
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_swarm import Swarm
 from ansible.module_utils.clusterctl_swarm_labels import Labeller
 from ansible.module_utils.clusterctl_swarm_lock import Lock
@@ -308,7 +308,7 @@ def main():
             module.exit_json(changed=False, changes=[])
         answer = getattr(swarm, module.params["op"])()
     except (Problem, EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error), changes=swarm.changes)
+        module.fail_json(msg=in_words(error), changes=swarm.changes, **code_of(error))
     module.exit_json(changed=bool(swarm.changes), changes=swarm.changes, **answer)
 
 

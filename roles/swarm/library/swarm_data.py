@@ -44,7 +44,7 @@ from typing import Any, Callable, Dict, Union
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.swarm_reconnect import Reconnector
 from ansible.module_utils.swarm_redirect import Redirects
 from ansible.module_utils.swarm_restore import Restorer
@@ -75,7 +75,7 @@ def main() -> None:
     try:
         answer = getattr(step, module.params["op"])()
     except (Problem, EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error), changes=step.changes)
+        module.fail_json(msg=in_words(error), changes=step.changes, **code_of(error))
     module.exit_json(changed=bool(step.changes), changes=step.changes, **answer)
 
 

@@ -7,7 +7,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_dockerd import configured_root
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_network import host_of
-from ansible.module_utils.clusterctl_problem import Problem, in_words, still_wrong
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words, still_wrong
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.swarm_folder import SwarmFolder
 from ansible.module_utils.swarm_redirect import Redirects
@@ -101,7 +101,7 @@ def main() -> None:
     try:
         answer = STEPS[module.params["op"]](survivor)
     except (Problem, EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error), changes=survivor.changes)
+        module.fail_json(msg=in_words(error), changes=survivor.changes, **code_of(error))
     module.exit_json(changed=bool(survivor.changes), changes=survivor.changes, **answer)
 
 

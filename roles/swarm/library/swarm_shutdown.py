@@ -29,7 +29,7 @@ waits_for_data: {description: a service has kept its constraint because its node
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.swarm_shutdown import Shutdown
 
 ARGUMENTS = {
@@ -51,7 +51,7 @@ def main() -> None:
     try:
         answer = getattr(step, module.params["op"])()
     except (Problem, EngineError) as error:
-        module.fail_json(msg=in_words(error), changes=step.changes)
+        module.fail_json(msg=in_words(error), changes=step.changes, **code_of(error))
     module.exit_json(changed=bool(step.changes), changes=step.changes, **answer)
 
 

@@ -59,7 +59,7 @@ prediction: {description: the fact clusterctl_rebalance_findings, type: dict, re
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.swarm_aftermath import Aftermath
 from ansible.module_utils.swarm_evacuation import Evacuation
 from ansible.module_utils.swarm_rebalance import Rebalance
@@ -95,7 +95,7 @@ def main() -> None:
     try:
         answer = getattr(step, module.params["op"])()
     except (Problem, EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error), changes=step.changes)
+        module.fail_json(msg=in_words(error), changes=step.changes, **code_of(error))
     module.exit_json(changed=bool(step.changes), changes=step.changes, **answer)
 
 

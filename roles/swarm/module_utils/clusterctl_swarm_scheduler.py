@@ -62,7 +62,7 @@ class Scheduler(Manager):
         for found in findings:
             accepted = p["accept_downtime"] or (found.get("alone") and p["accept_no_place"])
             if found["code"] == "leaves_data" or (found["code"] == "cannot_move" and not accepted):
-                raise Problem("; ".join(filter(None, [found["message"], found.get("hint")])))
+                raise Problem("; ".join(filter(None, [found["message"], found.get("hint")])), found["code"])
         # The result of the drain says what has become of the other findings.
         told = [found for found in findings if found["code"] not in ("will_interrupt", "not_gentle", "loses_rollback", "nodes_unseen")]
         return {"findings": told, "stranded": foreseen["stranded"]}

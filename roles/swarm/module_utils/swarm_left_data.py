@@ -35,7 +35,7 @@ def before_change(waits: Waits, node_id: str, values: Item) -> None:
     if not rule.services:
         return
     for found in displaced_data(rule, node_id, values):
-        raise Problem("%s; %s" % (found["message"], found["hint"]))
+        raise Problem("%s; %s" % (found["message"], found["hint"]), "leaves_data")
     node = rule.nodes[node_id]
     for service in (one for one in rule.services if not one.wait and any(not task.get("NodeID") for task in one.current)):
         homes = rule.homes(service)
@@ -44,7 +44,7 @@ def before_change(waits: Waits, node_id: str, values: Item) -> None:
         idle = {one for one in idle if one in rule.nodes and rule.name_of(one) != rule.name_of(node_id)}
         if rule.stays(service, idle) and not is_allowed_on(service, node) and is_allowed_on(service, with_spec(node, values)):
             if service.label(CHANGE_LABEL) == "false":
-                raise Problem("%s would start on %s without its data; %s" % (service.name, rule.name_of(node_id), consent_for(service)))
+                raise Problem("%s would start on %s without its data; %s" % (service.name, rule.name_of(node_id), consent_for(service)), "leaves_data")
             waits.hold(rule, service, homes, set())
             waits.warnings.append({
                 "code": "data_stays", "hint": "if you have copied the data there, run clusterctl workload rebalance --leave-data " + service.name,

@@ -179,7 +179,7 @@ class Waits(Changes):
         for service in staying:
             obstacle = obstacles[service.id]
             if obstacle and any(task.get("NodeID") in absent for task in service.current):
-                raise Problem(refusal(service, obstacle))
+                raise Problem(refusal(service, obstacle), "leaves_data")
         return ([one for one in staying if not obstacles[one.id] and (one.wait or not rule.is_pinned(one) or may_swap(rule, one, absent))]
                 + [one for one in rule.companions(staying) if not why_not_held(rule, one, absent)])
 
