@@ -1,7 +1,10 @@
 # One folder below clusterctl/ = one static library = one concern. DEPS are the rooms it may include
 # (tests/unit/architecture_test.py checks that includes follow them), LIBS are third-party targets.
+# The other two arguments affect only the release build:
+#   COLD   The room's speed does not matter, and tests/bench does not time it. It gets -Os, which compiles faster.
+#   UNITS  Each is a list of the room's folders, such as "jobs nodes", that make a unit of their own, so that more cores help.
 function(clusterctl_library name)
-  cmake_parse_arguments(ARG "" "" "DEPS;LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "UNITS;DEPS;LIBS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cpp)
   if(sources)
     add_library(clusterctl_${name} STATIC ${sources})
@@ -13,8 +16,51 @@ function(clusterctl_library name)
   target_include_directories(clusterctl_${name} ${scope} ${CMAKE_SOURCE_DIR}/clusterctl)
   list(TRANSFORM ARG_DEPS PREPEND clusterctl_)
   target_link_libraries(clusterctl_${name} ${scope} ${ARG_DEPS} ${ARG_LIBS})
-  clusterctl_precompile(clusterctl_${name} clusterctl_base ${CMAKE_SOURCE_DIR}/clusterctl/precompiled.h)
+  set(kind HOT)
+  if(CMAKE_BUILD_TYPE STREQUAL Release)
+    if(ARG_COLD)
+      set(kind COLD)
+      target_compile_options(clusterctl_${name} PRIVATE -Os)
+    endif()
+    if(ARG_UNITS)
+      clusterctl_cut_into_units(${name} "${ARG_UNITS}" ${sources})
+    endif()
+  endif()
+  # g++ refuses a header that was precompiled with another -O, so the first room of each kind compiles it for the others.
+  set_property(GLOBAL APPEND PROPERTY CLUSTERCTL_${kind}_ROOMS clusterctl_${name})
+  get_property(rooms GLOBAL PROPERTY CLUSTERCTL_${kind}_ROOMS)
+  list(GET rooms 0 first)
+  clusterctl_precompile(clusterctl_${name} ${first} ${CMAKE_SOURCE_DIR}/clusterctl/precompiled.h)
   clusterctl_group_by_folder(clusterctl_${name} ${sources})
+endfunction()
+
+# A source joins the first of `units` that names a folder above it. All other sources make one more unit.
+function(clusterctl_cut_into_units room units)
+  set_target_properties(clusterctl_${room} PROPERTIES UNITY_BUILD_MODE GROUP)
+  set(rest ${ARGN})
+  foreach(unit IN LISTS units)
+    string(REPLACE " " "|" folders ${unit})
+    string(MAKE_C_IDENTIFIER ${unit} group)
+    set(members ${rest})
+    list(FILTER members INCLUDE REGEX "/clusterctl/${room}/(${folders})/")
+    if(NOT members)
+      message(FATAL_ERROR "the room ${room} has no sources in '${unit}'; correct its UNITS")
+    endif()
+    set_source_files_properties(${members} PROPERTIES UNITY_GROUP ${group})
+    list(REMOVE_ITEM rest ${members})
+  endforeach()
+  set_source_files_properties(${rest} PROPERTIES UNITY_GROUP rest)
+endfunction()
+
+# Of a template that several rooms use, the linker keeps the first copy. That must not be a cold room's, or all JSON would get -Os.
+function(clusterctl_link_hot_rooms_first target)
+  get_property(cold GLOBAL PROPERTY CLUSTERCTL_COLD_ROOMS)
+  if(NOT cold)
+    return()
+  endif()
+  get_property(hot GLOBAL PROPERTY CLUSTERCTL_HOT_ROOMS)
+  list(TRANSFORM hot REPLACE "(.+)" "$<TARGET_FILE:\\1>")
+  target_link_options(${target} PRIVATE LINKER:--whole-archive ${hot} LINKER:--no-whole-archive)
 endfunction()
 
 # With CLUSTERCTL_UNIT_PER_FOLDER, the sources of `target` are compiled as one unit for each folder.
