@@ -188,6 +188,20 @@ def test_ci_ends_with_its_numbers_whatever_fails(tree, broken, counts):
     assert done.stdout.splitlines()[-1].startswith(counts + " failed") and (done.returncode == 0) == (broken == "nothing")
 
 
+def test_ci_clones_to_the_same_path_unless_another_run_has_it(tree):
+    tree.write("scripts/demo", f"#!/bin/sh\npwd >>{tree.top}/demo-calls\nexit 1\n")
+    tree.commit()
+    tree.write("ci/tree/left-by-a-killed-run", "")
+    tree.run(program=".ci/run")
+    tree.run(program=".ci/run")
+    assert not (tree.top / "ci/tree").exists()
+    tree.write("ci/tree/of-another-run", "")
+    subprocess.run(["flock", tree.top / "ci", tree.top / ".ci/run"], env=tree.environment, capture_output=True, timeout=60, check=False)
+    first, second, beside = tree.read("demo-calls").splitlines()
+    assert first == second == str(tree.top / "ci/tree") != beside
+    assert (tree.top / "ci/tree/of-another-run").exists() and not os.path.exists(os.path.dirname(beside))
+
+
 def test_the_second_step_lints_the_changes_and_runs_the_tour_on_debian_13(tree):
     tree.project("")
     tree.write("scripts/test.d/lint", '#!/bin/sh\n[ "$2 $(nice)" = " 19" ]\n')

@@ -20,7 +20,8 @@ parts, progress, schedule, suites, tools = map(importlib.import_module, ("parts"
 class Tree:
     def __init__(self, top):
         self.top = top
-        self.environment = {"PATH": f"{top}/bin:/usr/bin:/usr/sbin", "CLUSTERCTL_LAB_ENGINE_DIR": str(top / "engine"), "CLUSTERCTL_TEST_JOBS": "2"}
+        self.environment = {"PATH": f"{top}/bin:/usr/bin:/usr/sbin", "CLUSTERCTL_LAB_ENGINE_DIR": str(top / "engine"), "CLUSTERCTL_TEST_JOBS": "2",
+                            "CLUSTERCTL_CI_DIR": str(top / "ci")}
         shutil.copytree(TOP / "scripts/test.d", top / "scripts/test.d")
         for name in ("scripts/test", ".ci/run", "tests/pytest.ini", "cmake/clusterctl_sanitizer.cmake", "tests/unit/sanitizer_reports.cpp"):
             self.write(name, (TOP / name).read_text())
@@ -68,7 +69,7 @@ class Tree:
         self.write(name, f"{self.read(name)}\n{module.upper()} = [{', '.join(rows)}]\n")
 
     def commit(self):
-        self.write(".gitignore", "/build/\n/engine/\n/*-calls\n")
+        self.write(".gitignore", "/build/\n/engine/\n/ci/\n/*-calls\n")
         return subprocess.check_output("git init -q && git add -A && git -c user.name=test -c user.email=test@localhost commit -qm test && "
                                        "git rev-parse --short=12 HEAD", shell=True, cwd=self.top, env=self.environment, text=True).strip()
 

@@ -18,7 +18,7 @@ def apt(**versions):
 
 @pytest.fixture(name="run")
 def setup_on_a_system(tmp_path):
-    def run(system, programs):
+    def run(system, programs, *options):
         for name, text in {"id": "echo 0", **programs}.items():
             (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
             (tmp_path / name).chmod(0o755)
@@ -26,7 +26,8 @@ def setup_on_a_system(tmp_path):
             (tmp_path / name).symlink_to(shutil.which(name))
         (tmp_path / "os-release").write_text('ID={0}\nVERSION_ID={1}\nPRETTY_NAME="{0} {1}"\n'.format(*system.split()))
         script = SCRIPT.read_text().replace("/etc/", f"{tmp_path}/").replace("/usr/sbin/", f"{tmp_path}/")
-        done = subprocess.run(["/bin/bash", "-c", script], env={"PATH": str(tmp_path)}, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        done = subprocess.run(["/bin/bash", "-c", script, "setup", *options], env={"PATH": str(tmp_path)}, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=False)
         return done.returncode, done.stdout.split(), done.stderr.splitlines()
     return run
 
@@ -34,6 +35,20 @@ def setup_on_a_system(tmp_path):
 def test_debian_gets_its_packages_without_a_warning(run):
     code, installed, said = run("debian 13", apt())
     assert (code, said) == (0, []) and {"g++", "docker.io", "docker-cli"} <= set(installed)
+
+
+DEMO = {"g++", "ccache", "ansible-core", "etcd-server", "docker.io", "mmdebstrap", "busybox-static", "jq", "arping"}
+TESTS = {"libgtest-dev", "clang-19", "pylint", "python3-pytest", "zsh", "fish"}
+
+
+@pytest.mark.parametrize("option, wanted, unwanted", [
+    ("--demo", DEMO, TESTS | {"chromium"}),
+    ("--no-browser", DEMO | TESTS, {"chromium"}),
+    ("--full", DEMO | TESTS | {"chromium", "nginx"}, set()),
+    ("--build-only", {"g++", "libgtest-dev"}, {"ansible-core", "docker.io", "clang-19"})])
+def test_an_option_installs_only_what_its_work_uses(run, option, wanted, unwanted):
+    code, installed, _said = run("debian 13", apt(), option)
+    assert code == 0 and wanted <= set(installed) and not unwanted & set(installed)
 
 
 def test_a_new_server_without_an_init_script_is_disabled(run, tmp_path):
