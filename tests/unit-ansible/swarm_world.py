@@ -16,7 +16,7 @@ START_SECONDS = 5
 def definition(name="web", replicas=2, labels=None, update=None, **template):
     """Without `replicas` the service is global."""
     spec = {"Name": name, "Labels": labels or {}, "Mode": {"Replicated": {"Replicas": replicas}} if replicas else {"Global": {}},
-            "TaskTemplate": {"ContainerSpec": {"Image": "v1"}, **template}}
+            "TaskTemplate": {"ContainerSpec": {"Image": "v1"}, "Placement": {}, **template}}
     return dict(spec, UpdateConfig=update) if update else spec
 
 
@@ -205,6 +205,7 @@ class Swarm:
         slots = collections.defaultdict(list)
         for task in self.wanted(service["ID"]):
             slots[task["Slot"]].append(task)
+        assert "Placement" in template or not any("Placement" in tasks[0]["Spec"] for tasks in slots.values()), "the leader would crash"
         for tasks in (tasks for tasks in slots.values() if len(tasks) == 2 and tasks[1]["Status"]["State"] == "running"):
             self.end(tasks.pop(0))
         outdated = [task for task, *newer in slots.values() if not newer and task["Spec"] != template and

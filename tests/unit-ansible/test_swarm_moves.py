@@ -35,7 +35,7 @@ def test_a_drain_leaves_a_service_short_of_no_more_than_its_limit(swarm, previou
     drain(swarm, nodes)
     assert min(swarm.running["web"]) == fewest and max(swarm.started["web"]) == len(swarm.places("web").split()) == len(places.split())
     assert swarm.services["web"]["Spec"] == spec
-    assert swarm.services["web"].get("PreviousSpec", spec)["TaskTemplate"] == {"ContainerSpec": {"Image": previous or "v1"}}
+    assert swarm.services["web"].get("PreviousSpec", spec)["TaskTemplate"] == {"ContainerSpec": {"Image": previous or "v1"}, "Placement": {}}
 
 
 def test_an_abrupt_drain_stops_all_tasks_at_once_and_the_result_says_for_how_long(swarm):

@@ -321,3 +321,28 @@ def test_the_cure_for_an_unfinished_update_is_to_finish_it(swarm):
 def test_a_slow_drain_returns_to_report_what_it_waits_for(swarm):
     swarm.create(definition(), "a a")
     assert "service web: task web.1 is starting" in call(swarm, "evacuate", "a", reported={})["left"]["a"]["lines"]
+
+
+def created_through_the_api(swarm, labels=None, **template):
+    spec = definition("app", 1, labels, START_FIRST, **template)
+    del spec["TaskTemplate"]["Placement"]
+    swarm.create(spec, "c")
+
+
+def test_a_drain_does_not_change_a_service_without_a_placement(swarm):
+    created_through_the_api(swarm)
+    take_out(swarm, "c")
+    assert swarm.services["app"]["Version"]["Index"] == 1 and swarm.places("app") == "a"
+
+
+def test_a_wait_is_refused_for_a_service_without_a_placement(swarm):
+    created_through_the_api(swarm, ContainerSpec={"Image": "v1", "Mounts": [bind("/srv/app")]})
+    with pytest.raises(Problem, match="has no Placement") as refusal:
+        take_out(swarm, "c")
+    assert refusal.value.code == "leaves_data" and swarm.services["app"]["Version"]["Index"] == 1
+
+
+def test_an_allowed_change_leaves_an_empty_placement(swarm):
+    created_through_the_api(swarm, {CHANGE_LABEL: "true"})
+    assert "rollback_lost" not in [one["code"] for one in take_out(swarm, "c")]
+    assert swarm.services["app"]["Spec"]["TaskTemplate"]["Placement"] == {}

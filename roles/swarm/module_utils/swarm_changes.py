@@ -15,8 +15,14 @@ START_PATIENCE = 90  # seconds that an undo waits for a task that is starting be
 
 
 def with_record(spec: Item, owners: Item, record: Item) -> Item:
-    spec["Labels"] = dict(spec.get("Labels") or {}, **{RECORD_LABEL: json.dumps(dict(record, v=1, was=digest_of(owners)), sort_keys=True)})
+    """`placement` tells an earlier release that its undo has to leave the Placement too."""
+    record = dict(record, v=1, was=digest_of(owners), placement=True)
+    spec["Labels"] = dict(spec.get("Labels") or {}, **{RECORD_LABEL: json.dumps(record, sort_keys=True)})
     return spec
+
+
+def without_empty_placement(spec: Item) -> Item:
+    return dict(spec, TaskTemplate={key: value for key, value in spec["TaskTemplate"].items() if key != "Placement" or value})
 
 
 def kept_off(service: Service, nodes: List[str], at_once: int) -> Item:
@@ -25,7 +31,7 @@ def kept_off(service: Service, nodes: List[str], at_once: int) -> Item:
     update = {"Parallelism": at_once, "FailureAction": "pause", "Monitor": 5 * 10 ** 9, "MaxFailureRatio": 0,
               "Order": "start-first" if service.starts_first else "stop-first"}
     update.update({"Delay": int(service.update_delay * 1e9)} if service.update_delay and at_once else {})
-    record = {"nodes": nodes, "update": [spec.get("UpdateConfig"), update], "placement": "Placement" in spec["TaskTemplate"]}
+    record = {"nodes": nodes, "update": [spec.get("UpdateConfig"), update]}
     placement = spec["TaskTemplate"].setdefault("Placement", {})
     placement["Constraints"] = (placement.get("Constraints") or []) + [constraint_against(node) for node in nodes]
     return with_record(dict(spec, UpdateConfig=update), service.spec, record)
@@ -102,7 +108,7 @@ class Changes:
                 return
             if self.write(service, spec) and record:
                 self.changes.append("gave the service %s its own definition back" % spec["Name"])
-                if record.get("was") != digest_of(spec):
+                if record.get("was") not in (digest_of(spec), digest_of(without_empty_placement(spec))):
                     self.warn_of_rollback(spec["Name"])
         raise EngineError("the service %s keeps changing, so its label %s could not be removed" % (service_id, RECORD_LABEL), 409)
 

@@ -204,7 +204,7 @@ class Outlook:
         """Swarm counts a drain as a restart attempt. After the last one, only a change of the definition starts the task again."""
         if not verdict or group.dead or not service.has_no_attempt_left(group.nodes):
             return verdict
-        obstacle = service.why_not_changed(True)
+        obstacle = service.why_not_changed(not service.lacks_placement)
         if obstacle:
             why = "its restart attempts are used up, and it cannot be started again because " + obstacle
             stuck = self.of_stuck(service, group._replace(absence=REMOVED), [Stuck(task, why, True) for task in service.on(group.nodes)], why)

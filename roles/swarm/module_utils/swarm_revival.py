@@ -26,7 +26,7 @@ def read_service(waits: Waits, service_id: str) -> List[Service]:
 def revive(waits: Waits, service: Service, slots: List[List[Item]]) -> bool:
     """Returns False if that is not safe or not allowed. A task with the restart condition none must never run twice."""
     dead = {slot[-1]["Slot"]: slot[-1]["NodeID"] for slot in slots if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]})}
-    if not dead or service.record or service.restart_condition == "none" or service.why_not_changed(True):
+    if not dead or service.record or service.restart_condition == "none" or service.why_not_changed(not service.lacks_placement):
         return False
     rule = waits.read_unmoved()
     if service.name in waits.moving or not set(dead.values()) <= set(rule.nodes) or (has_data_per_slot(service) and service.missing() > 1):

@@ -28,6 +28,7 @@ PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, 
 RECORD_LABEL = "clusterctl.temporary-change"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
 UNFINISHED = "its last update is not finished"
+NO_PLACEMENT = "its definition has no Placement, and its next update would then crash the managers of Docker before 29.7"
 RECENT_SECONDS = 300
 PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
 OLD_TASK_SECONDS = 60  # Swarm starts a replacement after this time, even if the old task is still stopping.
@@ -74,7 +75,10 @@ def owners_labels(labels: Optional[Dict[str, str]]) -> Dict[str, str]:
 
 
 def owners_spec(spec: Item) -> Item:
-    """Returns the definition without clusterctl's temporary change. A value that somebody has changed since stays as it is."""
+    """Returns the definition without clusterctl's temporary change. A value that somebody has changed since stays as it is.
+
+    An empty Placement stays too: before Docker 29.7, the leader crashes if a task has one and its service has none.
+    """
     record, spec = record_of(spec), copy.deepcopy(spec)
     (spec.get("Labels") or {}).pop(RECORD_LABEL, None)
     if "replicas" in record and at(spec, "Mode.Replicated.Replicas") == record["replicas"][1]:
@@ -91,8 +95,6 @@ def owners_spec(spec: Item) -> Item:
         placement["Constraints"] = [one for one in placement.get("Constraints") or [] if one not in ours]
         if not placement["Constraints"]:
             del placement["Constraints"]
-        if not placement and not record.get("placement"):
-            del spec["TaskTemplate"]["Placement"]
     return spec
 
 
@@ -288,9 +290,16 @@ class Service:
             return "its label %s is false" % CHANGE_LABEL
         if not self.record and (self.update_state.endswith("paused") or self.outdated(self.current)):
             return UNFINISHED
+        if self.lacks_placement and not self.may_lose_history(allowed):
+            return NO_PLACEMENT
         if self.has_rollback_target() and not self.may_lose_history(allowed):
             return "that would overwrite the target of docker service rollback"
         return ""
+
+    @property
+    def lacks_placement(self) -> bool:
+        """Docker's command line always sends one, but other clients of its API need not."""
+        return "Placement" not in self.spec["TaskTemplate"]
 
     def has_rollback_target(self) -> bool:
         previous = self.raw.get("PreviousSpec")

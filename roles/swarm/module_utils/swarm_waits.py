@@ -16,8 +16,8 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_changes import Changes, with_record
 from ansible.module_utils.swarm_mounts import Rule, consent_for, has_data_per_slot, is_allowed_on
 from ansible.module_utils.swarm_move_record import moving_services
-from ansible.module_utils.swarm_service import (AFTER_FAILURE, CHANGE_LABEL, DATA_LABEL, LEAVE_LABEL, LONGEST_WATCH, PAUSED_LABEL, RECORD_LABEL, Item, Service,
-                                                constraint_against, data_constraint, idle_nodes, record_of, seconds_of, services_of)
+from ansible.module_utils.swarm_service import (AFTER_FAILURE, CHANGE_LABEL, DATA_LABEL, LEAVE_LABEL, LONGEST_WATCH, NO_PLACEMENT, PAUSED_LABEL, RECORD_LABEL,
+                                                Item, Service, constraint_against, data_constraint, idle_nodes, record_of, seconds_of, services_of)
 
 MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 TRIES = 20
@@ -96,6 +96,8 @@ def why_not_held(rule: Rule, service: Service, absent: Set[str]) -> Optional[Ite
         return None
     if service.label(CHANGE_LABEL) == "false":
         return {"why": "its label %s=false forbids the constraint with which it would wait" % CHANGE_LABEL, "cure": "pin it to its node, or remove that label"}
+    if service.lacks_placement and not service.may_lose_history(False):
+        return {"why": "it needs a constraint to wait, but " + NO_PLACEMENT, "cure": "pin it to its node in the program that has created it"}
     if any(task["NodeID"] not in absent for task in service.outdated(service.healthy)) and not service.updating:
         return {"why": "the constraint with which it would wait would continue its unfinished update", "cure": "finish or roll back that update"}
     return None
@@ -108,7 +110,7 @@ def refusal(service: Service, obstacle: Item) -> str:
 def waiting_spec(service: Service, wait: Item, most: int = 0, replicas: Optional[int] = None, at_once: bool = False) -> Item:
     """`most` limits the tasks on a node. With start-first, swarm would give a waiting slot a second task at the next update."""
     spec = copy.deepcopy(service.spec)
-    record = dict({key: wait[key] for key in ("waits", "for", "until") if key in wait}, placement="Placement" in spec["TaskTemplate"])
+    record = {key: wait[key] for key in ("waits", "for", "until") if key in wait}
     placement = spec["TaskTemplate"].setdefault("Placement", {})
     placement["Constraints"] = (placement.get("Constraints") or []) + [data_constraint(service.name)]
     if most:

@@ -31,7 +31,7 @@ def way_of(service: Service, nodes: Set[str], excused: int, allowed: bool, close
     uses_an_attempt = any(service.attempts_left(task) is not None for task in tasks)
     if not too_many and not service.starts_first and not uses_an_attempt:
         return early_way(service, tasks, closed) if early else Way(DRAIN)
-    allowed = allowed or service.has_no_attempt_left(nodes)  # Any other way would end the service.
+    allowed = allowed or (service.has_no_attempt_left(nodes) and not service.lacks_placement)  # Any other way would end the service.
     not_changed = "changing it has not moved its tasks" if CHANGE in closed else service.why_not_changed(allowed)
     if not not_changed:
         return Way(CHANGE)
