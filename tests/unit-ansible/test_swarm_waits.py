@@ -246,15 +246,15 @@ def test_a_rebalance_ends_a_wait_by_name(swarm):
     swarm.assert_as_deployed(spec)
 
 
-@pytest.mark.parametrize("absence, place, codes", [("returns", "c", ["data_split"]), ("open", "a", [])])
-def test_a_deploy_during_a_wait_raises_the_alarm_and_a_reboot_brings_the_service_back(swarm, absence, place, codes):
+@pytest.mark.parametrize("absence", ["returns", "open"])
+def test_a_return_does_not_pull_a_running_service_back_to_an_old_copy(swarm, absence):
     spec = swarm.add("db", "c", stays=False)
     take_out(swarm, "c")
     swarm.deploy(spec)
     swarm.settle()
+    put_back(swarm, "c", absence=absence)
+    assert swarm.places("db") == "a" and swarm.services["db"]["Spec"] == spec
     assert strayed(swarm.get("/nodes"), swarm.workloads()) == {"db": ["c"]}
-    assert [one["code"] for one in put_back(swarm, "c", absence=absence)] == codes and swarm.places("db") == place
-    assert bool(strayed(swarm.get("/nodes"), swarm.workloads())) == (place == "a") and swarm.services["db"]["Spec"] == spec
 
 
 def test_a_pinned_database_that_is_deployed_unchanged_during_the_wait_starts_again(swarm):

@@ -93,8 +93,6 @@ class Scheduler(Manager):
         waits.undo_all(node)
         if wanted == "drain":
             waits.keep({node})
-        elif returns:
-            waits.call_back(node)
         # A paused node would not take back the tasks that wait for it.
         if (entry["availability"], wanted) != ("drain", "pause") or not returns:
             return

@@ -252,20 +252,6 @@ class Waits(Changes):
                 if "out of sequence" not in str(error) or turn == TRIES - 1:
                     raise
 
-    def call_back(self, node_id: str) -> None:
-        """Returns a service to this node if a deploy has ended its wait. What it has written elsewhere stays there."""
-        rule = self.read_unmoved()
-        found, marked = strayed(list(rule.nodes.values()), rule.services), marked_nodes(rule.nodes.values())
-        for service in (one for one in rule.services if found.get(one.name) == [node_id] and not rule.may_leave(one)):
-            homes = rule.homes(service)
-            wrong = set(homes.values()) - {node["ID"] for node in marked[service.name]}
-            if wrong and service.label(CHANGE_LABEL) != "false":
-                self.hold(rule, service, {slot: node_id if node in wrong else node for slot, node in homes.items()}, {node_id})
-                self.warnings.append({
-                    "code": "data_split", "hint": "copy what you need from there, and then remove that volume",
-                    "message": "a deploy started %s without its data while it waited; it is back on %s, and what it wrote meanwhile lies on %s"
-                               % (service.name, rule.name_of(node_id), listing(sorted(map(rule.name_of, wrong))))})
-
     def renew_old_waits(self) -> None:
         """An earlier release let a service wait after a shutdown by a constraint against each other node."""
         if not any("nodes" in service.record for service in self.changed_services()):
