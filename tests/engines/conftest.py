@@ -1,0 +1,50 @@
+"""Gives the tests swarms of real engines. CLUSTERCTL_TEST_RELEASE chooses the Debian release whose engine runs; the default is the host's."""
+
+import contextlib
+import fcntl
+import os
+import pathlib
+import sys
+from collections.abc import Callable, Iterator
+
+import ansible.module_utils
+import pytest
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(TOP / "tests/unit-ansible"), str(TOP / "tests/roles")]
+ansible.module_utils.__path__ += [str(path) for path in [TOP / "playbooks/plugins/module_utils", TOP / "playbooks/look", *TOP.glob("roles/*/module_utils")]]
+
+import debian_engines
+from real_swarm import RealSwarm, hide_later_mounts
+
+
+@pytest.fixture(scope="session")
+def programs(tmp_path_factory: pytest.TempPathFactory) -> str:
+    """Returns the folders of the engine's programs, as a value for PATH. The workers of one run share the download."""
+    release = os.environ.get("CLUSTERCTL_TEST_RELEASE", "")
+    if not release or f"VERSION_CODENAME={release}\n" in pathlib.Path("/etc/os-release").read_text():
+        return ""
+    version, = [version for version, name in debian_engines.RELEASES.items() if name == release]
+    folder = tmp_path_factory.getbasetemp().parent if "PYTEST_XDIST_WORKER" in os.environ else tmp_path_factory.getbasetemp()
+    with open(folder / "programs", "a+") as note:
+        fcntl.flock(note, fcntl.LOCK_EX)
+        note.seek(0)
+        found = note.read()
+        if not found:
+            found = debian_engines.unpack(version, folder / release)
+            note.write(found)
+    return found
+
+
+@pytest.fixture(scope="session")
+def private_mounts() -> None:
+    if os.geteuid() != 0:
+        pytest.skip("engines need root")
+    hide_later_mounts()
+
+
+@pytest.fixture
+def new_swarm(private_mounts: None, programs: str, tmp_path: pathlib.Path) -> Iterator[Callable[..., RealSwarm]]:
+    """The logs of the engines stay in the test's folder."""
+    with contextlib.ExitStack() as stack:
+        yield lambda nodes=3, **options: stack.enter_context(RealSwarm(tmp_path, programs, **options)).found(nodes)

@@ -1,0 +1,129 @@
+"""Our drains, returns and moves: the modules of the role swarm in the order of its tasks, without Ansible and the daemon."""
+
+import os
+import subprocess
+import time
+import types
+from typing import Any
+
+from ansible.module_utils.swarm_copy_tree import entries, fingerprint
+from ansible.module_utils.swarm_move_source import Source
+from ansible.module_utils.swarm_move_target import Target
+from ansible.module_utils.swarm_move_volumes import create_volume, running_users
+from ansible.module_utils.swarm_needs import read_needs
+from ansible.module_utils.swarm_storage import read_storage
+
+from real_swarm import Item, Node, RealSwarm, until
+from role_modules import StepFailed, loaded, run
+
+WAIT = 90  # seconds for each step
+
+
+def members(*nodes: Node) -> list[Item]:
+    return [{"name": node.name, "addr": node.address.partition(":")[0], "ids": [node.id]} for node in nodes]
+
+
+class Jobs:
+    """A job that fails or is refused raises StepFailed."""
+
+    def __init__(self, swarm: RealSwarm, wait: int = WAIT) -> None:
+        self.swarm, self.wait = swarm, wait
+        self.departures: dict[str, Item] = {}  # what the daemon notes for each node that is out of service
+
+    def ask(self, module: str, op: str, **arguments: Any) -> Item:
+        return run(module, self.swarm.nodes["node1"], op, **{"wait": self.wait, **arguments})
+
+    # ---- tasks/availability.yml ---------------------------------------------------------------
+
+    def take_out(self, name: str, absence: str = "returns") -> list[Item]:
+        """Drains the node, and returns the warnings. `absence` is "returns" in a reboot, and "open" in maintenance."""
+        node = self.swarm.nodes[name]
+        storage = {node.id: {**read_storage(node.engine), "needs": read_needs(node.engine)}} if node.answers else {}
+        own = {"members": members(node)}
+        foreseen = self.ask("clusterctl_swarm", "before_drain", **own, drains=[members(node)], storage=storage, absence=absence, accept_downtime=True)
+        self.departures[name] = {"absence": absence, "awaits": {}}
+        moved = self.evacuate(**own, stranded=foreseen["stranded"], storage=storage, accept_downtime=True)
+        if moved.get("blocked"):
+            raise StepFailed(moved["blocked"][name])
+        scheduled = self.ask("clusterctl_swarm", "schedule", **own, availability="drain", storage=storage, absence=absence)
+        self.ask("clusterctl_swarm", "vacate", **own, slots=scheduled["slots"] + moved["state"].get("slots", {}).get(name, []), accept_downtime=True,
+                 ill=loaded("filter_plugins/swarm_moves.py").swarm_ill_slots(moved["state"]), stranded=foreseen["stranded"])
+        account = {}
+        if moved["state"].get("services"):
+            account = self.ask("swarm_tasks", "account", **own, state=moved["state"], stranded=foreseen["stranded"], returns=absence == "returns")["hosts"][name]
+        self.departures[name]["awaits"] = account.get("awaits", {})
+        return foreseen["findings"] + account.get("warnings", []) + scheduled["notices"]
+
+    def evacuate(self, **arguments: Any) -> Item:
+        """tasks/move.yml"""
+        result: Item = {"state": {}, "stop": []}
+        while "stop" in result:
+            for order in result["stop"]:
+                if self.swarm.nodes[order["host"]].answers:
+                    self.stop_tasks(self.swarm.nodes[order["host"]], order["tasks"])
+            result = self.ask("swarm_tasks", "evacuate", state=result["state"], **arguments)
+        return result
+
+    def stop_tasks(self, node: Node, tasks: list[Item]) -> None:
+        """The module swarm_containers needs the node's own view of its processes, and only for services with a network."""
+        for container in node.engine.get("/containers/json"):
+            if container["Labels"].get("com.docker.swarm.task.id") in [task["id"] for task in tasks]:
+                node.engine.post(f"/containers/{container['Id']}/stop")
+
+    def put_back(self, name: str) -> list[Item]:
+        """Activates the node, and returns the warnings."""
+        own, departure = {"members": members(self.swarm.nodes[name])}, self.departures[name]
+        found = self.ask("clusterctl_swarm", "schedule", **own, availability="active", absence=departure["absence"], stranded=list(departure["awaits"]))["notices"]
+        del self.departures[name]
+        if departure["awaits"]:
+            found += self.ask("swarm_tasks", "await_return", **own, awaits=departure["awaits"])["warnings_about_services"]
+        return found
+
+    # ---- tasks/move_data.yml ------------------------------------------------------------------
+
+    def move(self, service: str, source_name: str, target_name: str) -> list[Item]:
+        """Moves the service with its data, and returns the warnings."""
+        source, target = self.swarm.nodes[source_name], self.swarm.nodes[target_name]
+        plan = self.ask("swarm_move", "plan", members=members(source), to=members(target), services=[service], storage={source.id: read_storage(source.engine)},
+                        volumes={name: "" for name, volume in source.volumes().items() if os.listdir(volume["Mountpoint"])})
+        if "refusal" in plan:
+            raise StepFailed(plan["refusal"])
+        return [notice for planned in plan["moves"] for notice in self.move_group(planned, source, target)]
+
+    def move_group(self, planned: Item, source: Node, target: Node) -> list[Item]:
+        measured = dict(run("swarm_move", source, "measure", move=planned), problem="")
+        examined = dict(run("swarm_move", target, "examine", move=measured["move"]), problem="", swarm_candidate=measured["move"]["candidates"][0])
+        move = loaded("filter_plugins/swarm_move_data.py").swarm_chosen_move(measured, [examined], planned["title"])["move"]
+        try:
+            self.lead("begin", move)
+            self.lead("stop", move)
+            self.copy(move, source, target)
+            self.lead("commit", move)
+        finally:
+            started = self.lead("start", move)
+            notices = run("swarm_move", target, "close_target", move=started["move"])["notices"] + self.set_aside(started["move"], source)
+            notices += self.lead("end", move, problems={"source": "", "target": ""})["notices"]
+        if started["trouble"]:
+            raise StepFailed(started["trouble"])
+        return notices
+
+    def lead(self, op: str, move: Item, **arguments: Any) -> Item:
+        """Calls the step until it ends, as its action does."""
+        began, result = time.monotonic(), {"line": ""}
+        while "line" in result:
+            result = self.ask("swarm_move", op, move=move, waited=int(time.monotonic() - began), **arguments)
+        return result
+
+    def copy(self, move: Item, source: Node, target: Node) -> None:
+        """cp stands in for rsync over SSH. The copy gets its name as in a real move."""
+        receiver = Target(target.engine, types.SimpleNamespace(params={"move": move}))
+        create_volume(target.engine, receiver.incoming, {}, {})
+        for place in move["places"]:
+            until(lambda place=place: not running_users(source.engine, place), "the containers on the source stop")
+            subprocess.run(["cp", "-a", place["path"], receiver.draft(place)], check=True)
+            receiver.publish(place, fingerprint(entries(receiver.draft(place))))
+
+    def set_aside(self, move: Item, source: Node) -> list[Item]:
+        """This is the step close_source without the withdrawal of the key, which would edit this machine's authorized keys."""
+        sender = Source(source.engine, types.SimpleNamespace(params={"move": move}))
+        return [notice for place in move["places"] if move["phase"] == "done" for notice in sender.set_aside(place)]

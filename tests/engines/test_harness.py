@@ -1,0 +1,38 @@
+"""The harness itself: it notices each wrong start, and leaves nothing behind."""
+
+import pathlib
+import subprocess
+
+from owner import Owner, definition
+from real_swarm import RealSwarm, until
+
+
+def test_a_start_on_an_empty_a_stale_or_a_used_volume_is_reported(new_swarm):
+    swarm = new_swarm(2)
+    owner, (first, second) = Owner(swarm), swarm.nodes.values()
+    owner.start(definition("db", "rows", constraints=("node.hostname==node1",)))
+    old = pathlib.Path(first.volumes()["rows"]["Mountpoint"], "db").read_text()
+    owner.deploy("db")
+    until(lambda: len(swarm.reports.starts("db")) == 2 and owner.works("db"), "db starts again")
+    assert not swarm.reports.faults()
+    owner.scale("db", 2)
+    until(swarm.reports.faults, "the second writer is noticed")
+    owner.remove("db")
+    owner.start(definition("db", "rows", constraints=("node.hostname==node2",)))
+    owner.remove("db")
+    pathlib.Path(second.volumes()["rows"]["Mountpoint"], "db").write_text(old)
+    owner.start(owner.files["db"])
+    assert [(fault.kind, fault.report.node) for fault in swarm.reports.faults()] == [("twice", "node1"), ("empty", "node2"), ("stale", "node2")]
+
+
+def test_a_swarm_reaches_no_other_network_and_leaves_nothing_behind(private_mounts, programs, tmp_path):
+    with RealSwarm(tmp_path, programs) as swarm:
+        swarm.found(1)
+        Owner(swarm).start(definition("web"))
+        node = swarm.nodes["node1"]
+        assert subprocess.check_output(["nsenter", "-t", str(node.engine_pid()), "-n", "ip", "route", "show", "default"]) == b""
+        assert node.engine.get("/containers/json")
+        namespace = pathlib.Path(f"/proc/{node.engine_pid()}/ns/pid").readlink().name.strip("pid:[]")
+        node.freeze()
+    assert namespace not in subprocess.check_output(["ps", "-e", "-o", "pidns="], text=True).split()
+    assert not swarm.memory.exists() and not list(pathlib.Path("/sys/fs/cgroup").glob("*/" + swarm.memory.name))
