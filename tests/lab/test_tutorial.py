@@ -135,10 +135,10 @@ def test_unsetting_the_variable_takes_only_its_accounts_out_of_the_group(lab):
     assert [lab.sh(node, "getent group docker | cut -d: -f4") for node in NODES] == ["", "nobody", ""]
 
 
-def test_the_readme_has_the_commands_and_the_output_of_the_tutorial():
+def test_the_readme_installs_with_the_commands_of_the_tutorial():
     tutorial = "".join(block.text for block in manual.blocks("docs/tutorial.md")).splitlines()
-    lines = [line for block in manual.blocks("README.md") if block.heading == "Install" and not block.mark for line in block.text.splitlines()]
-    assert len(lines) > 8 and [line for line in lines if line not in tutorial] == []
+    lines = [line for block in manual.blocks("README.md") if block.heading == "Install" for line in block.text.splitlines()]
+    assert len(lines) > 2 and [line for line in lines if line not in tutorial] == []
 
 
 def test_each_file_of_the_tutorial_has_a_name():
