@@ -6,7 +6,7 @@ listen:
   # Who may use the socket is root on every node: root, and the members of this group.
   unix: /run/clusterctl/clusterctl.sock
   unix_group: clusterctl
-  # Further groups may use the socket with a role (docs/roles.md).
+  # Further groups may use the socket with a role (docs/access.md).
   # unix_roles: {ops: operator, support: viewer}
   # With a token only (auth.token_file, clusterctl cluster token). Leave it out to listen on the socket alone. Another address than loopback,
   # or 0.0.0.0 for all, is listened on with TLS.
@@ -43,7 +43,7 @@ logs:
   max_bytes: 4294967296
 
 audit:
-  # The record of who did what is kept for so many days (docs/audit.md).
+  # The record of who did what is kept for so many days (docs/access.md).
   keep_days: 400
 
 monitor:
@@ -70,7 +70,7 @@ auth:
   token_file: /var/lib/clusterctl/token
   # Names by which clients may call the TCP listener, besides localhost and loopback.
   hosts: []
-  # Addresses and subnets of proxies whose X-Forwarded-For names the client (docs/proxies.md).
+  # Addresses and subnets of proxies whose X-Forwarded-For names the client (docs/controllers.md).
   trusted_proxies: []
   # Whether GET /metrics needs no token on TCP.
   open_metrics: false

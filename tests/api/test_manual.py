@@ -16,7 +16,7 @@ import manual_blocks as manual
 from harness import BINARY, SLOW, TOP
 
 # The blocks of these pages need more than this file has, so the named test runs them.
-OWN_TESTS = {"README.md": "tests/lab/test_tutorial.py", "docs/tutorial.md": "tests/lab/test_tutorial.py"}
+OWN_TESTS = {"docs/tutorial.md": "tests/lab/test_tutorial.py"}
 SETTINGS = "/etc/clusterctl/clusterctl.yml"
 
 
@@ -94,21 +94,28 @@ until_true test -s fingerprint; FINGERPRINT=$(<fingerprint)
 SCANNED = DOMAIN + 'clusterctl bmc add dom1 ucsm://127.0.0.1:8443 --user ops --password @bmc.password --fingerprint "$FINGERPRINT"\n'
 
 SCENES = {
+    ("README.md", "Three typical uses"): Scene(
+        "clusterctl global set service_vip=10.0.0.100\n" + orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"]),
+        shows=r"(?m)^[0-9a-z]{26}$", after="""
+        nodes_are Allocated 'node[1-3]' '.status.services.docker.version | startswith("24.0")'
+        answers jobs/last '[.kind, .state] == ["patch", "succeeded"]'"""),
+    ("README.md", "What maintenance does to services"): Scene(
+        "add_cluster\n" + orders(survey=["row:node4:shop_db:waits", "row:node4:shop_admin:short_gap", "row:node4:shop_web:stays_up"])),
     ("docs/hardware.md", "Add a BMC"): Scene(DOMAIN, codes=(1,), after="nodes_are Allocated 'node[1-6]' '.status.machine.power == \"on\"'", shows="S-node8"),
     ("docs/hardware.md", "Bring back a node that hangs"): Scene(SCANNED, after='test "$(<bmc.orders)" = "shutdown on"; nodes_are Allocated node4'),
     ("docs/hardware.md", "Work on a machine"): Scene(SCANNED, after='test "$(<bmc.orders)" = "locate shutdown on unlocate"; nodes_are Allocated node5'),
     ("docs/hardware.md", "Remove a dead machine"): Scene(
         SCANNED + orders(down=["node3"]), after='test "$(<bmc.orders)" = off; nodes_are Decommissioned node3; nodes_are Allocated node7'),
     ("docs/access.md", "Tokens"): Scene(after="clusterctl node check node7; answers jobs/last '.initiator == \"token:ann\"'", shows="node9"),
-    ("docs/roles.md", "Give somebody a role"): Scene(
+    ("docs/access.md", "Give somebody a role"): Scene(
         "add_cluster; clusterctl node label 'node[4-5]' rack=a", codes=(77,),
         after="nodes_are Allocated node4 '.spec.availability == \"drain\"'; nodes_are Allocated node6 '.spec.availability == \"active\"'"),
     ("docs/applications.md", "Say who may use Docker"): Scene(after="""nodes_are Allocated 'node[1-6]' '.status.applied.services[2] == "docker_users"'"""),
-    ("docs/audit.md", "Who did it?"): Scene(
+    ("docs/access.md", "Who did it?"): Scene(
         "add_cluster 7; clusterctl node commission node7 --yes; clusterctl node decommission node7 --yes --reason 'disk failed'; "
         "clusterctl node rm node7", shows="disk failed"),
-    ("docs/audit.md", "Verify it"): Scene("add_cluster", shows="the audit is intact"),
-    ("docs/audit.md", "Send it elsewhere"): Scene(
+    ("docs/access.md", "Verify it"): Scene("add_cluster", shows="the audit is intact"),
+    ("docs/access.md", "Send it elsewhere"): Scene(
         "(umask 077; openssl rand -hex 32 >/etc/clusterctl/hook.secret)", after="answers notifications '.receivers[0].name == \"archive/audit\"'"),
     ("docs/apply.md", "From an existing inventory"): Scene(before="", after="""
         nodes_are Allocated 'node[1-3]' '.spec.host_group == "service-master" and .spec.ssh.user == "ops"'
@@ -127,7 +134,7 @@ SCENES = {
               r"(node\d Allocated\n){9}(\d+ [a-z._]+\n){5,}(\w{12}\n){3}succeeded\n"),
     ("docs/rest.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=1.*changed=0",
                                              after="nodes_are Allocated 'node[7-8]'; answers jobs '.jobs | length == 2'"),
-    ("docs/proxies.md", "Prepare the controllers"): Scene("", after="systemctl restart clusterctl"),  # tests/web/test_proxies.py runs the proxies.
+    ("docs/controllers.md", "Prepare the controllers"): Scene("", after="systemctl restart clusterctl"),  # tests/web/test_proxies.py runs the proxies.
     ("docs/cluster-backup.md", "Make a backup"): Scene("add_cluster", after="tar -tf cluster.tar swarm/data"),
     ("docs/cluster-backup.md", "Set a schedule"): Scene("add_cluster", after="answers backups/policy '.every == 86400 and .keep == 14'"),
     ("docs/backup.md", "Make a backup"): Scene("", after="tar -tf /var/backups/clusterctl/*.tar state/clusterctl.db"),
@@ -140,12 +147,12 @@ SCENES = {
     ("docs/backup.md", "Restore"): Scene(
         "add_cluster; clusterctl backup backup.tar; systemctl stop clusterctl; find /etc/clusterctl /var/lib/clusterctl -mindepth 1 -delete",
         after="nodes_are Allocated 'node[1-6]'"),
-    ("docs/rotate.md", "The controller's SSH key"): Scene("add_cluster; cp /etc/clusterctl/id_ed25519.pub old.pub", after="""
+    ("docs/secrets.md", "The controller's SSH key"): Scene("add_cluster; cp /etc/clusterctl/id_ed25519.pub old.pub", after="""
         test "$(<old.pub)" != "$(</etc/clusterctl/id_ed25519.pub)"; tar -tf /var/backups/clusterctl/rotated.tar | grep state/pki/ssh/"""),
-    ("docs/rotate.md", "The swarm's join tokens and CA"): Scene("add_cluster", after="jq -e '.keys.tokens == 2 and .keys.ca == 2' double/cluster.json"),
-    ("docs/rotate.md", "The unlock key"): Scene(
+    ("docs/secrets.md", "The swarm's join tokens and CA"): Scene("add_cluster", after="jq -e '.keys.tokens == 2 and .keys.ca == 2' double/cluster.json"),
+    ("docs/secrets.md", "The unlock key"): Scene(
         """add_cluster; orders '{"rotate_keys": "autolock"}'""", after="answers globals '.vars.swarm_unlock_key.secret'"),
-    ("docs/secrets.md", "Rotate the sealing key"): Scene("cp /etc/clusterctl/sealing.key old.key", after="""
+    ("docs/secrets.md", "The sealing key"): Scene("cp /etc/clusterctl/sealing.key old.key", after="""
         test "$(<old.key)" != "$(</etc/clusterctl/sealing.key)"
         tar -xOf /var/backups/clusterctl/rotated.tar keys/sealing-key | cmp - /etc/clusterctl/sealing.key"""),
     ("docs/compat.md", "Compatibility with contiv"): Scene(shows='"node9"'),

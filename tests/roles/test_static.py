@@ -91,7 +91,7 @@ def test_a_role_lists_no_platform_that_the_support_table_refuses(role):
     table = (TOP / "docs" / "support.md").read_text().partition("| service |")[2].partition("\n\n")[0]
     systems, _line, *rows = ([cell.strip() for cell in line.strip("| ").split("|")] for line in table.splitlines())
     own = [dict(zip(systems, cells)) for name, *cells in rows if "/roles/%s/" % role.name in name]
-    assert own and {cell for row in own for cell in row.values()} <= {"real", "stand-in", "read only", "refused"}
+    assert own and {cell for row in own for cell in row.values()} <= {"real", "stand-in", "untested", "refused"}
     for platform in read(role / "meta" / "main.yml")["galaxy_info"]["platforms"]:
         for version in platform["versions"]:
             assert {row[SYSTEMS[platform["name"], version]] for row in own} != {"refused"}, (platform["name"], version)

@@ -1,4 +1,4 @@
-"""Runs nginx or haproxy with its configuration from docs/proxies.md. Only addresses and paths are replaced."""
+"""Runs nginx or haproxy with its configuration from docs/controllers.md. Only addresses and paths are replaced."""
 
 import contextlib
 import http.client
@@ -12,7 +12,7 @@ import group
 import manual_blocks
 from harness import SLOW, Daemon, wait_for
 
-BLOCKS = {block.heading: block.text for block in manual_blocks.blocks("docs/proxies.md")}
+BLOCKS = {block.heading: block.text for block in manual_blocks.blocks("docs/controllers.md")}
 # This stands for Debian's nginx.conf, which needs the machine's own folders.
 NGINX_FRAME = """daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
 http { access_log off; client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;

@@ -1,4 +1,4 @@
-"""nginx and haproxy stand in front of a group, as docs/proxies.md configures them."""
+"""nginx and haproxy stand in front of a group, as docs/controllers.md configures them."""
 
 import json
 

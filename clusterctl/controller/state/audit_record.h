@@ -1,4 +1,4 @@
-// The record of the audit, its hash, and the records that describe a commit (docs/audit.md).
+// The record of the audit, its hash, and the records that describe a commit (docs/access.md).
 // The functions are pure.
 #pragma once
 

@@ -220,8 +220,8 @@ TEST_F(RightsTest, TheManualListsEachRight) {
     table += fmt::format("| `{}` | {} | {} | {} |\n", rule.name, rule.allows, roles,
                          rule.scoped == access::Scoped::kYes ? "yes" : "no");
   }
-  const std::string manual = read_file(SOURCE_DIR "/docs/roles.md", 1 << 20).value_or("");
-  EXPECT_TRUE(manual.ends_with("| --- |\n" + table)) << "docs/roles.md must end with:\n" << table;
+  const std::string manual = read_file(SOURCE_DIR "/docs/access.md", 1 << 20).value_or("");
+  EXPECT_TRUE(manual.ends_with("| --- |\n" + table)) << "docs/access.md must end with:\n" << table;
 }
 
 TEST_F(RightsTest, AnAddressThatIsRefusedAgainAndAgainIsSlowedAndNobodyElse) {

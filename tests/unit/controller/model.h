@@ -1,6 +1,6 @@
 // What the design allows, reckoned apart from the program: from the state of the nodes, who is a
 // member and who answers, to whether a request is accepted and where its nodes end. Written from
-// the rules as they are documented (docs/placement.md, docs/quorum.md, docs/rest.md); it shares no
+// the rules as they are documented (docs/placement.md, docs/rest.md); it shares no
 // code with what it judges.
 #pragma once
 

@@ -1,5 +1,5 @@
-// docs/quorum.md is written by this test: what the planner says for 1, 2, 3 and 5 managers of which
-// 0, 1 or 2 do not answer, every verb. It fails when the file differs;
+// The last table of docs/placement.md is written by this test: what the planner says for 1, 2, 3
+// and 5 managers of which 0, 1 or 2 do not answer, every verb. It fails when the file differs;
 // CLUSTERCTL_GENERATE=1 plan_test --gtest_filter='QuorumTable.*' writes it anew. What is allowed is
 // reckoned here once more, from the rules as they are written down.
 #include <gtest/gtest.h>
@@ -222,24 +222,23 @@ std::string table() {
   return out.str();
 }
 
-constexpr std::string_view kHead = R"(# What each number of managers allows
-
-<!-- tests/unit/plan/rules/quorum_table_test.cpp generates this page from the planner's answers. -->
-Each column is a cluster with two workers and that many managers, some of them dead. A refusal shows
-its error codes, which [placement](placement.md) and [errors](errors.md) explain, and a dash means
-that no node fits the request. A drain needs the quorum, so `--no-drain` lifts some refusals.
-
-)";
+// The table follows this text, and ends the page.
+constexpr std::string_view kMark = "from the planner's answers. -->\n\n";
 
 TEST(QuorumTable, TheDocumentIsWhatThePlannerSays) {
-  const std::string file = SOURCE_DIR "/docs/quorum.md";
-  const std::string text = std::string(kHead) + table();
-  if (std::getenv("CLUSTERCTL_GENERATE")) std::ofstream(file) << text;
-  std::ifstream in(file);
-  std::stringstream there;
-  there << in.rdbuf();
-  EXPECT_EQ(there.str(), text)
-      << "CLUSTERCTL_GENERATE=1 plan_test --gtest_filter='QuorumTable.*' writes docs/quorum.md";
+  const std::string file = SOURCE_DIR "/docs/placement.md";
+  std::stringstream page;
+  page << std::ifstream(file).rdbuf();
+  const std::string there = page.str();
+  const size_t mark = there.find(kMark);
+  ASSERT_NE(mark, std::string::npos) << "docs/placement.md lacks the comment before the table";
+  const size_t start = mark + kMark.size();
+  if (std::getenv("CLUSTERCTL_GENERATE")) {
+    std::ofstream(file) << there.substr(0, start) << table();
+    return;
+  }
+  EXPECT_EQ(there.substr(start), table())
+      << "CLUSTERCTL_GENERATE=1 plan_test --gtest_filter='QuorumTable.*' writes docs/placement.md";
 }
 
 TEST(QuorumTable, ThePlannerKeepsTheRules) {
