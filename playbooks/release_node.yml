@@ -17,6 +17,13 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_begun.facts }}"
 
+    - name: Remove the guards of volumes
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: release
+      loop: "{{ clusterctl_services | clusterctl_schedulers }}"
+      loop_control: {loop_var: clusterctl_service}
+
     - name: Release the machine
       ansible.builtin.include_role:
         name: "{{ clusterctl_machine_role }}"

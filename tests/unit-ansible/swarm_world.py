@@ -27,7 +27,7 @@ class Killed(Exception):
 class Clock:
     """Stands for the module `time`. While a run sleeps, the swarm acts."""
 
-    strptime = staticmethod(time.strptime)
+    strptime, strftime, gmtime = map(staticmethod, (time.strptime, time.strftime, time.gmtime))
 
     def __init__(self, swarm):
         self.swarm, self.now, self.events = swarm, 1_800_000_000.0, []
@@ -124,10 +124,19 @@ class Swarm:
         listed = self.tasks if kind == "tasks" else getattr(self, kind).values()
         return json.loads(json.dumps([one for one in listed if all(set(values[name](one)) & set(wanted) for name, wanted in filters.items())]))
 
-    def post(self, path, body, query):
+    def delete(self, path):
+        del self.configs[path.removeprefix("/configs/")]
+
+    def post(self, path, body, query=None):
+        if path == "/configs/create":
+            self.configs[body["Name"]] = {"ID": body["Name"], "Version": {"Index": 1}, "Spec": body}
+            return
         kind, key, _verb = path[1:].split("/")
         if query["version"] != self.get(f"/{kind}/{key}")["Version"]["Index"]:
             raise EngineError("update out of sequence", 500)
+        if kind == "configs":
+            self.configs[key]["Spec"] = body
+            return
         if kind == "services":
             self.deploy(body)
         else:

@@ -1,16 +1,15 @@
 """What a quick look at a manager says about the data of services, on a swarm in memory."""
 
-import copy
 import json
-import shlex
 import threading
 
 import pytest
 from ansible.module_utils import swarm_data_watch
+from ansible.module_utils.swarm_pin import Pin
 from ansible.module_utils.swarm_workloads import Listing, by_service, slim, workloads_of
 from data_world import NFS, DataSwarm, volume
 from look_world import node_with_engine  # pylint: disable=unused-import
-from swarm_jobs import put_back, take_out
+from swarm_jobs import members, put_back, take_out
 
 FILLED = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/"}
 
@@ -28,8 +27,8 @@ def holding(name="data", containers=(), **seen):
 
 def look(swarm, watch=None, patience=60, **storage):
     listing = Listing(swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))))
-    members = {key: {"name": "node-" + key, "addr": key + ".test", "storage": json.dumps(storage[key]) if key in storage else ""} for key in swarm.nodes}
-    return (watch or swarm_data_watch.DataWatch()).added_to(workloads_of(listing), listing, members, patience)
+    fleet = {key: {"name": "node-" + key, "addr": key + ".test", "storage": json.dumps(storage[key]) if key in storage else ""} for key in swarm.nodes}
+    return (watch or swarm_data_watch.DataWatch()).added_to(workloads_of(listing), listing, fleet, patience)
 
 
 def risks(swarm, **storage):
@@ -38,21 +37,13 @@ def risks(swarm, **storage):
     return {one["kind"]: one for one in found["risks"]}
 
 
-def run(swarm, line):
-    """Does what the docker commands of a risk would do."""
-    for command in line.split(" && "):
-        _docker, kind, _update, *words, name = (word for word in shlex.split(command) if word != "--detach")
-        options = dict(zip(words[::2], words[1::2]))
-        spec = swarm.nodes[name]["Spec"] if kind == "node" else copy.deepcopy(swarm.services[name]["Spec"])
-        spec["Labels"].update([options.pop("--label-add").split("=", 1)])
-        if kind == "service":
-            placement = spec["TaskTemplate"].setdefault("Placement", {})
-            placement.setdefault("Constraints", []).append(options.pop("--constraint-add"))
-            if "--replicas-max-per-node" in options:
-                placement["MaxReplicas"] = int(options.pop("--replicas-max-per-node"))
-            swarm.deploy(spec)
-        assert not options
+def run(swarm, command, **storage):
+    """Does what the command of a risk would do on the manager."""
+    _clusterctl, _workload, verb, name, *to = command.split()
+    params = {"service": name, "to": members(to[-1].removeprefix("node-")) if to else [], "empty": verb == "start-empty", "wait": 90, "storage": storage}
+    notices = Pin(swarm, dict(params, **Pin(swarm, params).choose())).pin()["notices"]
     swarm.settle()
+    return notices
 
 
 @pytest.mark.parametrize("places", ["a", "a a", "a b"])
@@ -71,8 +62,10 @@ def test_a_service_that_is_pinned_as_advised_survives_the_death_of_its_node_and_
 def test_the_pin_starts_no_second_writer_and_names_one_machine(swarm):
     swarm.add("db", "a", update={"Order": "start-first", "Parallelism": 1})
     swarm.join("A", "twin")
-    assert risks(swarm, a=holding())["unpinned"]["command"] == (
-        "docker service update --detach --constraint-add node.id==a --label-add clusterctl.accept-downtime=true --update-order stop-first db")
+    told, = run(swarm, risks(swarm, a=holding())["unpinned"]["command"])
+    spec = swarm.services["db"]["Spec"]
+    assert spec["TaskTemplate"]["Placement"] == {"Constraints": ["node.id == a"]} and spec["UpdateConfig"]["Order"] == "stop-first"
+    assert told["hint"].endswith('labels: {clusterctl.accept-downtime: "true"} and placement: {constraints: [node.id == a]}')
 
 
 def test_uneven_replicas_get_no_command(swarm):
@@ -89,12 +82,11 @@ def test_what_has_nothing_to_lose_or_nowhere_to_go_is_no_risk(swarm, settings, s
     assert not risks(swarm, **storage)
 
 
-def test_split_data_is_set_aside_and_gets_no_pin(swarm):
+def test_split_data_gets_a_pin_for_each_copy(swarm):
     swarm.add("db", "a")
     found, = risks(swarm, a=holding(), b=holding(), c=holding(empty=True)).values()
-    folder = "/var/lib/docker/volumes/data/_data"
     assert (found["message"], found["nodes"]) == ("db is on node-a, but its volume data also has content on node-b", ["b"])
-    assert found["command"] == f"ssh b.test sudo mv -T {folder} {folder}.old && ssh b.test sudo mkdir {folder}"
+    assert found["command"] == "clusterctl workload pin db --to node-a" and "clusterctl workload pin db --to node-b" in found["otherwise"]
 
 
 def test_a_volume_that_something_else_uses_is_not_split(swarm):
@@ -105,7 +97,7 @@ def test_a_volume_that_something_else_uses_is_not_split(swarm):
 
 @pytest.mark.parametrize("deploys", [1, 2])
 @pytest.mark.parametrize("places", ["a", "a b"])
-def test_the_command_after_a_deploy_renews_the_wait_which_then_ends_as_usual(swarm, places, deploys):
+def test_the_command_after_a_deploy_during_a_wait_returns_the_service_to_its_data(swarm, places, deploys):
     spec = swarm.add("db", places, stays=False)
     take_out(swarm, "a", returns=True)
     waiting, = look(swarm)["services"]
@@ -114,12 +106,11 @@ def test_the_command_after_a_deploy_renews_the_wait_which_then_ends_as_usual(swa
         swarm.deploy(spec)
         swarm.settle()
     found = risks(swarm)["strayed"]
-    assert found["message"].startswith("a deploy has ended the wait of db for node-a, and it is on node-")
+    assert "db started empty on node-" in found["message"] and found["message"].endswith("UTC; its data is on node-a")
     run(swarm, found["command"])
-    assert look(swarm)["services"] == [dict(waiting, updating=True, constraints=["node.labels.clusterctl.data.db == true"])] and not risks(swarm)
+    assert look(swarm)["services"][0]["waits_for"] == ["a"] and not risks(swarm)
     put_back(swarm, "a")
-    assert swarm.places("db") == places
-    swarm.assert_as_deployed(spec)
+    assert swarm.places("db") == places and "clusterctl." not in str(swarm.nodes)
 
 
 def test_the_table_has_plain_containers_and_says_which_nodes_it_lacks(swarm):
@@ -133,7 +124,7 @@ def test_only_a_change_is_judged_and_a_slow_judgement_leaves_no_old_command(swar
     swarm.add("db", "a", stays=False)
     watch, gate = swarm_data_watch.DataWatch(), threading.Event()
     before = look(swarm, watch, a=holding())
-    monkeypatch.setattr(swarm_data_watch, "rows_for_reboots", lambda *_: gate.wait())
+    monkeypatch.setattr(swarm_data_watch, "of_reboots", lambda *_: gate.wait())
     assert look(swarm, watch, 0, a=holding()) == before and before["risks"] and not watch.thread.is_alive()
     swarm.switch("a", "down")
     after = look(swarm, watch, 0, a=holding())
@@ -153,8 +144,8 @@ def test_a_session_keeps_the_storage_that_it_was_sent(world):
     own = json.dumps(world.answer("swarm", storage=True)["storage"])
     asked = [[{"id": "id-m1", "name": "m1", **more}] for more in ({"storage": own}, {}, {"storage": ""})]
     unseen = []
-    for members in asked:
-        world.answer("swarm", workloads=True, members=members)
+    for fleet in asked:
+        world.answer("swarm", workloads=True, members=fleet)
         watch = world.session.memory["data"][1]
         watch.thread.join()
         watch.rests_until = 0

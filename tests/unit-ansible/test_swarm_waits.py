@@ -8,7 +8,7 @@ from swarm_world import definition
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_changes import kept_off
 from ansible.module_utils.swarm_service import CHANGE_LABEL, DOWNTIME_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL
-from ansible.module_utils.swarm_waits import strayed
+from ansible.module_utils.swarm_strays import strays
 
 START_FIRST = {"Parallelism": 1, "Order": "start-first"}
 PINNED = {"Constraints": ["node.hostname == c"]}
@@ -33,10 +33,10 @@ def with_share(*nodes):
 
 
 @pytest.mark.parametrize("options", [{}, {"abrupt": True}, {"accept_downtime": True, "absence": "open"}])
-def test_a_database_waits_for_its_node_at_the_cost_of_its_rollback_version(swarm, options):
-    spec = swarm.add("db", "c", update=START_FIRST)
+def test_a_database_without_guards_waits_for_its_node_at_the_cost_of_its_rollback_version(swarm, options):
+    spec = swarm.add("db", "c", bind("/srv/db"), update=START_FIRST)
     row = table(swarm, "c", **options)["db"]
-    assert (row["outcome"], row["why"]) == ("waits", "its volume data is on c; the constraint for that overwrites its rollback version")
+    assert (row["outcome"], row["why"]) == ("waits", "its bind mount /srv/db is on c; the constraint for that overwrites its rollback version")
     assert "rollback_lost" in [one["code"] for one in take_out(swarm, "c", **options)] and swarm.places("db") == ""
     swarm.deploy(swarm.services["db"]["PreviousSpec"])
     swarm.settle()
@@ -55,7 +55,7 @@ def test_a_pinned_database_keeps_its_definition_and_accepts_its_downtime_by_a_la
     ({}, {"absence": "open"}, r"cannot move: db.1 \(its volume data is on c\)"),
     ({"Placement": PINNED}, {}, "cannot move: db.1"),
     ({}, {"absence": "removed", "accept_downtime": True, "accept_no_place": True}, "db would start without its data.*--move-data"),
-    ({"labels": {CHANGE_LABEL: "false"}}, {"accept_downtime": True, "change_services": True}, "db would start without its data.*pin it"),
+    ({"labels": {CHANGE_LABEL: "false"}, "mount": bind("/srv/db")}, {"accept_downtime": True, "change_services": True}, "db would start without its data.*pin it"),
     ({"mount": volume(**NFS), "container": SLOW_STOP}, {"abrupt": True}, "over a minute to stop")])
 def test_a_drain_is_refused_before_it_changes_anything(swarm, settings, options, words):
     spec = swarm.add("db", "c", **settings)
@@ -252,9 +252,9 @@ def test_a_return_does_not_pull_a_running_service_back_to_an_old_copy(swarm, abs
     take_out(swarm, "c")
     swarm.deploy(spec)
     swarm.settle()
-    put_back(swarm, "c", absence=absence)
+    assert [one["code"] for one in put_back(swarm, "c", absence=absence)] == ["left_data"]
     assert swarm.places("db") == "a" and swarm.services["db"]["Spec"] == spec
-    assert strayed(swarm.get("/nodes"), swarm.workloads()) == {"db": ["c"]}
+    assert [(one.node, one.home) for one in strays(scheduler(swarm, "c").waits().read())] == [("a", "c")]
 
 
 def test_a_pinned_database_that_is_deployed_unchanged_during_the_wait_starts_again(swarm):

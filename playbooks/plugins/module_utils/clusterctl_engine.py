@@ -23,6 +23,8 @@ SOCKET = "/var/run/docker.sock"
 KNOWN_API = "1.45"
 # Marks the container that verify starts for a moment. It is none of the operator's.
 PROBE_LABEL = "clusterctl.probe"
+# With this value, the label marks a container that keeps volumes in use while their node is out of service.
+HOLDER = "holder"
 # look.yml sets this variable of the environment.
 LOOKING = "CLUSTERCTL_LOOKING"
 

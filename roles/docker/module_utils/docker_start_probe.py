@@ -35,7 +35,7 @@ def remove(engine: Any, container: str) -> None:
 
 
 def start(engine: Any, image: str) -> None:
-    for left in engine.get("/containers/json", {"all": "true", "filters": '{"label": ["%s"]}' % PROBE_LABEL}):
+    for left in engine.get("/containers/json", {"all": "true", "filters": '{"label": ["%s=true"]}' % PROBE_LABEL}):
         if time.time() - left["Created"] > LEFT_OVER_SECONDS:
             remove(engine, left["Id"])
     name = "clusterctl-probe-" + os.urandom(6).hex()

@@ -218,6 +218,7 @@ autolock: {description: whether the swarm has autolock on, type: bool, returned:
 demoted: {description: ids of the given members that are listed and have no vote now, type: list, elements: str, returned: by demote}
 stays: {description: true, type: bool, returned: by leave if the node stays in the operator's swarm}
 operators: {description: whether the swarm was there before the cluster, type: bool, returned: by ask}
+has_guards: {description: whether the node has to get guards before it takes tasks, type: bool, returned: by ask}
 labels_wait: {description: whether a recovery has kept labels for the node, type: bool, returned: by ask}
 notices: {description: warnings about services and their data, type: list, elements: dict, returned: "by remove, schedule, hold and release"}
 down: {description: whether the node is still listed as down after O(wait), type: bool, returned: by stays_down}

@@ -7,10 +7,11 @@ short_description: Describe and check the mounts of a node's containers
 description:
   - C(read) changes nothing. C(before_drain) also remembers the mount points, and C(remember) does only that.
   - C(survey) and C(before_drain) add the images and paths that other nodes may lack, as C(needs). C(read) says which of O(needs) this one C(lacks).
-  - C(check) returns a C(problem) if one of those mount points is missing.
+  - C(check) returns a C(problem) if one of those mount points is missing, and C(storage) if the engine answers.
 options:
   op: {description: The step., type: str, required: true, choices: [read, survey, before_drain, remember, check]}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  hold: {description: Containers keep the volumes and rare images of the node's tasks in use., type: bool, default: false}
   needs: {description: What the tasks of other nodes need., type: list, elements: str, default: []}
 author: [clusterctl]
 """
@@ -28,31 +29,44 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
+from ansible.module_utils.swarm_holders import hold
 from ansible.module_utils.swarm_mount_points import missing_mounts, remember
 from ansible.module_utils.swarm_needs import lacking, read_needs
-from ansible.module_utils.swarm_storage import read_storage
+from ansible.module_utils.swarm_storage import survey
 
 
-def answer(module: Any, step: str) -> Dict[str, Any]:
-    if step == "check":
-        problem = missing_mounts(module.params["leave_data"])
-        return {"problem": problem, "msg": problem}
+def read(module: Any, step: str) -> Dict[str, Any]:
     if show(module, "docker.service")[0].get("ActiveState") != "active":  # A connection would start it.
         raise EngineError("docker.service is stopped")
     engine = Engine(timeout=8 if step in ("read", "survey") else 30)
-    storage = read_storage(engine)
+    storage = survey(engine)
     if step in ("survey", "before_drain"):
         storage["needs"] = read_needs(engine)
     if module.params["needs"]:
         storage["lacks"] = lacking(engine, module.params["needs"])
     if step in ("before_drain", "remember"):
         remember(storage["mount_points"])
+    if module.params["hold"]:
+        hold(engine, storage)
     return {} if step == "remember" else {"storage": storage, "node_id": at(engine.info(), "Swarm.NodeID") or ""}
+
+
+def answer(module: Any, step: str) -> Dict[str, Any]:
+    if step != "check":
+        return read(module, step)
+    problem = missing_mounts(module.params["leave_data"])
+    if problem:
+        return {"problem": problem, "msg": problem, "code": "data_missing"}
+    try:
+        return dict(read(module, step), problem="")
+    except EngineError:
+        return {"problem": ""}
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec={"op": {"type": "str", "required": True, "choices": ["read", "survey", "before_drain", "remember", "check"]},
                                           "needs": {"type": "list", "elements": "str", "default": []},
+                                          "hold": {"type": "bool", "default": False},
                                           "leave_data": {"type": "list", "elements": "str", "default": []}})
     try:
         module.exit_json(changed=False, **answer(module, module.params["op"]))

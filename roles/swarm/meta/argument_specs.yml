@@ -99,9 +99,21 @@ argument_specs:
   predict_drains:
     short_description: "Read-only: predict what the planned drains and removals do to each service"
     options: *options
+  predict_moves:
+    short_description: "Read-only: say how much data would move from this node, or why it cannot"
+    options: *options
   keep_data:
     short_description: Keep the services with their data while the node restarts without a drain, or end that
     options: *options
+  guards:
+    short_description: Place and lift the guards that keep services from starting without their volumes
+    options: *options
+  pin:
+    short_description: Pin a service to its data, or start it without that data
+    options: *options
+  release:
+    short_description: Remove the guards from a node that clusterctl no longer manages
+    options: {}
   note:
     short_description: Note which services and containers work before a batch
     options: *options

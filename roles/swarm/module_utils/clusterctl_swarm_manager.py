@@ -17,6 +17,8 @@ from ansible.module_utils.swarm_folder import SwarmFolder
 from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
 from ansible.module_utils.swarm_left_data import before_change, before_removal
 from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
+from ansible.module_utils.swarm_nodes import update
+from ansible.module_utils.swarm_volume_map import read_map
 from ansible.module_utils.swarm_waits import Waits
 
 
@@ -58,6 +60,7 @@ class Manager(Swarm):
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
             "labels_wait": bool(kept_labels(swarm, self.params.get("names", []))),
+            "has_guards": not (own and self.as_wanted(own)) and bool(read_map(self.engine).volumes),
             "cluster_id": swarm["ID"],
             "operators": Before().has_operators_swarm(),
             "managers": [with_port(m["addr"], self.params["port"]) for m in managers],
@@ -195,15 +198,7 @@ class Manager(Swarm):
 
     def update(self, path, values, **query):
         """Changes the specification of what is at `path`, which others may change at the same time."""
-        for turn in range(10):
-            now = self.engine.get(path)
-            try:
-                self.engine.post(path + "/update", dict(now["Spec"], **values), dict(query, version=now["Version"]["Index"]))
-                return
-            except EngineError as error:
-                if "out of sequence" not in str(error) or turn == 9:
-                    raise
-            time.sleep(0.3)
+        update(self.engine, path, lambda spec: dict(spec, **values), **query)
 
     def find(self, wanted):
         return entries_of(wanted, self.members())

@@ -16,8 +16,12 @@ from ansible.module_utils.swarm_destinations import hold_for_need, unmet_need, w
 from ansible.module_utils.swarm_foresight import foresee, read_rule
 from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_mover import pause_after
+from ansible.module_utils.swarm_nodes import is_ready
 from ansible.module_utils.swarm_revival import Dependants, revive_drained
-from ansible.module_utils.swarm_service import services_of
+from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL, services_of
+from ansible.module_utils.swarm_strays import check_return, unguarded_losses
+from ansible.module_utils.swarm_volume_map import Absence, end_absence, read_map
+from ansible.module_utils.swarm_wait_rules import marked_nodes
 from ansible.module_utils.swarm_waits import FORGOTTEN_SECONDS
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
@@ -42,12 +46,12 @@ class Scheduler(Manager):
     def tasks(self, **filters):
         return self.engine.get("/tasks", {"filters": json.dumps(filters)}, timeout=60)
 
-    def foresee(self) -> dict:
-        return foresee(self.engine, self.params)
+    def foresee(self, predicts: bool = False) -> dict:
+        return foresee(self.engine, self.params, predicts)
 
     def predict(self) -> dict:
         try:
-            return {"prediction": {"v": 1, **{key: value for key, value in self.foresee().items() if key != "stranded"}}}
+            return {"prediction": {"v": 1, **{key: value for key, value in self.foresee(True).items() if key != "stranded"}}}
         except EngineError as error:
             return {"prediction": {"v": 1, "error": str(error)}}
 
@@ -73,8 +77,9 @@ class Scheduler(Manager):
         entry = self.wait_for("the list of members", self.listed)
         slots = held_slots(self.tasks(node=[entry["id"]]), entry["id"])
         waits, wanted = self.waits(), self.params["availability"]
+        absent = read_map(self.engine).absent
         if not self.check:
-            self.prepare_services(waits, entry)
+            self.prepare_services(waits, entry, absent)
         dependants = Dependants(waits, {entry["id"]}, entry["availability"] == "drain") if wanted == "active" and not self.check else None
         if self.listed()["availability"] != wanted:
             self.set_spec(entry["id"], Availability=wanted)
@@ -84,19 +89,38 @@ class Scheduler(Manager):
             waits.settle([entry["id"]], self.params["wait"])
         if dependants:
             dependants.revive(self.params["wait"])
+        if wanted != "drain" and not self.check and (entry["availability"] == "drain" or entry["id"] in absent):
+            self.check_data(waits, {entry["id"]}, absent)
         now = entry if self.check else self.listed()
         return {"before": entry["availability"], "availability": now["availability"], "slots": slots, "notices": waits.warnings}
 
-    def prepare_services(self, waits, entry: dict) -> None:
+    def check_data(self, waits, back: set, absent: dict) -> None:
+        """A node that the map does not list as absent may still have the label of a wait. A node that is not back stays absent."""
+        rule = waits.read_unmoved()
+        back = {node for node in back if is_ready(rule.nodes.get(node))}
+        waits.warnings += check_return(rule, {node: absent.get(node, Absence(0)) for node in back if node in absent or marked_nodes([rule.nodes[node]])})
+        if back & set(absent):
+            end_absence(self.engine, back)
+
+    def prepare_services(self, waits, entry: dict, absent: dict) -> None:
         node, wanted, returns = entry["id"], self.params["availability"], self.params.get("absence") == "returns"
         # A drain that broke off may have left constraints against this node. Once it is active, swarm stops all tasks that break them.
         waits.undo_all(node)
         if wanted == "drain":
             waits.keep({node})
+        elif node in absent:
+            rule = waits.read_unmoved()
+            if entry["availability"] == "drain" and unguarded_losses(rule, node):
+                raise Problem(unguarded_losses(rule, node), "data_missing")
+            waits.hold_crowded(rule)
+        if (entry["availability"], wanted) == ("pause", "active"):
+            waits.nodes.require_changeable(node)
+        if wanted == "pause" and entry.get("paused_by_drain"):  # This pause is the owner's now.
+            waits.nodes.edit(node, {PAUSED_LABEL: None, UNGUARDED_LABEL: None})
         # A paused node would not take back the tasks that wait for it.
         if (entry["availability"], wanted) != ("drain", "pause") or not returns:
             return
-        if self.params.get("stranded") or any(node in one.wait.get("for", []) for one in waits.read().services):
+        if self.params.get("stranded") or node in absent or any(node in one.wait.get("for", []) for one in waits.read().services):
             self.set_spec(node, Availability="active")
             time.sleep(FORGOTTEN_SECONDS)
             waits.settle([node], self.params["wait"])
@@ -114,8 +138,11 @@ class Scheduler(Manager):
 
     def release(self) -> dict:
         waits = self.waits()
-        if not self.check and waits.settle(self.listed_ids(), self.params["wait"]):
-            waits.settle(patience=self.params["wait"])  # After a recovery, services wait for workers that are no targets of the job.
+        if not self.check:
+            back, absent = self.listed_ids(), read_map(self.engine).absent
+            if waits.settle(back, self.params["wait"]):
+                waits.settle(patience=self.params["wait"])  # After a recovery, services wait for workers that are no targets of the job.
+            self.check_data(waits, back, absent)
         return {"notices": waits.warnings}
 
     def listed_ids(self) -> set:

@@ -72,6 +72,8 @@ class Aftermath(Mover):
                 time.sleep(PAUSE)
                 continue
             short = [one for one in services if not one.is_periodic and (one.missing() if one.replicated else not one.on(own))]
+            if self.leads(short):
+                continue
             coming = [one for one in short if not settled or not all(map(one.is_hopeless, one.empty_slots().values()))]
             if late or not coming:
                 self.changer.settle(own)

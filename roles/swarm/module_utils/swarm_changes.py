@@ -4,11 +4,12 @@ import copy
 import json
 import time
 
-from typing import Any, List
+from typing import Any, List, Optional
 
 from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import is_live
+from ansible.module_utils.swarm_nodes import Nodes, is_conflict
 from ansible.module_utils.swarm_service import RECORD_LABEL, Item, Service, constraint_against, digest_of, owners_spec, record_of, services_of
 
 START_PATIENCE = 90  # seconds that an undo waits for a task that is starting beside the old one
@@ -26,9 +27,12 @@ def without_empty_placement(spec: Item) -> Item:
 
 
 def kept_off(service: Service, nodes: List[str], at_once: int) -> Item:
-    """Swarm replaces only the tasks that break the new constraints. Each keeps its slot, and leaves the routing mesh before it stops."""
+    """Swarm replaces the tasks that break the new constraints. Each keeps its slot, and leaves the routing mesh before it stops.
+
+    It replaces the others too if they differ in a field that the API hides, so `at_once` is never 0, which would mean all.
+    """
     spec = copy.deepcopy(service.spec)
-    update = {"Parallelism": at_once, "FailureAction": "pause", "Monitor": 5 * 10 ** 9, "MaxFailureRatio": 0,
+    update = {"Parallelism": max(1, at_once), "FailureAction": "pause", "Monitor": 5 * 10 ** 9, "MaxFailureRatio": 0,
               "Order": "start-first" if service.starts_first else "stop-first"}
     update.update({"Delay": int(service.update_delay * 1e9)} if service.update_delay and at_once else {})
     record = {"nodes": nodes, "update": [spec.get("UpdateConfig"), update]}
@@ -63,7 +67,7 @@ class Changes:
     """Notes what it does in `changes`, and what the service's owner should know in `warnings`."""
 
     def __init__(self, engine: Any, changes: List[str]) -> None:
-        self.engine, self.changes = engine, changes
+        self.engine, self.changes, self.nodes = engine, changes, Nodes(engine)
         self.warnings: List[Item] = []
 
     def use_newest_api(self) -> None:
@@ -75,7 +79,7 @@ class Changes:
         try:
             self.engine.post("/services/%s/update" % segment(service["ID"]), spec, {"version": service["Version"]["Index"], "registryAuthFrom": "spec"})
         except EngineError as error:
-            if error.status == 404 or "out of sequence" in str(error):
+            if error.status == 404 or is_conflict(error):
                 return False
             raise
         return True
@@ -88,6 +92,19 @@ class Changes:
         if previous and owners_spec(previous) != service.spec:
             self.warn_of_rollback(service.name)
         return True
+
+    def unchanged(self, service: Service) -> Optional[Service]:
+        """Reads the definition again with all its fields. Returns None if somebody has changed it."""
+        self.use_newest_api()
+        listed = self.engine.get("/services", {"filters": json.dumps({"id": [service.id]})})
+        return next((Service(one, [], set()) for one in listed if (one["ID"], one["Version"]) == (service.id, service.raw["Version"])), None)
+
+    def force_update(self, service: Service) -> None:
+        """Replaces all tasks, also those that swarm has given up."""
+        fresh = self.unchanged(service)
+        if fresh:
+            template = fresh.spec["TaskTemplate"]
+            self.apply(fresh, dict(fresh.spec, TaskTemplate=dict(template, ForceUpdate=template.get("ForceUpdate", 0) + 1)))
 
     def warn_of_rollback(self, name: str) -> None:
         self.warnings.append({"code": "rollback_lost", "message": "docker service rollback %s no longer returns to its former definition" % name,

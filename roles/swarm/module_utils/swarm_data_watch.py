@@ -1,34 +1,36 @@
 """Adds what the rule for data says to the workloads of a quick look. One DataWatch lasts as long as the session with a manager.
 
-Waiting services are judged in each look. The others are judged only after a change, in a thread that may outlast the look.
+The services with mounts are judged in the first look after a change. The table of all services is made in a thread that may outlast the look.
 """
 
 import json
 import threading
 import time
 
-from typing import Any, Dict, List, Optional
+from typing import Any, Dict, List, Optional, Tuple
 
-from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_placement import at, lasting_mounts
+from ansible.module_utils.swarm_guard_plan import OFF
+from ansible.module_utils.swarm_guarding import due_leading, due_survey, may_have_data
 from ansible.module_utils.swarm_mounts import Rule
-from ansible.module_utils.swarm_outlook import MOST_ROWS, rows_for_reboots
+from ansible.module_utils.swarm_outlook import MOST_ROWS, of_reboots
 from ansible.module_utils.swarm_risks import Risks
-from ansible.module_utils.swarm_service import RECORD_LABEL, Item, idle_nodes, services_of
-from ansible.module_utils.swarm_waits import marked_nodes
+from ansible.module_utils.swarm_service import RECORD_LABEL, Item, idle_nodes, jobs_of, services_of
 from ansible.module_utils.swarm_workloads import Listing
 
 REST = 20  # In a swarm that keeps changing, the thread rests so many times as long as it has worked.
 SHORT_SECONDS, LONGEST_REST = 0.1, 120
 
 
-def rule_for(swarm: Listing, services: List[Item], members: Dict[str, Item]) -> Rule:
-    storage = {key: json.loads(one["storage"]) for key, one in members.items() if one.get("storage")}
-    return Rule(swarm.nodes, services_of(services, [task for one in services for task in swarm.tasks[one["ID"]]], idle_nodes(swarm.nodes)), storage)
+def rule_for(swarm: Listing, services: List[Item], storage: Dict[str, Item], leave_data: Optional[List[str]] = None) -> Rule:
+    tasks = [task for one in services for task in swarm.tasks[one["ID"]]]
+    return Rule(swarm.nodes, services_of(services, tasks, idle_nodes(swarm.nodes)), storage, leave_data or (), jobs_of(services, tasks), swarm.volumes)
 
 
-def stamp_of(swarm: Listing, members: Dict[str, Item]) -> Any:
-    tasks = frozenset((task["ID"], task.get("NodeID"), task["DesiredState"], task["Status"]["State"]) for own in swarm.tasks.values() for task in own)
-    return hash(tasks), {one["ID"]: at(one, "Version.Index") for one in swarm.services + swarm.nodes}, members
+def stamp_of(swarm: Listing, services: List[Item], members: Dict[str, Item]) -> Any:
+    tasks = frozenset((task["ID"], task.get("NodeID"), task["DesiredState"], task["Status"]["State"]) for one in services for task in swarm.tasks[one["ID"]])
+    nodes = {one["ID"]: (at(one, "Version.Index"), at(one, "Status.State")) for one in swarm.nodes}
+    return hash(tasks), {one["ID"]: at(one, "Version.Index") for one in services}, nodes, members, swarm.volumes, swarm.moving
 
 
 def places_of(swarm: Listing) -> Dict[str, List[str]]:
@@ -36,32 +38,17 @@ def places_of(swarm: Listing) -> Dict[str, List[str]]:
             for one in swarm.services}
 
 
+def names_of(members: Dict[str, Item]) -> Dict[str, str]:
+    return {key: one["name"] for key, one in members.items()}
+
+
 def failure(error: Exception) -> Item:
     return {"data_failure": "the look at the services' data failed with %s: %s" % (type(error).__name__, str(error)[:150])}
 
 
-def judge_waits(swarm: Listing, members: Dict[str, Item]) -> Item:
-    marked = marked_nodes(swarm.nodes)
-    services = [one for one in swarm.services if one["Spec"]["Name"] in marked or RECORD_LABEL in (at(one, "Spec.Labels") or {})]
-    if not services:
-        return {}
-    try:
-        risks = Risks(rule_for(swarm, services, members), members)
-        return {"waits": risks.waits(), "risks": risks.astray()}
-    except Exception as error:  # pylint: disable=broad-except
-        return failure(error)
-
-
-def judge_all(swarm: Listing, members: Dict[str, Item]) -> Item:
-    try:
-        rule = rule_for(swarm, swarm.services, members)
-        containers = [{"name": one["name"], "node": node, "restarts": one["restarts"]} for node, seen in rule.storage.items() for one in seen["containers"]]
-        risks = Risks(rule, members)
-        return {"reboot": rows_for_reboots(rule, {key: one["name"] for key, one in members.items()}), "risks": risks.lasting(),
-                "started": {task: when for seen in rule.storage.values() for task, when in seen.get("started", {}).items()},
-                "containers": sorted(containers, key=lambda one: str(one["name"]))[:MOST_ROWS], "unseen": risks.names(set(rule.nodes) - set(rule.storage))}
-    except Exception as error:  # pylint: disable=broad-except
-        return failure(error)
+def with_wait(row: Item, wait: Optional[Item]) -> Item:
+    """If swarm has given a waiting service up, its return starts it again."""
+    return {**{key: value for key, value in row.items() if key != "cause"}, **wait} if wait else row
 
 
 class DataWatch:
@@ -70,24 +57,62 @@ class DataWatch:
         self.stamp: Any = None
         self.thread: Optional[threading.Thread] = None
         self.rests_until = 0.0
+        self.parsed: Dict[str, Tuple[str, Item]] = {}  # each member's report, as text and as read
+        self.urgent: Optional[Tuple[Any, Rule, Item, str]] = None  # a stamp, and what was found then
+
+    def storage(self, members: Dict[str, Item]) -> Dict[str, Item]:
+        known = self.parsed
+        self.parsed = {key: known[key] if key in known and known[key][0] == one["storage"] else (one["storage"], json.loads(one["storage"]))
+                       for key, one in members.items() if one.get("storage")}
+        return {key: pair[1] for key, pair in self.parsed.items()}
+
+    def judge_data(self, swarm: Listing, members: Dict[str, Item], request: Item) -> Item:
+        """Returns the waits, the alarms, and what is due for the guards."""
+        services = [one for one in swarm.services if lasting_mounts(at(one, "Spec.TaskTemplate")) or RECORD_LABEL in (at(one, "Spec.Labels") or {})]
+        mode, leave_data, needed = request.get("guards") or OFF, request.get("leave_data"), swarm.volumes.exists or may_have_data(services)
+        stamp = stamp_of(swarm, services, members), mode, leave_data, swarm.volumes.absent and time.time() // 60
+        if not self.urgent or self.urgent[0] != stamp:
+            rule = rule_for(swarm, services, self.storage(members), leave_data)
+            survey = due_survey(rule, set(members), set(swarm.moving), mode) if needed else ""
+            rule.services, rule.jobs = ([one for one in some if one.id not in swarm.moving] for some in (rule.services, rule.jobs))
+            risks = Risks(rule, names_of(members))
+            self.urgent = stamp, rule, {"waits": risks.waits(), "risks": risks.alarms()}, survey
+        _stamp, rule, found, survey = self.urgent
+        return dict(found, guards={"needed": needed, "survey": bool(survey), "due": survey + (due_leading(rule) if swarm.volumes.exists else "")})
+
+    def judge_all(self, swarm: Listing, members: Dict[str, Item]) -> Item:
+        rule = rule_for(swarm, swarm.services, self.storage(members))
+        containers = [{"name": one["name"], "node": node, "restarts": one["restarts"]} for node, seen in rule.storage.items() for one in seen["containers"]]
+        risks, outlook = Risks(rule, names_of(members)), of_reboots(rule, names_of(members))
+        return {"reboot": outlook.rows(), "risks": risks.lasting(outlook.rule),
+                "started": {task: when for seen in rule.storage.values() for task, when in seen.get("started", {}).items()},
+                "containers": sorted(containers, key=lambda one: str(one["name"]))[:MOST_ROWS], "unseen": risks.names(set(rule.nodes) - set(rule.storage))}
 
     def judge(self, swarm: Listing, members: Dict[str, Item]) -> None:
         began = time.monotonic()
-        self.judged = dict(judge_all(swarm, members), places=places_of(swarm))
+        try:
+            found = self.judge_all(swarm, members)
+        except Exception as error:  # pylint: disable=broad-except
+            found = failure(error)
+        self.judged = dict(found, places=places_of(swarm))
         spent = time.monotonic() - began
         self.rests_until = began + min(spent * REST, LONGEST_REST) if spent > SHORT_SECONDS else 0
 
-    def added_to(self, workloads: Item, swarm: Listing, members: Dict[str, Item], patience: float) -> Item:
+    def added_to(self, workloads: Item, swarm: Listing, members: Dict[str, Item], patience: float, request: Optional[Item] = None) -> Item:
         """If the thread takes more than `patience` seconds, its last result stands in."""
-        waiting, stamp = judge_waits(swarm, members), stamp_of(swarm, members)
+        try:
+            urgent = self.judge_data(swarm, members, request or {})
+        except Exception as error:  # pylint: disable=broad-except
+            urgent = failure(error)
+        stamp = stamp_of(swarm, swarm.services, members)
         if stamp != self.stamp and time.monotonic() >= self.rests_until and not (self.thread and self.thread.is_alive()):
             self.stamp, self.thread = stamp, threading.Thread(target=self.judge, args=(swarm, members), daemon=True)
             self.thread.start()
             self.thread.join(patience)
-        judged, waits, now = dict(self.judged), waiting.pop("waits", {}), places_of(swarm)
-        before, started = judged.pop("places", {}), judged.pop("started", {})
+        judged, waits, now, alarms = dict(self.judged), urgent.pop("waits", {}), places_of(swarm), urgent.get("risks", [])
+        before, started, alarming = judged.pop("places", {}), judged.pop("started", {}), {one["service"] for one in alarms}
         # The command of an older result would name the wrong node if the service has moved since.
-        valid = [one for one in judged.get("risks", []) if before[one["service"]] == now.get(one["service"])]
-        return {**workloads, **judged, **waiting, "risks": waiting.get("risks", []) + valid[:MOST_ROWS],
+        valid = [one for one in judged.get("risks", []) if before[one["service"]] == now.get(one["service"]) and one["service"] not in alarming]
+        return {**workloads, **judged, **urgent, "risks": alarms + valid[:MOST_ROWS],
                 "tasks": [dict(row, since=started.get(row["id"], row["since"])) if row["state"] == "running" else row for row in workloads["tasks"]],
-                "services": [dict(row, **waits.get(row["name"], {})) for row in workloads["services"]]}
+                "services": [with_wait(row, waits.get(row["name"])) for row in workloads["services"]]}

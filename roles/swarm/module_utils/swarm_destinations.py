@@ -9,8 +9,9 @@ from typing import Dict, Iterable, List, Set
 from ansible.module_utils.clusterctl_placement import at, host_ports
 from ansible.module_utils.clusterctl_tasks import rejection
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
-from ansible.module_utils.swarm_service import Item, Service, seconds_of
-from ansible.module_utils.swarm_waits import Waits, is_open
+from ansible.module_utils.swarm_nodes import is_open
+from ansible.module_utils.swarm_service import Item, Service, hit_guard, seconds_of
+from ansible.module_utils.swarm_waits import Waits
 
 MOST_PAUSED = 20
 FULLER, SPARE_TASKS = 1.5, 2  # The finished nodes may get so much fuller than the fullest node is now.
@@ -37,14 +38,14 @@ def unmet_need(rule: Rule, service: Service, leaving: Set[str]) -> str:
 
 def hold_for_need(waits: Waits, rule: Rule, service: Service, leaving: Set[str], allowed: bool, seconds: int = 0) -> None:
     """The constraint is not worth a rollback version. Without it, the other nodes reject the task in turn until its own is back."""
-    if not service.wait and not rule.is_pinned(service) and not service.why_not_changed(allowed):
+    if not service.wait and not rule.is_pinned(service) and not rule.is_guarded(service) and not service.why_not_changed(allowed):
         waits.hold(rule, service, rule.homes(service), leaving, seconds)
 
 
 def why_rejected(rule: Rule, service: Service, leaving: Set[str], slots: Iterable[str]) -> str:
     """Returns the message for a drain that gives up because the other nodes reject the task of one of these slots, or ""."""
     for key in sorted(set(slots) & set(service.slots())):
-        tasks = [task for task in service.slots()[key] if task not in service.on(leaving)]
+        tasks = [task for task in service.slots()[key] if task not in service.on(leaving) and not hit_guard(task)]
         reason = rejection(tasks, len(takers(rule, service, leaving))) if tasks and len(service.healthy) == len(service.on(leaving)) else ""
         if reason:
             down = "" if service.healthy else "; it has been down for at least %d s" % (time.time() - seconds_of(tasks[-4:][0]["UpdatedAt"]))

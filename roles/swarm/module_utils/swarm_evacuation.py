@@ -15,6 +15,7 @@ from ansible.module_utils.swarm_runs import running_jobs
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, Item, Service, has_no_node, idle_nodes
 from ansible.module_utils.swarm_state import Watched
 from ansible.module_utils.swarm_steering import Steering, end_steering
+from ansible.module_utils.swarm_volume_map import read_map
 from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, Way, room_of, setting_for, way_of
 
 START_PATIENCE = 60  # seconds for which the drain waits for a task or an update that was under way before it began
@@ -41,7 +42,7 @@ class Evacuation(Mover):
             self.state["slots"] = {hosts[node]: held_slots(here, node) for node in leaving}
         for service in services:
             self.watch(service, leaving, hosts)
-        rule = Rule(nodes, services, self.changer.storage, self.changer.leave_data)
+        rule = Rule(nodes, services, self.changer.storage, self.changer.leave_data, volumes=read_map(self.engine))
         unheld = self.note_data(rule, leaving)
         if sum(len(service.on(leaving)) for service in services) != self.state.get("count"):
             self.state["count"] = sum(len(service.on(leaving)) for service in services)
@@ -54,13 +55,13 @@ class Evacuation(Mover):
             return False
         if unheld:
             self.changer.keep(leaving)
-        moving = [one for one in services if one.replicated and self.is_guarded(one)]
+        moving = [one for one in services if one.replicated and self.has_limit(one)]
         self.steering = Steering(self, rule, [one for one in moving if one.on(leaving)], leaving)
         for service in moving:
             self.refusal = self.refusal or why_rejected(rule, service, leaving, set(service.slots()) - set(self.known(service)["ill"]))
         if self.refusal:
             return False
-        rooms = {service.id: self.prepare(service, leaving, hosts) for service in services if self.is_guarded(service)}
+        rooms = {service.id: self.prepare(service, leaving, hosts) for service in services if self.has_limit(service)}
         for node in sorted(leaving, key=hosts.__getitem__):
             if self.drain_if_ready(node, hosts[node], services, rooms):
                 leaving.remove(node)
@@ -90,9 +91,9 @@ class Evacuation(Mover):
                 self.known(service)["waits"] = True
             elif service.replicated and any(other.on(leaving) and may_call(service, other) for other in staying):
                 self.known(service)["follows"] = True
-        return any(not service.wait and not rule.is_pinned(service) for service in staying)
+        return any(not service.wait and not rule.is_pinned(service) and not rule.is_guarded(service) for service in staying)
 
-    def is_guarded(self, service: Service) -> bool:
+    def has_limit(self, service: Service) -> bool:
         stays = self.known(service).get("waits") or service.is_periodic or (service.id in self.params["stranded"] and not service.may_overlap)
         return not self.params["abrupt"] and not stays
 
@@ -139,7 +140,7 @@ class Evacuation(Mover):
         """Returns True if a plain drain keeps all limits."""
         return all(not service.missing() and not service.updating and
                    (not service.replicated or self.way(service, leaving, 0).name not in (CHANGE, STOP))
-                   for service in services if self.is_guarded(service))
+                   for service in services if self.has_limit(service))
 
     def wait_on(self, service: Service, hosts: List[str], more: List[str]) -> None:
         excused = self.excused_slots(service)
@@ -196,7 +197,7 @@ class Evacuation(Mover):
         known = self.known(service)
         if service.may_overlap and any(task.get("NodeID") == node and task["ID"] in service.away for task in service.current):
             return True
-        return bool(known.get("follows") and self.is_guarded(service) and service.missing() > self.excused(service))
+        return bool(known.get("follows") and self.has_limit(service) and service.missing() > self.excused(service))
 
     def room_for_all(self, service: Service, way: Way, count: int) -> int:
         """The plan has relied on stopping the containers one by one, so nobody has agreed that the service goes down."""

@@ -9,8 +9,9 @@ from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_outlook import OPEN, REMOVED, RETURNS, Group, Options, Outlook
-from ansible.module_utils.swarm_runs import is_job, running_jobs
-from ansible.module_utils.swarm_service import SHORT_DELAY, Item, idle_nodes, services_of
+from ansible.module_utils.swarm_runs import running_jobs
+from ansible.module_utils.swarm_service import SHORT_DELAY, Item, idle_nodes, jobs_of, services_of
+from ansible.module_utils.swarm_volume_map import read_map
 from ansible.module_utils.swarm_waits import MOST_FILTERED
 
 MOST_FINDINGS = 500
@@ -24,27 +25,22 @@ def needs_history(service: Item) -> bool:
                 or lasting_mounts(at(service, "Spec.TaskTemplate")))
 
 
-def read_jobs(engine: Any, rule: Rule) -> Dict[str, List[str]]:
-    jobs = [one for one in engine.get("/services", timeout=60) if is_job(one)][:MOST_FILTERED]
-    tasks = engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in jobs]})}, timeout=60) if jobs else []
-    return dict(running_jobs(jobs, tasks, rule.services))
-
-
 def read_rule(engine: Any, params: Item) -> Rule:
     def tasks(**filters: List[str]) -> List[Item]:
         return list(engine.get("/tasks", {"filters": json.dumps({key.replace("_", "-"): value for key, value in filters.items()})}, timeout=60))
 
     nodes, services = engine.get("/nodes", timeout=20), engine.get("/services", timeout=60)
     past = [one["ID"] for one in services if needs_history(one)]
-    found = tasks(desired_state=["running", "ready"])
+    found = tasks(desired_state=["running", "ready", "complete"])
     for first in range(0, len(past), MOST_FILTERED):
         found += tasks(service=past[first:first + MOST_FILTERED], desired_state=["shutdown"])
-    workloads = services_of(services, list({task["ID"]: task for task in found}.values()), idle_nodes(nodes))
-    return Rule(nodes, workloads, params.get("storage"), params.get("leave_data", []))
+    found = list({task["ID"]: task for task in found}.values())
+    return Rule(nodes, services_of(services, found, idle_nodes(nodes)), params.get("storage"), params.get("leave_data", []),
+                jobs_of(services, found), read_map(engine))
 
 
-def foresee(engine: Any, params: Item) -> Item:
-    """Judges each of the `drains` by itself, and the nodes that are `gone` without one."""
+def foresee(engine: Any, params: Item, predicts: bool) -> Item:
+    """Judges each of the `drains` by itself, and the nodes that are `gone` without one. `predicts` is that of the Outlook."""
     rule = read_rule(engine, params)
     members = {key: member(node) for key, node in rule.nodes.items()}
     names: Dict[str, str] = {}
@@ -55,15 +51,16 @@ def foresee(engine: Any, params: Item) -> Item:
         names.update(found)
         groups.append(Group(set(found), wanted[0].get("absence") or params.get("absence", OPEN), all(one.get("undrained") for one in wanted),
                             bool(wanted[0].get("dead")), wanted[0].get("successor", "")))
-    outlook = Outlook(rule, Options(*(bool(params.get(name)) for name in Options._fields)), names)
+    outlook = Outlook(rule, Options(*(bool(params.get(name)) for name in Options._fields)), names, predicts)
     removed = {node for group in groups if group.absence == REMOVED for node in group.nodes}
     ends = bool(removed) and all(key in removed for key, one in members.items() if one["role"] != "worker") and any(one["voter"] for one in members.values())
     outlook.due = {node for group in groups if group.absence == RETURNS and not group.undrained for node in group.nodes}
-    outlook.add_jobs(read_jobs(engine, rule), {node for group in groups if not group.undrained and not group.dead for node in group.nodes})
+    jobs = running_jobs([job.raw for job in rule.jobs], [task for job in rule.jobs for task in job.tasks], rule.services)
+    outlook.add_jobs(jobs, {node for group in groups if not group.undrained and not group.dead for node in group.nodes})
     for group in groups if not ends else []:
         outlook.add(group)
     unseen = sorted({names[node] for group in groups if not group.dead for node in group.nodes if node not in rule.storage})
-    findings = [{key: value for key, value in one.items() if key != "tasks"} for one in outlook.findings]
+    findings = [dict(one._asdict()) for one in outlook.findings()]
     findings = sorted(findings, key=lambda one: (REFUSALS + (one["code"],)).index(one["code"]))[:MOST_FINDINGS]
     unknown = sorted(rule.leave_data - {at(one, "Spec.Name") for one in engine.get("/services", timeout=60)}) if rule.leave_data else []
     if unknown:  # Without a node, it refuses the plan but not a job whose service is removed later.

@@ -4,12 +4,15 @@ import time
 
 from typing import Dict, Iterable, List, Optional, Set
 
+from ansible.module_utils.clusterctl_engine import segment
 from ansible.module_utils.clusterctl_placement import at, listing, satisfies
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_tasks import state_of
 from ansible.module_utils.swarm_mounts import PIN, Rule, consent_for, constraints_of, is_allowed_on
 from ansible.module_utils.swarm_service import CHANGE_LABEL, Item, Service, seconds_of
-from ansible.module_utils.swarm_waits import Homes, Waits
+from ansible.module_utils.swarm_volume_map import remove_map
+from ansible.module_utils.swarm_wait_rules import Homes
+from ansible.module_utils.swarm_waits import Waits
 
 FRESH_SECONDS = 120  # A replacement that is older has written data of its own.
 
@@ -31,13 +34,14 @@ def displaced_data(rule: Rule, node_id: str, values: Item) -> List[Item]:
 
 def before_change(waits: Waits, node_id: str, values: Item) -> None:
     """Fails if the new labels or role would send a task away from its data. A task that they would draw to the node gets a constraint."""
-    rule = waits.read()
+    rule, node = waits.read(), waits.engine.get("/nodes/" + segment(node_id))
+    if at(node, "Spec.Availability") == "active" and with_spec(node, values) != node:
+        waits.nodes.require_changeable(node_id)
     if not rule.services:
         return
     for found in displaced_data(rule, node_id, values):
         raise Problem("%s; %s" % (found["message"], found["hint"]), "leaves_data")
-    node = rule.nodes[node_id]
-    for service in (one for one in rule.services if not one.wait and any(not task.get("NodeID") for task in one.current)):
+    for service in (one for one in rule.services if not one.wait and not rule.is_guarded(one) and any(not task.get("NodeID") for task in one.current)):
         homes = rule.homes(service)
         idle = set(homes.values()) - {task.get("NodeID") for task in service.current} - {node_id}
         # The machine may have joined anew. For a member that is gone, before_removal has decided.
@@ -47,7 +51,8 @@ def before_change(waits: Waits, node_id: str, values: Item) -> None:
                 raise Problem("%s would start on %s without its data; %s" % (service.name, rule.name_of(node_id), consent_for(service)), "leaves_data")
             waits.hold(rule, service, homes, set())
             waits.warnings.append({
-                "code": "data_stays", "hint": "if you have copied the data there, run clusterctl workload rebalance --leave-data " + service.name,
+                "code": "data_stays",
+                "hint": "if you have copied the data there, run clusterctl workload pin %s --to %s" % (service.name, rule.name_of(node_id)),
                 "message": "%s does not start on %s, because its data is on %s" % (service.name, rule.name_of(node_id), rule.name_of(min(idle)))})
 
 
@@ -78,6 +83,8 @@ def before_removal(waits: Waits, lost: Dict[str, str], recovers: bool, restarted
     After a recovery or a restore, swarm also replaces the tasks of each other node that is late. Such a job keeps the labels of the lost
     members for them, whereas a replacement hands them to another machine. A restore passes today's `labels` by member id.
     """
+    if labels is not None:  # The map of a backup may name a node from which the data has moved since.
+        remove_map(waits.engine)
     rule = waits.read()
     late = {key for key, node in rule.nodes.items() if recovers and (key in restarted or at(node, "Status.State") != "ready")} - set(lost)
     told: Dict[bool, List[str]] = {True: [], False: []}
@@ -88,12 +95,13 @@ def before_removal(waits: Waits, lost: Dict[str, str], recovers: bool, restarted
         pinned = will_be_pinned(rule, service, labels) if labels else rule.is_pinned(service)
         if not any(data.values()) or (pinned and not service.wait and (recovers or not by_label)):
             continue
-        held = not rule.may_leave(service) and service.label(CHANGE_LABEL) != "false"
-        if held:
+        is_guarded = not recovers and not service.wait and rule.is_guarded(service)
+        held = not rule.may_leave(service) and (is_guarded or service.label(CHANGE_LABEL) != "false")
+        if held and not is_guarded:
             waits.hold(rule, service, {slot: lost.get(node, node) for slot, node in homes.items()}, late & set(data))
         told[held] += ["%s (%s on %s)" % (service.name, listing(list(map(str, data[node]))), lost[node]) for node in data if node in lost and data[node]]
     rows = ((told[True], "these services wait for the machines that have their data: ",
-             "commission the machine again with --keep-existing, or end a wait with clusterctl workload rebalance --leave-data SERVICE"),
+             "commission the machine again with --keep-existing, or end a wait with clusterctl workload start-empty SERVICE"),
             (told[False], "these services may now run on another node without their data: ", ""))
     return [{"service": "swarm", "code": "data_stays", "once": True, "message": text + listing(sorted(names)), "hint": hint}
             for names, text, hint in rows if names]

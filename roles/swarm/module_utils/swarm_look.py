@@ -14,7 +14,7 @@ from ansible.module_utils.look_engine import LookEngine, answering_engine
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
 from ansible.module_utils.swarm_folder import DAMAGE_NOTE, SwarmFolder
 from ansible.module_utils.swarm_overlay import try_overlay
-from ansible.module_utils.swarm_storage import read_storage
+from ansible.module_utils.swarm_storage import survey
 from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict, with_own_data
 from ansible.module_utils.swarm_workloads import list_swarm, workloads_of
 
@@ -150,7 +150,7 @@ def task_starts(node: Node) -> Dict[str, str]:
 def storage(node: Node) -> Optional[Dict[str, Any]]:
     try:
         engine = LookEngine(node, 4)
-        return dict(read_storage(engine), root=engine.info()["DockerRootDir"], started=task_starts(node))
+        return dict(survey(engine), started=task_starts(node))
     except (Fault, EngineError):
         return None
 
@@ -165,4 +165,4 @@ def workloads(node: Node) -> Optional[Dict[str, Any]]:
     except (Fault, EngineError):
         return None
     watch = node.remembered("data", None, DataWatch)
-    return dict(watch.added_to(workloads_of(swarm), swarm, node.memory.get("members", {}), node.left(4) / 2))
+    return dict(watch.added_to(workloads_of(swarm), swarm, node.memory.get("members", {}), node.left(4) / 2, node.request))

@@ -5,20 +5,23 @@ lift either. A mount that no node has described counts as data.
 """
 
 import collections
+import copy
 import os
 import re
 
-from typing import Dict, Iterable, List, NamedTuple, Optional, Set
+from typing import Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_placement import at, driver_of, lasting_mounts, satisfies
 from ansible.module_utils.clusterctl_tasks import state_of
-from ansible.module_utils.swarm_service import LEAVE_LABEL, SHARED_LABEL, Item, Service
-from ansible.module_utils.swarm_storage import SYSTEM_PATH, is_network_type, is_within, share_at
+from ansible.module_utils.swarm_nodes import labels_of
+from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, UNGUARDED_LABEL, Item, Service, hit_guard, is_job
+from ansible.module_utils.swarm_storage import STACK_LABEL, SYSTEM_PATH, is_network_type, is_within, share_at
+from ansible.module_utils.swarm_volume_map import Volume, VolumeMap
 
 STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
 # A node that joins later does not meet such a constraint by itself.
 PIN = re.compile(r"\s*node\.(id|hostname|labels\.[^=!\s]+)\s*==", re.IGNORECASE)
-STACK_LABEL = "com.docker.stack.namespace"
+ANY_SLOT = 987654321  # It stands in a name for the number of the slot.
 
 
 class Place(NamedTuple):
@@ -30,6 +33,23 @@ class Place(NamedTuple):
 
     def __str__(self) -> str:
         return "%s %s%s" % ("bind mount" if self.kind == "bind" else "volume", self.source, " (%s)" % self.doubt if self.doubt else "")
+
+
+class Use(NamedTuple):
+    """A service mounts a named volume."""
+    service: Service
+    volume: str
+    slot: int  # the slot that has this name for itself, or 0 if all tasks use it
+    is_local: bool  # By its definition, the volume lies on the node's own disk.
+
+    @property
+    def has_copy_per_replica(self) -> bool:
+        return not self.slot and self.service.replicated and at(self.service.spec, "TaskTemplate.Placement.MaxReplicas") == 1
+
+
+def tasks_at_once(service: Service) -> int:
+    job = at(service.spec, "Mode.ReplicatedJob")
+    return int(service.wanted if job is None else min(job.get("MaxConcurrent") or 1, job.get("TotalCompletions") or 1 << 30))
 
 
 def consent_for(service: Service) -> str:
@@ -69,10 +89,16 @@ def may_call(one: Service, other: Service) -> bool:
 
 
 class Rule:
-    """`storage` has the answers of read_storage by node id, and `leave_data` the services that the job may start without their data."""
+    """Says which data each service has on which node, and what keeps the service there.
 
-    def __init__(self, nodes: List[Item], services: List[Service], storage: Optional[Dict[str, Item]] = None, leave_data: Iterable[str] = ()) -> None:
-        self.nodes = {node["ID"]: node for node in nodes}
+    `storage` has the answers of read_storage by node id, and `leave_data` the services that the job may start without their data.
+    `jobs` are the services that run jobs, and `volumes` is the map of the guarded volumes.
+    """
+
+    def __init__(self, nodes: List[Item], services: List[Service], storage: Optional[Dict[str, Item]] = None, leave_data: Iterable[str] = (),
+                 jobs: Iterable[Service] = (), volumes: VolumeMap = VolumeMap()) -> None:
+        self.nodes, self.jobs, self.volumes = {node["ID"]: node for node in nodes}, list(jobs), volumes
+        self._mapped: Dict[str, List[Tuple[Use, Volume]]] = {}
         self.services, self.storage, self.leave_data = services, storage or {}, set(leave_data)
         self._written = {mount["Source"] for service in services if service.replicated for mount in lasting_mounts(service.spec["TaskTemplate"])
                          if mount["Type"] == "bind" and not mount.get("ReadOnly") and mount["Source"] != "/" and not SYSTEM_PATH.match(mount["Source"])}
@@ -80,6 +106,11 @@ class Rule:
         self._loose: Dict[str, List[Service]] = {}  # the services with data that are not pinned, by stack
         for service in services:
             service.writes_alone = service.writes_alone and self._writes_for_other_nodes(service)
+
+    def with_map(self, volumes: VolumeMap) -> "Rule":
+        other = copy.copy(self)
+        vars(other).update(volumes=volumes, _mapped={}, _data={}, _loose={})
+        return other
 
     def name_of(self, node_id: str) -> str:
         return str(at(self.nodes.get(node_id), "Description.Hostname") or node_id)
@@ -91,22 +122,87 @@ class Rule:
         """Returns the node on which each slot runs, or has run last. A node that has left the swarm stands there with its name."""
         found = {}
         for tasks in service.slots().values() if service.replicated else []:
-            placed = [task for task in tasks if task.get("NodeID") and (state_of(task) in STARTED or task["DesiredState"] == "running")]
-            running = [task for task in placed if task in service.healthy]
+            placed = [task for task in tasks if task.get("NodeID") and (state_of(task) in STARTED or task["DesiredState"] == "running") and not hit_guard(task)]
+            healthy = [task for task in placed if task in service.healthy]
             if placed and any(task in service.current for task in tasks):
-                found[tasks[0]["Slot"]] = (running[0] if running else placed[-1])["NodeID"]
+                found[tasks[0]["Slot"]] = (healthy[0] if healthy else placed[-1])["NodeID"]
+        running = {task.get("Slot") for task in service.healthy}
+        found.update({slot: node for slot, node in self.mapped_homes(service).items() if slot not in running})
         slots = {task["Slot"] for task in service.current} if service.wait else set()
         for slot, (node_id, name) in service.wait.get("waits", {}).items():
             if int(slot) in slots or "replicas" in service.wait or not slots:
                 found[int(slot)] = node_id if node_id in self.nodes else next((one for one in self.nodes if self.name_of(one) == name), name)
         return found
 
+    def uses(self, service: Service, known: Iterable[str]) -> List[Use]:
+        """Returns the service's named volumes, also the `known` ones of slots that it lacks now. A name that depends on the node is left out."""
+        found = []
+        for mount in (one for one in lasting_mounts(service.spec["TaskTemplate"]) if one["Type"] == "volume" and ".Node." not in one["Source"]):
+            name, kind = self.source_of(service, mount, "", ANY_SLOT), at(mount, "VolumeOptions.DriverConfig.Options.type") or ""
+            is_local = driver_of(mount) == "local" and not is_network_type(kind) and service.label(SHARED_LABEL) != "true"
+            if str(ANY_SLOT) not in name and "{{" not in name:
+                found.append(Use(service, name, 0, is_local))
+            elif service.replicated and "{{" not in name:
+                matches = map(re.compile(re.escape(name).replace(str(ANY_SLOT), r"([1-9]\d{0,5})")).fullmatch, known)
+                slots = {int(one.group(1)) for one in matches if one} | {task["Slot"] for task in service.current}
+                found += [Use(service, name.replace(str(ANY_SLOT), str(slot)), slot, is_local) for slot in sorted(slots)]
+        return found
+
+    def mapped(self, service: Service) -> List[Tuple[Use, Volume]]:
+        """Returns the volumes of the service's slots that have a home in the map. A service without tasks has all its slots."""
+        if service.id not in self._mapped:
+            volumes, slots = self.volumes.volumes, {task.get("Slot") for task in service.tasks if task["DesiredState"] != "remove"}
+            uses = self.uses(service, volumes) if volumes and not service.runs_everywhere else []
+            self._mapped[service.id] = [(use, volumes[use.volume]) for use in uses if use.is_local and use.volume in volumes
+                                        and volumes[use.volume].homes and (not use.slot or not slots or use.slot in slots)]
+        return self._mapped[service.id]
+
+    def mapped_homes(self, service: Service) -> Dict[int, str]:
+        """Returns the node with the data of each slot, as far as the map has it. Replicas that share a name take the homes that are free."""
+        found: Dict[int, str] = {}
+        running = {task["Slot"]: task["NodeID"] for task in service.healthy if service.replicated}
+        slots = sorted({task.get("Slot", 0) for task in service.tasks if task["DesiredState"] != "remove"}) or [1]
+        for use, volume in self.mapped(service):
+            homes = sorted(node if node in self.nodes else home.name for node, home in volume.homes.items())
+            if use.slot or is_job(service.raw):
+                found = {**dict.fromkeys([use.slot] if use.slot else slots, homes[0]), **found}
+                continue
+            at_home = {slot: node for slot, node in running.items() if node in homes}
+            free = zip((slot for slot in slots if slot not in at_home), (node for node in homes if node not in at_home.values()))
+            found = {**dict(free), **at_home, **found}
+        return found
+
+    def has_lost(self, service: Service, node_id: str) -> bool:
+        return any(volume.homes[node_id].lost for _use, volume in self.mapped(service) if node_id in volume.homes)
+
+    def is_crowded(self, use: Use, homes: Set[str]) -> bool:
+        """Returns True if guards would drive several tasks to one copy of the volume."""
+        if use.slot or use.has_copy_per_replica or tasks_at_once(use.service) < 2:
+            return False
+        return len(homes) > 1 or any(key not in homes and is_allowed_on(use.service, node) for key, node in self.nodes.items())
+
+    def unguarded(self, service: Service, volume: Volume) -> List[str]:
+        """Returns the nodes on which a task could start without this volume's data. One that is paused or drained gets its guard first."""
+        def takes_tasks(node: Item) -> bool:
+            is_closed = at(node, "Status.State") == "down" and at(node, "Spec.Availability") != "active"
+            return not is_closed and UNGUARDED_LABEL not in labels_of(node)
+
+        return [key for key, node in self.nodes.items() if key not in volume.homes and is_allowed_on(service, node)
+                and (key in volume.blocked or ((volume.lacks_guard(key) or key not in self.volumes.nodes) and takes_tasks(node)))]
+
+    def is_guarded(self, service: Service) -> bool:
+        """Returns True if guards keep each task with its data. One guarded volume of a slot does that for all its mounts."""
+        if not self.mapped(service) or (service.label(CHANGE_LABEL) == "false" and not service.tries_again_soon):
+            return False
+        slots = {use.slot for use, volume in self.mapped(service) if not self.is_crowded(use, set(volume.homes)) and not self.unguarded(service, volume)}
+        return 0 in slots or (bool(slots) and set(self.homes(service)) <= slots)
+
     def data(self, service: Service) -> Dict[str, List[Place]]:
         """Returns the service's local data by node, even if its owner lets it leave that."""
         if service.id not in self._data:
             found: Dict[str, Set[Place]] = {}
             if lasting_mounts(service.spec["TaskTemplate"]):
-                homes = list(self.homes(service).items()) if service.replicated else [(0, task.get("NodeID", "")) for task in service.current]
+                homes = list(self.homes(service).items()) if not service.runs_everywhere else [(0, task.get("NodeID", "")) for task in service.current]
                 for slot, node_id in homes:
                     found.setdefault(node_id, set()).update(self.places(service, node_id, slot))
             self._data[service.id] = {node_id: sorted(places) for node_id, places in found.items() if places}
@@ -126,10 +222,10 @@ class Rule:
         return len(counts) < 2 or min(counts.values()) == at(service.spec, "TaskTemplate.Placement.MaxReplicas")
 
     def companions(self, waiting: List[Service]) -> List[Service]:
-        """Returns the services of the same stack that have data, and may fail while these wait. Swarm would restart them on any node."""
+        """Returns the unguarded services of the same stack that have data, and may fail while these wait. Swarm would restart them on any node."""
         if waiting and not self._loose:
             self._loose[""] = []
-            for service in (one for one in self.services if self.stays(one, set(self.data(one))) and not self.is_pinned(one)):
+            for service in (one for one in self.services if self.stays(one, set(self.data(one))) and not self.is_pinned(one) and not self.is_guarded(one)):
                 self._loose.setdefault(service.label(STACK_LABEL), []).append(service)
         found = {one for other in waiting for one in self._loose.get(other.label(STACK_LABEL), []) if networks_of(one) & networks_of(other)}
         return sorted(found - set(waiting), key=lambda service: str(service.name))

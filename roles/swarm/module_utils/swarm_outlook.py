@@ -4,17 +4,19 @@ from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_placement import NO_OTHER_NODE, Drain, Stuck, at, listing
 from ansible.module_utils.swarm_destinations import takers, unmet_need
+from ansible.module_utils.swarm_guard_plan import expected_map
 from ansible.module_utils.swarm_mounts import Place, Rule
 from ansible.module_utils.swarm_move_plan import named_volumes, why_not_moved
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, SHARED_LABEL, Item, Service
-from ansible.module_utils.swarm_waits import refusal, why_not_held
+from ansible.module_utils.swarm_wait_rules import refusal, why_not_held
 from ansible.module_utils.swarm_ways import forecast, overlap_obstacle, remarks_on, room_of
 
 LOSES_DATA, WAITS, SHORT_GAP, STAYS_UP, NOT_RUNNING = OUTCOMES = ("loses_data", "waits", "short_gap", "stays_up", "not_running")
 RETURNS, OPEN, REMOVED = "returns", "open", "removed"
 MOST_ROWS, MOST_NODES = 2000, 20
 ACCEPT = "give it the label %s=true" % DOWNTIME_LABEL
-PIN_IT = "to keep that version, pin it as clusterctl health shows"
+PIN_IT = "to keep that version, pin it with clusterctl workload pin"
+RESTART_COST = "; if swarm gives it up meanwhile, starting it again overwrites its rollback version"
 LOSES_ROLLBACK = "; the constraint for that overwrites its rollback version"
 
 
@@ -46,6 +48,27 @@ class Verdict(NamedTuple):
         return self.outcome != LOSES_DATA and not self.refused, OUTCOMES.index(self.outcome), not self.refused, not self.cure
 
 
+class Finding(NamedTuple):
+    node: str
+    code: str
+    message: str
+    hint: str
+    firm: bool = False  # A node that joins later would not help.
+    alone: bool = False  # The only reason is that no other node is active.
+
+
+def effect_of_death(rule: Rule, service: Service) -> str:
+    """Returns what the death of one of its nodes does to a service outside any job, or "" if it does not run or would not come back."""
+    nodes = {task["NodeID"] for task in service.healthy}
+    if not nodes or service.restart_condition == "none":
+        return ""
+    is_kept = not service.replicated or service.wait or rule.is_pinned(service) or (rule.volumes.lasting and rule.is_guarded(service))
+    has_anonymous = any(service.name in (rule.storage.get(node, {}).get("anonymous") or {}) for node in nodes)
+    if not is_kept and (rule.data(service) or has_anonymous):
+        return "starts_empty"
+    return STAYS_UP if len(nodes) > 1 else WAITS if is_kept else "moves"
+
+
 def in_words(places: List[Place]) -> str:
     return str(listing([str(place) for place in places])) or "data"
 
@@ -53,9 +76,12 @@ def in_words(places: List[Place]) -> str:
 class Outlook:
     """`names` has the nodes' names in the inventory. `stranded` gets the ids of the services whose tasks start on no other node."""
 
-    def __init__(self, rule: Rule, options: Options = Options(), names: Optional[Dict[str, str]] = None) -> None:
-        self.rule, self.options, self.names = rule, options, names or {}
-        self.findings: List[Item] = []
+    def __init__(self, rule: Rule, options: Options = Options(), names: Optional[Dict[str, str]] = None, predicts: bool = True) -> None:
+        """If it `predicts` a job that has not begun, it counts on the guards that the job will place."""
+        self.today, self.options, self.names = rule, options, names or {}
+        self.rule = rule = rule.with_map(expected_map(rule)) if predicts else rule
+        self._findings: List[Finding] = []
+        self._stuck: Dict[str, List[Tuple[Service, Stuck, bool]]] = {}  # by node; the flag is that of Finding.alone
         self.stranded: Set[str] = set()
         self.due: Set[str] = set()  # the nodes of the groups that are still to be added
         self._drain = Drain(list(rule.nodes.values()), [dict(one.raw, Spec=one.spec) for one in rule.services],
@@ -99,12 +125,12 @@ class Outlook:
             known.update(node for node in nodes if service in self._residents.get(node, []))
             self._rows["service", service.name, ""] = min(worst, verdict, key=Verdict.rank), known
 
-    def find(self, node_id: str, code: str, message: str, hint: str, **flags: bool) -> None:
-        self.findings.append({"node": self.name_of(node_id), "code": code, "message": message, "hint": hint, "firm": False, "alone": False, **flags})
+    def add_finding(self, node_id: str, code: str, message: str, hint: str, firm: bool = False) -> None:
+        self._findings.append(Finding(self.name_of(node_id), code, message, hint, firm))
 
     def refuse(self, service: Service, node_id: str, obstacle: Item) -> Verdict:
-        message, _semicolon, hint = refusal(service, obstacle).partition("; ")
-        self.find(node_id, "leaves_data", message, hint, firm=True)
+        message, hint = refusal(service, obstacle)
+        self.add_finding(node_id, "leaves_data", message, hint, firm=True)
         return Verdict(LOSES_DATA, obstacle["why"], hint, True)
 
     def tasks_on(self, service: Service, group: Group) -> List[Item]:
@@ -123,7 +149,8 @@ class Outlook:
         if obstacle:
             return self.refuse(service, node, obstacle)
         cure = "if all nodes share that, give it the label %s=true" % SHARED_LABEL if any(place.doubt for place in places) else ""
-        cost = LOSES_ROLLBACK if service.loses_rollback_unasked() and not self.rule.is_pinned(service) else ""
+        cost = LOSES_ROLLBACK if not self.rule.is_guarded(service) else "" if service.tries_again_soon or not tasks else RESTART_COST
+        cost = cost if service.loses_rollback_unasked() and not self.rule.is_pinned(service) else ""
         if group.absence == OPEN and not stuck:
             stuck = [Stuck(task, where, True) for task in tasks]
         verdict = self.of_stuck(service, group, stuck, where + cost)
@@ -131,8 +158,9 @@ class Outlook:
 
     def of_removed_data(self, service: Service, group: Group, node: str, where: str) -> Verdict:
         if group.dead:
-            cure = "restore its data on another node, pin it there, and run clusterctl workload rebalance --leave-data " + service.name
-            self.find(node, "data_lost", "%s stays down, because %s" % (service.name, where), cure)
+            cure = "restore its volume on another node and run clusterctl workload pin %s --to NODE, or run clusterctl workload start-empty %s" % (
+                service.name, service.name)
+            self.add_finding(node, "data_lost", "%s stays down, because %s" % (service.name, where), cure)
             return Verdict(LOSES_DATA, where + ", which is dead; it stays down", cure)
         obstacle = why_not_moved(self.rule, service, node, self.options.copy_binds)
         if not self.options.move_data:
@@ -150,24 +178,21 @@ class Outlook:
         within = serving and returns and service.labelled_limit() != 0 and service.wanted - serving <= room_of(service, 0)
         alone = all(one.reason == NO_OTHER_NODE for one in stuck)
         asks = bool(stuck and tasks) and not within and not group.undrained and service.label(DOWNTIME_LABEL) != "true"
-        for node in sorted({one.task["NodeID"] for one in stuck}) if asks else []:
-            self.find_stuck(service, node, [one for one in stuck if one.task["NodeID"] == node], alone)
+        for one in stuck if asks else []:
+            self._stuck.setdefault(one.task["NodeID"], []).append((service, one, alone))
         refused = asks and not self.options.accept_downtime and not (alone and self.options.accept_no_place)
         if serving:
             return Verdict(STAYS_UP, "it serves with %d of %d replicas, because %s" % (serving, service.wanted, why), ACCEPT if refused else "", refused)
         return Verdict(WAITS, why, ACCEPT if asks else "", refused)
 
-    def find_stuck(self, service: Service, node: str, stuck: List[Stuck], alone: bool) -> None:
-        """All tasks of a node that cannot move share one finding."""
-        head = "a drain of %s stops tasks that cannot move: " % self.name_of(node)
-        found = next((one for one in self.findings[-MOST_ROWS:] if one["message"].startswith(head) and "tasks" in one), None)
-        if not found:
-            self.find(node, "cannot_move", head, "", alone=alone)
-            found = self.findings[-1]
-        found["tasks"] = found.get("tasks", []) + ["%s.%s (%s)" % (service.name, one.task.get("Slot", 0), one.reason) for one in stuck]
-        found.update(message=head + listing(sorted(set(found["tasks"]))), firm=found["firm"] or any(one.firm for one in stuck), alone=found["alone"] and alone)
-        if self.rule.data(service):  # The usual advice is to let the tasks run elsewhere.
-            found["hint"] = "give each service that may wait for its node the label %s=true" % DOWNTIME_LABEL
+    def stuck_finding(self, node: str) -> Finding:
+        """All tasks of a node that cannot move share one."""
+        stuck = self._stuck[node]
+        tasks = {"%s.%s (%s)" % (service.name, one.task.get("Slot", 0), one.reason) for service, one, _alone in stuck}
+        has_data = any(self.rule.data(service) for service, _one, _alone in stuck)  # The usual advice is to let the tasks run elsewhere.
+        return Finding(self.name_of(node), "cannot_move", "a drain of %s stops tasks that cannot move: %s" % (self.name_of(node), listing(sorted(tasks))),
+                       "give each service that may wait for its node the label %s=true" % DOWNTIME_LABEL if has_data else "",
+                       any(one.firm for _service, one, _alone in stuck), all(alone for _service, _one, alone in stuck))
 
     # ---- tasks that may leave -----------------------------------------------------------------
 
@@ -188,7 +213,7 @@ class Outlook:
             return Verdict(STAYS_UP, "it has tasks on other nodes") if here != service.healthy else Verdict(SHORT_GAP, "its node is not drained first")
         obstacle = overlap_obstacle(service, group.nodes, self.options.abrupt)
         if obstacle:
-            self.find(here[0]["NodeID"], "leaves_data", "%s cannot move without its data being written twice: %s" % (service.name, obstacle[0]),
+            self.add_finding(here[0]["NodeID"], "leaves_data", "%s cannot move without its data being written twice: %s" % (service.name, obstacle[0]),
                       obstacle[1], firm=True)
             return Verdict(LOSES_DATA, obstacle[0], obstacle[1], True)
         return min((self.of_moving(service, group, node) for node in sorted({task["NodeID"] for task in here})), key=Verdict.rank)
@@ -216,7 +241,7 @@ class Outlook:
         allowed, abrupt, accepts = self.options.change_services, self.options.abrupt, service.label(DOWNTIME_LABEL) == "true"
         remarks = {one.code: one for one in remarks_on(service, node, group.nodes, allowed, abrupt)}
         found = forecast([service], {"id": node, "name": self.name_of(node)}, group.nodes, allowed, abrupt)
-        self.findings += [one for one in found if one["code"] != "cannot_move" or not accepts]
+        self._findings += [Finding(**one) for one in found if one["code"] != "cannot_move" or not accepts]
         cost = "; --change-services overwrites its rollback version" if allowed and "loses_rollback" in remarks else ""
         gap = remarks.get("cannot_move") or remarks.get("will_interrupt")
         if gap and service.replicated and self.due and takers(self.rule, service, group.nodes) <= self.due:
@@ -248,7 +273,7 @@ class Outlook:
             elif places and service.replicated and self.rule.may_leave(service) and (group.absence == REMOVED or not self.rule.is_pinned(service)):
                 losses.append((node, "it may start without its %s, as its owner allows" % in_words(places), ""))
         for node, why, cure in losses:
-            self.find(node, "data_stays", "%s leaves data on %s: %s" % (service.name, self.name_of(node), why), cure)
+            self.add_finding(node, "data_stays", "%s leaves data on %s: %s" % (service.name, self.name_of(node), why), cure)
         if not losses or (verdict and verdict.outcome == LOSES_DATA):
             return verdict
         also = "; it also waits for its node" if verdict and verdict.outcome == WAITS else ""
@@ -256,13 +281,18 @@ class Outlook:
 
     # ---- results ------------------------------------------------------------------------------
 
+    def findings(self) -> List[Finding]:
+        return [self.stuck_finding(node) for node in self._stuck] + self._findings
+
     def rows(self) -> List[Item]:
         found = dict(self._rows)
         for service in self.rule.services:
             idle = Verdict(NOT_RUNNING, "it has no running task" if service.wanted else "it has no replicas")
             found.setdefault(("service", service.name, ""), (Verdict(STAYS_UP, "it runs on other nodes") if service.healthy else idle, set()))
         ranked = sorted(found.items(), key=lambda row: (row[1][0].rank()[1:3], not row[1][1], row[0][1:]))
-        return [dict(verdict._asdict(), name=name, kind=kind, nodes=sorted(map(self.name_of, nodes))[:MOST_NODES])
+        deaths = {("service", service.name): effect_of_death(self.today, service) for service in self.today.services}
+        return [dict(verdict._asdict(), name=name, kind=kind, nodes=sorted(map(self.name_of, nodes))[:MOST_NODES],
+                     death=deaths.get((kind, name), WAITS if kind == "container" else ""))
                 for (kind, name, _node), (verdict, nodes) in ranked[:MOST_ROWS]]
 
     def kept_volumes(self, node: str) -> List[str]:
@@ -286,9 +316,9 @@ def of_container(container: Item, group: Group, drained: bool = False) -> Verdic
     return Verdict(WAITS, "it belongs to no service, so it stops with Docker", "make it a service")
 
 
-def rows_for_reboots(rule: Rule, names: Optional[Dict[str, str]] = None) -> List[Item]:
-    """Returns the rows for a reboot of each node in turn, without options."""
+def of_reboots(rule: Rule, names: Optional[Dict[str, str]] = None) -> Outlook:
+    """Returns the outlook for a reboot of each node in turn, without options."""
     outlook = Outlook(rule, names=names)
     for node in sorted(rule.nodes, key=outlook.name_of):
         outlook.add(Group({node}))
-    return outlook.rows()
+    return outlook

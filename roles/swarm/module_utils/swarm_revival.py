@@ -11,8 +11,11 @@ from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_changes import kept_off
 from ansible.module_utils.swarm_mounts import has_data_per_slot, may_call
-from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_node, seconds_of, services_of
-from ansible.module_utils.swarm_waits import SCHEDULER_PATIENCE, Waits, comes_true
+from ansible.module_utils.swarm_nodes import comes_true
+from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_place, hit_guard, seconds_of, services_of
+from ansible.module_utils.swarm_volume_map import VolumeMap, read_map
+from ansible.module_utils.swarm_wait_rules import SCHEDULER_PATIENCE
+from ansible.module_utils.swarm_waits import Waits
 
 STOP_SECONDS = 60  # A program may refuse its clients so long before its task has ended.
 
@@ -25,7 +28,8 @@ def read_service(waits: Waits, service_id: str) -> List[Service]:
 
 def revive(waits: Waits, service: Service, slots: List[List[Item]]) -> bool:
     """Returns False if that is not safe or not allowed. A task with the restart condition none must never run twice."""
-    dead = {slot[-1]["Slot"]: slot[-1]["NodeID"] for slot in slots if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]})}
+    dead = {slot[-1]["Slot"]: slot[-1]["NodeID"] for slot in slots
+            if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]}) and not hit_guard(slot[-1])}
     if not dead or service.record or service.restart_condition == "none" or service.why_not_changed(not service.lacks_placement):
         return False
     rule = waits.read_unmoved()
@@ -40,12 +44,12 @@ def revive(waits: Waits, service: Service, slots: List[List[Item]]) -> bool:
         waits.hold(rule, service, {**dead, **rule.homes(service)}, set(dead.values()))
         for held in read_service(waits, service.id):
             set_labels(waits, service, list(dead.values()), False)
-            waits.rewrite(held, held.wait, held.wait.get("most", [0, 0])[1], at_once=True)
+            waits.rewrite(held, held.wait, held.wait.get("most", [0, 0])[1], parallelism=len(dead))
             await_tasks()
             set_labels(waits, service, list(dead.values()), True)
     else:
         for fresh in read_service(waits, service.id):  # The newest API lists more fields.
-            if waits.apply(fresh, kept_off(fresh, sorted(set(dead.values())), 0)):
+            if waits.apply(fresh, kept_off(fresh, sorted(set(dead.values())), len(dead))):
                 await_tasks()
                 waits.undo(service.id)
     waits.changes.append("started the service %s again, whose restart attempts were used up" % service.name)
@@ -54,7 +58,7 @@ def revive(waits: Waits, service: Service, slots: List[List[Item]]) -> bool:
 
 def set_labels(waits: Waits, service: Service, nodes: List[str], present: bool) -> None:
     for node in sorted(set(nodes)):
-        waits.edit_node(node, {DATA_LABEL + service.name: "true" if present else None})
+        waits.nodes.edit(node, {DATA_LABEL + service.name: "true" if present else None})
 
 
 def was_stopped(task: Item) -> bool:
@@ -87,8 +91,13 @@ class Dependants:
     def __init__(self, waits: Waits, nodes: Set[str], drained: bool = True) -> None:
         self.waits = waits
         self.down_since: Dict[str, float] = {}
-        for service in self.read():
+        services = self.read()
+        volumes = read_map(waits.engine) if services else VolumeMap()
+        for service in services:
             ends = [stopped_at(service, task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)]
+            # The tasks that hit guards push the stopped one out of the history.
+            ends += [volumes.absent[node].since for volume in volumes.volumes.values() if service.name in volume.users
+                     for node in set(volume.homes) & nodes & set(volumes.absent)]
             if ends and (service.missing() if drained else service.wait and any(task.get("NodeID") in nodes for task in service.current)):
                 self.down_since[service.id] = max(ends) - STOP_SECONDS
 
@@ -112,7 +121,8 @@ class Dependants:
     def have_settled(self) -> bool:
         """A task that has found no node is waited for only while none of the needed services is back."""
         return all(any(one.healthy for one in needs)
-                   and all(has_no_node(task) or (task in one.healthy and one.is_steady(task)) for one in [service, *needs] for task in one.current)
+                   and all(has_no_place(one.slots()[one.slot(task)]) or (task in one.healthy and one.is_steady(task))
+                           for one in [service, *needs] for task in one.current)
                    for service, needs in self.with_needs().items())
 
     def revive(self, seconds: float) -> bool:

@@ -2,13 +2,8 @@
 
 from typing import Dict, List
 
-from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import is_live
-from ansible.module_utils.swarm_service import DOWNTIME_LABEL, Item, Service
-
-
-def is_job(service: Item) -> bool:
-    return bool({"ReplicatedJob", "GlobalJob"} & set(at(service, "Spec.Mode") or {}))
+from ansible.module_utils.swarm_service import DOWNTIME_LABEL, Item, Service, is_job
 
 
 def running_jobs(listed: List[Item], tasks: List[Item], services: List[Service]) -> Dict[str, List[str]]:

@@ -7,10 +7,11 @@ import json
 import re
 import time
 
-from typing import Any, Dict, List, Optional, Set
+from typing import Any, Dict, List, Optional, Set, cast
 
 from ansible.module_utils.clusterctl_placement import at, lasting_mounts
 from ansible.module_utils.clusterctl_tasks import WANTED, is_live, reason_of, slot_of, state_of
+from ansible.module_utils.swarm_state import Wait
 from ansible.module_utils.swarm_storage import SYSTEM_PATH
 
 Item = Dict[str, Any]
@@ -24,6 +25,9 @@ DOWNTIME_LABEL = "clusterctl.accept-downtime"
 FLAG_LABELS = (CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL, DOWNTIME_LABEL)
 DATA_LABEL = "clusterctl.data."  # With the name of a service, it marks the nodes for which that service waits.
 PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, so that a new task goes to another one.
+UNGUARDED_LABEL = "clusterctl.paused-for-guards"  # The node was down when its guards were due, and takes no task until it has them.
+GUARD_PATH = "/proc/clusterctl-guard/"  # A guard is bound to a path below this one, which nobody can create.
+MOVED_PATH = "/proc/data-was-moved-to-"  # the same for the guard that a move leaves behind
 # While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the change.
 RECORD_LABEL = "clusterctl.temporary-change"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
@@ -69,9 +73,16 @@ def data_constraint(name: str) -> str:
     return "node.labels.%s%s == true" % (DATA_LABEL, name)
 
 
+def wait_of(spec: Item) -> Wait:
+    """The record counts only together with its constraint, which the owner may have removed."""
+    record = record_of(spec)
+    constraints = at(spec, "TaskTemplate.Placement.Constraints") or []
+    return cast(Wait, record if "waits" in record and data_constraint(spec["Name"]) in constraints else {})
+
+
 def owners_labels(labels: Optional[Dict[str, str]]) -> Dict[str, str]:
     """Returns the labels of a node without those of a wait."""
-    return {key: value for key, value in (labels or {}).items() if not key.startswith((DATA_LABEL, PAUSED_LABEL))}
+    return {key: value for key, value in (labels or {}).items() if not key.startswith((DATA_LABEL, PAUSED_LABEL, UNGUARDED_LABEL))}
 
 
 def owners_spec(spec: Item) -> Item:
@@ -103,9 +114,23 @@ def without_placement(template: Item) -> Item:
     return {key: value for key, value in template.items() if key not in ("Placement", "Runtime")}
 
 
+def is_job(service: Item) -> bool:
+    return bool({"ReplicatedJob", "GlobalJob"} & set(at(service, "Spec.Mode") or {}))
+
+
+def hit_guard(task: Item) -> bool:
+    """Its program has never started."""
+    return state_of(task) in ("failed", "rejected") and any(path in reason_of(task) for path in (GUARD_PATH, MOVED_PATH))
+
+
 def has_failed(task: Item) -> bool:
-    """A container that was told to stop has not failed, although swarm says so."""
-    return state_of(task) in ("failed", "rejected") and "non-zero exit (143)" not in reason_of(task)
+    """A container that was told to stop has not failed, although swarm says so. Nor has one that has hit a guard."""
+    return state_of(task) in ("failed", "rejected") and "non-zero exit (143)" not in reason_of(task) and not hit_guard(task)
+
+
+def has_no_place(slot: List[Item]) -> bool:
+    """The slot's task has found no node, or follows one that has hit a guard."""
+    return has_no_node(slot[-1]) or (state_of(slot[-1]) not in ("starting", "running") and any(map(hit_guard, slot[-2:])))
 
 
 class Service:
@@ -133,6 +158,10 @@ class Service:
         return "Replicated" in (self.spec.get("Mode") or {})
 
     @property
+    def runs_everywhere(self) -> bool:
+        return bool({"Global", "GlobalJob"} & set(self.spec.get("Mode") or {}))
+
+    @property
     def wanted(self) -> int:
         return int(at(self.spec, "Mode.Replicated.Replicas") or 0) if self.replicated else len(self.current)
 
@@ -142,10 +171,9 @@ class Service:
         return {} if self.wait else record_of(self.raw["Spec"])
 
     @property
-    def wait(self) -> Item:
+    def wait(self) -> Wait:
         """Returns the record of a wait for the nodes with the service's data, or {}."""
-        record = record_of(self.raw["Spec"])
-        return record if "waits" in record and data_constraint(self.name) in (at(self.raw, "Spec.TaskTemplate.Placement.Constraints") or []) else {}
+        return wait_of(self.raw["Spec"])
 
     @property
     def update_state(self) -> str:
@@ -252,6 +280,12 @@ class Service:
         return str(at(self.spec, "TaskTemplate.RestartPolicy.Condition") or "any")
 
     @property
+    def tries_again_soon(self) -> bool:
+        """Swarm replaces each task that hits a guard within seconds, so a pause of the other nodes leads it to its data."""
+        limited = at(self.spec, "TaskTemplate.RestartPolicy.MaxAttempts")
+        return self.restart_condition != "none" and not limited and self.restart_delay <= SHORT_DELAY
+
+    @property
     def restart_delay(self) -> float:
         return float(at(self.spec, "TaskTemplate.RestartPolicy.Delay") or 0) / 1e9
 
@@ -277,7 +311,7 @@ class Service:
         return self.replicated and any(self.attempts_left(task) == 0 for task in self.on(nodes))
 
     def is_hopeless(self, slot: List[Item]) -> bool:
-        return has_no_node(slot[-1]) or self.keeps_failing(slot)
+        return has_no_place(slot) or self.keeps_failing(slot)
 
     def has_both_tasks_starting(self) -> bool:
         """A slot has its old task and a new one that is starting. If the definition changed now, swarm might keep the new one."""
@@ -344,6 +378,10 @@ def services_of(services: List[Item], tasks: List[Item], away: Set[str]) -> List
         own.setdefault(task.get("ServiceID", ""), []).append(task)
     lasting = [one for one in services if {"Replicated", "Global"} & set(at(one, "Spec.Mode") or {})]
     return sorted((Service(one, own.get(one["ID"], []), away) for one in lasting), key=lambda service: service.name)
+
+
+def jobs_of(services: List[Item], tasks: List[Item]) -> List[Service]:
+    return [Service(one, [task for task in tasks if task.get("ServiceID") == one["ID"]], set()) for one in services if is_job(one)]
 
 
 def idle_nodes(nodes: List[Item]) -> Set[str]:

@@ -12,8 +12,11 @@ from ansible.module_utils.clusterctl_swarm_lock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import is_live
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
+from ansible.module_utils.swarm_nodes import is_open
 from ansible.module_utils.swarm_revival import Dependants, revive, was_stopped
-from ansible.module_utils.swarm_service import Service, has_no_node, idle_nodes, services_of
+from ansible.module_utils.swarm_service import Service, has_no_place, idle_nodes, services_of
+from ansible.module_utils.swarm_strays import check_return, unguarded_losses
+from ansible.module_utils.swarm_volume_map import end_absence
 
 Item = Dict[str, Any]
 
@@ -122,8 +125,12 @@ class Shutdown(Manager):
             time.sleep(1)
         waits = self.waits()
         waits.undo_all()
+        rule = waits.read_unmoved()
+        waits.hold_crowded(rule)
+        absent = rule.volumes.absent
         dependants = Dependants(waits, {entry["id"] for entry in self.members()})
-        self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members() if node["name"] not in self.params["unfit"]})
+        self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members()
+                      if node["name"] not in self.params["unfit"] and not unguarded_losses(rule, entry["id"])})
         for service in self.services():
             revive(waits, service, [slot for slot in service.dead_slots() if was_stopped(slot[-1])])
         waits.settle()
@@ -132,12 +139,17 @@ class Shutdown(Manager):
             services = self.await_tasks()
         short = [service for service in services if service.missing() and not service.is_periodic]
         waiting = [service for service in waits.settle() if service.missing()]
+        rule = waits.read_unmoved()
+        back = {node for node in absent if is_open(rule.nodes.get(node))}
+        late = [one for one in rule.services if one.missing() and not one.wait and not rule.is_pinned(one) and set(rule.mapped_homes(one).values()) - back]
+        end_absence(self.engine, back)
         findings = [finding("not_back", "these services lack tasks after the start: " + listing([one.name for one in short]),
                             "clusterctl workload ps says why")] if short else []
-        if waiting:
-            findings.append(finding("data_stays", "these services wait for the nodes that have their data: " + listing([one.name for one in waiting]),
-                                    "run clusterctl workload rebalance when those are back; with --leave-data SERVICE, it starts one empty"))
-        return {"findings": findings, "waits_for_data": bool(waiting)}
+        if waiting or late:
+            findings.append(finding("data_stays", "these services wait for the nodes that have their data: " + listing([one.name for one in waiting + late]),
+                                    "run clusterctl workload rebalance when those are back; clusterctl workload start-empty SERVICE starts one empty"))
+        findings += [finding(**one) for one in check_return(rule, absent)]
+        return {"findings": findings, "waits_for_data": bool(waiting or late)}
 
     def await_tasks(self) -> List[Service]:
         began = time.monotonic()
@@ -151,6 +163,6 @@ class Shutdown(Manager):
                 continue
             waited = time.monotonic() - began
             coming = [slot for service in services if not service.is_periodic for slot in service.empty_slots().values()
-                      if not service.keeps_failing(slot) and not (has_no_node(slot[-1]) and waited >= HOPELESS_SECONDS)]
+                      if not service.keeps_failing(slot) and not (has_no_place(slot) and waited >= HOPELESS_SECONDS)]
             if not coming or waited >= START_SECONDS:
                 return services

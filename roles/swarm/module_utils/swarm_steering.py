@@ -8,8 +8,8 @@ from typing import List, Set
 from ansible.module_utils.swarm_destinations import MOST_PAUSED, has_room, nodes_to_avoid
 from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_mover import Mover
-from ansible.module_utils.swarm_service import PAUSED_LABEL, Item, Service, has_no_node
-from ansible.module_utils.swarm_waits import comes_true, is_open
+from ansible.module_utils.swarm_nodes import comes_true, is_open
+from ansible.module_utils.swarm_service import Item, Service, has_no_node
 
 PLACING_SECONDS = 5
 
@@ -35,8 +35,7 @@ class Steering:
             due = self.due_nodes() if services else set()
             if not nodes_to_avoid(self.rule, services, self.leaving, due, ports):
                 return
-            for node in sorted(nodes_to_avoid(self.rule, self.moving, self.leaving, due, ports)):
-                self.mover.changer.edit_node(node, {PAUSED_LABEL: "true"}, {"active": "pause"})
+            self.mover.changer.nodes.pause(nodes_to_avoid(self.rule, self.moving, self.leaving, due, ports))
         state.setdefault("steered", {}).update({service.id: [task["ID"] for task in service.tasks] for service in services})
 
 
@@ -50,6 +49,6 @@ def end_steering(mover: Mover) -> None:
         return [[task for task in service.tasks if task["ID"] not in known[service.id]] for service in mover.services(mover.nodes(), set(known))]
 
     comes_true(lambda: all(tasks and all(task.get("NodeID") or has_no_node(task) for task in tasks) for tasks in new_tasks()), PLACING_SECONDS)
-    mover.changer.unpause()
+    mover.changer.nodes.unpause()
     comes_true(lambda: all(task.get("NodeID") for tasks in new_tasks() for task in tasks), PLACING_SECONDS)
     del mover.state["steered"]

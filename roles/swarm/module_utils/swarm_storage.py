@@ -8,7 +8,7 @@ import stat
 
 from typing import Any, Dict, List, NamedTuple, Tuple
 
-from ansible.module_utils.clusterctl_engine import EngineError, is_probe
+from ansible.module_utils.clusterctl_engine import HOLDER, PROBE_LABEL, EngineError, is_probe
 
 Item = Dict[str, Any]
 
@@ -23,6 +23,9 @@ SYSTEM_PATH = re.compile(r"/(proc|sys|dev|run|var/run|etc/localtime|etc/timezone
 # The engine makes these names up.
 ANONYMOUS = re.compile(r"[0-9a-f]{64}$")
 VENDOR_LABELS = ("com.docker.ucp.", "com.docker.dtr.")
+GUARD_LABEL, MOVED_LABEL = "clusterctl.guard", "clusterctl.moved-to"  # Their values name the nodes that have the data.
+STACK_LABEL = "com.docker.stack.namespace"
+PASSING_FILE = re.compile(r".*[.-](pid|lock|sock|socket)$")
 MOST_ENTRIES, MOST_VOLUMES, MOST_LINKS = 200, 2000, 40
 
 
@@ -95,8 +98,8 @@ def describe_volume(volume: Item, systems: Dict[str, FileSystem]) -> Item:
     """`path` is set only if the volume stands for a folder of the node."""
     options, driver = volume.get("Options") or {}, volume.get("Driver") or "local"
     found = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/"}
-    if "clusterctl.moved-to" in (volume.get("Labels") or {}):  # A move has left it, and it cannot be mounted.
-        return dict(found, empty=True)
+    if guard_text(volume):
+        return dict(found, empty=True, guard=guard_text(volume), **({} if GUARD_LABEL in volume["Labels"] else {"moved": True}))
     if driver != "local":
         mounted = systems.get(volume.get("Mountpoint") or "", FileSystem("", ""))
         return dict(found, share=driver if volume.get("Scope") == "global" or driver == "volplugin" or mounted.share else "")
@@ -107,7 +110,26 @@ def describe_volume(volume: Item, systems: Dict[str, FileSystem]) -> Item:
         return describe(options.get("device", ""), systems)
     if options.get("type"):
         return dict(found, data=options["type"] != "tmpfs")
-    return dict(describe(volume["Mountpoint"], systems), path="", share="", data=True)
+    plain = describe(volume["Mountpoint"], systems)
+    return dict(plain, path="", share="", data=True, **({} if plain["share"] else age_and_content(volume["Mountpoint"])))
+
+
+def guard_text(volume: Item) -> str:
+    """Returns where the data is if the volume is a guard, or else "". A copy of a guard's labels does not make one."""
+    labels = volume.get("Labels") or {}
+    unmountable = (volume.get("Options") or {}).get("device", "").startswith("/proc/")
+    return str(labels.get(GUARD_LABEL) or labels.get(MOVED_LABEL) or "") if unmountable else ""
+
+
+def age_and_content(folder: str) -> Item:
+    """The engine's own CreatedAt changes with the content before Docker 23. A program may remove its pid file and socket when it stops."""
+    try:
+        born = int(os.stat(os.path.dirname(folder)).st_mtime)
+        with os.scandir(folder) as entries:
+            lasting = (one.is_dir() or (one.is_file() and not PASSING_FILE.match(one.name)) for one in itertools.islice(entries, MOST_ENTRIES))
+            return {"born": born, "filled": any(lasting)}
+    except OSError:
+        return {}
 
 
 def was_written(folder: str, since: float) -> bool:
@@ -158,7 +180,10 @@ def is_plain(container: Item) -> bool:
 def read_storage(engine: Any) -> Item:
     """Returns a dictionary with these keys.
 
-    volumes, binds: {name or path: {path, share, empty, data, mount_point}}; `data` is false for a socket and the like
+    volumes, binds: {name or path: {path, share, empty, data, mount_point}}; `data` is false for a socket and the like. A plain volume also has
+                    `born`, `filled` and perhaps `for_task`, and a guard has `guard` and perhaps `moved`
+    truncated:      true if there are more volumes
+    holders:        true if containers of swarm_holders.py exist
     shares:         {mount point: name} of the network file systems
     mount_points:   {mount point: [service]} that tasks have used, apart from /
     anonymous:      {service: [path in the container]} of the anonymous volumes that hold data
@@ -171,6 +196,10 @@ def read_storage(engine: Any) -> Item:
     folders = {one["Name"]: one["Mountpoint"] for one in volumes if one.get("Driver") == "local" and not one.get("Options")}
     found: Item = {"volumes": {one["Name"]: describe_volume(one, systems) for one in named}, "binds": {}, "mount_points": {}, "anonymous": {},
                    "shares": {point: system.share for point, system in systems.items() if system.share}, "checked": [], "containers": []}
+    found.update({"truncated": True} if len(named) == MOST_VOLUMES else {})
+    found.update({"holders": True} if any((one.get("Labels") or {}).get(PROBE_LABEL) == HOLDER for one in containers) else {})
+    for volume in (one for one in named if STACK_LABEL in (one.get("Labels") or {}) and "born" in found["volumes"][one["Name"]]):
+        found["volumes"][volume["Name"]]["for_task"] = True
     for container in containers:
         service, runs = (container.get("Labels") or {}).get(SERVICE_LABEL), container.get("State") == "running"
         if service:
@@ -184,12 +213,24 @@ def read_storage(engine: Any) -> Item:
     return found
 
 
+def survey(engine: Any) -> Item:
+    """Returns read_storage, and in `changed` when a volume was last created or removed, in ms."""
+    root = engine.info()["DockerRootDir"]
+    try:
+        changed = int(os.stat(root + "/volumes").st_mtime * 1000)
+    except OSError:
+        changed = 0
+    return dict(read_storage(engine), root=root, changed=changed)
+
+
 def note_mounts(found: Item, service: str, container: Item, systems: Dict[str, FileSystem]) -> None:
     for mount in container.get("Mounts") or []:
         path = os.path.normpath(mount.get("Source") or "/")
         if mount["Type"] == "bind" and path not in found["binds"]:
             found["binds"][path] = describe(path, systems)
         place = found["binds"][path] if mount["Type"] == "bind" else found["volumes"].get(mount.get("Name"))
+        if place and abs(container.get("Created", 0) - place.get("born", -60)) <= 5:  # The engine has made the volume for this task.
+            place["for_task"] = True
         if place and place["data"] and place["mount_point"] != "/":
             add_to(found["mount_points"], place["mount_point"], [service])
 

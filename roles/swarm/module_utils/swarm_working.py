@@ -7,6 +7,7 @@ renewed:    when a later stage of the same batch has made it again
 hosts:      the nodes of the batch
 undrained:  true if they restart under their tasks
 services:   {beginning of the id: [digest of the definition, tasks that were lacking, tasks of a global service on those nodes]}
+places:     {service: {slot: member id}} of the services that have local data and no guard
 partial:    true if `services` may lack some
 proven:     when all of that was seen working again
 containers: {host: the plain containers that have not come back}; the role adds it
@@ -21,10 +22,14 @@ from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import WANTED, excerpt, reason_of, state_of
 from ansible.module_utils.swarm_aftermath import interruption
 from ansible.module_utils.swarm_downtime import Batch, downtime, last_loss, running_since
-from ansible.module_utils.swarm_mounts import is_allowed_on
+from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
 from ansible.module_utils.swarm_mover import REPORT_PAUSE, Mover, pause_after
 from ansible.module_utils.swarm_revival import revive
-from ansible.module_utils.swarm_service import Item, Service, changed_at, digest_of, has_failed, has_no_node, idle_nodes, seconds_of, services_of
+from ansible.module_utils.swarm_service import (Item, Service, changed_at, digest_of, has_failed, has_no_node, has_no_place, hit_guard, idle_nodes, jobs_of,
+                                                seconds_of, services_of)
+from ansible.module_utils.swarm_strays import check_batch, places_of_local
+from ansible.module_utils.swarm_volume_map import read_map
+from ansible.module_utils.swarm_workloads import NO_IMAGE
 
 ID_LENGTH, MOST_SERVICES = 10, 4000
 ELECTION_SECONDS = 20
@@ -55,9 +60,9 @@ def silence(question: str, error: EngineError) -> Item:
 class Look:
     """The swarm at one moment. `own` has the ids of the batch's nodes."""
 
-    def __init__(self, nodes: List[Item], services: List[Service], own: Set[str], note: Item) -> None:
-        self.nodes, self.services, self.own, self.note = {node["ID"]: node for node in nodes}, services, own, note
-        self.drained = {node["ID"] for node in nodes if at(node, "Spec.Availability") == "drain"}
+    def __init__(self, rule: Rule, own: Set[str], note: Item) -> None:
+        self.rule, self.nodes, self.services, self.own, self.note = rule, rule.nodes, rule.services, own, note
+        self.drained = {key for key, node in self.nodes.items() if at(node, "Spec.Availability") == "drain"}
 
     def is_proven(self, service: Service, slot: List[Item]) -> bool:
         running = [task for task in slot if task in service.healthy]
@@ -74,7 +79,8 @@ class Look:
     def is_excused(self, service: Service, slot: List[Item]) -> bool:
         """Other work may have drained the node that a task needs."""
         last_node = next((task["NodeID"] for task in reversed(slot) if task.get("NodeID")), "")
-        return service.rests(slot) or self.has_finished(slot) or (not slot[-1].get("NodeID") and last_node in self.drained)
+        home = self.rule.mapped_homes(service).get(slot[-1].get("Slot", 0)) or ("" if slot[-1].get("NodeID") else last_node)
+        return service.rests(slot) or self.has_finished(slot) or home in self.drained
 
     def judged_slots(self, service: Service) -> List[List[Item]]:
         return [slot for slot in service.slots().values() if service.replicated or slot[-1]["DesiredState"] in WANTED]
@@ -102,7 +108,7 @@ class Look:
 
     def is_coming(self, service: Service) -> bool:
         """Returns True if a task is on its first try, which may be a long download or a slow start."""
-        return any(slot[-1]["DesiredState"] in WANTED and not has_no_node(slot[-1]) and not service.ends_at_once(slot) for slot in self.ill_slots(service))
+        return any(slot[-1]["DesiredState"] in WANTED and not has_no_place(slot) and not service.ends_at_once(slot) for slot in self.ill_slots(service))
 
     def downtime_of(self, service: Service, batch: Batch, stopped: float) -> Optional[Item]:
         """`stopped` is the time at which a drain has taken its last task, or 0."""
@@ -123,9 +129,13 @@ class Look:
         if not slot or slot[-1]["DesiredState"] not in WANTED:
             why = "swarm starts no further task" + (", and the last one failed on %s (%s)" % (node, last_error(slot)) if last_error(slot[-1:]) else "")
             cure = "`docker service update --force %s` on a manager starts it" % service.name
-            cure += "; pin it to %s first, which has its data" % node if node and service.written_mounts() else ""
+            cure += "; run `clusterctl workload pin %s` first, which keeps it with its data" % service.name if service.written_mounts() else ""
         elif has_no_node(slot[-1]):
             why = "its task is pending (%s)" % reason_of(slot[-1])
+        elif has_no_place(slot):
+            why = "its task does not reach the node with its data (%s)" % reason_of(next(filter(hit_guard, slot[-2:]))).rpartition("/proc/")[2].partition(":")[0]
+        elif NO_IMAGE.search(last_error(slot)):
+            why, cure = "its image is missing on %s (%s)" % (node, last_error(slot)), "build or load the image there, or push it to a registry"
         elif last_error(slot) or service.ends_at_once(slot):
             why = "its task %s on %s (%s)" % ("keeps failing" if service.ends_at_once(slot) else "has failed", node, last_error(slot) or "exit code 0")
             cure = "`docker service logs %s` on a manager shows why; repair or remove it" % service.name
@@ -139,8 +149,9 @@ class Look:
 class Working(Mover):
     def look(self, note: Item) -> Look:
         nodes, listed = self.nodes(), self.engine.get("/services", timeout=60)
-        services = services_of(listed, self.engine.get("/tasks", timeout=60) if listed else [], idle_nodes(nodes))
-        return Look(nodes, services, set(self.hosts(nodes, note.get("hosts"))), note)
+        tasks = self.engine.get("/tasks", timeout=60) if listed else []
+        rule = Rule(nodes, services_of(listed, tasks, idle_nodes(nodes)), None, self.changer.leave_data, jobs_of(listed, tasks), read_map(self.engine))
+        return Look(rule, set(self.hosts(nodes, note.get("hosts"))), note)
 
     def first_look(self, seconds: int) -> Look:
         until = time.time() + seconds
@@ -167,10 +178,12 @@ class Working(Mover):
         except EngineError as error:
             if not repairs:
                 return {"not_back": [silence("which services work", error)]}
-            look, notices = Look([], [], set(), {}), [dict(silence("which services work, so their return is not checked", error), code="not_compared")]
+            look, notices = Look(Rule([], []), set(), {}), [dict(silence("which services work, so their return is not checked", error), code="not_compared")]
         nearest = sorted(look.services, key=lambda service: not service.on(look.own))[:MOST_SERVICES]
         entries = {service.id[:ID_LENGTH]: look.entry(service) for service in nearest if service.wanted}
         note = {"at": time.time(), "hosts": members, "undrained": self.params["undrained"]}
+        places = {**places_of_local(look.rule), **(earlier.get("places", {}) if unfinished else {})}
+        note.update({"places": places} if places else {})
         if notices or len(look.services) > MOST_SERVICES:
             note["partial"] = True
         if unfinished:  # A patch or a failed job has begun with these nodes.
@@ -196,7 +209,8 @@ class Working(Mover):
             except EngineError as error:  # The leader may change meanwhile.
                 found = [dict(silence("whether its services are back", error), line=str(error))]
             left = {self.params["members"][0]["name"]: excerpt([one.pop("line") for one in found])}
-            if not found or time.time() >= min(began + self.params["wait"], self.state.get("progress", began) + self.params["patience"]):
+            has_left_data = any(one["code"] != "not_back" for one in found)  # No waiting mends that.
+            if not found or has_left_data or time.time() >= min(began + self.params["wait"], self.state.get("progress", began) + self.params["patience"]):
                 return {"not_back": found[:20], "notices": self.ended_waits(look) if look else [], **(self.downtimes(look) if look else {})}
             if self.params["reported"] is not None and time.time() - called >= REPORT_PAUSE and (left != self.params["reported"] or time.time() - called > 10):
                 return {"state": self.state, "left": left}
@@ -208,8 +222,11 @@ class Working(Mover):
 
         If that takes long, it also gets one before.
         """
+        left = check_batch(look.rule, look.note["at"], look.note.get("places", {}))
+        if left:
+            return [dict(one, line=one["message"]) for one in left]
         short = [service for service in look.services if look.is_short(service)]
-        coming = any(map(look.is_coming, short))
+        coming = self.leads(short) or any(map(look.is_coming, short))
         if coming:
             self.note_progress()
         for service in short if not coming or time.time() - self.state["began"] >= self.params["patience"] else []:

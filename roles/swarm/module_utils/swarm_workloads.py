@@ -4,22 +4,24 @@ import collections
 import json
 import re
 
-from typing import Any, Dict, List, NamedTuple, Set
+from typing import Any, Dict, FrozenSet, List, NamedTuple, Set
 from urllib.parse import urlencode
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_placement import at, satisfies
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
+from ansible.module_utils.swarm_move_record import moving_services
+from ansible.module_utils.swarm_nodes import is_open
 from ansible.module_utils.swarm_service import has_failed, has_no_node, idle_nodes, services_of
 from ansible.module_utils.swarm_settings import settings_of
 from ansible.module_utils.swarm_spread import Spread
-from ansible.module_utils.swarm_waits import is_open
+from ansible.module_utils.swarm_volume_map import VolumeMap, read_map
 
 MOST_SERVICES, MOST_TASKS, MOST_FILTERED, LONGEST_MESSAGE = 2000, 20000, 200, 300
 WANTED = ("ready", "accepted", "running", "complete")  # The tasks of a job are meant to complete.
 FAILED = ("failed", "rejected")
 ENDED = FAILED + ("complete", "shutdown", "orphaned", "remove")
-KEPT = ("ID", "ServiceID", "Slot", "NodeID", "DesiredState", "CreatedAt")
+KEPT = ("ID", "ServiceID", "Slot", "NodeID", "DesiredState", "CreatedAt", "UpdatedAt", "JobIteration")
 NO_IMAGE = re.compile(r"No such image|pull access denied|manifest unknown|failed to resolve reference")  # the words of the engine
 
 Task = Dict[str, Any]
@@ -29,6 +31,8 @@ class Listing(NamedTuple):
     nodes: List[Dict[str, Any]]
     services: List[Dict[str, Any]]
     tasks: Dict[str, List[Task]]  # by the id of their service
+    volumes: VolumeMap = VolumeMap()
+    moving: FrozenSet[str] = frozenset()  # the ids of the services whose data is being moved
 
 
 def slim(value: Dict[str, Any]) -> Dict[str, Any]:
@@ -171,11 +175,12 @@ def list_swarm(engine: Any) -> Listing:
     current = by_service(tasks)
     tasks += history(engine, service=[service["ID"] for service in services if needs_history(service, current[service["ID"]], down)])
     tasks += history(engine, node=[node["ID"] for node in nodes if node["Spec"].get("Availability") == "drain"] + sorted(down))
-    return Listing(nodes, services, by_service(tasks + whole_tasks(engine, services)))
+    volumes = read_map(engine)
+    return Listing(nodes, services, by_service(tasks + whole_tasks(engine, services)), volumes, frozenset(moving_services(engine) if volumes.exists else ()))
 
 
 def workloads_of(swarm: Listing) -> Dict[str, Any]:
-    nodes, services, current = swarm
+    nodes, services, current = swarm[:3]
     down, names = down_nodes(nodes), {service["ID"]: service["Spec"]["Name"] for service in services}
     rows = [dict(summary(service, current[service["ID"]], down), **settings_of(service)) for service in services]
     rows = [dict(row, **balancing(service)) if row["running"] else row for row, service in zip(rows, services)]

@@ -8,14 +8,26 @@
   swarm_storage:
     op: "{{ 'before_drain' if clusterctl_availability == 'drain' else 'check' }}"
     leave_data: "{{ swarm_leave_data }}"
+    hold: "{{ clusterctl_availability == 'drain' and swarm_absence != 'removed' }}"
   register: swarm_local
   failed_when: swarm_local.problem | default('') != ''
   ignore_unreachable: true
   when: inventory_hostname in swarm_answering
 
+- name: Compare the volumes with the map, and guard them
+  ansible.builtin.include_tasks: guard_orders.yml
+  vars:
+    swarm_guard_hosts: "{{ ansible_play_hosts }}"
+    swarm_guard_result: swarm_local
+  when: >-
+    hostvars | swarm_drained(ansible_play_hosts) | length == 0
+    and hostvars | swarm_volumes(ansible_play_hosts, ['swarm_local']) | length > 0
+
 - name: Compare mounts and images with the other nodes
   ansible.builtin.include_tasks: ask_others.yml
-  when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
+  when: >-
+    inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_drained(ansible_play_hosts) | length > 0
+    and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
 
 - name: Look for what speaks against the drain
   clusterctl_swarm:
@@ -87,6 +99,10 @@
   ansible.builtin.include_tasks: return.yml
   when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and (swarm_departure | length > 0 or 'services' in swarm_note)
 
+- name: End the hold on the volumes
+  ansible.builtin.include_tasks: release_holders.yml
+  when: clusterctl_availability != 'drain' and swarm_local.storage.holders | default(false)
+
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_scheduling:
@@ -94,7 +110,7 @@
       availability: "{{ swarm_set.availability }}"
       warnings: >-
         {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([]) + swarm_set.notices | default([])
-        + swarm_notices }}
+        + swarm_notices + swarm_guard_notices | default([]) }}
       downtimes: "{{ swarm_account.downtimes | default([]) + swarm_awaited.downtimes | default([]) }}"
     clusterctl_report:
       v: 1

@@ -4,7 +4,8 @@
     op: note
   failed_when: false
 
-- name: Note the mount points that the tasks have used
+- name: Note the mount points that the tasks have used, and keep their volumes in use
   swarm_storage:
     op: remember
+    hold: true
   failed_when: false

@@ -38,6 +38,12 @@
     wait: "{{ swarm_wait }}"
   register: swarm_left
 
+- name: Remove the guards
+  swarm_guards:
+    op: lift_all
+  failed_when: false
+  when: swarm_here.answers | default(true)
+
 - name: Report that the swarm stays
   ansible.builtin.set_fact:
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + [{'service': 'swarm', 'code': 'swarm_kept', 'message': swarm_left.msg, 'hint': ''}] }}"

@@ -67,8 +67,8 @@
         managers: "{{ swarm_asked.managers }}"
         token: "{{ swarm_invitation.token }}"
         lives_on: "{{ swarm_asked.cluster_id }}"
-        # The node gets no task before it has its labels.
-        availability: "{{ 'pause' if swarm_has_labels and clusterctl_availability == 'active' else clusterctl_availability }}"
+        # The node gets no task before it has its labels and guards.
+        availability: "{{ 'pause' if (swarm_has_labels or swarm_asked.has_guards) and clusterctl_availability == 'active' else clusterctl_availability }}"
         wait: "{{ swarm_wait }}"
       when: not swarm_asked.known
       register: swarm_joined
@@ -78,6 +78,10 @@
       vars:
         swarm_new_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
       when: clusterctl_scheduler_labels is defined
+
+    - name: Guard the volumes of other nodes
+      ansible.builtin.include_tasks: guard_newcomer.yml
+      when: swarm_asked.has_guards
 
     - name: Admit the node and give it its role
       clusterctl_swarm:

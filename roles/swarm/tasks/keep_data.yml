@@ -5,15 +5,25 @@
 
 - name: Look at what the tasks of this node need
   swarm_storage:
-    op: survey
+    op: "{{ 'survey' if clusterctl_data_step == 'hold' else 'read' }}"
+    hold: "{{ clusterctl_data_step == 'hold' }}"
   register: swarm_local
   failed_when: false
   ignore_unreachable: true
-  when: inventory_hostname in clusterctl_coming_back | default([])
+  when: inventory_hostname in (clusterctl_coming_back | default([]) if clusterctl_data_step == 'hold' else swarm_answering)
+
+- name: Compare the volumes with the map, and guard them
+  ansible.builtin.include_tasks: guard_orders.yml
+  vars:
+    swarm_guard_hosts: "{{ ansible_play_hosts }}"
+    swarm_guard_result: swarm_local
+  when: clusterctl_data_step == 'release' and hostvars | swarm_volumes(ansible_play_hosts, ['swarm_local']) | length > 0
 
 - name: Compare mounts and images with the other nodes
   ansible.builtin.include_tasks: ask_others.yml
-  when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
+  when: >-
+    inventory_hostname == ansible_play_hosts[0] and clusterctl_data_step == 'hold'
+    and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
 
 - name: Keep the services with their data, or end that
   clusterctl_swarm:
@@ -28,6 +38,10 @@
 - name: Bring back what ran before the restart
   ansible.builtin.include_tasks: return.yml
   when: clusterctl_data_step == 'release' and (swarm_departure | length > 0 or 'services' in swarm_note)
+
+- name: End the hold on the volumes
+  ansible.builtin.include_tasks: release_holders.yml
+  when: clusterctl_data_step == 'release' and swarm_local.storage.holders | default(false)
 
 - name: Report
   ansible.builtin.set_fact:

@@ -6,6 +6,9 @@
   register: swarm_local
   failed_when: false
 
+- name: Compare the volumes with the map, and guard them
+  ansible.builtin.include_tasks: guard_start.yml
+
 - name: Start the tasks
   ansible.builtin.include_tasks: whole_cluster.yml
   vars:
@@ -15,6 +18,10 @@
   ansible.builtin.fail:
     msg: "{{ swarm_local.problem }}"
   when: swarm_local.problem | default('') != ''
+
+- name: End the hold on the volumes
+  ansible.builtin.include_tasks: release_holders.yml
+  when: clusterctl_availability != 'drain' and swarm_local.storage.holders | default(false)
 
 - name: Start the containers that could not start on a drained node
   swarm_containers:

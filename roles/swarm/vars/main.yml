@@ -12,3 +12,6 @@ swarm_notices: >-
   {{ swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([]) + swarm_plain | default({}) | swarm_unlisted
   + (swarm_noted.unseen | default([]) + swarm_compared.notices | default([]) if inventory_hostname == ansible_play_hosts[0] else []) }}
 swarm_containers_before: "{{ swarm_departure.containers | default(swarm_plain.containers | default([])) }}"
+# The doors that keep the guards share these.
+swarm_managed: "{{ clusterctl_members | default('') | regex_findall('(?m)^swarm ([^ ]+) ') }}"
+swarm_guard_asked: "{{ clusterctl_peer | default('') or clusterctl_managers | select('in', ansible_play_hosts_all) | first | default(inventory_hostname) }}"

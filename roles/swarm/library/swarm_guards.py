@@ -1,0 +1,80 @@
+#!/usr/bin/python
+"""Keeps the guards, which are volumes that cannot be mounted, on all nodes that lack a service's data."""
+
+DOCUMENTATION = r"""
+module: swarm_guards
+short_description: Keep services from starting without their volumes
+description:
+  - On a node, C(survey) describes its volumes, C(carry_out) follows an O(order), C(release) removes the containers that keep its volumes in use, and
+    C(lift_all) its guards too.
+  - On a manager, C(ask) says whether any guard is C(needed), C(plan) renews the map of volumes and returns C(orders) by member id, C(lead) leads
+    tasks to their data, and C(end) removes the map.
+  - On a manager, C(choose) notes which copy of O(service) counts and returns C(homes), and C(pin) then pins it there.
+options:
+  op: {description: The step., type: str, required: true, choices: [survey, carry_out, release, lift_all, ask, plan, lead, end, choose, pin]}
+  mode: {description: "Guards stand always (C(on)), for a C(job), only while a service waits (C(off)), or as the map says.", type: str, default: keep}
+  lead: {description: The step may pause nodes., type: bool, default: true}
+  storage: {description: "What the nodes have said about their volumes, by member id.", type: dict, default: {}}
+  managed: {description: The member ids of the fleet's nodes. The default is those of the map., type: list, elements: str, default: []}
+  leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  order: {description: This node's entry of C(orders)., type: dict, default: {}}
+  host: {description: This node's name in the inventory., type: str, default: ""}
+  service: {description: The service to pin., type: str, default: ""}
+  to: {description: "The node to pin it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
+  empty: {description: The service gives up the data that it cannot reach., type: bool, default: false}
+  homes: {description: The result of C(choose)., type: dict, default: {}}
+  wait: {description: Seconds for the service to start., type: int, default: 90}
+author: [clusterctl]
+"""
+
+from typing import Any, Dict
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
+from ansible.module_utils.clusterctl_systemd import show
+from ansible.module_utils.swarm_guarding import Guarding
+from ansible.module_utils.swarm_guards import carry_out, lift_all
+from ansible.module_utils.swarm_holders import release_holders
+from ansible.module_utils.swarm_pin import Pin
+from ansible.module_utils.swarm_storage import survey
+
+ON_A_MANAGER = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "choose": Pin, "pin": Pin}
+TEXT, NAMES, MAP = {"type": "str", "default": ""}, {"type": "list", "elements": "str", "default": []}, {"type": "dict", "default": {}}
+ARGUMENTS = {
+    "op": {"type": "str", "required": True, "choices": ["survey", "carry_out", "release", "lift_all", *ON_A_MANAGER]},
+    "mode": {"type": "str", "default": "keep", "choices": ["on", "job", "off", "keep"]},
+    "lead": {"type": "bool", "default": True}, "empty": {"type": "bool", "default": False},
+    "storage": MAP, "order": MAP, "homes": MAP, "managed": NAMES, "leave_data": NAMES, "host": TEXT, "service": TEXT,
+    "to": {"type": "list", "elements": "dict", "default": []},
+    "wait": {"type": "int", "default": 90},
+}
+
+
+def answer(module: Any) -> Dict[str, Any]:
+    params, engine = module.params, Engine()
+    if show(module, "docker.service")[0].get("ActiveState") != "active":  # A connection would start it.
+        raise EngineError("docker.service is stopped")
+    if params["op"] in ON_A_MANAGER:
+        step = ON_A_MANAGER[params["op"]](engine, params)
+        return dict(getattr(step, params["op"])(), changes=step.changes)
+    if params["op"] == "release":
+        return {"changes": ["removed the containers that kept volumes in use"] if release_holders(engine) else []}
+    if params["op"] == "lift_all":
+        return {"changes": ["lifted the guard " + name for name in lift_all(engine)]}
+    found = {"storage": survey(engine), "changes": []} if params["op"] == "survey" else carry_out(engine, params["order"], params["host"])
+    return dict(found, node_id=at(engine.info(), "Swarm.NodeID") or "")
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS)
+    try:
+        found = answer(module)
+        module.exit_json(changed=bool(found["changes"]), **found)
+    except (Problem, EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error), **code_of(error))
+
+
+if __name__ == "__main__":
+    main()

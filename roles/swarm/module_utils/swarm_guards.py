@@ -1,0 +1,112 @@
+"""Places and lifts the guards of one node. A guard is a volume that cannot be mounted, so no task starts empty there."""
+
+import os
+import re
+import time
+
+from typing import Any, List
+
+from ansible.module_utils.clusterctl_engine import EngineError, is_probe
+from ansible.module_utils.clusterctl_notes import sync_paths
+from ansible.module_utils.swarm_holders import release_holders
+from ansible.module_utils.swarm_move_volumes import (ENDED, OLD_COPY_LABEL, create_volume, find_volume, remove_volume,
+                                                     service_of)
+from ansible.module_utils.swarm_service import GUARD_PATH
+from ansible.module_utils.swarm_storage import GUARD_LABEL, Item, file_systems, guard_text, survey
+
+
+def is_guard(volume: Item) -> bool:
+    return bool(guard_text(volume))
+
+
+def has_files(volume: Item) -> bool:
+    """A folder that cannot be read counts as filled."""
+    try:
+        return os.path.islink(volume["Mountpoint"]) or bool(os.listdir(volume["Mountpoint"]))
+    except FileNotFoundError:
+        return False
+    except OSError:
+        return True
+
+
+def is_unused_folder(engine: Any, volume: Item) -> bool:
+    """Returns True for a plain volume to which only the containers of ended tasks and clusterctl's own refer."""
+    if volume.get("Driver") != "local" or volume.get("Options") or os.path.realpath(volume["Mountpoint"]) in file_systems():
+        return False
+    return all(is_probe(one) or (service_of(one) and one["State"] in ENDED and one["State"] != "created")
+               for one in engine.get("/containers/json", {"all": "true"})
+               if any(mount.get("Name") == volume["Name"] for mount in one.get("Mounts") or []))
+
+
+def place_guard(engine: Any, name: str, where: str) -> bool:
+    """`where` names the nodes with the data. Returns False if something has that name that a guard must not replace."""
+    volume = find_volume(engine, name)
+    if volume and not is_guard(volume):
+        if has_files(volume) or not is_unused_folder(engine, volume):
+            return False
+        os.makedirs(volume["Mountpoint"], exist_ok=True)  # The engine does not remove a volume without it.
+        remove_volume(engine, name)
+    device = GUARD_PATH + "the-data-is-on-" + re.sub(r"[^\w.-]+", "-", where)
+    folder = create_volume(engine, name, {GUARD_LABEL: where}, {"type": "none", "o": "bind", "device": device})
+    make_durable(os.path.dirname(folder))
+    return is_guard(find_volume(engine, name))
+
+
+def make_durable(folder: str) -> None:
+    """If a power cut left the file of the options empty, the guard would be an ordinary empty volume."""
+    sync_paths(*filter(os.path.exists, (folder + "/opts.json", folder, os.path.dirname(folder))))
+
+
+def lift_guard(engine: Any, name: str) -> bool:
+    """Returns True if no guard stands afterwards. Files below a guard are not clusterctl's, so that guard stays."""
+    for _try in range(5):  # A task may hit it at the same moment.
+        volume = find_volume(engine, name)
+        if not is_guard(volume):
+            return True
+        if has_files(volume):
+            return False
+        remove_volume(engine, name)
+    return not is_guard(find_volume(engine, name))
+
+
+def lift_all(engine: Any) -> List[str]:
+    """Removes all that guards and holds on this node, and returns the names of the guards."""
+    release_holders(engine)
+    ours = [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or []
+            if GUARD_LABEL in (one.get("Labels") or {})]
+    return [name for name in ours if lift_guard(engine, name)]
+
+
+def set_aside(engine: Any, name: str) -> str:
+    """Gives a copy that is no longer used a name on which no task starts. Returns that name, or ""."""
+    volume = find_volume(engine, name)
+    if not volume or not has_files(volume) or not is_unused_folder(engine, volume):
+        return ""
+    aside = "%s.old-%s" % (name, time.strftime("%Y%m%d-%H%M%S", time.gmtime()))
+    folder = create_volume(engine, aside, {OLD_COPY_LABEL: name}, {})
+    os.rename(volume["Mountpoint"], folder)  # The kernel refuses this if the other folder has content.
+    os.mkdir(volume["Mountpoint"])
+    sync_paths(os.path.dirname(volume["Mountpoint"]), os.path.dirname(folder))
+    return aside
+
+
+def carry_out(engine: Any, order: Item, host: str) -> Item:
+    """Follows an order of swarm_guard_plan.py. Returns the `changes`, `notices` and the `storage` afterwards."""
+    changes, notices = [], []
+    if order["release"] and release_holders(engine):
+        changes.append("removed the containers that kept volumes in use")
+    for name in order["aside"]:
+        aside = set_aside(engine, name)
+        if aside:
+            notices.append({"code": "old_copy", "hint": "to free its space, run there: docker volume rm " + aside,
+                            "message": "the other copy of the volume %s stays on %s as %s" % (name, host, aside)})
+    changes += ["lifted the guard " + name for name in order["lift"] if name not in order["place"] and lift_guard(engine, name)]
+    for name, where in sorted(order["place"].items()):
+        try:
+            if name in order["lift"]:  # Its text is out of date.
+                lift_guard(engine, name)
+            changes += ["placed the guard " + name] if place_guard(engine, name, where) else []
+        except EngineError as error:
+            if not error.status:
+                raise
+    return {"changes": changes, "notices": notices, "storage": survey(engine)}

@@ -1,0 +1,14 @@
+---
+# Each host of the play describes its volumes, a manager renews the map, and the hosts place and lift their guards.
+- name: Describe the volumes
+  swarm_guards:
+    op: survey
+  register: swarm_guarded
+  failed_when: false
+  ignore_unreachable: true
+
+- name: Renew the guards
+  ansible.builtin.include_tasks: guard_orders.yml
+  vars:
+    swarm_guard_hosts: "{{ ansible_play_hosts }}"
+    swarm_guard_result: swarm_guarded

@@ -1,0 +1,30 @@
+---
+- name: Ask whether any service has local data
+  swarm_guards:
+    op: ask
+  delegate_to: "{{ swarm_guard_asked }}"
+  register: swarm_guards_asked
+  when: inventory_hostname == ansible_play_hosts_all[0]
+
+- name: Keep the guards
+  when: hostvars[ansible_play_hosts_all[0]].swarm_guards_asked.needed | default(false)
+  vars:
+    swarm_guard_mode: "{{ clusterctl_guards | default('job') | swarm_guard_mode }}"
+    swarm_guard_manager: "{{ swarm_guard_asked }}"
+  block:
+    - name: Place and lift them
+      ansible.builtin.include_tasks: guard.yml
+      when: clusterctl_guards_survey | default(true)
+
+    - name: Lead the tasks that hit them to their data
+      swarm_guards:
+        op: lead
+        leave_data: "{{ swarm_leave_data }}"
+      delegate_to: "{{ swarm_guard_asked }}"
+      register: swarm_led
+      when: inventory_hostname == ansible_play_hosts_all[0] and clusterctl_guards_lead | default(true)
+
+- name: Report
+  ansible.builtin.set_fact:
+    clusterctl_report: {v: 1, warnings: "{{ swarm_led.notices | default([]) + hostvars | swarm_guard_notices(ansible_play_hosts_all) }}"}
+  when: inventory_hostname == ansible_play_hosts_all[0]
