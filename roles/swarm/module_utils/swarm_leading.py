@@ -47,8 +47,8 @@ def may_restart(service: Service, tasks: List[Item], now: float) -> bool:
 def action_for(service: Service, tasks: List[Item], homes: Set[str], now: float) -> str:
     """Returns what the slot with these tasks needs to reach its data, or ""."""
     last, running = tasks[-1], [task for task in tasks if state_of(task) == "running" and task["DesiredState"] != "shutdown"]
-    is_astray = bool(last.get("NodeID")) and last["NodeID"] not in homes
     has_hit = any(map(hit_guard, tasks[-2:]))
+    is_astray = last["NodeID"] not in homes if last.get("NodeID") else has_hit and not has_no_node(last)
     if running:
         return STOP_OLD if has_hit and last not in running and last["DesiredState"] != "shutdown" else ""
     if last["DesiredState"] == "shutdown":

@@ -77,7 +77,7 @@ def by_the_labels(rule: Rule, service: Service, task: Item) -> Optional[Stray]:
 
 def by_the_copies(rule: Rule, service: Service, task: Item, unused: Dict[str, Set[str]]) -> Optional[Stray]:
     """The engine has made the volume for a task, although an older copy lay on another node."""
-    dead = [one for one in service.slots()[service.slot(task)] if state_of(one) == "running" and one is not task
+    dead = [one for one in service.slots()[service.slot(task)] if state_of(one) in ("running", "orphaned") and one is not task
             and at(rule.nodes.get(one.get("NodeID", "")), "Status.State") == "down" and one["NodeID"] not in rule.storage]
     for place in (one for one in rule.places(service, task["NodeID"], task["Slot"]) if one.kind == "volume"):
         here, volume = rule.seen(task["NodeID"], "volume", place.source), rule.volumes.volumes.get(place.source)

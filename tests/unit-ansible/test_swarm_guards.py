@@ -1,0 +1,274 @@
+"""Guards keep services from starting without their volumes, and ordinary life goes on."""
+
+import copy
+
+import pytest
+from data_world import NFS, bind, volume
+from guard_world import PLAIN, GuardSwarm
+from swarm_jobs import call, table, whole_cluster
+from swarm_world import definition
+
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm_service import LEAVE_LABEL
+from ansible.module_utils.swarm_volume_map import LABEL, NAME, read_map
+
+SLOTS = volume("data{{.Task.Slot}}")
+
+
+@pytest.fixture(name="swarm")
+def swarm_of_three_nodes(monkeypatch):
+    swarm = GuardSwarm("a", "b", "c")
+    swarm.clock.install(monkeypatch)
+    return swarm
+
+
+@pytest.fixture(name="db")
+def guarded_database_on_c(swarm):
+    spec = swarm.add("db", "c")
+    swarm.keep_guards()
+    return spec
+
+
+def changed(spec, replicas=None, **container):
+    spec = copy.deepcopy(spec)
+    spec["TaskTemplate"]["ContainerSpec"].update(container)
+    spec["Mode"]["Replicated"].update({} if replicas is None else {"Replicas": replicas})
+    return spec
+
+
+def deploy(swarm, spec):
+    swarm.deploy(spec)
+    swarm.settle()
+
+
+def codes(warnings):
+    return [one["code"] for one in warnings]
+
+
+def test_a_new_service_makes_one_run_due(swarm):
+    swarm.add("db", "c")
+    assert swarm.look(storage={})["guards"]["survey"] and not swarm.look("off")["guards"]["due"]
+    swarm.keep_guards()
+    assert swarm.guards() == "a b" and swarm.look()["guards"] == {"needed": True, "survey": False, "due": ""} and not swarm.risks()
+
+
+@pytest.mark.parametrize("places, settings", [
+    ("c", {"labels": {LEAVE_LABEL: "true"}}), ("c", {"mount": volume(**NFS)}), ("c", {"mount": volume("data-{{.Node.ID}}")}), ("b c", {})])
+def test_no_guard_stands_where_it_is_not_wanted_or_would_join_two_writers(swarm, places, settings):
+    swarm.add("db", places, **settings)
+    swarm.keep_guards()
+    assert "guard" not in str(swarm.volumes) and not swarm.look()["guards"]["due"]
+
+
+def test_a_global_service_that_mounts_the_volume_lifts_its_guards(swarm, db):
+    swarm.create(definition("agent", 0, ContainerSpec=db["TaskTemplate"]["ContainerSpec"]), "a b c")
+    swarm.keep_guards()
+    assert swarm.guards() == "" and "no guard can protect" in swarm.risks()["unpinned"]["message"]
+
+
+def test_an_old_copy_stays_and_the_service_waits_by_a_constraint(swarm):
+    swarm.volumes["a"]["data"] = dict(PLAIN, born=1, filled=True)
+    swarm.volumes["b"]["data"] = dict(PLAIN, born=1, filled=False, empty=True)
+    swarm.add("db", "c")
+    swarm.keep_guards()
+    swarm.take_out("c")
+    assert swarm.guards() == "b" and swarm.volumes["a"]["data"]["filled"] and swarm.workload("db").wait
+
+
+@pytest.mark.parametrize("deploys", [False, True])
+def test_a_reboot_changes_no_definition_and_starts_nothing_empty(swarm, db, deploys):
+    assert table(swarm, "c")["db"]["why"] == "its volume data is on c"
+    swarm.take_out("c")
+    if deploys:
+        deploy(swarm, changed(db, Image="v2"))
+    assert swarm.places("db") == "" and swarm.look()["services"][0]["waits_for"] == ["c"]
+    assert not swarm.put_back("c")
+    assert (swarm.places("db"), swarm.made, swarm.services["db"]["Version"]["Index"]) == ("c", [], 1 + deploys)
+    assert "clusterctl." not in str(swarm.nodes) and not read_map(swarm).absent
+
+
+def test_replicas_with_their_own_volumes_come_back_from_a_shutdown_unchanged(swarm):
+    swarm.add("db", "c a b", SLOTS)
+    swarm.keep_guards()
+    whole_cluster(swarm, "stop")
+    swarm.switch("a", "down")
+    assert whole_cluster(swarm, "start")["waits_for_data"] and swarm.places("db") == "b c"
+    swarm.switch("a", "ready")
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.made, swarm.services["db"]["Version"]["Index"]) == ("a b c", [], 1)
+
+
+def test_a_service_stays_down_while_its_node_is_dead_and_is_led_back(swarm, db):
+    swarm.create(definition("web", 2), "c c")
+    assert [row["death"] for row in swarm.look()["reboot"]] == ["waits", "moves"]
+    swarm.switch("c", "down")
+    swarm.keep_guards()
+    assert swarm.places("db") == "" and "start-empty db" in swarm.look()["services"][0]["reason"]
+    swarm.switch("c", "ready")
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.made) == ("c", []) and not swarm.look()["guards"]["due"]
+
+
+def test_a_task_that_hits_a_guard_is_led_to_its_data_and_the_owner_learns_the_line(swarm, db):
+    swarm.create(definition("web", 2), "c c")
+    deploy(swarm, changed(db, Image="v2"))
+    due = swarm.look()["guards"]
+    assert swarm.places("db") == "" and due["due"] and not due["survey"]
+    swarm.keep_guards()
+    assert swarm.places("db") == "c" and swarm.risks()["led"]["first"].endswith("placement: {constraints: [node.hostname == c]}")
+
+
+def test_a_node_that_was_down_when_a_service_came_takes_no_task_before_its_guard(swarm):
+    swarm.switch("a", "down")
+    swarm.add("db", "c")
+    swarm.keep_guards()
+    swarm.switch("c", "down")
+    swarm.switch("a", "ready")
+    assert swarm.nodes["a"]["Spec"]["Availability"] == "pause" and swarm.look()["guards"]["survey"]
+    swarm.keep_guards()
+    assert (swarm.nodes["a"]["Spec"]["Availability"], swarm.guards(), swarm.made) == ("active", "a b", [])
+
+
+def test_a_service_without_tasks_waits_for_its_data_too(swarm, db):
+    deploy(swarm, changed(db, 0))
+    swarm.take_out("c", absence="open")
+    deploy(swarm, db)
+    swarm.put_back("c")
+    assert (swarm.places("db"), swarm.made) == ("c", [])
+
+
+def test_a_scale_up_during_a_wait_puts_one_task_on_the_data_and_leaves_no_constraint(swarm, db):
+    swarm.take_out("c")
+    deploy(swarm, changed(db, 2))
+    swarm.keep_guards()
+    swarm.put_back("c")
+    swarm.keep_guards()
+    assert swarm.places("db") in ("a c", "b c")
+    swarm.assert_as_deployed(changed(db, 2))
+
+
+def test_a_scale_up_with_one_replica_for_each_node_opens_one_more_node(swarm):
+    spec = swarm.add("db", "c", Placement={"MaxReplicas": 1})
+    swarm.keep_guards()
+    deploy(swarm, changed(spec, 2))
+    swarm.keep_guards()
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.guards()) == ("a c", "b")
+
+
+def test_guards_outlast_a_removed_stack_until_its_owner_deletes_the_volume(swarm, db):
+    swarm.services.clear()
+    swarm.tasks.clear()
+    swarm.keep_guards()
+    assert swarm.guards() == "a b"
+    del swarm.volumes["c"]["data"]
+    assert swarm.look()["guards"]["survey"]
+    swarm.keep_guards()
+    assert swarm.guards() == ""
+
+
+def test_a_volume_that_moves_to_nfs_loses_its_guards(swarm, db):
+    deploy(swarm, changed(db, Mounts=[volume(**NFS)]))
+    swarm.keep_guards()
+    assert swarm.guards() == "" and swarm.places("db")
+
+
+def test_without_the_setting_guards_stay_only_while_a_node_is_away(swarm):
+    swarm.add("db", "c")
+    swarm.keep_guards("job")
+    swarm.take_out("c")
+    swarm.keep_guards("off")
+    assert swarm.guards() == "a b"
+    swarm.put_back("c")
+    swarm.keep_guards("off")
+    assert (swarm.guards(), swarm.configs, swarm.look("off")["reboot"][0]["death"]) == ("", {}, "starts_empty")
+    assert swarm.risks("off")["unpinned"]["guardable"]
+
+
+@pytest.mark.parametrize("found", [None, dict(PLAIN, born=5, empty=True, filled=False)])
+def test_a_volume_that_is_gone_after_the_work_fails_the_return_and_starts_nothing(swarm, db, found):
+    swarm.take_out("c")
+    swarm.volumes["c"] = {"data": found} if found else {}
+    assert codes(swarm.put_back("c")) == ["volume_lost"]
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.made, list(swarm.risks())) == ("", [], ["lost"])
+    swarm.take_out("c")
+    assert not swarm.put_back("c"), "the same loss fails no later job"
+    assert codes(swarm.pin("db", empty=True)) == ["started_empty"] and len(swarm.made) == 1 and not swarm.risks()
+
+
+def test_a_node_stays_drained_if_its_volume_has_other_content_until_the_owner_accepts_that(swarm, db):
+    swarm.take_out("c")
+    swarm.volumes["c"]["data"]["born"] += 100
+    with pytest.raises(Problem, match="run clusterctl workload pin db --to c") as refusal:
+        swarm.put_back("c")
+    assert refusal.value.code == "data_missing"
+    swarm.pin("db", "c")
+    assert not swarm.put_back("c") and swarm.places("db") == "c"
+
+
+def test_a_batch_fails_if_a_service_without_guards_has_changed_its_node(swarm):
+    swarm.add("app", "c", bind("/srv/app"))
+    swarm.create(definition("web", 1), "c")
+    swarm.keep_guards()
+    note = call(swarm, "note", "b")["worked"]
+    swarm.stop(swarm.wanted("app")[0]["ID"], "task: non-zero exit (1)")
+    swarm.settle()
+    found, = call(swarm, "compare", "b", worked=note)["not_back"]
+    assert found["code"] == "left_data" and found["hint"].startswith("clusterctl workload pin app --to c;")
+
+
+@pytest.mark.parametrize("kept, aside", [("c", "a"), ("a", "c")])
+def test_after_an_empty_start_the_alarm_lasts_until_a_pin_which_deletes_neither_copy(swarm, kept, aside):
+    swarm.add("db", "c")
+    swarm.switch("c", "down")
+    swarm.tasks[0]["Status"]["State"] = "running"  # A dead node reports no end.
+    for storage in (None, swarm.storage()):  # After its own restart, the daemon lacks the report of the dead node.
+        alarm, = swarm.look("off", storage)["risks"]
+        assert alarm["kind"] == "strayed" and alarm["message"] == "db started empty on a at 2027-01-15 08:01 UTC; its data is on c"
+    swarm.switch("c", "ready")
+    assert swarm.risks("off")["strayed"]["command"] == "clusterctl workload pin db --to c"
+    swarm.pin("db", kept)
+    assert swarm.places("db") == kept and swarm.volumes[aside]["data.old"]["filled"] and not swarm.risks()
+
+
+def test_a_service_that_starts_empty_on_purpose_never_returns_to_its_old_copy(swarm, db):
+    swarm.switch("c", "down")
+    swarm.pin("db", empty=True)
+    swarm.switch("c", "ready")
+    assert swarm.nodes["c"]["Spec"]["Availability"] == "pause" and not swarm.risks()
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.guards(), swarm.nodes["c"]["Spec"]["Availability"]) == ("a", "b c", "active")
+    assert swarm.volumes["c"]["data.old"]["filled"]
+
+
+@pytest.mark.parametrize("name, options, words", [
+    ("db", {"to": "a"}, "a has no data of db"), ("db", {"empty": True}, "which is in service"), ("bd", {}, "no service bd"),
+    ("db", {"to": "z"}, "z is no member")])
+def test_a_wrong_pin_is_refused_and_changes_nothing(swarm, db, name, options, words):
+    with pytest.raises(Problem, match=words):
+        swarm.pin(name, **options)
+    assert swarm.guards() == "a b" and swarm.services["db"]["Version"]["Index"] == 1
+
+
+def test_the_option_leave_data_lifts_the_guards_for_its_job(swarm, db):
+    swarm.keep_guards(leave_data=["db"])
+    swarm.take_out("c", leave_data=["db"])
+    swarm.put_back("c", leave_data=["db"])
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.guards()) == ("a", "b c") and swarm.volumes["c"]["data.old"] and not swarm.risks()
+
+
+def test_a_damaged_map_is_made_anew(swarm, db):
+    swarm.configs[NAME]["Spec"]["Labels"][LABEL] = '{"volumes": 7}'
+    swarm.keep_guards()
+    assert list(read_map(swarm).volumes["data"].homes) == ["c"] and swarm.guards() == "a b"
+
+
+def test_a_rollback_after_a_deploy_during_a_wait_finds_the_label_of_its_constraint(swarm):
+    specs = [swarm.add(name, node, bind("/srv/" + name), Networks=[{"Target": "back"}]) for name, node in (("db", "c"), ("web", "b"))]
+    swarm.take_out("c")
+    deploy(swarm, specs[1])
+    swarm.put_back("c")
+    deploy(swarm, swarm.services["web"]["PreviousSpec"])
+    assert swarm.places("web") == "b"
