@@ -100,7 +100,7 @@ engine_faults:
     source: moby/moby#51951
     only_mixed: true
   cut_connections:
-    versions: [["29.0.0", "29.1.4"]]
+    versions: [["25.0.13", "25.0.14"], ["29.0.0", "29.1.4"]]
     mended: "29.1.5"
     effect: may cut the routing mesh's open connections to a task that begins to stop
     source: moby/moby#51843
@@ -110,7 +110,8 @@ engine_faults:
     effect: may reject a task whose image is on the node if the registry refuses the pull
     source: moby/moby#53212
   unknown_names:
-    versions: [["29.0.0", "29.7.2"]]
+    versions: [["29.0.0", "29.7"]]
+    mended: "29.8.0"
     effect: may not resolve the names of services after a node was cut off briefly
     source: moby/moby#53142
 

@@ -226,6 +226,7 @@ def test_after_an_empty_start_the_alarm_lasts_until_a_pin_which_deletes_neither_
     for storage in (None, swarm.storage()):  # After its own restart, the daemon lacks the report of the dead node.
         alarm, = swarm.look("off", storage)["risks"]
         assert alarm["kind"] == "strayed" and alarm["message"] == "db started empty on a at 2027-01-15 08:01 UTC; its data is on c"
+    swarm.end(swarm.tasks[0])
     swarm.switch("c", "ready")
     assert swarm.risks("off")["strayed"]["command"] == "clusterctl workload pin db --to c"
     swarm.pin("db", kept)

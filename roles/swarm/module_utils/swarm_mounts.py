@@ -127,10 +127,17 @@ class Rule:
             if placed and any(task in service.current for task in tasks):
                 found[tasks[0]["Slot"]] = (healthy[0] if healthy else placed[-1])["NodeID"]
         running = {task.get("Slot") for task in service.healthy}
+        if any(not use.slot for use, _volume in self.mapped(service)):  # A task that was stopped on a guard has left nothing there.
+            found = {slot: node for slot, node in found.items() if slot in running}
         found.update({slot: node for slot, node in self.mapped_homes(service).items() if slot not in running})
         slots = {task["Slot"] for task in service.current} if service.wait else set()
-        for slot, (node_id, name) in service.wait.get("waits", {}).items():
-            if int(slot) in slots or "replicas" in service.wait or not slots:
+        recorded = service.wait.get("waits", {})
+        added = [node for slot, node in found.items() if slot in running and str(slot) not in recorded and not has_data_per_slot(service)]
+        for slot, (node_id, name) in recorded.items():
+            if int(slot) not in running and node_id in added:  # A replica that was added during the wait has taken its place.
+                added.remove(node_id)
+                found.pop(int(slot), None)
+            elif int(slot) in slots or "replicas" in service.wait or not slots:
                 found[int(slot)] = node_id if node_id in self.nodes else next((one for one in self.nodes if self.name_of(one) == name), name)
         return found
 

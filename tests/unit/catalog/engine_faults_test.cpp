@@ -24,7 +24,7 @@ TEST(EngineFaults, EachVersionHasTheFaultsOfItsRanges) {
       {"25.0.12", ""},
       {"28.5.2+dfsg1", ""},
       {"29.5.0", ""},
-      {"25.0.14", "encrypted_overlays"},
+      {"25.0.14", "cut_connections encrypted_overlays"},
       {"28.2.2", "encrypted_overlays"},
       {"29.1.3-0ubuntu3~24.04.2", "cut_connections encrypted_overlays garbled_snapshots"},
       {"29.2", "garbled_snapshots"},
