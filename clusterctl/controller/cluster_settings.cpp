@@ -66,7 +66,7 @@ Result<fleet::Cluster> ClusterSettings::patch(const Json& patch, const IfMatch& 
   fleet::Problems problems;
   for (const auto& [key, value] : patch.items()) {
     problems.take(check_keys(Json{{key, value}},
-                             {"name", "accept_policy", "max_unavailable", "drift_policy"},
+                             {"name", "accept_policy", "max_unavailable", "drift_policy", "guards"},
                              "the cluster"));
   }
   Edit edit(core_, caller);
@@ -77,6 +77,7 @@ Result<fleet::Cluster> ClusterSettings::patch(const Json& patch, const IfMatch& 
   read_name(problems, patch, *snapshot, cluster);
   read_word(problems, patch, "accept_policy", {"always", "manual"}, cluster.accept_policy);
   read_word(problems, patch, "drift_policy", {"never", "ask", "auto"}, cluster.drift_policy);
+  read_word(problems, patch, "guards", {"on", "off"}, cluster.guards);
   read_budget(problems, patch, cluster.max_unavailable);
   if (!problems.empty()) return problems.refuse("the cluster is not changed");
   if (cluster == snapshot->cluster || dry_run) return cluster;

@@ -16,8 +16,8 @@ class ClusterSettings {
  public:
   explicit ClusterSettings(Core& core) : core_(core) {}
 
-  // Applies a JSON merge patch of {"name", "accept_policy", "max_unavailable", "drift_policy"}. A
-  // dry run returns the result without storing it.
+  // Applies a JSON merge patch of the name and the policies. A dry run returns the result without
+  // storing it.
   Result<fleet::Cluster> patch(const Json& patch, const IfMatch& if_match, const Caller& caller,
                                bool dry_run = false);
 

@@ -8,6 +8,7 @@
 #include "controller/backup/copies.h"
 #include "controller/backup/folder.h"
 #include "controller/cluster_settings.h"
+#include "controller/guards/keeper.h"
 #include "controller/health/full_looks.h"
 #include "controller/health/health.h"
 #include "controller/health/looks.h"
@@ -105,7 +106,8 @@ struct Controller::Parts {
   Looks looks{core, full_looks};
   Jobs jobs{core, adoptions, [this] { return looks.looked(); }};
   Health health{core, looks};
-  Steppers steppers{core, [this] { return health.outages(); },
+  GuardKeeper guards{core, looks, full_looks};
+  Steppers steppers{core, guards, [this] { return health.outages(); },
                     [this] { return looks.looked()->overlay; }};
   JobControl job_control{core, jobs, steppers};
   Scheduler scheduler{core, presence, steppers, audit, health};
@@ -132,6 +134,7 @@ Status Controller::start() {
     core().wakeup().set(edit);
   }
   remove_old_side_runs(core());
+  parts_->guards.start();
   parts_->scheduler.start();
   parts_->looks.start();
   parts_->full_looks.start();
@@ -146,15 +149,19 @@ void Controller::stop() {
   parts_->full_looks.stop();
   parts_->scheduler.stop();  // before the steppers, because it would launch new ones
   parts_->steppers.stop();
+  parts_->guards.stop();
   parts_->audit.stop();
 }
 
 void Controller::hold_stages(bool hold) {
   parts_->steppers.hold(hold);
+  parts_->guards.hold(hold);
 }
 
 size_t Controller::active_runs() const {
-  return parts_->steppers.active_runs();
+  // The jobs are counted first, because the last of them may still start a run of the guards.
+  const size_t of_jobs = parts_->steppers.active_runs();
+  return of_jobs + (parts_->guards.is_running() ? 1 : 0);
 }
 
 Core& Controller::core() {

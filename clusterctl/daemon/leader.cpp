@@ -35,7 +35,7 @@ std::function<double()> make_random_source() {
   };
 }
 
-// Prefers hints.yml beside the playbooks to the built-in hints. The site's own come before either.
+// Prefers hints.yml beside the playbooks to the built-in hints. The site's own advise first.
 Result<ansible::Hints> read_hints(const DaemonConfig& config) {
   const fs::path file = config.playbooks / "hints.yml";
   std::error_code ec;
@@ -48,8 +48,8 @@ Result<ansible::Hints> read_hints(const DaemonConfig& config) {
     log::warn("the site's hints are ignored: {}", own.error().line());
     return usual;
   }
-  own->append(*usual);
-  return own;
+  usual->set_site(std::move(*own));
+  return usual;
 }
 
 // A broken link or an unreadable folder counts too, so that the steps fail and are not skipped.
@@ -208,6 +208,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.takeover = takeover_;
   out.version = CLUSTERCTL_VERSION;
   out.backups_dir = backups_dir(config_);
+  out.has_guards_playbook = ::access((config_.playbooks / "guards.yml").c_str(), F_OK) == 0;
   out.looks = look_settings(config_);
   if (config_.looks_enabled && !out.looks.off.empty()) log::warn("{}", out.looks.off);
   out.restored = ::access(backup::restored_marker(config_.state_dir).c_str(), F_OK) == 0;

@@ -62,6 +62,8 @@ struct Finding {
   bool by_hand = false;      // The remedies help only after the operator has followed the advice.
   std::string command = {};  // a remedy that is no single job
   bool kept = false;         // A job would excuse it, but it was known before.
+  std::string otherwise =
+      {};  // a sentence with a second choice, which is never offered as a remedy
 };
 using Findings = std::vector<Finding>;
 
@@ -87,6 +89,10 @@ struct Check {
   bool notifies = true;  // False if it opens no incident, however long it lasts.
   // The patch policy starts no job while it fails. That also holds for outages and critical rows.
   bool holds_back_patches = false;
+  bool about_workloads = false;  // The item of each finding is a service of the swarm.
+  bool lists_items = false;      // The title ends with the names of those services.
+  // It is notified without any wait, and no incident is cleared while it lasts (data_alarms.h).
+  bool data_alarm = false;
 };
 
 namespace code {
@@ -107,6 +113,9 @@ inline constexpr std::string_view kDiskFull = "DiskFull";
 inline constexpr std::string_view kDiskLow = "DiskLow";
 inline constexpr std::string_view kEngineDown = "EngineDown";
 inline constexpr std::string_view kEngineFault = "EngineFault";
+inline constexpr std::string_view kGuardsHit = "GuardsHit";
+inline constexpr std::string_view kGuardsOff = "GuardsOff";
+inline constexpr std::string_view kGuardsFailing = "GuardsFailing";
 inline constexpr std::string_view kHardwareFault = "HardwareFault";
 inline constexpr std::string_view kIpvsMissing = "IpvsMissing";
 inline constexpr std::string_view kIsolated = "CONTROLLER_ISOLATED";
@@ -141,6 +150,7 @@ inline constexpr std::string_view kStandbyMissing = "StandbyMissing";
 inline constexpr std::string_view kUnhealthy = "Unhealthy";
 inline constexpr std::string_view kUpdatesKeptBack = "UpdatesKeptBack";
 inline constexpr std::string_view kVersionsDiffer = "VersionsDiffer";
+inline constexpr std::string_view kVolumeLost = "VolumeLost";
 inline constexpr std::string_view kWaiting = "WaitingForAcceptance";
 inline constexpr std::string_view kWorkloadInterrupted = "WorkloadInterrupted";
 }  // namespace code

@@ -101,6 +101,14 @@ struct Trouble {
   bool stops_jobs = true;  // If false, a job only notes that it was there before its start.
 };
 
+// What the keeper of the guards of volumes says to a stage that wants to start.
+struct GuardAnswer {
+  bool waits = false;
+  bool has_work = false;     // A look has seen that some service needs guards.
+  Json report = {};          // of the run that the stage has waited for, if it has succeeded
+  std::string failure = {};  // why it has not
+};
+
 struct RunDefaults;
 
 class JobEnvironment {
@@ -132,6 +140,8 @@ class JobEnvironment {
   virtual void rest(const std::string& /*job_id*/) {}
   // Returns what the stage has to wait for although its job is admitted, or "".
   virtual std::string awaited_by(const Job&, const StageStatus&) { return ""; }
+  // Waits a moment for the guards that the stage needs, or for a run that it must not overlap.
+  virtual GuardAnswer await_guards(const Job&, const StageStatus&) { return {}; }
   // Returns another running job that has taken workers out of service for a while, or "".
   virtual std::string other_job_with_workers(const std::string& /*job_id*/) const { return ""; }
 };

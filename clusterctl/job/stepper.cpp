@@ -113,8 +113,8 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
       return Next::kContinue;
     }
     // Rolling work pauses only between batches, so that no node is left half done.
-    const bool gate = stage.def.batch == 0 || opens_batch(job_, stage);
-    if (!stage.undoes() && gate && pause_wanted()) return pause(stage.def.name);
+    const bool may_pause = !stage.undoes() && (stage.def.batch == 0 || opens_batch(job_, stage));
+    if (may_pause && pause_wanted()) return pause(stage.def.name);
     if (!c_.environment.admit_run(job_.id))
       return pause_for(std::chrono::milliseconds(100), stop) ? Next::kContinue : Next::kDetached;
     const auto is_due = [&](const std::string& id) { return meets_condition(job_, stage.def, id); };
@@ -124,6 +124,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     }
     if (const std::string what = c_.environment.awaited_by(job_, stage); !what.empty())
       return wait_for(what, stop);
+    if (const auto instead = await_guards(stage, may_pause, stop)) return *instead;
     awaited_.clear();
     if (observes_first(stage)) return Next::kContinue;
     if (!choose_work(stage)) return Next::kContinue;

@@ -49,6 +49,8 @@ class Stepper {
   bool is_too_late_for(int batch);
   std::optional<Next> take_locks(int batch, std::stop_token stop);
   Next wait_for(const std::string& what, std::stop_token stop);
+  std::optional<Next> await_guards(const StageStatus& stage, bool may_pause,
+                                   const std::stop_token& stop);
   bool add_last_stages();
   bool await_verdict(std::stop_token stop);
   void insert_rollback();

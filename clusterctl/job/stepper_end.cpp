@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "job/finish.h"
+#include "job/hooks/adopt.h"
 #include "job/hooks/backup.h"
 #include "job/hooks/node_warnings.h"
 #include "job/hooks/power.h"
@@ -81,6 +82,7 @@ void Stepper::finish() {
   warn_of_machines_left_off(job_);
   add_node_warnings(job_, *c_.environment.fleet());
   auto changes = finish_job(job_, *c_.environment.fleet(), c_.catalog, c_.clock.now());
+  offer_guards(job_, *c_.environment.fleet());
   hint_at_resume(job_);
   propose(std::move(changes), "job.ended",
           job_.error.empty() ? std::string(to_word(job_.state)) : job_.error);

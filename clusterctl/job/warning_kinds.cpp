@@ -7,6 +7,8 @@ namespace {
 
 constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"not_back", WarningKind::kHarm},
+    {"left_data", WarningKind::kHarm},
+    {"volume_lost", WarningKind::kHarm},
     {"containers_stopped", WarningKind::kHarm},
     {"port_unanswered", WarningKind::kHarm},
     {"data_split", WarningKind::kHarm},
@@ -23,8 +25,8 @@ constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"data_loss", WarningKind::kNote},
     {"data_unknown", WarningKind::kNote},
     {"more_losses", WarningKind::kNote},
+    {"guards_off", WarningKind::kNote},
     {"wiped", WarningKind::kNote},
-    {"volumes_kept", WarningKind::kNote},
     {"connections_cut", WarningKind::kNote},
     {"connections_not_kept", WarningKind::kNote},
     {"rollback_lost", WarningKind::kNote},

@@ -4,6 +4,7 @@
 
 #include "ansible/events.h"
 #include "base/strings.h"
+#include "base/time.h"
 #include "base/value_count.h"
 
 namespace clusterctl::look {
@@ -76,8 +77,11 @@ std::vector<std::string> settings_of(const Json& object, const char* key) {
 
 std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   using enum fleet::DataRisk::Kind;
-  static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{
-      {"unpinned", kUnpinned}, {"split", kSplit}, {"strayed", kStrayed}};
+  static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{{"unpinned", kUnpinned},
+                                                                       {"split", kSplit},
+                                                                       {"strayed", kStrayed},
+                                                                       {"lost", kLost},
+                                                                       {"led", kLed}};
   std::vector<fleet::DataRisk> out;
   for (const Json* one : objects_of(given, "risks", kMaxRisks)) {
     const auto kind = kRiskKinds.find(line_of(*one, "kind"));
@@ -86,7 +90,10 @@ std::vector<fleet::DataRisk> decode_risks(const Json& given) {
     std::string command = line_of(*one, "command", kLongestCommand);
     if (command != get_string(*one, "command").value_or("")) command.clear();
     out.push_back({kind->second, line_of(*one, "service"), line_of(*one, "message", 500),
-                   std::move(command), line_of(*one, "first", 1000), members_of(*one, "nodes")});
+                   std::move(command), line_of(*one, "first", 1000), members_of(*one, "nodes"),
+                   line_of(*one, "otherwise", 1000)});
+    if (const auto since = parse_time(line_of(*one, "since"))) out.back().since = *since;
+    out.back().guardable = get_bool(*one, "guardable").value_or(false);
   }
   return out;
 }
@@ -118,7 +125,12 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
   if (const auto it = given.find("reboot"); it != given.end())
     out.reboot = fleet::read_outlooks(*it);
   out.unseen = line_of(given, "unseen", 500);
+  out.judged = given.contains("unseen");
   out.data_failure = line_of(given, "data_failure");
+  if (const auto it = given.find("guards"); it != given.end() && it->is_object()) {
+    out.guards = {get_bool(*it, "needed", true).value_or(true), line_of(*it, "due"),
+                  get_bool(*it, "survey", true).value_or(true)};
+  }
   return out;
 }
 

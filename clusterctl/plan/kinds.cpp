@@ -32,6 +32,8 @@ Result<Plan> plan_etcd_authority(const Context& context);
 std::vector<Problem> recheck_etcd_authority(const Context& context, const Plan& plan);
 Result<Plan> plan_rebalance(const Context& context);
 Result<Plan> plan_workload_move(const Context& context);
+Result<Plan> plan_workload_pin(const Context& context);
+Result<Plan> plan_workload_start_empty(const Context& context);
 Result<Plan> plan_prune(const Context& context);
 Result<Plan> plan_adopt(const Context& context);
 Result<Plan> plan_release(const Context& context);
@@ -190,7 +192,8 @@ constexpr std::array kTable{
          .needs_no_force = true,
          .done = "restored",
          .does = "restores",
-         .backup_cause = fleet::BackupCause::kRecovery},
+         .backup_cause = fleet::BackupCause::kRecovery,
+         .suspends_guard_runs = true},
     Kind{.name = "maintenance-enter",
          .make = plan_maintenance_enter,
          .takes = kOutOfService | Fields{&R::until, &R::lasts},
@@ -260,6 +263,7 @@ constexpr std::array kTable{
          .in_maintenance = true,
          .group_selects = true,
          .done = "unlocked",
+         .suspends_guard_runs = true,
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kReleaseAddress,
          .make = plan_release_address,
@@ -299,7 +303,8 @@ constexpr std::array kTable{
          .repeats_all_stages = true,
          .done = "rebuilt",
          .does = "recovers",
-         .backup_cause = fleet::BackupCause::kRecovery},
+         .backup_cause = fleet::BackupCause::kRecovery,
+         .suspends_guard_runs = true},
     Kind{.name = kind_name::kRotateSshKey,
          .make = plan_rotate_ssh_key,
          .takes = {&R::vars, &R::always},
@@ -386,6 +391,7 @@ constexpr std::array kTable{
          .repeats_all_stages = true,
          .switches = true,
          .ends_shutdown = true,
+         .suspends_guard_runs = true,
          .weight = Weight::kUpkeep},
     Kind{.name = "workload-move",
          .make = plan_workload_move,
@@ -394,12 +400,30 @@ constexpr std::array kTable{
          .keeps_named_nodes = true,
          .repeats_all_stages = true,
          .moves_one_service = true},
+    Kind{.name = "workload-pin",
+         .make = plan_workload_pin,
+         .takes = {&R::workloads, &R::to},
+         .targets = Targets::kManagers,
+         .in_maintenance = true,
+         .skips_queue = true,
+         .repeats_all_stages = true,
+         .places_one_service = true,
+         .weight = Weight::kUpkeep},
+    Kind{.name = "workload-start-empty",
+         .make = plan_workload_start_empty,
+         .takes = {&R::workloads, &R::to},
+         .targets = Targets::kManagers,
+         .in_maintenance = true,
+         .skips_queue = true,
+         .repeats_all_stages = true,
+         .places_one_service = true},
     Kind{.name = "release",
          .make = plan_release,
          .takes = kChoice,
          .in_maintenance = true,
          .group_selects = true,
-         .gives_up_access = true},
+         .gives_up_access = true,
+         .suspends_guard_runs = true},
 };
 
 }  // namespace

@@ -28,7 +28,8 @@ constexpr StageType spreading(std::string_view name) {
           .effect = Effect::kMovesWork,
           .proof = Proof::kReport,
           .spreads = true,
-          .asks_task_hosts = true};
+          .asks_task_hosts = true,
+          .guards = Guards::kWanted};
 }
 
 // The undo of a move works through a manager, because the source may be dead.
@@ -40,7 +41,8 @@ constexpr StageType moving_data(std::string_view name, bool undoes) {
           .through_manager = undoes,
           .fences = !undoes,
           .asks_task_hosts = true,
-          .moves_data = true};
+          .moves_data = true,
+          .guards = Guards::kWanted};
 }
 
 constexpr StageType tying_services(std::string_view name) {
@@ -50,7 +52,20 @@ constexpr StageType tying_services(std::string_view name) {
           .through_manager = true,
           .fences = false,
           .asks_task_hosts = true,
-          .ties_services = true};
+          .ties_services = true,
+          .guards = Guards::kWanted};
+}
+
+// Other jobs may be at work on the targets, and any of these may be the one that answers.
+constexpr StageType placing_service(std::string_view name) {
+  return {.name = name,
+          .playbook = "pin.yml",
+          .effect = Effect::kMovesWork,
+          .proof = Proof::kReport,
+          .fences = false,
+          .keeps_peers = true,
+          .any_target = true,
+          .places_service = true};
 }
 
 constexpr StageType steps_of_site(std::string_view name) {
@@ -72,7 +87,8 @@ constexpr StageType order_to_bmc(std::string_view name, std::string_view action,
           .bmc_action = action,
           .cuts_power = action == "off" || action == "shutdown",
           .revives = action == "on",
-          .ends_logins = true};
+          .ends_logins = true,
+          .guards = action == "off" || action == "shutdown" ? Guards::kWanted : Guards::kNone};
 }
 
 constexpr std::array kStageTypes{
@@ -95,17 +111,23 @@ constexpr std::array kStageTypes{
     StageType{.name = stage_name::kSite,
               .playbook = "site.yml",
               .effect = Effect::kInstalls,
+              .guards = Guards::kWanted,
               .seconds = 20},
     StageType{.name = stage_name::kUpgrade,
               .playbook = "upgrade.yml",
               .effect = Effect::kUpgrades,
+              .guards = Guards::kWanted,
               .seconds = 40},
-    StageType{.name = stage_name::kCleanup, .playbook = "cleanup.yml", .effect = Effect::kCleans},
+    StageType{.name = stage_name::kCleanup,
+              .playbook = "cleanup.yml",
+              .effect = Effect::kCleans,
+              .guards = Guards::kWanted},
     StageType{.name = stage_name::kForget,
               .playbook = "forget.yml",
               .effect = Effect::kForgets,
               .through_manager = true,
-              .fences = false},
+              .fences = false,
+              .guards = Guards::kWanted},
     StageType{.name = stage_name::kDrain,
               .playbook = "availability.yml",
               .effect = Effect::kMovesWork,
@@ -114,6 +136,7 @@ constexpr std::array kStageTypes{
               .fences = false,  // It fences only the manager.
               .drains = true,
               .asks_task_hosts = true,
+              .guards = Guards::kWanted,
               .seconds = 30},
     spreading("rebalance"),
     spreading(stage_name::kUndoChanges),
@@ -121,6 +144,8 @@ constexpr std::array kStageTypes{
     moving_data(stage_name::kUndoMove, true),
     tying_services(stage_name::kHoldServices),
     tying_services(stage_name::kReleaseServices),
+    placing_service("pin"),
+    placing_service("start-empty"),
     steps_of_site(stage_name::kBeforeLeave),
     steps_of_site(stage_name::kAfterReturn),
     StageType{.name = "survey",
@@ -133,7 +158,8 @@ constexpr std::array kStageTypes{
               .proof = Proof::kAvailability,
               .through_manager = true,
               .fences = false,
-              .asks_task_hosts = true},
+              .asks_task_hosts = true,
+              .guards = Guards::kWanted},
     StageType{.name = kHandsOver, .playbook = "handover.yml", .effect = Effect::kMovesWork},
     StageType{.name = "engine", .playbook = "site.yml", .effect = Effect::kInstalls, .vital = true},
     StageType{.name = "redirect",
@@ -157,13 +183,18 @@ constexpr std::array kStageTypes{
               .fences = false,
               .checks_boot = true,
               .seconds = 1},
-    StageType{.name = "reboot", .playbook = "reboot.yml", .falls_silent = true, .seconds = 240},
+    StageType{.name = "reboot",
+              .playbook = "reboot.yml",
+              .falls_silent = true,
+              .guards = Guards::kWanted,
+              .seconds = 240},
     StageType{.name = "labels",
               .playbook = "labels.yml",
               .effect = Effect::kMovesWork,
               .through_manager = true,
               .fences = false,
-              .sends_labels = true},
+              .sends_labels = true,
+              .guards = Guards::kWanted},
     StageType{.name = stage_name::kFetch,
               .playbook = "fetch.yml",
               .effect = Effect::kReads,
@@ -175,6 +206,7 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .patches = true,
               .ends_logins = true,
+              .guards = Guards::kRequired,
               .seconds = 60},
     StageType{.name = "unlock", .playbook = "unlock.yml"},
     StageType{.name = "release-address", .playbook = "release.yml"},
@@ -189,7 +221,7 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .vital = true,
               .ends_logins = true},
-    StageType{.name = "step-down", .playbook = "site.yml"},
+    StageType{.name = "step-down", .playbook = "site.yml", .guards = Guards::kWanted},
     StageType{.name = "put-back", .playbook = "site.yml"},
     StageType{.name = stage_name::kBackup,
               .playbook = "backup.yml",
@@ -203,7 +235,8 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .vital = true,
               .copies_data = true,
-              .gets_records = true},
+              .gets_records = true,
+              .guards = Guards::kWanted},
     StageType{.name = "ca-create", .playbook = "authority.yml", .vital = true},
     StageType{.name = "ca-trust", .playbook = "authority.yml", .vital = true},
     StageType{.name = "ca-issue", .playbook = "authority.yml", .vital = true},
@@ -253,14 +286,16 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .vital = true,
               .any_target = true,
-              .begins_shutdown = true},
+              .begins_shutdown = true,
+              .guards = Guards::kWanted},
     StageType{.name = "halt",
               .playbook = "halt.yml",
               .proof = Proof::kReport,
               .falls_silent = true,
               .begins_shutdown = true,
               .leaves_silent = true,
-              .ends_logins = true},
+              .ends_logins = true,
+              .guards = Guards::kWanted},
     StageType{.name = "halt-later",
               .playbook = "halt.yml",
               .proof = Proof::kReport,
@@ -271,7 +306,8 @@ constexpr std::array kStageTypes{
               .proof = Proof::kReport,
               .vital = true,
               .any_target = true,
-              .ends_shutdown = true},
+              .ends_shutdown = true,
+              .guards = Guards::kWanted},
     order_to_bmc("scan", "scan", Effect::kReads),
     order_to_bmc("locate", "locate", Effect::kReads),
     order_to_bmc("unlocate", "unlocate", Effect::kReads),

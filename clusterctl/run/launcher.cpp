@@ -113,7 +113,8 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) {
   out.lease_file = settings_.lease_file;
   out.shares_connections = spec.shares_connections;
   if (spec.shares_connections) {
-    const auto shared = shares_.control_dir(spec.job);
+    const auto shared =
+        shares_.control_dir(spec.connections_of.empty() ? spec.job : spec.connections_of);
     if (!shared) return fail(shared.error());
     out.control_dir = *shared;
   }

@@ -27,6 +27,7 @@ struct RunSpec {
   ansible::RunFiles files;
   std::vector<std::string> secret_values;  // replaced by *** in output.log and events.jsonl
   bool shares_connections = false;         // with the other runs of its job, until `release`
+  std::string connections_of = {};  // the job whose connections it shares, if that is not `job`
 };
 
 struct Exit {

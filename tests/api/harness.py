@@ -95,7 +95,7 @@ class Double:
 
     def calls(self, playbook=None):
         found = []
-        for path in sorted((self.directory / "calls").glob("*"), key=lambda p: int(p.name.split("-")[0])):
+        for path in sorted((self.directory / ("guard-calls" if playbook == "guards" else "calls")).glob("*"), key=lambda p: int(p.name.split("-")[0])):
             if (path / "call.json").exists():
                 call = json.loads((path / "call.json").read_text())
                 call["dir"] = path

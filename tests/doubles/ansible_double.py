@@ -33,7 +33,7 @@ def copy_with_mode(source, target):
 
 
 class Given:
-    """Command line, environment and inventory; recorded in calls/<number>-<playbook>/."""
+    """Command line, environment and inventory; recorded in calls/<number>-<playbook>/, or in guard-calls/."""
 
     def __init__(self, argv, environment):
         self.argv, self.env = argv, environment
@@ -61,7 +61,7 @@ class Given:
         return list((self.tree.get("children", {}).get(name, {}).get("hosts") or {}))
 
     def record(self, folder):
-        calls = os.path.join(folder, "calls")
+        calls = os.path.join(folder, "guard-calls" if self.stem == "guards" else "calls")
         os.makedirs(calls, exist_ok=True)
         number = max([int(name.split("-")[0]) for name in os.listdir(calls)] or [0]) + 1
         place = os.path.join(calls, "%04d-%s" % (number, self.stem))
@@ -299,7 +299,7 @@ class Orders:
         self.hardware = control.get("hardware", {})
         self.terms = control.get("terms", True)
         self.words = []
-        for key in ("*", stem):
+        for key in [stem] if stem == "guards" else ["*", stem]:
             entries = control.get(key, [])
             for entry in entries if isinstance(entries, list) else [entries]:
                 entry = {"do": entry} if isinstance(entry, str) else entry

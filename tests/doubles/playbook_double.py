@@ -10,8 +10,9 @@ from adopt_double import AdoptionMixin
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
 from authority_double import authority
-from data_double import drain_findings, keep_data, move_data
+from data_double import drain_findings, keep_data, move_data, pin, preview_moves
 from gate_double import Gates
+from guards_double import guards
 from power_double import boot, power, scan
 from restore_double import reconnect, redirect, reinstall, repair, restore
 from recover_double import assess, recover
@@ -19,7 +20,7 @@ from rotation_double import rotate_keys, rotate_ssh
 from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, stop_tasks
 from site_double import check_release, release_node, site_steps
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
-from working_double import report_working
+from working_double import end_check, report_working
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -29,10 +30,11 @@ DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verif
 
 class Playbook(AdoptionMixin):
     backup = backup
+    guards = guards
 
     assess, recover = assess, recover
     boot, power, scan = boot, power, scan
-    keep_data, move_data = keep_data, move_data
+    keep_data, move_data, pin = keep_data, move_data, pin
 
     def __init__(self, given, cluster, events, orders):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders
@@ -60,7 +62,7 @@ class Playbook(AdoptionMixin):
         """Fails the host if the machine on which its task runs serves another controller."""
         refusal = self.gates.refusal(through or host)
         if refusal:
-            self.events.result(host, "failed", msg=refusal, rc=1, **({"delegate": through} if through else {}))
+            self.events.result(host, "failed", msg=refusal, rc=1, code="other_controller", **({"delegate": through} if through else {}))
             self.failed.add(host)
         return not refusal
 
@@ -366,6 +368,7 @@ class Playbook(AdoptionMixin):
                 self.events.fact(host, "clusterctl_boot_problem", problem)
             survey_upkeep(self, host)
             preview(self, host)
+            preview_moves(self, host)
             if host == self.given.vars.get("clusterctl_peer"):
                 self.events.fact(host, "clusterctl_drain_findings", drain_findings(self))
             if self.orders.has("autolock") and self.var(host, "clusterctl_role") == "manager" and not self.var(host, "swarm_unlock_key"):
@@ -408,6 +411,10 @@ class Playbook(AdoptionMixin):
                 self.events.result(host, "failed", delegate=peer, msg="/mnt/shared is not mounted, so db would start on an empty folder")
                 self.failed.add(host)
                 continue
+            if wanted[host] == "active" and [host] in self.orders.all("data-missing"):
+                self.events.result(host, "failed", delegate=peer, msg="the volume db_data is gone from %s" % host, code="data_missing")
+                self.failed.add(host)
+                continue
             changed = self.cluster.set_availability(host, wanted[host])
             if changed is None:
                 self.events.result(host, "failed", delegate=peer, msg="the cluster does not list %s" % host)
@@ -438,7 +445,7 @@ class Playbook(AdoptionMixin):
             self.events.result(host, module=False)
             if not self.orders.has("nofacts"):
                 self.events.fact(host, "clusterctl_scheduling", {"v": 1, "availability": wanted[host],
-                                                                 "warnings": self.findings(host) if wanted[host] == "drain" else []})
+                                                                 "warnings": self.findings(host) if wanted[host] == "drain" else end_check(self, host)})
                 self.events.fact(host, "clusterctl_report", report_of_drain(self, host) if wanted[host] == "drain" else {"v": 1})
 
     def cleanup(self):

@@ -21,7 +21,7 @@ LAYERS_OF = {"client": CLIENT_LAYERS, "inventory": CLIENT_LAYERS, "cli": CLIENT_
 # A folder of these places includes only the folders before it. The files at the top of a place may include any of them.
 ORDERED = {
     "plan": "drift rules maintenance power backup update membership adopt rotate apply",
-    "controller": "state vars nodes jobs power backup adopt rotate apply health patch views",
+    "controller": "state vars nodes jobs power backup adopt rotate apply health guards patch views",
     "api": "routes compat",
     "cli": "machine views commands completion",
     "cli/commands": "job apply discover node power backup controller cluster",
@@ -307,3 +307,11 @@ def test_no_loop_walks_over_a_snapshot_that_nobody_holds():
     files = [path for folder in (TOP, TOP.parent / "tests/unit") for path in folder.rglob("*.cpp")]
     assert len(files) > 100
     assert [path.name for path in files if loop.search(path.read_text())] == []
+
+
+def test_no_hint_of_a_site_can_replace_a_code_that_a_job_compares():
+    known = set(re.findall(r"^  - code: (\w+)", (TOP.parent / "playbooks/hints.yml").read_text(), re.M))
+    kept = set(re.findall(r'"(\w+)"', re.search(r"kDecidingCodes\[\] = \{(.*?)\}", (TOP / "ansible/hints.cpp").read_text(), re.S)[1]))
+    files = [*(TOP / "job").rglob("*.cpp"), *(TOP / "job").rglob("*.h"), TOP / "plan/rules/data_stages.h"]
+    compared = {word for file in files for word in re.findall(r'"(\w+)"', file.read_text())} & known
+    assert "leaves_data" in compared and compared <= kept, compared - kept

@@ -45,6 +45,7 @@ Response answer(const fleet::Cluster& cluster, const Controller& c) {
                          {"accept_policy", cluster.accept_policy},
                          {"max_unavailable", cluster.max_unavailable},
                          {"drift_policy", cluster.drift_policy},
+                         {"guards", cluster.guards_word()},
                          {"version", cluster.version},
                          {"term", cluster.term},
                          {"host_groups", c.core().catalog().host_group_names()},

@@ -131,7 +131,7 @@ void FullLooks::loop(const std::stop_token& stop) {
   while (pause_for(rest, stop)) {
     rest = kFullLookTick;
     const auto state = core_.state();
-    if (jobs_ran_since(*state, core_.clock().now())) continue;
+    if (suspended_ || jobs_ran_since(*state, core_.clock().now())) continue;
     const std::vector<std::string> ids = take_due(*state->fleet);
     if (ids.empty()) continue;
     run(*state, ids, stop);
@@ -142,8 +142,10 @@ void FullLooks::loop(const std::stop_token& stop) {
 void FullLooks::run(const State& state, const std::vector<std::string>& ids,
                     const std::stop_token& stop) {
   const Time began = core_.clock().now();
+  std::atomic<bool> was_suspended = false;
   const auto disturbed = [&] {
-    return stop.stop_requested() || jobs_ran_since(*core_.state(), began);
+    if (suspended_) was_suspended = true;
+    return was_suspended || stop.stop_requested() || jobs_ran_since(*core_.state(), began);
   };
   const job::StageStatus stage = look_stage(*state.fleet, core_.catalog(), ids);
   const auto input = side_run_input(core_, state.fleet, state.secrets, {}, stage);

@@ -2,6 +2,7 @@
 // One thread runs them in small batches while no job runs. Any thread may call it.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <optional>
 #include <string>
@@ -30,6 +31,8 @@ class FullLooks {
   void set_visible(const std::string& id, bool visible) EXCLUDES(mutex_);
   // Gives the node a full look soon.
   void request(const std::string& id) EXCLUDES(mutex_);
+  // A full look would report a node as drifted that a run outside any job has paused for a moment.
+  void suspend(bool on) { suspended_ = on; }
 
  private:
   struct Turn {
@@ -49,6 +52,7 @@ class FullLooks {
   void record(const std::map<std::string, look::FullLook>& found, Time began) EXCLUDES(mutex_);
 
   Core& core_;
+  std::atomic<bool> suspended_ = false;
   Mutex mutex_;
   std::map<std::string, Turn> turns_ GUARDED_BY(mutex_);
   std::jthread thread_;

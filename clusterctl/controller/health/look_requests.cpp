@@ -4,8 +4,10 @@
 
 #include "base/strings.h"
 #include "controller/health/under_work.h"
+#include "controller/jobs/guard_rules.h"
 #include "controller/state/ssh_keys.h"
 #include "fleet/words.h"
+#include "health/data_alarms.h"
 #include "health/finders.h"
 #include "look/login.h"
 #include "look/merge.h"
@@ -72,8 +74,8 @@ Result<std::unique_ptr<look::Session>> open_session(const Core& core, const flee
                              settings.looks.program->opening(node.status.applied->services));
 }
 
-// A deploy may untie a waiting service at any moment. So if a job works on all managers, they are
-// still asked for the workloads.
+// At any moment, a deploy may untie a waiting service or bring one that needs guards. So if a job
+// works on all managers, they are still asked for the workloads.
 bool needs_busy_managers(const State& state, const catalog::Catalog& catalog,
                          const fleet::Looked& looked, const UnderWork& work) {
   if (work.busy.empty() || !looked.workloads) return false;
@@ -84,17 +86,18 @@ bool needs_busy_managers(const State& state, const catalog::Catalog& catalog,
     return plan::serves(entry.second) && !work.busy.contains(entry.first) &&
            plan::role_of(catalog, entry.second) == fleet::Role::kManager;
   };
-  return (!looked.workloads->risks.empty() ||
+  const bool guards = looked.workloads->guards && guards_mode(state) != "off";
+  return (guards || !looked.workloads->risks.empty() ||
           std::ranges::any_of(looked.workloads->reboot, may_wait)) &&
          std::ranges::none_of(state.fleet->nodes, is_free_manager);
 }
 
-// Only a look at these members can end a finding of split data.
+// Only a look at these members can end a finding of split, left or lost data.
 std::set<std::string> members_with_split_data(const fleet::Looked& looked) {
   std::set<std::string> out;
   if (!looked.workloads) return out;
   for (const fleet::DataRisk& risk : looked.workloads->risks) {
-    if (risk.kind == fleet::DataRisk::Kind::kSplit)
+    if (risk.kind == fleet::DataRisk::Kind::kSplit || health::is_data_alarm(risk))
       out.insert(risk.members.begin(), risk.members.end());
   }
   return out;

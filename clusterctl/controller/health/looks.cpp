@@ -8,6 +8,7 @@
 #include "base/pause.h"
 #include "controller/health/look_requests.h"
 #include "controller/health/under_work.h"
+#include "controller/jobs/guard_rules.h"
 #include "controller/nodes/node_records.h"
 #include "look/merge.h"
 #include "look/shortages.h"
@@ -61,6 +62,17 @@ std::shared_ptr<const fleet::Looked> Looks::looked() const {
 look::Loads Looks::loads() const {
   const MutexLock lock(mutex_);
   return loads_;
+}
+
+void Looks::outdate_storage() {
+  const MutexLock lock(mutex_);
+  storage_.outdate_all(std::chrono::steady_clock::now());
+}
+
+void Looks::note_guards_failure(const std::optional<fleet::GuardsFailure>& failure) {
+  const MutexLock lock(mutex_);
+  if (failure != looked_->guards_failure)
+    republish(looked_, [&](fleet::Looked& l) { l.guards_failure = failure; });
 }
 
 template <typename Work>
@@ -151,6 +163,10 @@ look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& no
   const bool busy = under_work(*state).busy.contains(id);  // Then only its workloads count.
   Json request = look_request(fleet, core_.catalog(), node);
   add_due_questions(node, visit, request);
+  if (request.contains("workloads")) {
+    request["guards"] = guards_mode(*state);
+    request["leave_data"] = data_left_by_jobs(*state);
+  }
   const auto peers = busy ? std::vector<look::OverlayPeer>()
                           : ask_for_overlay(*state, core_.catalog(), *looked(), id, request);
   auto answer = ask_node(core_, node, request, visit.session, stop);
@@ -250,10 +266,15 @@ void Looks::note_workloads(const std::string& id,
     republish(looked_, [&](fleet::Looked& l) { l.workloads_missed = since; });
     return;
   }
-  workloads_from_ = id;
+  const bool new_manager = std::exchange(workloads_from_, id) != id;
   const look::Steady now = std::chrono::steady_clock::now();
   for (const std::string& node : storage_.follow_tasks(*workloads, now)) schedule_.hurry(node, now);
-  republish(looked_, [&](fleet::Looked& l) { look::take_workloads(l, std::move(workloads)); });
+  auto missed = looked_->storage_missed;
+  storage_.note_missed(missed, new_manager, workloads->observed);
+  republish(looked_, [&](fleet::Looked& l) {
+    l.storage_missed = std::move(missed);
+    look::take_workloads(l, std::move(workloads));
+  });
 }
 
 void Looks::note_overlay(const std::string& id, const std::vector<look::OverlayPeer>& peers,

@@ -32,6 +32,9 @@ class Looks {
   void stop() EXCLUDES(mutex_);
   std::shared_ptr<const fleet::Looked> looked() const EXCLUDES(mutex_);
   look::Loads loads() const EXCLUDES(mutex_);
+  // Makes each node report its volumes at its next look.
+  void outdate_storage() EXCLUDES(mutex_);
+  void note_guards_failure(const std::optional<fleet::GuardsFailure>& failure) EXCLUDES(mutex_);
 
  private:
   // The session and the notes that are kept of a node between two looks.

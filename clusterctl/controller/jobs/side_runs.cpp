@@ -46,27 +46,27 @@ void remove_side_run(run::Runs& runs, const std::string& id) {
 
 Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet::Snapshot> fleet,
                                          std::map<std::string, Json> secrets, job::Job job,
-                                         const job::StageStatus& stage) {
+                                         const job::StageStatus& stage, bool changes) {
   FrozenEnvironment frozen(std::move(fleet), std::move(secrets));
   job.id = std::string(kSideRunPrefix) + core.ids().ulid();
   auto input = job::make_run_input({frozen, core.runs(), core.catalog(), core.clock(), core.ids(),
                                     run_defaults(core.settings(), *core.state())},
                                    job, stage, job.id);
-  if (!input) return input;
-  for (ansible::Host& host : input->hosts) host.gate.clear();  // Such a run only looks.
+  if (!input || changes) return input;
+  for (ansible::Host& host : input->hosts) host.gate.clear();
   return input;
 }
 
 Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
                                     const plan::Stage& stage, std::chrono::seconds limit,
-                                    const std::function<bool()>& give_up,
-                                    std::string* known_hosts) {
+                                    const std::function<bool()>& give_up, std::string* known_hosts,
+                                    const std::string& logins_of) {
   run::Runs& runs = core.runs();
   const std::string& id = input.run_id;
   auto files = ansible::render(input);
   if (!files) return fail(files.error());
-  if (auto prepared = runs.prepare(
-          {id, id, stage.name, stage.playbook, std::move(*files), input.secret_values});
+  if (auto prepared = runs.prepare({id, id, stage.name, stage.playbook, std::move(*files),
+                                    input.secret_values, !logins_of.empty(), logins_of});
       !prepared)
     return fail(prepared.error());
   ansible::RunResult result;

@@ -7,6 +7,7 @@
 #include "controller/backup/assessments.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/hooks.h"
+#include "controller/guards/founding.h"
 #include "controller/power/bmc_results.h"
 #include "controller/rotate/ssh_key_hooks.h"
 #include "controller/rotate/swarm_key_hooks.h"
@@ -57,6 +58,7 @@ std::span<const ProposalHook> proposal_hooks() {
       // The plaintext of a backup is gone by the time that anybody sees the job end.
       {.at_end = remove_backup_work, .before_nodes = note_failed_backup},
       {.after_nodes = put_bmc_results},
+      {.after_nodes = choose_guards_at_founding},
       {.after_nodes = end_schedules_after_release},
   };
   return kHooks;

@@ -47,6 +47,7 @@ void Steppers::launch(Edit& edit, job::Job job) {
 void Steppers::note_exit(const std::string& job_id) {
   Edit edit(core_, Caller::daemon("stepper"));
   end_admission(edit, job_id);
+  guards_.forget(job_id);
   awaiting_controllers_.get(edit).erase(job_id);
   // The entry is missing if stop() has taken it.
   if (auto self = running_.get(edit).extract(job_id))
@@ -97,6 +98,7 @@ void Steppers::rest(const std::string& job_id) {
 
 void Steppers::end_admission(Edit& edit, const std::string& job_id) {
   admitted_.get(edit).erase(job_id);
+  guards_.end_stage(job_id);
   if (mover_.get(edit) == job_id) mover_.get(edit).clear();
 }
 

@@ -22,12 +22,24 @@ namespace clusterctl::controller {
 
 class Core;
 
+// The steppers' view of controller/guards/keeper.h.
+class GuardGate {
+ public:
+  virtual ~GuardGate() = default;
+  // Implements JobEnvironment::await_guards.
+  virtual job::GuardAnswer await(const job::Job& job, const job::StageStatus& stage) = 0;
+  // Says that the stage which has asked last has ended, or does not start after all.
+  virtual void end_stage(const std::string& job_id) = 0;
+  // Says that the job's stepper has exited. After a pause, the job gets a new run.
+  virtual void forget(const std::string& job_id) = 0;
+};
+
 class Steppers final : public job::JobEnvironment {
  public:
   using Outages = std::function<std::vector<job::Trouble>()>;
   using CurrentOverlay = std::function<std::shared_ptr<const fleet::Overlay>()>;
-  Steppers(Core& core, Outages outages, CurrentOverlay overlay)
-      : core_(core), outages_(std::move(outages)), overlay_(std::move(overlay)) {}
+  Steppers(Core& core, GuardGate& guards, Outages outages, CurrentOverlay overlay)
+      : core_(core), guards_(guards), outages_(std::move(outages)), overlay_(std::move(overlay)) {}
 
   // Launches the jobs that were running when the last daemon stopped.
   void take_over_running(Edit& edit);
@@ -61,6 +73,9 @@ class Steppers final : public job::JobEnvironment {
   bool admit_run(const std::string& job_id) override;
   void rest(const std::string& job_id) override;
   std::string awaited_by(const job::Job& job, const job::StageStatus& stage) override;
+  job::GuardAnswer await_guards(const job::Job& job, const job::StageStatus& stage) override {
+    return guards_.await(job, stage);
+  }
   std::string other_job_with_workers(const std::string& job_id) const override;
 
  private:
@@ -69,6 +84,7 @@ class Steppers final : public job::JobEnvironment {
   std::string take_turn_to_move(const std::string& job_id);
 
   Core& core_;
+  GuardGate& guards_;
   const Outages outages_;
   const CurrentOverlay overlay_;
   Guarded<std::map<std::string, std::jthread>> running_;  // by job id

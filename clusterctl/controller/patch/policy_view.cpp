@@ -68,6 +68,7 @@ Json patch_policy_view(const Core& core, const fleet::PatchPolicy& policy) {
   Json out = unset_patch_work();
   out.update(patch_settings(policy));
   out["by"] = policy.by;
+  out["guards"] = snapshot->cluster.guards_word();
   out["next"] = views_of_each(coming_windows(policy, core.clock().now()));
   out["left"] = left;
   out["hold"] = policy.hold ? encode_view(*policy.hold) : Json();

@@ -123,7 +123,8 @@ Json settings_of(const fleet::Cluster& cluster) {
   return {{"name", cluster.shown_name()},
           {"accept_policy", cluster.accept_policy},
           {"max_unavailable", cluster.max_unavailable},
-          {"drift_policy", cluster.drift_policy}};
+          {"drift_policy", cluster.drift_policy},
+          {"guards", cluster.guards_word()}};
 }
 
 // A setting that is not in use is left out.

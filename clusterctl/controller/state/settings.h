@@ -39,8 +39,9 @@ struct Settings {
   bool takeover = false;
   // The state is a trial copy of a backup: no job runs and every change is refused.
   bool trial = false;
-  std::string version;   // of this program
-  fs::path backups_dir;  // the folder for backups of the cluster's data
+  bool has_guards_playbook = false;  // A site's own playbooks may lack guards.yml.
+  std::string version;               // of this program
+  fs::path backups_dir;              // the folder for backups of the cluster's data
   fs::path site_dir;  // the folder of the site's own steps; empty if there is no configuration file
 };
 

@@ -1,4 +1,5 @@
-// Lets an adoption take a member as it is, even if one of its services is unhealthy.
+// Lets an adoption take a member as it is, even if one of its services is unhealthy, and ends it
+// with advice.
 // Pure; any thread.
 #pragma once
 
@@ -9,5 +10,9 @@ namespace clusterctl::job {
 
 // Turns the failure of each node that has reported on all of its services into a warning.
 void tolerate_unhealthy_members(const Job& job, const StageStatus& stage, StageOutcome& outcome);
+
+// Adds a note with the command that keeps the guards of volumes, if an adoption leaves that off.
+// `fleet` does not have the job's result yet.
+void offer_guards(Job& job, const fleet::Snapshot& fleet);
 
 }  // namespace clusterctl::job

@@ -113,6 +113,8 @@ class ClusterPatchPolicy final : public Command {
       return session.next("nothing was done; run it again without --plan to proceed");
     if (text(policy, "days").empty())
       return session.next("--days, --window and --time-zone turn it on");
+    if (text(policy, "guards") == "off")
+      session.next("clusterctl cluster update --guards on also guards volumes between the windows");
     if (!changes) return;
     if (!field(policy, "refusals").empty()) session.note("the policy is saved all the same");
     const auto told = session.get("/v1/notifications");

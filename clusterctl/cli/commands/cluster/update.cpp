@@ -14,6 +14,9 @@ class ClusterUpdate final : public Command {
         "  never  only mark the node\n"
         "  ask    also report it in clusterctl status\n"
         "  auto   start an update or verify job, within --max-unavailable\n\n"
+        "A guard keeps a service from starting on a node that lacks its local volume. Jobs place "
+        "guards before they disturb a node. With --guards on they always stand, so the service "
+        "waits for a dead node instead of starting empty.\n\n"
         "Example:\n"
         "  clusterctl cluster update --drift-policy auto --max-unavailable 10%";
   }
@@ -25,6 +28,8 @@ class ClusterUpdate final : public Command {
     o.value("--max-unavailable", "N|N%", budget_, "how many workers may be down at once");
     o.value("--drift-policy", "WORD", drift_, "when to correct drift: never, ask or auto")
         .choices = {"never", "ask", "auto"};
+    o.value("--guards", "WORD", guards_, "keep the guards of volumes between jobs: on or off")
+        .choices = {"on", "off"};
     o.flag("--plan", plan_, "show the resulting settings without saving them");
     o.value("--if-match", "VERSION", version_,
             "refuse the change unless the cluster is at this version");
@@ -38,6 +43,7 @@ class ClusterUpdate final : public Command {
     put("accept_policy", accept_);
     put("max_unavailable", budget_);
     put("drift_policy", drift_);
+    put("guards", guards_);
     if (body.empty()) {
       return fail(Code::kInvalid, "usage", "no setting given: nothing was changed",
                   "clusterctl cluster update --help");
@@ -51,16 +57,17 @@ class ClusterUpdate final : public Command {
       session.data(*cluster);
       return kExitOk;
     }
-    Table table({"NAME", "ACCEPT-POLICY", "MAX-UNAVAILABLE", "DRIFT-POLICY"});
+    Table table({"NAME", "ACCEPT-POLICY", "MAX-UNAVAILABLE", "DRIFT-POLICY", "GUARDS"});
     table.add({text(*cluster, "name"), text(*cluster, "accept_policy"),
-               text(*cluster, "max_unavailable"), text(*cluster, "drift_policy")});
+               text(*cluster, "max_unavailable"), text(*cluster, "drift_policy"),
+               text(*cluster, "guards")});
     if (!session.names_only()) session.terminal.out(session.rendered(table));
     if (plan_) session.next("nothing was done; run it again without --plan to proceed");
     return kExitOk;
   }
 
  private:
-  std::string name_, accept_, budget_, drift_, version_;
+  std::string name_, accept_, budget_, drift_, guards_, version_;
   bool plan_ = false;
 };
 
