@@ -11,6 +11,7 @@ namespace {
 
 constexpr size_t kMaxLine = 4 << 20;
 constexpr size_t kMaxText = 4000;
+constexpr size_t kMaxCode = 64;
 constexpr size_t kMaxRemainingLines = 10;
 constexpr size_t kMaxRemainingText = 400;
 
@@ -63,6 +64,7 @@ std::vector<std::string> read_lines(const Json& object, const char* key) {
 
 void read_evidence(const Json& object, Event& event) {
   if (event.kind != "result" || event.status == "ok") return;
+  event.code = truncate_utf8(get_string(object, "code").value_or(""), kMaxCode);
   event.message_lines = read_lines(object, "msg");
   event.output_lines = read_lines(object, "stderr");
   if (event.output_lines.empty()) event.output_lines = read_lines(object, "stdout");

@@ -35,6 +35,7 @@ struct Event {
   uint64_t n = 0;
   std::string time, host, play, task, service, door, action, status, item, message, name;
   std::string delegate;  // the host that a delegated task ran on
+  std::string code;      // the cause of a failure, if the module has named it
   // The lines of a failed result's message, and of its stderr (or stdout if stderr is empty).
   std::vector<std::string> message_lines, output_lines;
   bool changed = false, ignored = false, module = false;

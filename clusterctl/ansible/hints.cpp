@@ -16,6 +16,37 @@ namespace {
 constexpr size_t kMaxEvidenceLine = 2000;
 constexpr size_t kMaxHint = 400;
 
+// The daemon acts on these causes: it stops a job, leaves a node alone or keeps it out of service.
+// tests/unit/architecture_test.py finds a code that a job compares and this list lacks.
+constexpr std::string_view kDecidingCodes[] = {"account_expired",
+                                               "autolock",
+                                               "cannot_move",
+                                               "data_missing",
+                                               "drain_blocked",
+                                               "etcd_cluster_id",
+                                               "host_key_changed",
+                                               "host_key_unknown",
+                                               "job_runs",
+                                               "leaves_data",
+                                               "login_runs_no_commands",
+                                               "mount_missing",
+                                               "move_refused",
+                                               "not_attempted",
+                                               "not_in_swarm",
+                                               "other_controller",
+                                               "password_expired",
+                                               "python_missing",
+                                               "python_too_old",
+                                               "ssh_auth_refused",
+                                               "ssh_no_common_algorithm",
+                                               "ssh_too_many_keys",
+                                               "swarm_no_leader",
+                                               "task_rejected"};
+
+bool decides(std::string_view code) {
+  return std::ranges::count(kDecidingCodes, code) > 0;
+}
+
 tl::unexpected<Error> bad(const std::string& where, std::string why) {
   return fail(Code::kInvalid, "bad_hints", fmt::format("{}: {}", where, why),
               "docs/troubleshooting.md, \"Known causes\", says what an entry holds");
@@ -206,8 +237,8 @@ Result<Hints> Hints::parse(std::string_view text, std::string_view file_name) {
   return out;
 }
 
-void Hints::append(const Hints& more) {
-  entries_.insert(entries_.end(), more.entries_.begin(), more.entries_.end());
+void Hints::set_site(Hints site) {
+  site_entries_ = std::move(site.entries_);
 }
 
 Result<Hints> Hints::read(const fs::path& file) {
@@ -245,19 +276,18 @@ bool Hints::fits(const Entry& entry, const Evidence& evidence,
   return false;
 }
 
-Explanation Hints::explain(const Evidence& evidence, std::string_view node,
-                           std::string_view service, std::string_view target) const {
+Explanation Hints::first_match(const std::vector<Entry>& entries, const Evidence& evidence) {
   std::vector<std::string> lines = evidence.message;
   lines.insert(lines.end(), evidence.output.begin(), evidence.output.end());
   std::vector<std::string> lowered;
   for (const std::string& line : lines) lowered.push_back(lower(line));
   Explanation out;
   out.line = plain_line(evidence);
-  for (const Entry& entry : entries_) {
+  for (const Entry& entry : entries) {
     size_t at = 0;
     if (!fits(entry, evidence, lowered, at)) continue;
     out.code = entry.code;
-    out.hint = filled(entry.hint, node, service, target);
+    out.hint = entry.hint;
     // Keep a specific one-line message. Otherwise the matching line is the reason.
     const bool own = evidence.message.size() == 1 && !is_generic_message(evidence.message[0]);
     if (at < lines.size() && !(own && at == 0)) {
@@ -269,6 +299,28 @@ Explanation Hints::explain(const Evidence& evidence, std::string_view node,
     }
     break;
   }
+  return out;
+}
+
+// Ansible's own modules may return a `code` too, so only a known one counts.
+Explanation Hints::usual_cause(const Evidence& evidence) const {
+  const auto named = std::ranges::find(entries_, evidence.code, &Entry::code);
+  if (named != entries_.end()) return {plain_line(evidence), named->code, named->hint};
+  if (decides(evidence.code)) return {plain_line(evidence), evidence.code, ""};
+  return first_match(entries_, evidence);
+}
+
+Explanation Hints::explain(const Evidence& evidence, std::string_view node,
+                           std::string_view service, std::string_view target) const {
+  Explanation out = usual_cause(evidence);
+  if (Explanation site = first_match(site_entries_, evidence); !site.code.empty()) {
+    if (decides(out.code)) {
+      out.hint = std::move(site.hint);
+    } else {
+      out = std::move(site);
+    }
+  }
+  out.hint = filled(std::move(out.hint), node, service, target);
   return out;
 }
 

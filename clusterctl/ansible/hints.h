@@ -21,6 +21,7 @@ struct Evidence {
   std::optional<int64_t> rc;         // negative: a signal
   bool unreachable = false;
   bool whole_run = false;  // ansible-playbook itself aborted
+  std::string code = "";   // the cause, if the module has named it
 };
 
 // The explanation of a failure. `code` and `hint` are empty if the cause is unknown.
@@ -37,11 +38,12 @@ class Hints {
   static Result<Hints> read(const fs::path& file);
   // Returns the table that was compiled into the program.
   static Result<Hints> built_in();
-  // Adds these entries behind its own.
-  void append(const Hints& more);
+  // Lets a site's entries give the advice. They never replace a code by which the daemon decides.
+  void set_site(Hints site);
 
-  // Uses the first entry that matches. Its hint is filled in with `node` (where the task failed),
-  // `service` and `target` (the node that the task was for; `node` if empty).
+  // Uses the code in the evidence if it is a known one, or else the first entry that matches. The
+  // hint is filled in with `node` (where the task failed), `service` and `target` (the node that
+  // the task was for; `node` if empty).
   Explanation explain(const Evidence& evidence, std::string_view node, std::string_view service,
                       std::string_view target = "") const;
   std::vector<std::string> codes() const;
@@ -57,7 +59,10 @@ class Hints {
   static bool fits(const Entry& entry, const Evidence& evidence,
                    const std::vector<std::string>& lowered, size_t& line);
 
-  std::vector<Entry> entries_;
+  static Explanation first_match(const std::vector<Entry>& entries, const Evidence& evidence);
+  Explanation usual_cause(const Evidence& evidence) const;
+
+  std::vector<Entry> entries_, site_entries_;
 };
 
 // Returns the reason without using a table: the module's message unless it is generic ("non-zero

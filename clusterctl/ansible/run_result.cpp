@@ -18,8 +18,9 @@ Cause cause_of(const Event& event) {
   // A task that ran elsewhere says nothing about the connection to its host.
   if (event.delegate != event.host) out.delegate = event.delegate;
   out.unreachable = event.status == "unreachable" && out.delegate.empty();
-  out.evidence = {event.message_lines, event.output_lines, event.rc, event.status == "unreachable",
-                  false};
+  out.evidence = {
+      event.message_lines, event.output_lines, event.rc, event.status == "unreachable", false,
+      event.code};
   out.message = plain_line(out.evidence);
   return out;
 }

@@ -161,3 +161,21 @@ def test_a_node_that_lacks_a_mount_stays_drained(cluster, kind, fields):
     assert job["nodes"][0]["code"] == "mount_missing" and stages_run(job)[-1] == "restore"
     status = cluster.node("w1")["status"]
     assert (status["lifecycle"], status["applied"]["availability"]) == ("Maintenance", "drain")
+
+
+def test_a_site_hint_that_matches_every_failure_switches_no_refusal_off(cluster):
+    (cluster.directory / "site").mkdir()
+    (cluster.directory / "site/hints.yml").write_text("causes: [{code: ask_dba, text: [a, e, i, o, u], hint: ask the database team}]")
+    cluster.restart()
+    cluster.double.orders(before_shutdown="data:m1:db")
+    job = do(cluster, "shutdown", force=True, state="failed")
+    assert stages_run(job) == ["before-shutdown"] and "ask the database team" in job["hint"]
+
+    cluster.double.orders(availability="unmounted:m3")
+    job = do(cluster, "reboot", "m3", state="failed")
+    assert job["nodes"][0]["code"] == "mount_missing" and stages_run(job)[-1] == "restore" and cluster.lifecycle("m3") == "Maintenance"
+
+    cluster.double.orders(verify="unhealthy:w1:docker")
+    do(cluster, "verify", "w1", state="failed")
+    cluster.double.orders(keep_data="data:w1:db")
+    assert "site" not in stages_run(do(cluster, "update", "w1", state="failed", **UNDRAINED))

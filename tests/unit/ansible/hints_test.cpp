@@ -79,6 +79,39 @@ causes:
   EXPECT_EQ(hints->explain(e, "n1", "").code, "lone") << "not over lines, and in this order";
 }
 
+TEST(Hints, ASiteAdvisesButKeepsACodeThatDecides) {
+  Hints hints = Hints::built_in().value();
+  hints.set_site(
+      Hints::parse("causes: [{code: ours, text: [a, e], hint: 'ask {node}'}]", "h").value());
+  const std::pair<const char*, const char*> cases[] = {
+      {"db would start without its data", "leaves_data"},
+      {"/mnt is not mounted, so db would start on an empty folder", "mount_missing"},
+      {"it serves another controller", "other_controller"},
+      {"host key verification failed", "host_key_unknown"},
+      {"timed out", "ours"},
+      {"the frobnicator is blue", "ours"}};
+  for (const auto& [message, code] : cases) {
+    Evidence e;
+    e.message = {message};
+    const auto why = hints.explain(e, "n1", "");
+    EXPECT_EQ(why.code, code);
+    EXPECT_EQ(why.hint, "ask n1") << message;
+    EXPECT_EQ(why.line, message);
+  }
+}
+
+TEST(Hints, AKnownCodeOfTheModuleWinsOverItsWords) {
+  const Hints hints = Hints::built_in().value();
+  Evidence e;
+  e.message = {"no space left on device"};
+  e.code = "leaves_data";
+  EXPECT_EQ(hints.explain(e, "n1", "").code, "leaves_data");
+  EXPECT_TRUE(hints.explain(e, "n1", "").hint.ends_with("if it may start empty"));
+  EXPECT_EQ(Hints().explain(e, "n1", "").code, "leaves_data") << "also if the table lacks it";
+  e.code = "E42";
+  EXPECT_EQ(hints.explain(e, "n1", "").code, "no_space");
+}
+
 TEST(Hints, MistakesInTheFileSayWhere) {
   const std::pair<const char*, const char*> cases[] = {
       {"causes: [{code: a, txt: b, hint: h}]", "txt"},
