@@ -127,8 +127,9 @@ const Condition* find_condition(const NodeStatus& status, std::string_view type)
 }
 
 bool set_condition(NodeStatus& status, std::string_view type, std::string_view reason,
-                   std::string_view job, Time now) {
-  Condition wanted{std::string(type), one_line(truncate_utf8(reason, 1000)), std::string(job), now};
+                   std::string_view job, Time now, std::string_view code) {
+  Condition wanted{std::string(type), one_line(truncate_utf8(reason, 1000)), std::string(job), now,
+                   std::string(code)};
   const auto it =
       std::lower_bound(status.conditions.begin(), status.conditions.end(), type,
                        [](const Condition& c, std::string_view t) { return c.type < t; });

@@ -33,9 +33,8 @@ inline constexpr std::string_view kShutDown = "ShutDown";
 inline constexpr std::string_view kSuperseded = "Superseded";
 }  // namespace condition
 
-// Begins the reason of NeedsVerification after a drain that could not be undone.
-// Stored conditions are recognised by this prefix, so it must not be reworded.
-inline constexpr std::string_view kUnsureAvailability = "its availability may be ";
+// The code of NeedsVerification after a change of availability that could not be undone.
+inline constexpr std::string_view kUnsureAvailability = "unsure_availability";
 
 enum class Severity {
   kNote,          // `clusterctl status` does not list it as a problem.
@@ -118,7 +117,7 @@ inline bool owes_cleanup(const NodeStatus& status) {
 }
 // Returns false, and keeps `since`, if the condition is already set with the same reason and job.
 bool set_condition(NodeStatus& status, std::string_view type, std::string_view reason,
-                   std::string_view job, Time now);
+                   std::string_view job, Time now, std::string_view code = "");
 bool clear_condition(NodeStatus& status, std::string_view type);
 
 }  // namespace clusterctl::fleet

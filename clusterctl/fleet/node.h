@@ -198,6 +198,7 @@ struct Condition {
   std::string reason;  // one line
   std::string job;     // the job it comes from, or empty
   Time since{};
+  std::string code = "";  // the cause, if the daemon treats it differently; it is only stored
   bool operator==(const Condition&) const = default;
 };
 

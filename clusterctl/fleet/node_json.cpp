@@ -1,6 +1,7 @@
 #include "fleet/node_json.h"
 
 #include "base/json_fields.h"
+#include "fleet/conditions.h"
 #include "fleet/spec_fields.h"
 
 namespace clusterctl::fleet {
@@ -168,6 +169,11 @@ static void convert(JsonFields& f, Condition& c) {
   f.required("reason", c.reason);
   f.required("job", c.job);
   f.required("since", c.since);
+  if (f.is_record()) f.unless_empty("code", c.code);
+  // Release 1.0.0 stored no code, only these words.
+  if (f.reading() && c.type == condition::kNeedsVerification && c.code.empty() &&
+      c.reason.starts_with("its availability may be "))
+    c.code = kUnsureAvailability;
 }
 
 static void convert(JsonFields& f, Warning& w) {

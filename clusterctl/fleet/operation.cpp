@@ -230,8 +230,8 @@ bool set_presence(Node& node, Presence presence, Time now) {
 }
 
 bool set_condition(Node& node, std::string_view type, std::string_view reason, std::string_view job,
-                   Time now) {
-  return bump(node, set_condition(node.status, type, reason, job, now));
+                   Time now, std::string_view code) {
+  return bump(node, set_condition(node.status, type, reason, job, now, code));
 }
 
 bool clear_condition(Node& node, std::string_view type) {

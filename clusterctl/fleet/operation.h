@@ -58,7 +58,7 @@ bool record_hardware(Node& node, Hardware hardware);
 // A node in service that reappears gets NeedsVerification, since it may have changed meanwhile.
 bool set_presence(Node& node, Presence presence, Time now);
 bool set_condition(Node& node, std::string_view type, std::string_view reason, std::string_view job,
-                   Time now);
+                   Time now, std::string_view code = "");
 bool clear_condition(Node& node, std::string_view type);
 // Records a run that may have left processes on the node. Only the newest 16 are kept.
 bool add_fence(Node& node, const std::string& run);

@@ -27,10 +27,10 @@ std::string machine_name(const std::string& ran_on, const std::string& host) {
 // Names the machine that acted for the node only if the fault may be that machine's own.
 std::string with_place(const std::string& message, std::string_view code,
                        const ansible::Cause& cause) {
-  constexpr std::array<std::string_view, 11> kAboutTheCluster{
+  constexpr std::array<std::string_view, 12> kAboutTheCluster{
       "autolock",     "cannot_move",     "drain_blocked", "etcd_cluster_id",
       "not_in_swarm", "swarm_no_leader", "leaves_data",   "mount_missing",
-      "move_refused", "job_runs",        "task_rejected"};
+      "move_refused", "job_runs",        "task_rejected", "data_missing"};
   if (cause.delegate.empty()) return message;
   const std::string machine = machine_name(cause.delegate, cause.host);
   if (cause.evidence.unreachable) return fmt::format("{} cannot be reached: {}", machine, message);
@@ -96,6 +96,9 @@ class Evaluation {
     const auto is_silent = [&](const Failure& failure) { return silent.contains(failure.node); };
     if (!out_.reports.empty()) out_.failures.clear();
     if (!std::ranges::all_of(out_.failures, is_silent)) std::erase_if(out_.failures, is_silent);
+    // The target that has failed says better why than those that only lack a report.
+    const auto is_idle = [&](const Failure& f) { return !result_.cause(name_of(f.node)); };
+    if (!std::ranges::all_of(out_.failures, is_idle)) std::erase_if(out_.failures, is_idle);
   }
 
   // Records a failure of the whole run, with the line of its output that explains it.
@@ -244,7 +247,7 @@ class Evaluation {
     // The run may have talked only to others, so it does not show whether this host answers.
     const plan::StageType& type = type_of(stage_.def);
     if (stage_.def.availability.count(id) || type.sends_labels || type.ties_services ||
-        type.runs_site_steps || (type.moves_data && type.through_manager))
+        type.runs_site_steps || type.places_service || (type.moves_data && type.through_manager))
       return change;
     const auto counts = result_.hosts().find(name);
     const auto cause = result_.cause(name);

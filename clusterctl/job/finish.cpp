@@ -9,6 +9,7 @@
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/causes.h"
+#include "job/hooks/end_check.h"
 #include "job/hooks/maintenance.h"
 #include "job/hooks/power.h"
 #include "job/hooks/shutdown.h"
@@ -26,7 +27,6 @@
 namespace clusterctl::job {
 namespace {
 
-using fleet::kUnsureAvailability;
 using plan::Kind;
 
 // Returns true if nodes start and finish with their batch, or with their half of a replacement.
@@ -114,7 +114,7 @@ class Finish {
 
   // Returns true if the job has done its work through other nodes, and has not seen this one.
   bool was_not_needed(const NodeOutcome& n) const {
-    if (job_.stages.empty()) return false;
+    if (job_.stages.empty() || plan::kind_of(job_.kind).places_one_service) return false;
     const StageStatus& last = job_.stages.back();
     return type_of(last.def).any_target && last.state == StageState::kSucceeded &&
            !last.reports.contains(n.node);
@@ -294,7 +294,7 @@ class Finish {
     }
     const auto& status = fleet_.nodes.at(n.node).status;
     const auto* unsure = fleet::find_condition(status, fleet::condition::kNeedsVerification);
-    if (unsure && unsure->reason.starts_with(kUnsureAvailability))
+    if (unsure && unsure->code == fleet::kUnsureAvailability)
       change.clear_conditions.emplace_back(unsure->type);
     return change;
   }
@@ -341,9 +341,13 @@ class Finish {
 
   void conclude(int bad) {
     job_.ended = now_;
-    if (auto stop = bad == 0 ? stop_for_site_steps(job_) : std::nullopt) {
+    if (auto stop = bad == 0 && job_.reason.empty() ? stop_for_end_check(job_) : std::nullopt) {
       job_.reason = std::move(stop->reason);
       job_.error = std::move(stop->error);
+      job_.hint = std::move(stop->hint);
+    } else if (auto of_site = bad == 0 ? stop_for_site_steps(job_) : std::nullopt) {
+      job_.reason = std::move(of_site->reason);
+      job_.error = std::move(of_site->error);
     }
     if (job_.reason == "interrupted") {
       job_.state = State::kInterrupted;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <string_view>
 
 #include "base/ids.h"
 #include "fleet/conditions.h"
@@ -14,7 +13,11 @@
 namespace clusterctl::job {
 namespace {
 
-constexpr std::string_view kRefusalWords = "serves another controller";
+// The playbooks of earlier releases name no code, so the table of causes supplies it.
+bool is_refusal(const ansible::Cause& cause, const ansible::Hints* hints) {
+  return (hints ? hints->explain(cause.evidence, "", "").code : cause.evidence.code) ==
+         kOtherController;
+}
 
 // Returns when the operator asked for the work, in Unix seconds. A resume does not renew that.
 int64_t seconds_of_order(const Job& job) {
@@ -39,24 +42,23 @@ std::string gate_pass(const fleet::Cluster& cluster, const Job& job, const Stage
                      newcomer && may_take ? seconds_of_order(job) : 0);
 }
 
-std::optional<Problem> note_refusals(const Job& job, const fleet::Snapshot& fleet,
-                                     const ansible::RunResult& result, Time now,
-                                     StageOutcome& outcome) {
+std::optional<Problem> note_refusals(const Job& job, const EndedRun& run, StageOutcome& outcome) {
   std::map<std::string, std::string> refusals;  // by the name of the node that refused
-  for (const auto& [host, counts] : result.hosts()) {
-    const auto cause = result.cause(host);
-    if (cause && cause->message.find(kRefusalWords) != std::string::npos)
+  for (const auto& [host, counts] : run.result.hosts()) {
+    const auto cause = run.result.cause(host);
+    if (cause && is_refusal(*cause, run.hints))
       refusals.emplace(cause->delegate.empty() ? host : cause->delegate, cause->message);
   }
   if (refusals.empty()) return std::nullopt;
   for (NodeChange& change : outcome.observations) {
-    const auto node = fleet.nodes.find(change.id);
-    const auto why = node == fleet.nodes.end() ? refusals.end() : refusals.find(node->second.name);
+    const auto node = run.fleet.nodes.find(change.id);
+    const auto why =
+        node == run.fleet.nodes.end() ? refusals.end() : refusals.find(node->second.name);
     if (why != refusals.end())
-      change.set_condition(fleet::condition::kSuperseded, why->second, job.id, now);
+      change.set_condition(fleet::condition::kSuperseded, why->second, job.id, run.now);
   }
   const auto& [name, message] = *refusals.begin();
-  return Problem{"other_controller", fmt::format("{}: {}", name, message),
+  return Problem{kOtherController, fmt::format("{}: {}", name, message),
                  "stop this controller and use the other one; see \"Two controllers\" in "
                  "docs/backup.md",
                  name};

@@ -23,7 +23,7 @@ constexpr bool kClash[kUses][kUses] = {
 Use use_of_target(const Job& job) {
   if (read_only(job)) return kLooks;
   const plan::Kind& kind = plan::kind_of(job.kind);
-  if (kind.only_moves_tasks) return kHelps;
+  if (kind.only_moves_tasks || kind.places_one_service) return kHelps;
   return kind.sets || kind.moves_one_service ? kSchedules : kChanges;
 }
 
@@ -35,6 +35,7 @@ bool holds_everything(const Job& job) {
 // Returns the stages whose nodes the job holds. A batch that has ended holds none.
 std::vector<const StageStatus*> held_stages(const Job& job) {
   std::vector<const StageStatus*> out;
+  if (plan::kind_of(job.kind).places_one_service) return out;
   if (holds_everything(job)) {
     for (const StageStatus& stage : job.stages) out.push_back(&stage);
     return out;
@@ -175,6 +176,7 @@ bool still_needs(const Job& job, const std::string& node) {
 }
 
 std::vector<std::string> held_nodes(const Job& job) {
+  if (plan::kind_of(job.kind).places_one_service) return {};
   const bool all = holds_everything(job);
   std::set<std::string_view> in_batch;
   for (const StageStatus* stage : all ? std::vector<const StageStatus*>() : held_stages(job)) {

@@ -5,6 +5,7 @@
 #include "job/fence.h"
 #include "job/hooks/adopt.h"
 #include "job/hooks/downtimes.h"
+#include "job/hooks/end_check.h"
 #include "job/hooks/hardware_fit.h"
 #include "job/hooks/host_names.h"
 #include "job/hooks/moved_tasks.h"
@@ -74,6 +75,7 @@ constexpr std::array kResultSteps{
                }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_moves(r.job, r.stage, r.run.result); }},
+    ResultStep{Moment::kBeforeCommit, [](const TakenResult& r) { record_end_check(r.job, r.run); }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_what_works(r.job, r.stage, r.run.result); }},
     ResultStep{Moment::kBeforeCommit,

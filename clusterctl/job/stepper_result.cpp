@@ -123,7 +123,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
       if (const auto key = keys.find(change.id); key != keys.end()) change.host_key = key->second;
     }
   }
-  const auto refusal = note_refusals(job_, *fleet, result, now, outcome);
+  const auto refusal = note_refusals(job_, run, outcome);
   // A member that refuses to be observed must not pass for a dead one.
   if (refusal && counts_members(stage.def) && job_.reason.empty()) {
     stage.state = StageState::kFailed;

@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "job/hooks/downtimes.h"
+#include "job/hooks/end_check.h"
 #include "job/warning_kinds.h"
 #include "plan/kinds.h"
 
@@ -80,8 +81,9 @@ void fold_warning(const Problem& warning, std::vector<FoldedWarning>& list) {
     same->nodes.push_back(warning.node);
 }
 
-// A job that is `continued` leaves its nodes to the next one, which tells how they end.
-void sort_warnings(const Job& job, bool continued, Summary& out) {
+void sort_warnings(const Job& job, bool is_last, Summary& out) {
+  // Such a job leaves its nodes to the next one, which tells how they end.
+  const bool continued = !is_last && job.state != State::kSucceeded;
   const bool ended = is_final(job.state);
   const bool returns = std::ranges::any_of(
       job.stages, [](const StageStatus& s) { return s.def.restores && s.def.batch > 0; });
@@ -92,7 +94,11 @@ void sort_warnings(const Job& job, bool continued, Summary& out) {
                          (kind == WarningKind::kUnfinished && continued) ||
                          (kind == WarningKind::kDowntime && !job.downtimes.empty());
     if (is_over) continue;
-    fold_warning(warning, kind <= WarningKind::kAttention ? out.attention : out.notes);
+    const std::string lost(sentence_of_end_check(warning.code));
+    if (!lost.empty() && !contains(out.lost_data, lost)) out.lost_data.push_back(lost);
+    const bool is_the_error = !lost.empty() && is_last && job.error.starts_with(warning.message);
+    if (!is_the_error)
+      fold_warning(warning, kind <= WarningKind::kAttention ? out.attention : out.notes);
     out.trouble = out.trouble || kind < WarningKind::kAttention;
   }
 }
@@ -110,7 +116,7 @@ Summary summarize(std::span<const Job* const> jobs) {
   for (const Job* job : jobs) {
     add_node_effects(*job, effects);
     for (const Downtime& downtime : job->downtimes) add_downtime(out.downtimes, downtime);
-    sort_warnings(*job, job != &last && job->state != State::kSucceeded, out);
+    sort_warnings(*job, job == &last, out);
   }
   if (std::ranges::any_of(last.stages, [](const StageStatus& s) { return type_of(s.def).patches; }))
     out.packages = 0;

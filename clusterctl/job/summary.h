@@ -19,6 +19,7 @@ struct Summary {
   std::vector<std::string> patched, rebooted;  // names
   std::vector<std::string> left;               // The job has ended without working on these.
   std::vector<Downtime> downtimes;
+  std::vector<std::string> lost_data;  // what the end check has found, in sentences
   // The job has worked on these nodes. Of the second it is not known what was down meanwhile.
   std::vector<std::string> watched, unwatched;
   std::vector<FoldedWarning> attention, notes;

@@ -99,6 +99,7 @@ std::vector<std::string> summary_lines(const Summary& s) {
     out.emplace_back("No node was rebooted.");
   }
   const bool has_effects = !out.empty();
+  out.insert(out.end(), s.lost_data.begin(), s.lost_data.end());
   add_downtime_lines(s.downtimes, out);
   if (s.downtimes.empty() && knows_all_downtimes(s)) out.emplace_back("No service was down.");
   if (has_effects && s.ended && !s.unwatched.empty()) {

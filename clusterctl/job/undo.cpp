@@ -160,13 +160,11 @@ void mark_failed_undo(const Job& job, const NodeOutcome& n, Time now, NodeChange
             ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
             : fmt::format("`clusterctl node {} {}` sets it",
                           e.from == "active" ? "activate" : e.from, n.name);
-    change.set_condition(
-        fleet::condition::kNeedsVerification,
-        fmt::format("{}{} and could not be restored to {}: {}",
-                    e.what == "availability" ? std::string(fleet::kUnsureAvailability)
-                                             : fmt::format("its {} may be ", e.what),
-                    e.to, e.from, way),
-        job.id, now);
+    change.set_condition(fleet::condition::kNeedsVerification,
+                         fmt::format("its {} may be {} and could not be restored to {}: {}", e.what,
+                                     e.to, e.from, way),
+                         job.id, now);
+    if (e.what == kAvailability) change.set_conditions.back().code = fleet::kUnsureAvailability;
   }
 }
 
@@ -178,7 +176,7 @@ std::optional<StageStatus> undo_stage(const Job& job, const fleet::Snapshot& fle
   for (const UndoEntry& e : job.undo_steps) {
     const auto from = fleet::from_word<fleet::Availability>(e.from);
     if (e.what == kAvailability && is_open(e.state) && from && needs_undo(job, e.node) &&
-        (*from != fleet::Availability::kActive || !lacks_a_mount(*job.outcome(e.node))))
+        (*from != fleet::Availability::kActive || !lacks_its_data(*job.outcome(e.node))))
       back[e.node] = *from;
   }
   const Tries before = tries(job, fleet, false);

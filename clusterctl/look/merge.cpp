@@ -68,7 +68,7 @@ void keep_what_is_missing(ServiceStatus& seen, const ServiceStatus& stored) {
 
 const fleet::Condition* awaits_verification(const fleet::Node& node) {
   const auto* found = find_condition(node.status, fleet::condition::kNeedsVerification);
-  return found && !found->reason.starts_with(fleet::kUnsureAvailability) ? found : nullptr;
+  return found && found->code != fleet::kUnsureAvailability ? found : nullptr;
 }
 
 bool is_proven(const fleet::Node& node, const FullLook& look) {

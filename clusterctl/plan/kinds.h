@@ -220,6 +220,9 @@ struct Kind {
   bool only_moves_tasks = false;
   // The job moves one service between its nodes, which other jobs may still work through.
   bool moves_one_service = false;
+  // The job tells the swarm where one service belongs. A service may be down until then, so the job
+  // locks no node, and keeps no failed job from being resumed. Its stage takes turns with others.
+  bool places_one_service = false;
   // The controller loses its access to the nodes that succeed, and removes their records
   // (job/hooks/release.h).
   bool gives_up_access = false;

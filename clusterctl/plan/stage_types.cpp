@@ -65,7 +65,8 @@ constexpr StageType placing_service(std::string_view name) {
           .fences = false,
           .keeps_peers = true,
           .any_target = true,
-          .places_service = true};
+          .places_service = true,
+          .guards = Guards::kWanted};
 }
 
 constexpr StageType steps_of_site(std::string_view name) {

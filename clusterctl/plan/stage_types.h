@@ -128,6 +128,8 @@ struct StageType {
   bool moves_data = false;
   // The run ties services to the targets that have their data, or ends that if the stage restores.
   bool ties_services = false;
+  // The run tells the swarm where one service belongs. Its targets need not answer.
+  bool places_service = false;
   // The run has the site's own tasks, which need not contact the targets (job/hooks/site_steps.h).
   bool runs_site_steps = false;
   Guards guards = Guards::kNone;

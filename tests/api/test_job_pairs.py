@@ -77,6 +77,8 @@ MEANWHILE = {
     "shutdown": [job("shutdown"), resume_is_refused, job("start")],
     "start": [job("drain", "w1"), job("shutdown"), job("start")],
     "workload-move": [job("workload-move", workloads=["db"], to="w1", **{"from": "w2"})],
+    "workload-pin": [job("workload-pin", workloads=["db"], to="w1")],
+    "workload-start-empty": [job("workload-start-empty", workloads=["db"])],
 }
 PAIRS = [(rolling, "between", other) for rolling in ROLLING for other in MEANWHILE]
 PAIRS += [(rolling, "before", other) for rolling in ROLLING for other in ("promote", "replace", "decommission", "drain")]

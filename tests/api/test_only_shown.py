@@ -23,6 +23,7 @@ COMMANDS = {
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
     "bmc scan": "", "node power": "cycle w1", "node locate": "w1", "workload rebalance": "", "node release": "w1",
     "node prune": "w1", "cluster shutdown": "", "cluster start": "", "workload move": "db --from w1 --to m1",
+    "workload pin": "db --to w1", "workload start-empty": "db",
 }
 
 

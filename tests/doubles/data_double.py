@@ -2,7 +2,7 @@
 
 from typing import Any, Dict, List
 
-from working_double import report_working
+from working_double import end_check, report_working
 
 
 def services_with_data(playbook: Any, host: str) -> List[str]:
@@ -71,3 +71,15 @@ def keep_data(playbook: Any) -> None:
     report_working(playbook, holds, not holds)
     if holds:
         refuse_left_data(playbook, playbook.alive(playbook.targets))
+    for host in [] if holds else playbook.alive(playbook.targets):
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": end_check(playbook, host)})
+
+
+def pin(playbook: Any) -> None:
+    """The first target that answers speaks for all, and the others may be down."""
+    playbook.events.play("Pin a service", playbook.targets)
+    first = playbook.begin(playbook.targets, ignore_unreachable=True)[:1]
+    playbook.service_task(first, "swarm", "pin", lambda host: True)
+    notice = {"code": "pinned", "message": f"{playbook.given.vars['clusterctl_workloads'][0]} is pinned", "hint": "add the constraint to its stack file"}
+    for host in playbook.alive(first):
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [notice]})

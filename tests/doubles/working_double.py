@@ -10,6 +10,12 @@ def downtimes(playbook: Any, host: str) -> list[dict[str, Any]]:
             + [{"service": service, "from": now, "until": None} for node, service in playbook.orders.all("dies") if node == host])
 
 
+def end_check(playbook: Any, host: str) -> list[dict[str, str]]:
+    """The order is end-check:HOST:CODE."""
+    return [{"code": code, "message": f"db has lost its data on {host}", "hint": "run clusterctl workload pin db"}
+            for node, code in playbook.orders.all("end-check") if node == host]
+
+
 def report_working(playbook: Any, notes: bool, compares: bool) -> None:
     """Like the role, a run that `notes` first looks at the batch before, and fails if a service of that is missing."""
     worked, hosts = playbook.given.vars.get("clusterctl_worked"), playbook.alive(playbook.targets)
@@ -25,7 +31,7 @@ def report_working(playbook: Any, notes: bool, compares: bool) -> None:
     if refusals:
         playbook.events.task("Refuse to begin", service="swarm", door="note", action="fail")
     for host in hosts:
-        fact = {"warnings": refusals} if refusals else {"worked": note, "warnings": missing(note) if compares else []}
+        fact = {"warnings": refusals} if refusals else {"worked": note, "warnings": missing(note) + end_check(playbook, host) if compares else []}
         seen = {"downtimes": downtimes(playbook, host), "watched": True} if compares and not refusals else {}
         playbook.events.fact(host, "clusterctl_working", {"v": 1, **fact, **seen})
         if refusals:

@@ -77,6 +77,7 @@ Status check_request_values(const Core& core, const plan::Request& request) {
 }
 
 Status check_busy(const State& now, const plan::Request& request) {
+  if (plan::kind_of(request.kind).places_one_service) return {};
   std::vector<std::string> refs = request.nodes;
   if (!request.with.empty()) refs.push_back(request.with);
   if (!request.from.empty()) refs.push_back(request.from);

@@ -36,18 +36,22 @@ tl::unexpected<Error> unknown_source(std::string why) {
 
 }  // namespace
 
+Status check_workload_seen(const fleet::Looked& looked, const std::string& service) {
+  if (!looked.workloads || looked.workloads->truncated ||
+      std::ranges::count(looked.workloads->services, service, &fleet::Workload::name) > 0)
+    return {};
+  return fail(Code::kNotFound, "no_such_workload",
+              fmt::format("the daemon has not seen a service \"{}\"", service),
+              "`clusterctl workload ls` lists the services");
+}
+
 Result<plan::Request> with_source_of_move(const fleet::Snapshot& fleet, const fleet::Looked& looked,
                                           plan::Request request) {
   if (!request.from.empty()) return request;
   const std::string& service = request.workloads.at(0);
   if (!looked.workloads)
     return unknown_source(fmt::format("the daemon has not seen where {} runs", service));
-  if (!looked.workloads->truncated &&
-      std::ranges::count(looked.workloads->services, service, &fleet::Workload::name) == 0) {
-    return fail(Code::kNotFound, "no_such_workload",
-                fmt::format("the daemon has not seen a service \"{}\"", service),
-                "`clusterctl workload ls` lists the services");
-  }
+  if (auto ok = check_workload_seen(looked, service); !ok) return fail(ok.error());
   const auto nodes = nodes_of_workload(fleet, *looked.workloads, service);
   if (nodes.empty()) return unknown_source(service + " has no task on a node of the fleet");
   if (nodes.size() > 1)

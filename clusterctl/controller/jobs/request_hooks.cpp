@@ -67,6 +67,17 @@ class MoveHooks : public RequestHooks {
   }
 };
 
+class PinHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Result<plan::Request> settle(const State&, const plan::Request& request) override {
+    if (auto ok = check_workload_seen(looked(), request.workloads.at(0)); !ok)
+      return fail(ok.error());
+    return request;
+  }
+};
+
 template <typename Hooks>
 std::unique_ptr<RequestHooks> make_request_hooks(const RequestSurroundings& around) {
   return std::make_unique<Hooks>(around);
@@ -82,6 +93,8 @@ constexpr std::array kRequestHooks{
     HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
     HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
     HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
+    HooksOfKind{"workload-pin", make_request_hooks<PinHooks>},
+    HooksOfKind{"workload-start-empty", make_request_hooks<PinHooks>},
 };
 
 }  // namespace

@@ -40,7 +40,8 @@ const std::unordered_map<std::string_view, Resumable::JobStart>& Resumable::last
   if (!is_new) return entry->second;
   for (const auto& [id, job] : now_.jobs) {
     const plan::Kind& kind = plan::kind_of(job->kind);
-    if (job::read_only(*job) || kind.only_saves || !job->started) continue;
+    if (job::read_only(*job) || kind.only_saves || kind.places_one_service || !job->started)
+      continue;
     if (!with_scheduling && (kind.sets || kind.only_moves_tasks || kind.moves_one_service))
       continue;
     for (const job::NodeOutcome& n : job->nodes) {

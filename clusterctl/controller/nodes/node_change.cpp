@@ -39,7 +39,7 @@ Status apply(fleet::Node& node, const job::NodeChange& change, Time now) {
   if (change.presence) fleet::set_presence(node, *change.presence, now);
   for (const std::string& type : change.clear_conditions) fleet::clear_condition(node, type);
   for (const fleet::Condition& c : change.set_conditions) {
-    fleet::set_condition(node, c.type, c.reason, c.job, now);
+    fleet::set_condition(node, c.type, c.reason, c.job, now, c.code);
   }
   fleet::clear_fences(node, change.fenced);
   if (change.needs_fence) fleet::add_fence(node, *change.needs_fence);

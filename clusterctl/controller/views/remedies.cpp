@@ -160,7 +160,7 @@ Json end_maintenance(const Case& c) {
 
 Json restore_availability(const Case& c) {
   const auto* unsure = find_condition(c.node.status, fleet::condition::kNeedsVerification);
-  if (!unsure || !unsure->reason.starts_with(fleet::kUnsureAvailability)) return {};
+  if (!unsure || unsure->code != fleet::kUnsureAvailability) return {};
   if (!c.is(Lifecycle::kAllocated) || !c.may_change()) return {};
   for (const plan::Kind& kind : plan::kinds()) {
     if (kind.sets == c.node.spec.availability) return c.request(kind.name);

@@ -141,7 +141,7 @@ bool has_handed_over(const Job& job, const fleet::Node& node) {
 
 bool stays_in_maintenance(const Job& job, const NodeOutcome& n) {
   return plan::kind_of(job.kind).maintenance == MaintenanceAction::kReboot && n.touched &&
-         n.state != OutcomeState::kSucceeded && (!was_verified(job, n) || lacks_a_mount(n)) &&
+         n.state != OutcomeState::kSucceeded && (!was_verified(job, n) || lacks_its_data(n)) &&
          !was_only_patched(job, n);
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/strings.h"
+#include "job/hooks/end_check.h"
 #include "job/hooks/shutdown.h"
 #include "job/hooks/survey.h"
 #include "plan/kinds.h"
@@ -101,6 +102,7 @@ std::optional<StageStatus> spreading_after_start(const Context& context, const J
 }
 
 std::optional<StageStatus> spreading_stage(const Context& context, const Job& job) {
+  if (stop_for_end_check(job)) return std::nullopt;
   if (has_started_all_tasks(job)) return spreading_after_start(context, job);
   const bool restored = std::ranges::any_of(job.stages, [](const StageStatus& s) {
     return s.def.restores && !s.added_to_undo && !s.def.availability.empty() && !s.run.empty();
@@ -160,14 +162,15 @@ bool moves_tasks(const plan::Stage& stage) {
 
 // The undo of a move waits for nobody, because its service may be stopped.
 bool takes_turns(const plan::Stage& stage) {
-  return moves_tasks(stage) || (plan::carries_data(stage) && !stage.restores);
+  return moves_tasks(stage) || type_of(stage).places_service ||
+         (plan::carries_data(stage) && !stage.restores);
 }
 
 void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result) {
   if (const plan::StageType& type = type_of(stage.def);
-      type.spreads || type.moves_data || type.ties_services) {
+      type.spreads || type.moves_data || type.ties_services || type.places_service) {
     for (const auto& [id, report] : stage.reports) add_task_warnings(job, report, "");
-    if (!type.ties_services) stage.reports.clear();
+    if (type.spreads || type.moves_data) stage.reports.clear();
   }
   if (!leaves_or_returns(stage.def)) return;
   record_drain_warnings(job, stage, result);

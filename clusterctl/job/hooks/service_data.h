@@ -22,9 +22,10 @@ std::vector<std::string> task_hosts(const Job& job, const StageStatus& stage,
 // Returns the failure after which no node may go on, because data would be left behind, or null.
 const Failure* failure_that_leaves_data(const StageStatus& stage, const StageOutcome& outcome);
 
-// Returns true if the node was not activated, because its tasks would find an empty mount point.
-inline bool lacks_a_mount(const NodeOutcome& node) {
-  return node.code == "mount_missing";
+// Returns true if the node was not activated, because its tasks would find a mount point or a
+// volume empty.
+inline bool lacks_its_data(const NodeOutcome& node) {
+  return node.code == "mount_missing" || node.code == "data_missing";
 }
 
 // Returns the stage that settles a move which has broken off, if one is due.

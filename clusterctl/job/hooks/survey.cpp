@@ -188,7 +188,7 @@ bool was_refused(const NodeOutcome& node) {
          (node.code == "cannot_move" || node.code == "autolock" || node.code == plan::kLeavesData ||
           node.code == "move_refused" || node.code == "cannot_boot" ||
           node.code == "drain_blocked" || node.code == "job_runs" || node.code == "task_rejected" ||
-          lacks_a_mount(node) || was_shut_out(node) ||
+          lacks_its_data(node) || was_shut_out(node) ||
           plan::stage_type(node.stage).runs_site_steps ||
           !plan::stage_type(node.stage).bmc_action.empty());
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "job/hooks/end_check.h"
 #include "job/locks.h"
 #include "job/rolling/conditional.h"
 
@@ -65,16 +66,24 @@ void add_missing(Job& job, const Json* fact, const std::string& node) {
 void warn_of_the_others(Job& job) {
   if (job.not_back.empty()) return;
   std::erase_if(job.warnings, [](const Problem& w) { return w.code == kNotBack; });
-  const bool is_first_cause = job.reason.empty() && !too_many_failures(job);
+  const bool is_first_cause =
+      job.reason.empty() && !too_many_failures(job) && !stop_for_end_check(job);
   job.warnings.insert(job.warnings.end(), job.not_back.begin() + (is_first_cause ? 1 : 0),
                       job.not_back.end());
 }
 
-Stop stop_for_first(const Job& job) {
+Stop first_not_back(const Job& job) {
   const Problem& first = job.not_back[0];
   Stop out{kNotBack, first.message, first.hint};
   if (job.not_back.size() > 1)
     out.error += fmt::format("; the warnings name {} more", job.not_back.size() - 1);
+  return out;
+}
+
+// Data comes before uptime.
+Stop stop_for_first(const Job& job) {
+  const auto lost = stop_for_end_check(job);
+  Stop out = lost ? *lost : first_not_back(job);
   const auto is_left = [](const NodeOutcome& n) {
     return n.state != OutcomeState::kSucceeded && !is_left_out(n);
   };
@@ -140,7 +149,10 @@ void record_what_works(Job& job, const StageStatus& stage, const ansible::RunRes
 }
 
 std::optional<Stop> stop_for_missing_services(const Job& job, const StageStatus* next) {
-  if (job.not_back.empty() || !job.reason.empty()) return std::nullopt;
+  if (!job.reason.empty()) return std::nullopt;
+  // After the last batch, the finding waits until the job's nodes have their results.
+  const bool has_more = next ? opens_batch(job, *next) : !job.work.later.empty();
+  if (job.not_back.empty() && !(has_more && stop_for_end_check(job))) return std::nullopt;
   if (next && next->def.batch > 0 && !opens_batch(job, *next)) return std::nullopt;
   if (auto earlier = too_many_failures(job)) return earlier;
   return stop_for_first(job);

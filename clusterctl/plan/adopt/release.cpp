@@ -36,7 +36,7 @@ std::optional<Problem> unfinished_before_release(const Node& node) {
                    std::string(row.advice), node.name};
   }
   const auto* unsure = find_condition(node.status, is::kNeedsVerification);
-  if (!unsure || !unsure->reason.starts_with(fleet::kUnsureAvailability)) return std::nullopt;
+  if (!unsure || unsure->code != fleet::kUnsureAvailability) return std::nullopt;
   return Problem{"transition", fmt::format("{}: {}", node.name, unsure->reason), "", node.name};
 }
 

@@ -15,7 +15,7 @@ bool was_left_halfway(const Node& node) {
       has_condition(status, fleet::condition::kNotCleaned))
     return true;
   const auto* unsure = find_condition(status, fleet::condition::kNeedsVerification);
-  if (unsure && unsure->reason.starts_with(fleet::kUnsureAvailability)) return true;
+  if (unsure && unsure->code == fleet::kUnsureAvailability) return true;
   return status.lifecycle == fleet::Lifecycle::kMaintenance &&
          (!status.maintenance || has_condition(status, fleet::condition::kFailed));
 }

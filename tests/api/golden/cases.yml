@@ -345,6 +345,16 @@ workload move:
   json: ["workload move db --from w1 --to m1 --plan"]
   refuse: ["workload move db", "workload move db --from w1 --to w1 --plan", "workload move db/1 --to m1 --plan", "workload move db --to m1"]
   complete: ["workload move db --to m"]
+workload pin:
+  show: ["workload pin db --plan", "workload pin db --to w1 --plan"]
+  json: ["workload pin db --plan"]
+  refuse: ["workload pin", "workload pin db/1 --plan", "workload pin db --to nobody --plan", "workload pin db"]
+  complete: ["workload pin db --to m"]
+workload start-empty:
+  show: ["workload start-empty db --plan", "workload start-empty db --to m1 --plan"]
+  json: ["workload start-empty db --plan"]
+  refuse: ["workload start-empty", "workload start-empty db"]
+  complete: ["workload start-empty db --to m"]
 health:
   show: ["health", "health -q"]
   json: ["health"]

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "fakes/fleet_builder.h"
+#include "fleet/conditions.h"
 
 namespace clusterctl::fleet {
 namespace {
@@ -273,6 +274,18 @@ TEST(Snapshot, FindsByIdPrefixAndName) {
   EXPECT_FALSE(s.find(""));
   EXPECT_FALSE(s.find(std::string(100000, 'x')));
   EXPECT_FALSE(s.find("\xff\n"));
+}
+
+TEST(NodeJson, AnUnsureAvailabilityKeepsItsCodeAndGetsOneIfItWasStoredWithout) {
+  const auto code_after_storing = [](const char* reason, std::string_view code) {
+    Node n = full_node();
+    set_condition(n.status, condition::kNeedsVerification, reason, "j1", at(5), code);
+    const Node read = node_from_json(to_store(n)).value();
+    return find_condition(read.status, condition::kNeedsVerification)->code;
+  };
+  EXPECT_EQ(code_after_storing("other words", kUnsureAvailability), kUnsureAvailability);
+  EXPECT_EQ(code_after_storing("its availability may be drain", ""), kUnsureAvailability);
+  EXPECT_EQ(code_after_storing("it was away", ""), "");
 }
 
 }  // namespace

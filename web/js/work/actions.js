@@ -101,6 +101,23 @@ export const ACTIONS = {
     positional: ["workload"],
     more: ["source", "copy_binds"],
   },
+  "workload-pin": {
+    label: "Pin",
+    title: "Pin a service to its data",
+    command: "workload pin",
+    required: ["workload"],
+    positional: ["workload"],
+    fields: ["destination"],
+  },
+  "workload-start-empty": {
+    label: "Start empty",
+    title: "Start a service without its data",
+    command: "workload start-empty",
+    required: ["workload"],
+    positional: ["workload"],
+    fields: ["destination"],
+    danger: true,
+  },
   prune: { label: "Prune", fields: ["services"], offered: offers.changeable, rare: true },
   "power-cycle": {
     label: "Power cycle",

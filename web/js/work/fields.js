@@ -140,7 +140,7 @@ export const FIELDS = {
   workloads: { label: "Services", type: "list", hint: "all" },
   workload: { label: "Service" },
   source: { label: "Node that has the data", option: "--from", choices: members },
-  destination: { label: "New node", option: "--to", choices: members },
+  destination: { label: "Node that will run it", option: "--to", choices: members },
   leave_data: { label: "Services that may start without their data", type: "list", private: true },
   move_data: { label: "Move the services' volumes to other nodes", type: "flag" },
   copy_binds: { label: "Copy bind mounts too", type: "flag" },

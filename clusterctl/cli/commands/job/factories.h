@@ -20,6 +20,8 @@ CommandPtr make_node_maintenance(const JobKind& kind);
 CommandPtr make_node_reboot(const JobKind& kind);
 CommandPtr make_workload_rebalance(const JobKind& kind);
 CommandPtr make_workload_move(const JobKind& kind);
+CommandPtr make_workload_pin(const JobKind& kind);
+CommandPtr make_workload_start_empty(const JobKind& kind);
 CommandPtr make_node_patch(const JobKind& kind);
 CommandPtr make_node_power(const JobKind& kind);
 CommandPtr make_node_locate(const JobKind& kind);

@@ -1,0 +1,119 @@
+// Plans the two jobs that say where a service belongs: with its data, or on empty volumes.
+#include <fmt/format.h>
+
+#include "fleet/identity/recognize.h"
+#include "plan/kinds.h"
+#include "plan/maintenance/maintenance.h"
+#include "plan/request_rules.h"
+#include "plan/rules/data_stages.h"
+#include "plan/rules/majority.h"
+
+namespace clusterctl::plan {
+namespace {
+
+// Returns the node of the request's `to`, or null if it names none. That node may be dead.
+Result<const Node*> chosen_node(const Context& context) {
+  if (context.request().to.empty()) return nullptr;
+  const auto node = context.snapshot().find(context.request().to);
+  if (!node) return fail(node.error());
+  if (serves(**node)) return *node;
+  return fail(Code::kConflict, "transition", (*node)->name + " is not in service",
+              into_service_hint(**node));
+}
+
+// Any member may hold a copy, so the run asks all that answer. The manager comes first.
+NodeList nodes_to_ask(const Context& context, const Node& manager) {
+  NodeList out{&manager};
+  for (const Node* node : context.commissioned({manager.id})) {
+    if (node->status.applied && node->status.presence != fleet::Presence::kDisappeared &&
+        !fleet::identity_block(*node, false))
+      out.push_back(node);
+  }
+  return out;
+}
+
+// The job's only node is the manager through which it works.
+Result<Plan> plan_placing(const Context& context, const char* stage_name, const Node* to) {
+  const NodeList managers = context.managers();
+  if (managers.empty()) {
+    return fail(Code::kNotFound, "no_nodes", "there is no cluster yet",
+                "`clusterctl node commission NAME --host-group=manager`");
+  }
+  const Node* manager = context.peer({});
+  if (!manager || waits_for_majority(context)) {
+    fleet::Problems problems;
+    problems.add(
+        Code::kConflict,
+        no_usable_manager(context, managers, "this needs a manager, and no manager answers"));
+    return problems.refuse("nothing is changed");
+  }
+  Stage stage = context.stage(stage_name, nodes_to_ask(context, *manager),
+                              context.run_vars(managers, manager, context.manager_vars(managers)));
+  stage.vars.own["clusterctl_workloads"] = context.request().workloads;
+  stage.vars.own["clusterctl_guards"] = context.snapshot().cluster.keeps_guards() ? "on" : "job";
+  if (to) {
+    stage.vars.own["clusterctl_move_to"] = Json::array({to->name});
+    if (stage.services.emplace(to->id, context.services_of(*to)).second)
+      stage.peers.push_back(to->id);
+  }
+  Plan plan = maintenance_plan(context, {manager}, stage_name);
+  plan.stages.push_back(std::move(stage));
+  return plan;
+}
+
+}  // namespace
+
+Result<Plan> plan_workload_pin(const Context& context) {
+  if (auto ok = check_pin_form(context.request()); !ok) return fail(ok.error());
+  const auto to = chosen_node(context);
+  if (!to) return fail(to.error());
+  auto plan = plan_placing(context, "pin", *to);
+  if (!plan) return plan;
+  const std::string& service = context.request().workloads[0];
+  plan->title = fmt::format("pin {} to {}", service, *to ? (*to)->name : "its data");
+  plan->notes = {
+      fmt::format(
+          "{} restarts on {}. From then on it runs only there, and is down whenever that "
+          "node is away.",
+          service,
+          *to ? (*to)->name + ", with the data that is there" : "the node that has its data"),
+      "No copy of its data is deleted. A copy on another node is kept under a new name."};
+  if (*to && !can_receive_data(context, **to)) {
+    plan->notes.push_back(fmt::format("It stays down until {} takes tasks again.", (*to)->name));
+  }
+  return plan;
+}
+
+Result<Plan> plan_workload_start_empty(const Context& context) {
+  if (auto ok = check_pin_form(context.request()); !ok) return fail(ok.error());
+  const auto to = chosen_node(context);
+  if (!to) return fail(to.error());
+  if (*to && !can_receive_data(context, **to)) {
+    return fail(Code::kConflict, "no_place", (*to)->name + " takes no new tasks",
+                "choose a node that is active and healthy in `clusterctl node ls`");
+  }
+  auto plan = plan_placing(context, "start-empty", *to);
+  if (!plan) return plan;
+  const std::string& service = context.request().workloads[0];
+  plan->stages[0].vars.own["clusterctl_start_empty"] = true;
+  plan->title = fmt::format("start {} empty{}", service, *to ? " on " + (*to)->name : "");
+  plan->notes = {
+      fmt::format("{} stops waiting for its data and starts on an empty volume{}.", service,
+                  *to ? fmt::format(" on {}, to which it is then pinned", (*to)->name) : ""),
+      fmt::format("No copy of its data is deleted. If the old one comes back, `clusterctl workload "
+                  "pin {} --to NODE` returns to it.",
+                  service)};
+  return plan;
+}
+
+Status check_pin_form(const Request& request) {
+  const bool is_complete =
+      request.workloads.size() == 1 && request.nodes.empty() && request.selector.empty();
+  if (is_complete || !kind_of(request.kind).places_one_service) return {};
+  return fail(
+      Code::kInvalid, "pin_form",
+      fmt::format("{} takes one service in \"workloads\", and a node only in \"to\"", request.kind),
+      "`clusterctl workload ls` lists the services");
+}
+
+}  // namespace clusterctl::plan
