@@ -2,6 +2,7 @@
 // These are plain values. Threads share them as immutable copies.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -32,6 +33,10 @@ struct Workload {
   std::vector<std::string> ports = {}, mounts = {}, constraints = {};  // as in a stack file
 
   bool is_short() const { return running < wanted; }
+  bool has_written_mount() const {
+    return std::ranges::any_of(mounts,
+                               [](const std::string& one) { return !one.ends_with(":ro"); });
+  }
 };
 
 struct WorkloadTask {
@@ -49,12 +54,16 @@ struct PlainContainer {
 
 // A danger to the data of a service, as the scheduler's role has judged and worded it.
 struct DataRisk {
-  enum class Kind { kUnpinned, kSplit, kStrayed };
+  enum class Kind { kUnpinned, kSplit, kStrayed, kLost, kLed };
 
   Kind kind = Kind::kUnpinned;
   std::string service, message, command;
   std::string first = {};                 // what the operator has to do before the command
   std::vector<std::string> members = {};  // those that have the data
+  std::string otherwise = {};             // a sentence with the second choice and its command
+  std::optional<Time> since = {};
+  bool guardable = false;  // Guards would end it, if the cluster kept them.
+  bool operator==(const DataRisk&) const = default;
 };
 
 // What a manager says about the guards of volumes.
@@ -81,6 +90,7 @@ struct Workloads {
   std::vector<ServiceOutlook> reboot = {};  // for a reboot of each node in turn, the worst first
   std::string unseen = {};                  // names the nodes that have not reported their storage
   std::string data_failure = {};            // why `reboot` is missing and `risks` is incomplete
+  bool judged = true;  // False until the manager has judged the data for the first time.
   std::optional<GuardWork> guards = {};
 };
 
@@ -110,6 +120,8 @@ struct Looked {
   std::map<std::string, Sight> sights;       // by node id; a node that is in order has none
   std::shared_ptr<const Workloads> workloads;
   std::optional<Time> workloads_missed;  // Since then, healthy managers have not reported them.
+  // The members whose storage the reporting manager may lack, each with the last time of that.
+  std::map<std::string, Time> storage_missed;
   std::map<std::string, Shortage> shortages;  // by the name of the workload
   std::shared_ptr<const Overlay> overlay = std::make_shared<Overlay>();
   std::optional<GuardsFailure> guards_failure;

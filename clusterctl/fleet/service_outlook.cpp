@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::array<std::string_view, 5> kOutcomesWorstFirst{"loses_data", "waits", "short_gap",
                                                               "stays_up", "not_running"};
+constexpr std::array<std::string_view, 4> kDeaths{"waits", "starts_empty", "moves", "stays_up"};
 
 size_t rank_of_outlook(const ServiceOutlook& row) {
   return static_cast<size_t>(std::ranges::find(kOutcomesWorstFirst, row.outcome) -
@@ -24,13 +25,15 @@ ServiceOutlook read_outlook(const Json& row) {
   auto nodes = get_strings(row, "nodes").value_or(std::vector<std::string>());
   nodes.resize(std::min(nodes.size(), kMostNodes));
   for (std::string& node : nodes) node = truncate_utf8(one_line(node), kNameBytes);
+  const std::string death = line("death", kNameBytes);
   return {.name = line("name", kNameBytes),
           .kind = line("kind", kNameBytes) == "container" ? "container" : "service",
           .outcome = line("outcome", kNameBytes),
           .nodes = std::move(nodes),
           .why = line("why", kSentenceBytes),
           .cure = line("cure", kSentenceBytes),
-          .refused = get_bool(row, "refused").value_or(false)};
+          .refused = get_bool(row, "refused").value_or(false),
+          .death = std::ranges::count(kDeaths, death) > 0 ? death : ""};
 }
 
 }  // namespace
@@ -51,8 +54,10 @@ std::vector<ServiceOutlook> read_outlooks(const Json& list) {
 }
 
 Json to_json(const ServiceOutlook& row) {
-  return {{"name", row.name}, {"kind", row.kind}, {"outcome", row.outcome}, {"nodes", row.nodes},
-          {"why", row.why},   {"cure", row.cure}, {"refused", row.refused}};
+  Json out{{"name", row.name}, {"kind", row.kind}, {"outcome", row.outcome}, {"nodes", row.nodes},
+           {"why", row.why},   {"cure", row.cure}, {"refused", row.refused}};
+  if (!row.death.empty()) out["death"] = row.death;
+  return out;
 }
 
 Json outlooks_json(const std::vector<ServiceOutlook>& rows) {

@@ -16,6 +16,8 @@ struct ServiceOutlook {
   std::vector<std::string> nodes = {};
   std::string why = {}, cure = {};
   bool refused = false;  // The work is refused because of this row.
+  // What the death of its node does: "waits", "starts_empty", "moves", "stays_up" or "".
+  std::string death = {};
   bool operator==(const ServiceOutlook&) const = default;
 };
 

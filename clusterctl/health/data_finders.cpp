@@ -1,6 +1,10 @@
 // Reports the dangers to the data of services. The scheduler's role has judged them on a manager.
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <map>
 
+#include "health/data_alarms.h"
 #include "health/finders.h"
 #include "health/lasting_faults.h"
 
@@ -10,39 +14,91 @@ namespace {
 using RiskKind = fleet::DataRisk::Kind;
 
 constexpr size_t kRowsOfOneRisk = 20;
-constexpr int kLooksAfterWork = 3;  // By then, the manager has new reports from the nodes.
 
-std::string_view code_of_risk(RiskKind kind) {
-  if (kind == RiskKind::kStrayed) return code::kDataLeftBehind;
-  return kind == RiskKind::kSplit ? code::kDataSplit : code::kDataNotPinned;
+// The findings name no node, because nothing is wrong with it.
+Finding finding_of_risk(const fleet::DataRisk& risk) {
+  static const std::map<RiskKind, std::string_view> kCodes{
+      {RiskKind::kUnpinned, code::kDataNotPinned},
+      {RiskKind::kSplit, code::kDataSplit},
+      {RiskKind::kStrayed, code::kDataLeftBehind},
+      {RiskKind::kLost, code::kVolumeLost},
+      {RiskKind::kLed, code::kGuardsHit}};
+  return {kCodes.at(risk.kind), nullptr, risk.message, risk.service, risk.service, risk.since};
 }
+
+void add_cure_of_risk(const fleet::DataRisk& risk, Finding& finding) {
+  finding.advice = risk.first;
+  finding.otherwise = risk.otherwise;
+  if (!risk.command.starts_with("clusterctl workload start-empty")) {
+    finding.command = risk.command;
+    finding.by_hand = !risk.first.empty() && !risk.command.empty();
+  } else if (risk.otherwise.empty()) {
+    // The command gives the data up, so it is never offered as the cure.
+    finding.otherwise = "to start it without that data, run " + risk.command;
+  }
+}
+
+// Counts the rows of each check, and moves a finding into a shared row if there are too many.
+class RiskRows {
+ public:
+  bool has_own_row(Finding& finding) {
+    if (++rows_[finding.code] <= kRowsOfOneRisk) return true;
+    finding.subject = "other services";
+    finding.advice = "each gets a row with its command as the others are cured";
+    return false;
+  }
+
+ private:
+  std::map<std::string_view, size_t> rows_;
+};
 
 }  // namespace
 
-// The findings name no node, because nothing is wrong with it.
 void find_data_risks(const Facts& facts, Findings& out) {
   const auto& workloads = facts.looked.workloads;
   if (!workloads) return;
   // While a job moves data there are two copies, and a command could name the wrong node.
-  const bool settled =
-      facts.now - workloads->observed <= fleet::kManagersAge && facts.busy.empty() &&
-      facts.last_work < workloads->observed - facts.looked.interval * kLooksAfterWork;
+  const bool settled = data_is_settled(facts);
   if (settled && !workloads->data_failure.empty())
     out.push_back({code::kNotSeen, nullptr, workloads->data_failure});
-  std::map<RiskKind, size_t> rows;
+  RiskRows rows;
+  Findings unguarded, found;
   for (const fleet::DataRisk& risk : workloads->risks) {
-    Finding finding{code_of_risk(risk.kind), nullptr, risk.message, risk.service, risk.service};
-    finding.kept = !settled && risk.kind != RiskKind::kStrayed;
+    if (is_data_alarm(risk)) continue;
+    Finding finding = finding_of_risk(risk);
+    finding.kept = !settled;
     if (finding.kept && !(was_known(facts, finding) && has_usable_workloads(facts))) continue;
-    if (++rows[risk.kind] > kRowsOfOneRisk) {
-      finding.subject = "other services";
-      finding.advice = "each gets a row with its command as the others are cured";
-    } else if (finding.kept) {
+    if (risk.guardable && !facts.fleet.cluster.keeps_guards()) {
+      unguarded.push_back({.code = code::kGuardsOff,
+                           .message = "",
+                           .item = risk.service,
+                           .command = "clusterctl cluster update --guards on"});
+    }
+    const bool has_own_row = rows.has_own_row(finding);
+    if (has_own_row && finding.kept) {
       finding.advice = "the command is shown shortly after the job, which may move the service";
-    } else {
-      finding.command = risk.command;
-      finding.advice = risk.first;
-      finding.by_hand = !risk.first.empty() && !risk.command.empty();
+    } else if (has_own_row) {
+      add_cure_of_risk(risk, finding);
+    }
+    found.push_back(std::move(finding));
+  }
+  // `status` shows only the first note, and this one ends the others.
+  out.insert(out.end(), unguarded.begin(), unguarded.end());
+  out.insert(out.end(), found.begin(), found.end());
+}
+
+void find_data_alarms(const Facts& facts, const Memory& memory, Findings& out) {
+  const auto& workloads = facts.looked.workloads;
+  const bool after_work = workloads && facts.now - workloads->observed <= fleet::kManagersAge &&
+                          !data_is_settled(facts);
+  RiskRows rows;
+  for (const fleet::DataRisk& alarm : open_data_alarms(facts, memory)) {
+    Finding finding = finding_of_risk(alarm);
+    const bool has_own_row = rows.has_own_row(finding);
+    if (has_own_row && after_work && std::ranges::count(workloads->risks, alarm) == 0) {
+      finding.advice = "it may be over, which a look confirms shortly after the job";
+    } else if (has_own_row) {
+      add_cure_of_risk(alarm, finding);
     }
     out.push_back(std::move(finding));
   }

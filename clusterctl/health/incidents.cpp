@@ -6,6 +6,8 @@
 #include <map>
 
 #include "base/time.h"
+#include "health/alarm_text.h"
+#include "health/data_alarms.h"
 #include "health/lasting_faults.h"
 
 namespace clusterctl::health {
@@ -85,28 +87,43 @@ void add_trouble(Memory& memory, const std::string& name, const Row& row, const 
   auto& all = memory.incidents;
   if (std::ranges::any_of(all, [&](const Incident& one) { return one.troubles.contains(name); }))
     return;
-  const bool outage = row.check->outage;
+  const bool outage = row.check->outage, of_data = row.check->data_alarm;
   // A second manager that fails makes the incident of the first one worse, however old that is.
   auto joined = std::ranges::find_if(all, [&](const Incident& one) {
-    return row.level == Level::kCritical &&
+    return row.level == Level::kCritical && !of_data &&
            std::ranges::any_of(row.findings, [&](const Finding& f) {
              return one.troubles.contains(trouble_name(row, f));
            });
   });
   if (joined == all.end()) {
     joined = std::ranges::find_if(all, [&](const Incident& one) {
+      // Each data alarm is told, so it joins no incident that receivers know.
+      if (of_data || one.of_data) return of_data && one.of_data && one.told == Level::kOk;
       const bool recent =
           now - one.grown < patience.gather && (one.told == Level::kOk || is_active(one));
       return one.outage == outage && (recent || is_being_repaired(one, facts));
     });
   }
   if (joined == all.end())
-    joined = all.insert(all.end(), {++memory.last_incident, outage, now, now, Level::kOk, "", {}});
+    joined = all.insert(all.end(),
+                        {++memory.last_incident, outage, now, now, Level::kOk, "", {}, of_data});
   joined->grown = now;
   joined->troubles[name] = std::nullopt;
 }
 
-// Tells the receivers if the incident is new to them, or has become worse.
+// A row may also have the nodes of another incident.
+std::vector<DownService> down_in(const Incident& incident, const std::set<const Row*>& rows) {
+  std::vector<DownService> out;
+  for (const Row* row : rows) {
+    std::ranges::copy_if(row->down, std::back_inserter(out), [&](const DownService& one) {
+      return incident.troubles.contains(one.node->id + "/");
+    });
+  }
+  return out;
+}
+
+// Tells the receivers if the incident is new to them, has become worse, or has stopped a service
+// that they have not heard of.
 void tell(Incident& incident, const Troubles& present, std::vector<News>& news) {
   std::set<const Row*> rows;  // in the order of the report
   for (const auto& [name, gone] : incident.troubles) {
@@ -116,12 +133,39 @@ void tell(Incident& incident, const Troubles& present, std::vector<News>& news) 
   if (rows.empty()) return;
   const Row& worst = **rows.begin();
   const bool worse = worst.level == Level::kCritical && incident.told != Level::kCritical;
-  if (incident.told != Level::kOk && !worse) return;
-  incident.told = worst.level;
+  const std::vector<DownService> down = down_in(incident, rows);
+  const size_t known = incident.down.size();
+  for (const DownService& one : down) incident.down.insert(one.name);
+  if (incident.told != Level::kOk && !worse && incident.down.size() == known) return;
+  incident.told = std::max(incident.told, worst.level);
+  incident.details = alarm_text({rows.begin(), rows.end()});
   incident.summary = worst.line();
   if (rows.size() > 1) incident.summary += fmt::format(" (and {} more)", rows.size() - 1);
-  news.push_back(
-      {event::kRaised, fmt::format("{}: {}", word(worst.level), incident.summary), incident.id});
+  std::string message = fmt::format("{}: {}", word(worst.level), incident.summary);
+  if (!down.empty()) message += "; " + down_sentence(down);
+  news.push_back({event::kRaised, std::move(message), incident.id});
+}
+
+// While a service lacks its data, "the incident is over" would be read as an all-clear for it.
+bool has_data_alarm(const Memory& memory, const Troubles& present) {
+  const auto is_heard = [&](const auto& trouble) {
+    const auto row = present.find(trouble.first);
+    return row == present.end() || !row->second->mute;
+  };
+  return std::ranges::any_of(memory.incidents, [&](const Incident& one) {
+    return one.of_data && std::ranges::any_of(one.troubles, is_heard);
+  });
+}
+
+void clear_ended(Memory& memory, Time now, std::vector<News>& news) {
+  for (const Incident& incident : memory.incidents) {
+    if (!incident.troubles.empty()) continue;
+    news.push_back(
+        {event::kCleared,
+         fmt::format("over after {}: {}", format_duration(now - incident.opened), incident.summary),
+         incident.id});
+  }
+  std::erase_if(memory.incidents, [](const Incident& one) { return one.troubles.empty(); });
 }
 
 // Returns "" if the mute goes on. A check may only seem mended while the daemon starts, or while a
@@ -147,6 +191,7 @@ std::vector<News> advance(Memory& memory, const Report& report, const Facts& fac
     if (!why.empty()) news.push_back({event::kUnmuted, fmt::format("{}: {}", mute.code, why)});
     return !why.empty();
   });
+  memory.data_alarms = open_data_alarms(facts, memory);
   if (!starting) memory.since.clear();
   for (const Row& row : report.rows) memory.since[row.key()] = row.since;
   for (const Row& note : report.notes) memory.since[note.key()] = note.since;
@@ -164,15 +209,12 @@ std::vector<News> advance(Memory& memory, const Report& report, const Facts& fac
     add_trouble(memory, name, *row, facts, patience);
   }
   for (Incident& incident : memory.incidents) {
-    if (std::chrono::abs(facts.now - incident.opened) >= patience.settle)
+    if (incident.of_data || std::chrono::abs(facts.now - incident.opened) >= patience.settle)
       tell(incident, present, news);
-    if (!incident.troubles.empty() || incident.told == Level::kOk) continue;
-    news.push_back({event::kCleared,
-                    fmt::format("over after {}: {}", format_duration(facts.now - incident.opened),
-                                incident.summary),
-                    incident.id});
   }
-  std::erase_if(memory.incidents, [](const Incident& one) { return one.troubles.empty(); });
+  std::erase_if(memory.incidents,
+                [](const Incident& one) { return one.troubles.empty() && one.told == Level::kOk; });
+  if (!has_data_alarm(memory, present)) clear_ended(memory, facts.now, news);
   return news;
 }
 

@@ -2,6 +2,23 @@
 
 #include "base/json_fields.h"
 
+namespace clusterctl::fleet {
+
+static void convert(JsonFields& f, DataRisk& alarm) {
+  bool lost = alarm.kind == DataRisk::Kind::kLost;
+  f.required("lost", lost);
+  if (f.reading()) alarm.kind = lost ? DataRisk::Kind::kLost : DataRisk::Kind::kStrayed;
+  f.required("service", alarm.service);
+  f.required("message", alarm.message);
+  f.required("command", alarm.command);
+  f.required("first", alarm.first);
+  f.required("members", alarm.members);
+  f.required("otherwise", alarm.otherwise);
+  f.unless_empty("since", alarm.since);
+}
+
+}  // namespace clusterctl::fleet
+
 namespace clusterctl::health {
 
 static void convert(JsonFields& f, Level& level) {
@@ -29,6 +46,9 @@ static void convert(JsonFields& f, Incident& incident) {
   f.required("told", incident.told);
   f.required("summary", incident.summary);
   f.required("troubles", incident.troubles);
+  f.unless_empty("of_data", incident.of_data);
+  f.unless_empty("down", incident.down);
+  f.unless_empty("details", incident.details);
 }
 
 void convert(JsonFields& f, Memory& memory) {
@@ -36,6 +56,7 @@ void convert(JsonFields& f, Memory& memory) {
   f.field("incidents", memory.incidents);
   f.field("last_incident", memory.last_incident);
   f.field("since", memory.since);
+  f.unless_empty("data_alarms", memory.data_alarms);
 }
 
 Json to_json(const Mute& mute) {

@@ -1,4 +1,4 @@
-// The stored part of the cluster's health: mutes, open incidents, and when each row began.
+// The stored part of the cluster's health: mutes, incidents, data alarms, and each row's age.
 // Plain values and their JSON; any thread.
 #pragma once
 
@@ -35,6 +35,9 @@ struct Incident {
   Level told = Level::kOk;  // the worst level that receivers have heard of
   std::string summary;      // what they have heard
   std::map<std::string, std::optional<Time>> troubles;  // each with the time since when it is gone
+  bool of_data = false;                   // Its troubles are data alarms (data_alarms.h).
+  std::set<std::string> down = {};        // the services that receivers have heard to be down
+  std::vector<std::string> details = {};  // the lines that follow the summary in a message
   bool operator==(const Incident&) const = default;
 };
 
@@ -42,7 +45,8 @@ struct Memory {
   std::vector<Mute> mutes;
   std::vector<Incident> incidents;
   uint64_t last_incident = 0;
-  std::map<std::string, Time> since;  // by the key of a row
+  std::map<std::string, Time> since;         // by the key of a row
+  std::vector<fleet::DataRisk> data_alarms;  // They outlast failed looks and restarts.
   bool operator==(const Memory&) const = default;
 };
 

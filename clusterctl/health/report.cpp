@@ -15,15 +15,13 @@
 namespace clusterctl::health {
 namespace {
 
-constexpr size_t kShownMessages = 3;
+constexpr size_t kShownMessages = 3, kServicesInTitle = 3;
 constexpr size_t kLongestRange = 40;
 
 // Some finders ask what the others have found, so those that name nodes go first.
 Findings find_all(const Facts& facts) {
   Findings out;
   if (plan::is_shut_down(facts.fleet)) {
-    find_data_risks(facts, out);
-    std::erase_if(out, [](const Finding& one) { return one.code != code::kDataLeftBehind; });
     find_own_problems(facts, out);
     return out;
   }
@@ -120,6 +118,27 @@ Time since_of(const Row& row, const Memory& memory, Time now) {
   return since;
 }
 
+// A node may have several rows. The first one that is an outage names its services.
+void add_down_services(std::vector<Row>& rows, const std::vector<DownService>& down) {
+  if (down.empty()) return;
+  std::map<const fleet::Node*, Row*> row_of_node;
+  for (Row& row : rows) {
+    for (const Finding& finding : row.findings) {
+      if (row.check->outage) row_of_node.emplace(finding.node, &row);
+    }
+  }
+  for (const DownService& one : down) {
+    if (const auto row = row_of_node.find(one.node); row != row_of_node.end())
+      row->second->down.push_back(one);
+  }
+}
+
+std::set<std::string> items_of(const Findings& findings) {
+  std::set<std::string> out;
+  for (const Finding& finding : findings) out.insert(finding.item);
+  return out;
+}
+
 std::string counted(size_t n, std::string_view one, std::string_view many) {
   return fmt::format("{} {}", n, n == 1 ? one : many);
 }
@@ -173,6 +192,7 @@ void conclude(const Facts& facts, Report& report) {
   report.summary = worst->line();
   if (std::ranges::any_of(worst->folded, risks_majority))
     report.summary += ", so the majority is at risk";
+  if (!worst->down.empty()) report.summary += "; " + down_sentence(worst->down);
   if (const size_t more = report.rows.size() - muted - 1; more > 0)
     report.summary += fmt::format(" (and {} more)", more);
 }
@@ -184,7 +204,24 @@ std::string Row::key() const {
 }
 
 std::string Row::title() const {
-  return fmt::format(fmt::runtime(check->title), subject);
+  const std::string out = fmt::format(fmt::runtime(check->title), subject);
+  return check->lists_items ? out + ": " + list_of_services(items_of(findings), kServicesInTitle)
+                            : out;
+}
+
+std::string Row::advice() const {
+  return findings.front().advice.empty() ? std::string(check->advice) : findings.front().advice;
+}
+
+std::string Row::otherwise() const {
+  return down.empty() ? findings.front().otherwise : start_empty_sentence(down);
+}
+
+std::set<std::string> Row::workloads() const {
+  std::set<std::string> out = check->about_workloads ? items_of(findings) : std::set<std::string>();
+  for (const Row& row : folded) out.merge(row.workloads());
+  for (const DownService& one : down) out.insert(one.name);
+  return out;
 }
 
 std::string Row::detail() const {
@@ -234,6 +271,7 @@ Report assess(const Facts& facts, const Memory& memory) {
   Report out;
   Findings findings = find_all(facts);
   keep_known_faults(facts, find_all, findings);
+  find_data_alarms(facts, memory, findings);
   for (Row& row : fold(findings)) {
     row.since = since_of(row, memory, facts.now);
     for (Row& folded : row.folded) folded.since = row.since;
@@ -251,6 +289,7 @@ Report assess(const Facts& facts, const Memory& memory) {
     }
   }
   sort_rows(out.rows);
+  add_down_services(out.rows, find_down_services(facts, findings));
   conclude(facts, out);
   return out;
 }

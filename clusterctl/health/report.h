@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "health/checks.h"
+#include "health/down_services.h"
 #include "health/memory.h"
 
 namespace clusterctl::health {
@@ -21,11 +22,18 @@ struct Row {
   std::vector<Row> folded;  // what follows from it, or has led to it
   Time since{};
   std::optional<Mute> mute;
+  std::vector<DownService> down;  // the services that are down with its nodes
 
   std::string key() const;
   std::string title() const;
   // Returns the first three different messages.
   std::string detail() const;
+  // Returns the words of its first finding, or else those of its check.
+  std::string advice() const;
+  // Returns a sentence with the second choice and its command, or "".
+  std::string otherwise() const;
+  // Returns the services of the swarm that it is about, or that are down with its nodes.
+  std::set<std::string> workloads() const;
   // Returns the names of its nodes in natural order.
   std::vector<std::string> nodes() const;
   // Returns "worker[1-3]: the engine is down". Many scattered nodes are counted instead.

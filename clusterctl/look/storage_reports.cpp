@@ -11,6 +11,7 @@ namespace {
 // Both count intervals between the looks at a manager. The second keeps a task that fails again and
 // again from causing more logins than `ufw limit` allows.
 constexpr int kLooksPerReport = 6, kLooksPerLogin = 3;
+constexpr int kLooksPerJudgement = 3;
 
 }  // namespace
 
@@ -75,6 +76,16 @@ std::vector<std::string> StorageReports::follow_tasks(const fleet::Workloads& wo
 
 void StorageReports::outdate_all(Steady now) {
   outdated_ = now;
+}
+
+void StorageReports::note_missed(std::map<std::string, Time>& missed, bool new_manager,
+                                 Time now) const {
+  std::erase_if(missed, [&](const auto& entry) {
+    return std::chrono::abs(now - entry.second) > pace_.manager_interval * kLooksPerJudgement;
+  });
+  for (const auto& [id, entry] : entries_) {
+    if (new_manager || entry.report.empty()) missed[id] = now;
+  }
 }
 
 Json StorageReports::for_request(Sent& sent) const {

@@ -42,6 +42,10 @@ class StorageReports {
   std::vector<std::string> follow_tasks(const fleet::Workloads& workloads, Steady now);
   // Makes each report due at its node's next look.
   void outdate_all(Steady now);
+  // Puts the members without a report into `missed`, or all if the manager is new and gets the
+  // reports piece by piece. A member stays there until the manager has had time to judge its
+  // report.
+  void note_missed(std::map<std::string, Time>& missed, bool new_manager, Time now) const;
   // Returns `members` of a request, with the reports that the session lacks, and updates `sent`.
   Json for_request(Sent& sent) const;
 

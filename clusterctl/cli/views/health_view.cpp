@@ -52,6 +52,7 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   add("since:",
       fmt::format("{} ({})", short_time(field(row, "since")), ago(field(row, "since"), now)));
   add("found:", text(row, "detail"));
+  add("down:", text(row, "down"));
   for (const Json& finding : field(row, "folded")) add("also:", folded_finding_text(finding));
   add("job:", width > 0 ? short_ulid(text(row, "job")) : text(row, "job"));
   const Json& remedies = field(row, "remedies");
@@ -69,6 +70,7 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
     if (const RemedyCost cost = cost_of_remedy(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);
   }
+  append_lines(out, second_choice("  or:     ", row, {width, kValueColumn}));
   if (field(row, "muted").is_object()) add("muted:", mute_text(field(row, "muted")));
   return out;
 }
@@ -108,6 +110,11 @@ std::string_view label_of_remedy(const Json& remedy) {
   if (field(remedy, "only_shows") != true) return text(remedy, "after").empty() ? "cure:" : "then:";
   const bool is_job = field(remedy, "request").is_object() || text(remedy, "action") == "scan";
   return is_job ? "check:" : "show:";
+}
+
+Lines second_choice(const std::string& lead, const Json& row, const Margins& margins) {
+  const std::string sentence = text(row, "otherwise");
+  return sentence.empty() ? Lines() : wrap_sentence(lead, sentence, margins);
 }
 
 RemedyCost cost_of_remedy(const Json& remedy) {

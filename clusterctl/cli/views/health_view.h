@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/json.h"
+#include "cli/wrap.h"
 
 namespace clusterctl::cli {
 
@@ -28,5 +29,8 @@ std::string_view label_of_remedy(const Json& remedy);
 
 // Sentences are wrapped at `width` unless it is 0. Each command stays on one line.
 std::string health_text(const Json& health, int width, bool color);
+
+// Returns the lines of a row's second choice, if it has one.
+Lines second_choice(const std::string& lead, const Json& row, const Margins& margins);
 
 }  // namespace clusterctl::cli

@@ -27,20 +27,34 @@ ShownOutcome shown_outcome(std::string_view code) {
   return known == kShownOutcomes.end() ? ShownOutcome{code, code, StateTone::kPlain, 0} : *known;
 }
 
+constexpr std::string_view kDeathHeading = "IF ITS NODE DIES";
+constexpr std::array<ShownOutcome, 4> kShownDeaths{{
+    {"starts_empty", "starts empty", StateTone::kBad, 0},
+    {"waits", "waits for it", StateTone::kWarning, 0},
+    {"moves", "moves", StateTone::kPlain, 0},
+    {"stays_up", "stays up", StateTone::kGood, 0},
+}};
+
 // Each row has one line of columns, with its reason and its cure below.
 class OutlookColumns {
  public:
   OutlookColumns(const Json& rows, const Viewport& viewport) : viewport_(viewport) {
     const int widest_name = viewport.width > 0 ? viewport.width * 2 / 5 : 80;
+    bool has_deaths = false;
     for (const Json& row : rows) {
       if (const int width = display_width(name_of(row)); width <= widest_name)
         names_ = std::max(names_, width);
       outcomes_ = std::max(outcomes_, display_width(outcome_of(row)));
+      nodes_ = std::max(nodes_, display_width(nodes_of(row)));
+      has_deaths = has_deaths || !death_of(row).empty();
     }
+    const int width = names_ + outcomes_ + nodes_ + display_width(kDeathHeading) + 6;
+    deaths_fit_ = has_deaths && (viewport.width == 0 || width <= viewport.width);
   }
 
   std::string heading() const {
-    return padded("SERVICE", names_) + padded("OUTCOME", outcomes_) + "NODES";
+    return padded("SERVICE", names_) + padded("OUTCOME", outcomes_) +
+           (deaths_fit_ ? padded("NODES", nodes_) + std::string(kDeathHeading) : "NODES");
   }
 
   Lines lines_of(const Json& row, const Brevity& brevity) const {
@@ -62,6 +76,17 @@ class OutlookColumns {
     return text(row, "name") + (text(row, "kind") == "container" ? " (container)" : "");
   }
 
+  static std::string nodes_of(const Json& row) {
+    const Lines nodes = texts(field(row, "nodes"));
+    return nodes.empty() ? "-" : brief_names(nodes, 0);
+  }
+
+  std::string death_of(const Json& row) const {
+    const auto known = std::ranges::find(kShownDeaths, text(row, "death"), &ShownOutcome::code);
+    if (known == kShownDeaths.end()) return "";
+    return in_state_tone(known->tone, std::string(known->words), viewport_.color);
+  }
+
   std::string outcome_of(const Json& row) const {
     const std::string code = text(row, "outcome");
     return in_state_tone(shown_outcome(code).tone, outcome_words(code), viewport_.color) +
@@ -75,16 +100,22 @@ class OutlookColumns {
     const std::string start =
         padded(out.empty() ? name : "", names_) + padded(outcome_of(row), outcomes_);
     const Lines nodes = texts(field(row, "nodes"));
-    const std::string all = nodes.empty() ? "-" : brief_names(nodes, 0);
+    const std::string all = nodes_of(row), death = death_of(row);
+    if (deaths_fit_) {
+      out.push_back(start + padded(all, nodes_) + (death.empty() ? "-" : death));
+      return out;
+    }
     const bool fits = viewport_.width == 0 || display_width(start + all) <= viewport_.width;
     out.push_back(start + (fits ? all : count(nodes.size(), "node")));
     if (!fits && (viewport_.verbose || nodes.size() == 1))
       append_lines(out, viewport_.paragraph("  on:   ", all));
+    if (viewport_.verbose && !death.empty()) out.push_back("  if its node dies: " + death);
     return out;
   }
 
   Viewport viewport_;
-  int names_ = 7, outcomes_ = 7;  // The columns are at least as wide as their headers.
+  int names_ = 7, outcomes_ = 7, nodes_ = 5;  // The columns are at least as wide as their headers.
+  bool deaths_fit_ = false;
 };
 
 }  // namespace

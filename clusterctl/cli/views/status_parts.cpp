@@ -168,16 +168,20 @@ StatusRow status_row(const Json& row, Time now, int width, bool color) {
     return out;
   }
   out.detail = sentence_wording("  ", text(row, "detail"), width);
+  append_wording(out.detail, sentence_wording("  ", text(row, "down"), width));
   if (!has_short_range(row, width))
     out.related.whole = out.related.brief = range_line(text(row, "range"), width);
   append_wording(out.related, sentence_wording("  also: ", folded_in_brief(row, width), width));
   const Json& remedies = field(row, "remedies");
   if (!remedies.is_array() || remedies.empty()) return out;
+  const Json& request = field(remedies[0], "request");
+  const bool is_node_job = request.is_object() && !request.contains("workloads");
   // A command that only examines or shows something leaves the repair to the operator.
   if (field(remedies[0], "only_shows") == true ||
-      (!field(remedies[0], "request").is_object() && text(remedies[0], "after").empty()))
+      (!is_node_job && text(remedies[0], "after").empty()))
     out.remedy = sentence_wording("  hint: ", text(row, "advice"), width).whole;
   append_lines(out.remedy, remedy_lines(remedies[0], width));
+  append_lines(out.remedy, second_choice("  or: ", row, {width, kHangingIndent}));
   return out;
 }
 

@@ -67,6 +67,7 @@ std::string outline_of(const health::Report& report) {
     const bool counts = row.check->code != health::code::kNotSeen;
     out +=
         fmt::format(" {}:{}:{}", row.key(), row.mute.has_value(), counts ? row.findings.size() : 0);
+    for (const health::DownService& one : row.down) out += "," + one.name;
   }
   for (const health::Row& note : report.notes) out += " " + note.key();
   return out;

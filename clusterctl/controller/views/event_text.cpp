@@ -151,6 +151,16 @@ void add_report_lines(const State& state, const Event& event, std::vector<std::s
     lines.push_back(fmt::format("`clusterctl job inspect {}` shows the details.", one->id));
 }
 
+// An incident that is over has no details any more, so a late message names no outdated command.
+void add_incident_lines(const State& state, const Event& event, std::vector<std::string>& lines) {
+  const auto& incidents = state.health->incidents;
+  const auto open = std::ranges::find(incidents, event.incident, &health::Incident::id);
+  if (open != incidents.end()) {
+    for (const std::string& line : open->details) lines.push_back(one_line(line));
+  }
+  lines.emplace_back("`clusterctl status` shows the present state.");
+}
+
 }  // namespace
 
 std::string headline_of(const fleet::Cluster& cluster, const std::string& statement) {
@@ -169,7 +179,7 @@ std::string event_text(const State& state, const Event& event) {
     statement += ", but needs attention";
   std::vector<std::string> lines{headline_of(state.fleet->cluster, statement), ""};
   if (wording.reports != Reports::kNothing) add_report_lines(state, event, lines);
-  if (event.incident != 0) lines.emplace_back("`clusterctl status` shows the present state.");
+  if (event.incident != 0) add_incident_lines(state, event, lines);
   lines.erase(std::unique(lines.begin(), lines.end()), lines.end());
   return trim(join(lines, "\n"));
 }

@@ -48,7 +48,10 @@ Json row_view(const health::Row& row, const State& state, const Remedies& remedi
   Json out = row_outline(row);
   const health::Finding& first = row.findings.front();
   out["since"] = format_time(row.since);
-  out["advice"] = first.advice.empty() ? std::string(row.check->advice) : first.advice;
+  out["advice"] = row.advice();
+  if (!row.down.empty()) out["down"] = health::down_sentence(row.down);
+  if (const std::string other = row.otherwise(); !other.empty()) out["otherwise"] = other;
+  if (const auto names = row.workloads(); !names.empty()) out["workloads"] = names;
   out["remedies"] = remedies_of_row(row, remedies, failed);
   out["folded"] = Json::array();
   for (const health::Row& folded : row.folded) out["folded"].push_back(row_outline(folded));

@@ -257,6 +257,17 @@ Json fallback_remedy(const health::Row& row, const FailedRemedies& failed) {
   return out;
 }
 
+// A pin is a job, so the page can offer it as a button.
+void add_request_of_pin(Json& remedy, const health::Finding& finding) {
+  const std::string pin = "clusterctl workload pin " + finding.item, pin_to = pin + " --to ";
+  const std::string to =
+      finding.command.starts_with(pin_to) ? finding.command.substr(pin_to.size()) : "";
+  if (finding.command != pin && (to.empty() || ansible::shell_word(to) != to)) return;
+  remedy["label"] = to.empty() ? "Pin to its data" : "Pin to " + to;
+  remedy["request"] = {{"kind", "workload-pin"}, {"workloads", Json::array({finding.item})}};
+  if (!to.empty()) remedy["request"]["to"] = to;
+}
+
 // The commands of causes come after a job that cures, and before one that only examines.
 void add_commands(Json& offered, const health::Row& row) {
   for (const health::Finding& finding : row.findings) {
@@ -268,6 +279,7 @@ void add_commands(Json& offered, const health::Row& row) {
     } else if (finding.by_hand) {
       one["after"] = finding.advice;
     }
+    add_request_of_pin(one, finding);
     offered.insert(std::find_if(offered.begin(), offered.end(), only_shows), one);
   }
 }

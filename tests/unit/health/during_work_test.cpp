@@ -111,6 +111,13 @@ TEST_F(DuringWorkTest, TheCureOfAServiceFollowsItsCause) {
   db.cause = "given_up";
   look_for(40);
   EXPECT_EQ(first_finding().command, "docker service update --detach --force db");
+  db.mounts = {"rows:/rows"};
+  verdict();
+  EXPECT_EQ(first_finding().command, "clusterctl workload pin db");
+  db.reason = "No such image: postgres";
+  verdict();
+  EXPECT_EQ(first_finding().command, "");
+  db.reason.clear();
   db.cause = "no_image";
   verdict();
   EXPECT_THAT(first_finding().advice, HasSubstr("push postgres"));

@@ -1,0 +1,76 @@
+#include "health/data_alarms.h"
+
+#include <algorithm>
+
+namespace clusterctl::health {
+namespace {
+
+constexpr int kLooksAfterWork = 3;  // By then, the manager has new reports from the nodes.
+
+// A manager cannot compare copies that it does not know of, as after a restart of the daemon.
+bool lacks_storage_for(const fleet::DataRisk& alarm, const fleet::Workload& service,
+                       const fleet::Looked& looked) {
+  const auto is_missed = [&](const std::string& member) {
+    return looked.storage_missed.contains(member);
+  };
+  if (looked.workloads->unseen.empty()) return false;
+  const bool runs_unseen = std::ranges::any_of(looked.workloads->tasks, [&](const auto& task) {
+    return task.service == service.name && task.desired == "running" && is_missed(task.member_id);
+  });
+  // The node with the data may never return, and the owner may have decided to do without it.
+  const bool decided =
+      alarm.kind == fleet::DataRisk::Kind::kLost ? service.running > 0 : is_pinned(service);
+  return runs_unseen || (!decided && std::ranges::any_of(alarm.members, is_missed));
+}
+
+// The last look has not reported the alarm. Returns true if that proves its end.
+bool has_ended(const fleet::DataRisk& alarm, const Facts& facts) {
+  if (!facts.looked.off.empty()) return true;  // Nothing could ever end it.
+  if (!data_is_settled(facts)) return false;
+  const fleet::Workloads& workloads = *facts.looked.workloads;
+  const auto service = std::ranges::find(workloads.services, alarm.service, &fleet::Workload::name);
+  if (service == workloads.services.end() && !workloads.truncated) return true;
+  if (!workloads.judged || !workloads.data_failure.empty()) return false;
+  return service == workloads.services.end() || !lacks_storage_for(alarm, *service, facts.looked);
+}
+
+}  // namespace
+
+bool is_data_alarm(const fleet::DataRisk& risk) {
+  return risk.kind == fleet::DataRisk::Kind::kStrayed || risk.kind == fleet::DataRisk::Kind::kLost;
+}
+
+bool data_is_settled(const Facts& facts) {
+  const auto& workloads = facts.looked.workloads;
+  return workloads && facts.now - workloads->observed <= fleet::kManagersAge &&
+         facts.busy.empty() &&
+         facts.last_work < workloads->observed - facts.looked.interval * kLooksAfterWork;
+}
+
+bool is_pinned(const fleet::Workload& service) {
+  return std::ranges::any_of(service.constraints, [](const std::string& one) {
+    return (one.starts_with("node.hostname") || one.starts_with("node.id")) &&
+           one.find("==") != std::string::npos;
+  });
+}
+
+std::vector<fleet::DataRisk> open_data_alarms(const Facts& facts, const Memory& memory) {
+  std::vector<fleet::DataRisk> out;
+  std::set<std::string_view> reported;
+  if (facts.looked.workloads) {
+    for (const fleet::DataRisk& risk : facts.looked.workloads->risks) {
+      if (!is_data_alarm(risk)) continue;
+      out.push_back(risk);
+      reported.insert(risk.service);
+    }
+  }
+  const bool has_cluster = std::ranges::any_of(
+      facts.fleet.nodes, [](const auto& entry) { return entry.second.status.applied.has_value(); });
+  for (const fleet::DataRisk& alarm : memory.data_alarms) {
+    if (has_cluster && !reported.contains(alarm.service) && !has_ended(alarm, facts))
+      out.push_back(alarm);
+  }
+  return out;
+}
+
+}  // namespace clusterctl::health

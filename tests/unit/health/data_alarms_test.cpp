@@ -1,0 +1,193 @@
+// Alarms about a service without its data, and about the services that are down with a node.
+#include "base/json_fields.h"
+#include "health/health_fixture.h"
+
+namespace clusterctl::health {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::StartsWith;
+
+class DataAlarmTest : public HealthTest {
+ protected:
+  using enum fleet::DataRisk::Kind;
+
+  DataAlarmTest() {
+    workloads_->services.push_back({"db", "replicated", "postgres", 1, 1, false, ""});
+    db().mounts = {"rows:/rows"};
+    look_for(5);
+  }
+
+  fleet::Workload& db() { return workloads_->services.at(0); }
+  std::string member(const std::string& node) { return service(node, "swarm").member_id; }
+  void kill(const std::string& node) {
+    fleet_[node].status.presence = fleet::Presence::kDisappeared;
+  }
+
+  void stray(const std::string& name) {
+    workloads_->risks.push_back({kStrayed,
+                                 name,
+                                 name + " started empty on w2",
+                                 "pin it to w1",
+                                 "",
+                                 {member("w1")},
+                                 "pin it to w2",
+                                 fleet::at(now_ - 3)});
+  }
+
+  void let_db_wait_for(const std::string& node) {
+    db().running = 0;
+    db().waits_for = {member(node)};
+  }
+
+  // A manager keeps reporting the workloads.
+  void look_for(int64_t seconds) {
+    looked_.workloads = workloads_;
+    for (int64_t i = 0; i < seconds; i += 5) {
+      workloads_->observed = fleet::at(now_);
+      watch_for(5);
+    }
+  }
+
+  void restart_daemon() {
+    memory_ = *decode_record<Memory>(encode_record(memory_));
+    looked_.workloads.reset();
+    known_.clear();
+  }
+
+  std::shared_ptr<fleet::Workloads> workloads_ = std::make_shared<fleet::Workloads>();
+};
+
+TEST_F(DataAlarmTest, EachServiceThatStartsEmptyIsToldAtOnceWithBothChoices) {
+  stray("db");
+  verdict();
+  EXPECT_THAT(news_, ElementsAre("health.raised critical: db has started without its data"));
+  EXPECT_THAT(memory_.incidents.at(0).details,
+              ElementsAre("Found: db started empty on w2", StartsWith("What to do: "),
+                          "Run: pin it to w1", "Or: pin it to w2", ""));
+  stray("queue");
+  verdict();
+  EXPECT_EQ(news_.back(), "health.raised critical: queue has started without its data");
+}
+
+TEST_F(DataAlarmTest, TheReturnOfTheNodeSendsNoAllClearAndKeepsTheAge) {
+  kill("w1");
+  look_for(30);
+  stray("db");
+  const Time began = *workloads_->risks[0].since;
+  look_for(100);
+  mend("w1");
+  look_for(1000);
+  EXPECT_THAT(news_, ElementsAre(HasSubstr("w1: no answer"), HasSubstr("critical: db")));
+  EXPECT_EQ(report_.rows.at(0).since, began);
+  workloads_->risks.clear();
+  look_for(20);
+  EXPECT_EQ(news_.size(), 4U);
+  EXPECT_TRUE(memory_.incidents.empty() && memory_.data_alarms.empty());
+}
+
+TEST_F(DataAlarmTest, TheAlarmOutlastsWhateverHidesIt) {
+  const auto expect_alarm = [&](const char* why) {
+    EXPECT_THAT(rows(), Contains("DataLeftBehind/db")) << why;
+    EXPECT_THAT(news_, testing::Not(Contains(HasSubstr("cleared")))) << why;
+  };
+  stray("db");
+  look_for(5);
+  workloads_->risks.clear();
+  busy_ = {fleet_["w3"].id};
+  look_for(100);
+  expect_alarm("a job runs");
+  busy_.clear();
+  workloads_->data_failure = "it failed";
+  look_for(100);
+  expect_alarm("the judgement fails");
+  workloads_->data_failure.clear();
+  restart_daemon();
+  watch_for(100);
+  expect_alarm("no manager reports");
+  EXPECT_EQ(report_.rows.at(0).findings.at(0).command, "pin it to w1");
+  workloads_->judged = false;
+  look_for(100);
+  expect_alarm("a new manager has not judged yet");
+  workloads_->judged = true;
+  workloads_->unseen = "w1";
+  looked_.storage_missed = {{member("w1"), fleet::at(now_)}};
+  look_for(100);
+  expect_alarm("the node with the data has not been seen");
+  looked_.storage_missed = {{member("w9"), fleet::at(now_)}};
+  look_for(20);
+  EXPECT_THAT(rows(), IsEmpty());
+  EXPECT_THAT(news_, Contains(HasSubstr("cleared")));
+}
+
+TEST_F(DataAlarmTest, APinToTheNewCopyEndsTheAlarmAlthoughTheOldNodeStaysUnseen) {
+  stray("db");
+  look_for(5);
+  workloads_->risks.clear();
+  workloads_->unseen = "w1";
+  looked_.storage_missed = {{member("w1"), fleet::at(now_)}};
+  db().constraints = {"node.hostname == w2"};
+  EXPECT_THAT(rows(), IsEmpty());
+}
+
+TEST_F(DataAlarmTest, ALostVolumeIsCriticalDuringAJobAndAnEmptyStartIsNotItsCure) {
+  busy_ = {fleet_["w1"].id};
+  workloads_->risks = {
+      {kLost, "db", "it is gone", "clusterctl workload start-empty db", "restore it"}};
+  EXPECT_EQ(verdict(), "critical: the data of db is gone");
+  EXPECT_THAT(
+      memory_.incidents.at(0).details,
+      ElementsAre("Found: it is gone", "What to do: restore it",
+                  "Or: to start it without that data, run clusterctl workload start-empty db", ""));
+}
+
+TEST_F(DataAlarmTest, TheAlarmOfANodeNamesAServiceThatIsKnownOnlyLater) {
+  kill("w1");
+  look_for(30);
+  let_db_wait_for("w1");
+  look_for(100);
+  EXPECT_THAT(news_,
+              ElementsAre("health.raised warning: w1: no answer",
+                          "health.raised warning: w1: no answer; db is down until w1 returns"));
+  EXPECT_EQ(report_.rows.at(0).otherwise(),
+            "to start db empty on purpose, run clusterctl workload start-empty db");
+}
+
+TEST_F(DataAlarmTest, AStoppedEngineNamesItsServicesAndOffersNoEmptyStart) {
+  fail_service("w1", "docker", "stopped");
+  let_db_wait_for("w1");
+  workloads_->services.push_back(db());
+  workloads_->services.back().name = "queue";
+  EXPECT_EQ(verdict(), "warning: w1: the engine is down; db and queue are down until w1 returns");
+  EXPECT_EQ(report_.rows.at(0).otherwise(), "");
+}
+
+TEST_F(DataAlarmTest, TheLastReportOfADeadManagerSaysWhatIsDownWithIt) {
+  workloads_->tasks = {{"t1", "db", 1, member("m2"), "running", "running", "", ""}};
+  kill("m2");
+  pass(25);
+  verdict();
+  EXPECT_THAT(report_.rows.at(0).down, IsEmpty()) << "swarm may have started it elsewhere";
+  workloads_->reboot = {{.name = "db", .kind = "service", .death = "waits"}};
+  EXPECT_THAT(verdict(), HasSubstr("; db is down until m2 returns"));
+}
+
+TEST_F(DataAlarmTest, GuardsAreOfferedOnceWhileTheyAreOffAndNoNoteIsTold) {
+  workloads_->risks = {
+      {kUnpinned, "a", "", "pin"}, {kUnpinned, "b", "", "pin"}, {kLed, "c", "", ""}};
+  workloads_->risks[0].guardable = workloads_->risks[1].guardable = true;
+  look_for(700);
+  ASSERT_EQ(report_.notes.size(), 4U);
+  EXPECT_EQ(report_.notes[0].title(), "no guards protect the data of services: a and b");
+  EXPECT_EQ(report_.notes[0].findings[0].command, "clusterctl cluster update --guards on");
+  fleet_.snapshot().cluster.guards = "on";
+  look_for(700);
+  EXPECT_EQ(report_.notes.size(), 3U);
+  EXPECT_THAT(news_, IsEmpty());
+}
+
+}  // namespace
+}  // namespace clusterctl::health
