@@ -37,6 +37,7 @@ STACK = "roles/distribution/ roles/registry roles/haproxy *upgrade *patch *out_o
 VENDORS = "roles/ucp/ roles/dtr/ tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr"
 DATACENTER = VENDORS + " roles/volplugin/ examples/datacenter/"
 PACKAGE = "packaging/ scripts/package clusterctl/daemon/installation"
+ENGINES = "roles/swarm/ playbooks/plugins/module_utils/clusterctl_engine tests/unit-ansible/guard_runs tests/roles/debian_engines"
 TOUR = "clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py"
 
 PARTS = [
@@ -52,7 +53,7 @@ PARTS = [
     # Each of its daemons and shims has a session of its own, and Linux may give each session as much processor time as a whole lab.
     Part("api-asan", "api", "api_asan", 22, "API and CLI with the address sanitizer", "api/ api/test_controllers.py api/test_find_leader.py", alone=True,
          covers=API),
-    Part("web", "web", "web", 7, "the page; accessibility of every view; proxies", "web/", covers="web/ clusterctl/api/ docs/proxies.md"),
+    Part("web", "web", "web", 7, "the page; accessibility of every view; proxies", "web/", covers="web/ clusterctl/api/ docs/controllers.md"),
     Part("asan", "asan", "asan", 14, "all unit tests with the address sanitizer", covers=UNIT),
     Part("fuzz-network", "fuzz", "fuzz", 10, "a minute each: http, json, keys and sse", "fuzz/", "http or json or keys or sse",
          covers="clusterctl/http/ clusterctl/base/ clusterctl/access/ clusterctl/fleet/ *age_keys *sse_reader"),
@@ -82,6 +83,8 @@ PARTS = [
     Part("roles-13", "roles", "role_nodes", 2, "Debian 13: an existing registry", "roles/test_lab_registry.py", covers="roles/registry/", release="trixie"),
     Part("roles-other", "roles", "role_nodes", 22, "engine, registry and the rest", "roles/",
          covers="roles/base/ roles/docker/ roles/registry roles/distribution/"),
+    Part("storm-12", "storm", "storm", 80, "200 storms on Debian 12's engine", "engines/", covers=ENGINES, release="bookworm"),
+    Part("storm-13", "storm", "storm", 80, "the same on Debian 13's engine", "engines/", covers=ENGINES, release="trixie"),
     Part("lab-product", "lab", "lab", 17, "the life of one cluster; the lab itself", "lab/test_product.py lab/test_lab.py",
          covers=CLUSTER + " clusterctl/run/ clusterctl/ansible/ clusterctl/job/ scripts/lab"),
     Part("lab-unbundled", "lab", "lab", 6, "a commission and an update without bundles", "lab/test_unbundled.py", covers=CLUSTER),

@@ -24,6 +24,7 @@ KINDS = {
     "api": Kind(),
     "web": Kind(),
     "roles": Kind(),
+    "storm": Kind(),
     "role_nodes": Kind(nodes=True),
     "lab": Kind(nodes=True),
     "trixie": Kind(nodes=True),

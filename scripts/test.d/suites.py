@@ -31,6 +31,7 @@ SUITES = [
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
     Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
           fast="* !bmc_makers !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !other_versions !packages !packing !turns"),
+    Suite("storm", "services and their data on real engines; a few seeds of the storm", "engines/"),
     Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
           fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
                   membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),

@@ -1,18 +1,21 @@
 """Our drains, returns and moves: the modules of the role swarm in the order of its tasks, without Ansible and the daemon."""
 
+import functools
 import os
 import subprocess
 import time
 import types
+from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.swarm_copy_tree import entries, fingerprint
 from ansible.module_utils.swarm_move_source import Source
 from ansible.module_utils.swarm_move_target import Target
 from ansible.module_utils.swarm_move_volumes import create_volume, running_users
-from ansible.module_utils.swarm_needs import read_needs
 from ansible.module_utils.swarm_storage import read_storage
 
+import guard_runs
+from keeper import Keeper
 from real_swarm import Item, Node, RealSwarm, until
 from role_modules import StepFailed, loaded, run
 
@@ -23,11 +26,20 @@ def members(*nodes: Node) -> list[Item]:
     return [{"name": node.name, "addr": node.address.partition(":")[0], "ids": [node.id]} for node in nodes]
 
 
+def as_job(work: Callable[..., list[Item]]) -> Callable[..., list[Item]]:
+    @functools.wraps(work)
+    def with_guards(self: "Jobs", *arguments: str) -> list[Item]:
+        with self.keeper.job():
+            return work(self, *arguments)
+
+    return with_guards
+
+
 class Jobs:
     """A job that fails or is refused raises StepFailed."""
 
-    def __init__(self, swarm: RealSwarm, wait: int = WAIT) -> None:
-        self.swarm, self.wait = swarm, wait
+    def __init__(self, swarm: RealSwarm, keeper: Keeper) -> None:
+        self.swarm, self.keeper, self.wait = swarm, keeper, WAIT
         self.departures: dict[str, Item] = {}  # what the daemon notes for each node that is out of service
 
     def ask(self, module: str, op: str, **arguments: Any) -> Item:
@@ -35,10 +47,11 @@ class Jobs:
 
     # ---- tasks/availability.yml ---------------------------------------------------------------
 
+    @as_job
     def take_out(self, name: str, absence: str = "returns") -> list[Item]:
         """Drains the node, and returns the warnings. `absence` is "returns" in a reboot, and "open" in maintenance."""
         node = self.swarm.nodes[name]
-        storage = {node.id: {**read_storage(node.engine), "needs": read_needs(node.engine)}} if node.answers else {}
+        storage = {node.id: guard_runs.before_drain(node.surveyed)} if node.answers else {}
         own = {"members": members(node)}
         foreseen = self.ask("clusterctl_swarm", "before_drain", **own, drains=[members(node)], storage=storage, absence=absence, accept_downtime=True)
         self.departures[name] = {"absence": absence, "awaits": {}}
@@ -50,7 +63,8 @@ class Jobs:
                  ill=loaded("filter_plugins/swarm_moves.py").swarm_ill_slots(moved["state"]), stranded=foreseen["stranded"])
         account = {}
         if moved["state"].get("services"):
-            account = self.ask("swarm_tasks", "account", **own, state=moved["state"], stranded=foreseen["stranded"], returns=absence == "returns")["hosts"][name]
+            account = self.ask("swarm_tasks", "account", **own, state=moved["state"], stranded=foreseen["stranded"],
+                               returns=absence == "returns")["hosts"][name]
         self.departures[name]["awaits"] = account.get("awaits", {})
         return foreseen["findings"] + account.get("warnings", []) + scheduled["notices"]
 
@@ -70,17 +84,33 @@ class Jobs:
             if container["Labels"].get("com.docker.swarm.task.id") in [task["id"] for task in tasks]:
                 node.engine.post(f"/containers/{container['Id']}/stop")
 
+    @as_job
     def put_back(self, name: str) -> list[Item]:
         """Activates the node, and returns the warnings."""
-        own, departure = {"members": members(self.swarm.nodes[name])}, self.departures[name]
-        found = self.ask("clusterctl_swarm", "schedule", **own, availability="active", absence=departure["absence"], stranded=list(departure["awaits"]))["notices"]
+        node, departure = self.swarm.nodes[name], self.departures[name]
+        own, storage = {"members": members(node)}, guard_runs.before_return(self.swarm.manager, node.surveyed)
+        found = self.ask("clusterctl_swarm", "schedule", **own, availability="active", storage=storage, absence=departure["absence"],
+                         stranded=list(departure["awaits"]))["notices"]
         del self.departures[name]
         if departure["awaits"]:
             found += self.ask("swarm_tasks", "await_return", **own, awaits=departure["awaits"])["warnings_about_services"]
+        guard_runs.after_return(node.engine)
         return found
+
+    # ---- tasks/join.yml -----------------------------------------------------------------------
+
+    def commission(self) -> Node:
+        with self.keeper.lock:
+            has_guards = self.ask("clusterctl_swarm", "ask")["has_guards"]
+            node = self.swarm.join(self.swarm.boot(), "pause" if has_guards else "active")
+            if has_guards:
+                guard_runs.renew(self.swarm.manager, {node.id: node.surveyed})
+            self.ask("clusterctl_swarm", "admit", node_id=node.id, name=node.name)
+        return node
 
     # ---- tasks/move_data.yml ------------------------------------------------------------------
 
+    @as_job
     def move(self, service: str, source_name: str, target_name: str) -> list[Item]:
         """Moves the service with its data, and returns the warnings."""
         source, target = self.swarm.nodes[source_name], self.swarm.nodes[target_name]

@@ -10,6 +10,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from real_swarm import IMAGE, SECOND, Item, RealSwarm, until
 
 RELEASES = itertools.count(1)
+KEEP = "owner.keep"  # The owner's prunes spare the volumes with this label.
 
 
 def definition(name: str, volume: str = "", replicas: int = 1, *, once: bool = False, constraints: tuple[str, ...] = (), labels: Item | None = None,
@@ -17,7 +18,7 @@ def definition(name: str, volume: str = "", replicas: int = 1, *, once: bool = F
     """With `once` the program ends after it has written. Without a volume, each task counts as having data of its own."""
     data = f"{name}/{volume or '{{.Task.ID}}'}" + ("@{{.Node.Hostname}}" if "Global" in (mode or {}) else "")
     container = {"Image": IMAGE, "Command": ["/busybox", "sh", "/reporter.sh"], "Env": [f"DATA={data}", "TASK={{.Task.ID}}", "ONCE=" + "1" * once],
-                 "Mounts": [{"Type": "volume", "Source": volume, "Target": "/data"}] if volume else []}
+                 "Mounts": [{"Type": "volume", "Source": volume, "Target": "/data", "VolumeOptions": {"Labels": {KEEP: "true"}}}] if volume else []}
     spec = {"Name": name, "Labels": {"com.docker.stack.namespace": name.partition("_")[0], **(labels or {})},
             "Mode": mode or {"Replicated": {"Replicas": replicas}},
             "TaskTemplate": {"ContainerSpec": container, "Placement": {"Constraints": list(constraints)} if constraints else {},

@@ -74,6 +74,16 @@ def children_of(pid: int) -> list[int]:
     return [int(word) for word in subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True).stdout.split()]
 
 
+class SurveyedEngine(Engine):
+    """Asks for /info once, because each answer starts three programs. A survey needs only what never changes."""
+
+    known: Item = {}
+
+    def info(self, wait: float = 0) -> Item:
+        self.known = self.known or super().info(wait)
+        return self.known
+
+
 class Node:
     """The folders that its engine names, such as those of volumes, have the same paths in this process."""
 
@@ -81,6 +91,7 @@ class Node:
         self.swarm, self.name, self.address, self.id = swarm, f"node{number}", f"127.0.0.{number}:2377", ""
         self.folder = swarm.memory / self.name
         self.engine = Engine(str(self.folder / "docker.sock"))
+        self.surveyed = SurveyedEngine(self.engine.path, timeout=8)
         self.process: subprocess.Popen[bytes] | None = None
         self.frozen = False
         self.folder.mkdir()
@@ -192,10 +203,10 @@ class RealSwarm(contextlib.AbstractContextManager):
             self.join(node)
         return self
 
-    def join(self, node: Node) -> Node:
+    def join(self, node: Node, availability: str = "active") -> Node:
         node.load_image()
         node.engine.post("/swarm/join", {"ListenAddr": node.address, "AdvertiseAddr": node.address, "RemoteAddrs": [self.nodes["node1"].address],
-                                         "JoinToken": self.manager.get("/swarm")["JoinTokens"]["Worker"]})
+                                         "JoinToken": self.manager.get("/swarm")["JoinTokens"]["Worker"], "Availability": availability})
         node.id = node.engine.info()["Swarm"]["NodeID"]
         self.await_state(node, "ready")
         return node
@@ -207,7 +218,7 @@ class RealSwarm(contextlib.AbstractContextManager):
         until(lambda: self.entry(node)["Status"]["State"] == state, f"{node.name} is {state}")
 
     def reachable(self) -> dict[str, Engine]:
-        return {node.id: node.engine for node in self.nodes.values() if node.answers and node.id}
+        return {node.id: node.surveyed for node in self.nodes.values() if node.answers and node.id}
 
     def tasks(self, service: str = "") -> list[Item]:
         """Returns the oldest first."""

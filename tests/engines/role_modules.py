@@ -56,7 +56,7 @@ def loaded(path: str) -> types.ModuleType:
     return module
 
 
-def run(name: str, node: Node, op: str, **arguments: Any) -> Item:
+def run(name: str, node: Node, op: str, /, **arguments: Any) -> Item:
     """Arguments and results pass through JSON, as they do between a controller and a node."""
     if not node.answers:
         raise StepFailed(f"{op}: {node.name} does not answer")

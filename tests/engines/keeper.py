@@ -1,0 +1,75 @@
+"""Plays the daemon's part in keeping the guards: it runs them around each job, and whenever a quick look says that they are due."""
+
+import contextlib
+import threading
+import traceback
+from collections.abc import Iterator
+
+from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.clusterctl_problem import Problem
+
+import guard_runs
+from real_swarm import Item, RealSwarm
+from reports import now
+
+LOOK_PAUSE, FIRST_RETRY, LAST_RETRY = 2, 4, 32  # seconds
+
+
+class Keeper(contextlib.AbstractContextManager):
+    """`mode` is that of guards.yml. Whoever holds `lock` keeps runs from starting."""
+
+    def __init__(self, swarm: RealSwarm, mode: str = "on") -> None:
+        self.swarm, self.mode = swarm, mode
+        self.lock, self.ended = threading.RLock(), threading.Event()
+        self.thread = threading.Thread(target=self.watch, daemon=True)
+        self.storage: dict[str, Item] = {}  # the last report of each node
+        self.last = ("", 0.0, 0)  # the digest of the last run, its end, and the pause before the same digest counts again
+        self.crash = ""
+        self.log: list[tuple[float, str]] = []
+
+    def start(self) -> None:
+        self.thread.start()
+
+    def __exit__(self, *error: object) -> None:
+        self.ended.set()
+        if self.thread.is_alive():
+            self.thread.join()
+        if not any(error):
+            self.check()
+
+    def check(self) -> None:
+        assert not self.crash, self.crash
+
+    def watch(self) -> None:
+        while not self.ended.wait(LOOK_PAUSE):
+            try:
+                self.look()
+            except Exception:  # pylint: disable=broad-except
+                self.crash = traceback.format_exc()
+                return
+
+    def look(self) -> None:
+        """A run fails without harm if the manager is away, and is then repeated."""
+        with self.lock:
+            try:
+                self.storage.update(guard_runs.surveys(self.swarm.reachable()))
+                found = guard_runs.look(self.swarm.manager, self.storage, self.mode)["guards"]
+                digest, ended, pause = self.last
+                if not found["due"]:
+                    self.last = ("", 0.0, 0)
+                elif found["due"] != digest or now() >= ended + pause:
+                    self.run(with_survey=found["survey"])
+                    self.last = (found["due"], now(), min(2 * pause, LAST_RETRY) if found["due"] == digest else FIRST_RETRY)
+            except (EngineError, Problem) as error:
+                self.log.append((now(), f"    no look or run of the guards: {error}"))
+
+    def run(self, with_survey: bool = True) -> None:
+        self.log.append((now(), "    the guards run" + ("" if with_survey else ", only to lead")))
+        guard_runs.run_guards(self.swarm.manager, self.swarm.reachable(), self.mode, with_survey=with_survey)
+
+    @contextlib.contextmanager
+    def job(self) -> Iterator[None]:
+        with self.lock:
+            self.run()
+            yield
+            self.run()

@@ -1,0 +1,111 @@
+"""With guards on every node, the owners of services go on working as before, and need no command of ours."""
+
+import pytest
+from ansible.module_utils.swarm_service import hit_guard
+
+from jobs import Jobs
+from keeper import Keeper
+from owner import Owner, definition
+from real_swarm import until
+
+
+class Life:
+    """`db` runs on node2 of three, and is guarded."""
+
+    def __init__(self, swarm, keeper):
+        self.swarm, self.keeper, self.owner = swarm, keeper, Owner(swarm)
+        self.owner.start_on(definition("db", "rows"), "node2")
+        keeper.start()
+        self.await_guards("rows", "node1", "node3")
+
+    def guarded(self, volume):
+        return [name for name, node in self.swarm.nodes.items() if "clusterctl.guard" in (node.volumes().get(volume, {}).get("Labels") or {})]
+
+    def await_guards(self, volume, *nodes):
+        until(lambda: self.keeper.check() or self.guarded(volume) == sorted(nodes), f"{volume} has guards on {nodes}")
+
+    def crowd(self, node):
+        """Swarm then tries the other nodes first."""
+        self.owner.start(definition("crowd", replicas=3, constraints=("node.hostname==" + node,)))
+
+    def delete_volume(self, node, volume):
+        engine = self.swarm.nodes[node].engine
+        until(lambda: engine.post("/containers/prune") and engine.delete("/volumes/" + volume) is None, "the volume is deleted")
+
+    def await_start(self, name, count):
+        until(lambda: self.keeper.check() or len(self.swarm.reports.starts(name)) >= count and self.owner.works(name), f"{name} starts")
+        return self.swarm.reports.starts(name)[-1]
+
+
+@pytest.fixture
+def life(new_swarm):
+    swarm = new_swarm(3)
+    with Keeper(swarm) as keeper:
+        yield Life(swarm, keeper)
+
+
+def test_a_first_deploy_a_scale_up_a_global_service_and_a_new_node_need_no_command(life):
+    first, = life.owner.start(definition("ring", "part-{{.Task.Slot}}"))
+    life.await_guards("part-1", *set(life.swarm.nodes) - {first})
+    life.owner.scale("ring", 2)
+    _first, second = life.owner.await_service("ring")
+    life.await_guards("part-2", *set(life.swarm.nodes) - {second})
+    life.owner.start(definition("agent", "positions", mode={"Global": {}}))
+    Jobs(life.swarm, life.keeper).commission()
+    life.await_guards("rows", "node1", "node3", "node4")
+    assert len(life.owner.await_service("agent")) == 4 and not life.guarded("positions") and not life.swarm.reports.faults()
+
+
+def test_a_stack_that_is_removed_and_deployed_again_is_led_to_its_data(life):
+    life.crowd("node2")
+    life.owner.remove("db")
+    life.keeper.look()
+    life.owner.create(life.owner.files["db"])
+    start = life.await_start("db", 2)
+    assert (start.node, start.generation) == ("node2", 2) and "Constraints" not in life.owner.service("db")["Spec"]["TaskTemplate"]["Placement"]
+
+
+def test_a_task_that_swarm_has_given_up_at_a_guard_is_led_to_its_data(life):
+    life.crowd("node2")
+    life.owner.files["db"]["TaskTemplate"]["RestartPolicy"]["MaxAttempts"] = 1
+    with life.keeper.lock:
+        life.owner.deploy("db")
+        hit = until(lambda: [task for task in life.swarm.tasks("db") if hit_guard(task)][1:], "db hits two guards")
+    assert "node2" in hit[0]["Status"]["Err"]
+    start = life.await_start("db", 2)
+    assert (start.node, start.generation) == ("node2", 2)
+
+
+def test_an_owner_who_deletes_the_volume_starts_over(life):
+    life.owner.remove("db")
+    life.delete_volume("node2", "rows")
+    life.crowd("node2")
+    life.owner.create(life.owner.files["db"])
+    start = life.await_start("db", 2)
+    assert start.generation == 0
+    life.await_guards("rows", *set(life.swarm.nodes) - {start.node})
+
+
+def test_a_volume_that_gets_a_device_of_its_own_loses_its_guards(life):
+    """A tmpfs stands in for NFS, which the kernel may lack. With both, the service can run on any node."""
+    life.owner.remove("db")
+    life.delete_volume("node2", "rows")
+    spec = definition("db", "rows", constraints=("node.hostname==node3",))
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["VolumeOptions"]["DriverConfig"] = {"Name": "local", "Options": {"type": "tmpfs", "device": "tmpfs"}}
+    life.owner.create(spec)
+    assert life.await_start("db", 2).node == "node3"
+    life.await_guards("rows")
+
+
+def test_a_service_stays_down_while_its_node_is_dead_unless_it_may_leave_its_data(life):
+    with life.keeper.lock:
+        life.owner.start_on(definition("cache", "scratch", labels={"clusterctl.leave-data": "true"}), "node2")
+    life.keeper.look()
+    node = life.swarm.nodes["node2"]
+    node.cut_power()
+    assert life.await_start("cache", 2).node != "node2"
+    until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
+    node.power_on()
+    node.await_engine()
+    start = life.await_start("db", 2)
+    assert (start.node, start.generation) == ("node2", 1)

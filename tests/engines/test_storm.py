@@ -1,0 +1,29 @@
+"""The storm (storm.py). CI runs a few seeds, and the full tier 200, counted from CLUSTERCTL_TEST_SEED."""
+
+import os
+
+import pytest
+
+from keeper import Keeper
+from storm import Storm
+
+FIRST = int(os.environ.get("CLUSTERCTL_TEST_SEED") or 0)
+IN_CI, IN_ALL = 3, 200
+
+
+@pytest.mark.parametrize("number", [pytest.param(number, marks=[pytest.mark.full] * (number >= IN_CI), id=f"{number:03}") for number in range(IN_ALL)])
+def test_no_guarded_task_starts_empty_stale_or_twice_and_all_run_again(new_swarm, number):
+    swarm = new_swarm(3)
+    with Keeper(swarm) as keeper:
+        storm = Storm(swarm, FIRST + number, keeper)
+        storm.run()
+    print(storm.story())
+
+
+def test_without_guards_the_storm_starts_a_service_empty(new_swarm):
+    """Swarm's own choices may spare one storm, but hardly five."""
+    with pytest.raises(AssertionError, match=r"^seed \d+: \S+ started empty"):
+        for seed in range(5):
+            swarm = new_swarm(3)
+            with Keeper(swarm, "off") as keeper:
+                Storm(swarm, seed, keeper).run()
