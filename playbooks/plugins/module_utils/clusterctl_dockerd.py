@@ -133,14 +133,22 @@ def common_name(certificate: str) -> str:
     return found.group(1).decode() if found else ""
 
 
+def is_guard(volume_folder: str) -> bool:
+    """The role swarm places these volumes, which cannot be mounted and hold no data."""
+    device = str(read_note(volume_folder + "/opts.json").get("MountDevice", ""))
+    return device.startswith(("/proc/clusterctl-guard/", "/proc/data-was-moved-to-")) and not entries(volume_folder + "/_data")
+
+
 def contents(root: str) -> Dict[str, Any]:
     """Returns the containers ({id: name}), volumes, networks and images in a data folder, and the node's id in a swarm or ""."""
     found: Dict[str, Any] = {"containers": {}, "volumes": [], "networks": [], "images": [], "swarm": ""}
     for folder in work_folders(root) if own_entries(root) else []:
         for name in entries(folder + "/containers"):
-            if re.fullmatch(r"[0-9a-f]{64}", name):
-                found["containers"][name] = read_note("%s/containers/%s/config.v2.json" % (folder, name)).get("Name", name[:12]).lstrip("/")
-        found["volumes"] += [name for name in entries(folder + "/volumes") if os.path.isdir("%s/volumes/%s" % (folder, name))]
+            config = read_note("%s/containers/%s/config.v2.json" % (folder, name))
+            if re.fullmatch(r"[0-9a-f]{64}", name) and not config.get("Name", "").startswith("/clusterctl-keeps-data-"):
+                found["containers"][name] = config.get("Name", name[:12]).lstrip("/")
+        found["volumes"] += [name for name in entries(folder + "/volumes")
+                             if os.path.isdir("%s/volumes/%s" % (folder, name)) and not is_guard("%s/volumes/%s" % (folder, name))]
         networks = re.findall(rb"network/v1\.0/network/([0-9a-f]{64})", read_bytes(folder + "/network/files/local-kv.db"))
         found["networks"] += sorted({network.decode() for network in networks})
         found["images"] += ["sha256:" + os.path.basename(path) for path in glob.glob(glob.escape(folder) + "/image/*/imagedb/content/sha256/*")]

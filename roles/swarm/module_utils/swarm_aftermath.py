@@ -2,12 +2,13 @@
 
 import time
 
-from typing import Dict, List
+from typing import Dict, List, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import in_one_line
 from ansible.module_utils.swarm_downtime import downtime, running_since
 from ansible.module_utils.swarm_mover import PAUSE, Mover, lines_about_missing
+from ansible.module_utils.swarm_nodes import is_open
 from ansible.module_utils.swarm_service import Item, Service
 from ansible.module_utils.swarm_state import Watched
 
@@ -57,6 +58,14 @@ class Aftermath(Mover):
             return [shortage(service, "runs %d of %d tasks after the drain" % (len(service.healthy), service.wanted))]
         return []
 
+    def without_waits_for_others(self, short: List[Service], own: Set[str]) -> List[Service]:
+        """Leaves out the services whose missing tasks all wait for the data on other nodes that are out of service."""
+        if not any(one.replicated and one.healthy for one in short):
+            return short
+        rule = self.changer.read()
+        away = {one.id: sum(not is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values() if node not in own) for one in rule.services}
+        return [one for one in short if not one.replicated or one.missing() > away.get(one.id, 0)]
+
     def await_return(self) -> Item:
         """`awaits` has the services that could not move, each with the time at which it lost its last task, or 0."""
         began, awaits = time.time(), self.params["awaits"]
@@ -72,6 +81,7 @@ class Aftermath(Mover):
                 time.sleep(PAUSE)
                 continue
             short = [one for one in services if not one.is_periodic and (one.missing() if one.replicated else not one.on(own))]
+            short = self.without_waits_for_others(short, own)
             if self.leads(short):
                 continue
             coming = [one for one in short if not settled or not all(map(one.is_hopeless, one.empty_slots().values()))]

@@ -32,6 +32,11 @@ def tasks_by_slot(service: Service) -> Dict[int, List[Item]]:
     return found
 
 
+def was_turned_away(task: Item, homes: Set[str]) -> bool:
+    """A node that lacks the image or a path rejects a task before it reaches the guard."""
+    return hit_guard(task) or (state_of(task) == "rejected" and task.get("NodeID") not in homes)
+
+
 def may_restart(service: Service, tasks: List[Item], now: float) -> bool:
     """No run of a job may be repeated, and a periodic service must not run early."""
     if service.label(CHANGE_LABEL) == "false" or service.record:
@@ -47,12 +52,12 @@ def may_restart(service: Service, tasks: List[Item], now: float) -> bool:
 def action_for(service: Service, tasks: List[Item], homes: Set[str], now: float) -> str:
     """Returns what the slot with these tasks needs to reach its data, or ""."""
     last, running = tasks[-1], [task for task in tasks if state_of(task) == "running" and task["DesiredState"] != "shutdown"]
-    has_hit = any(map(hit_guard, tasks[-2:]))
+    has_hit = any(was_turned_away(task, homes) for task in tasks[-2:])
     is_astray = last["NodeID"] not in homes if last.get("NodeID") else has_hit and not has_no_node(last)
     if running:
         return STOP_OLD if has_hit and last not in running and last["DesiredState"] != "shutdown" else ""
     if last["DesiredState"] == "shutdown":
-        return RESTART if hit_guard(last) and may_restart(service, tasks, now) else ""
+        return RESTART if was_turned_away(last, homes) and may_restart(service, tasks, now) else ""
     if not is_astray:
         return ""
     if service.restart_delay <= SHORT_DELAY:

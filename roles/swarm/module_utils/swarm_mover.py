@@ -14,12 +14,13 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import excerpt, progress_of, state_of
-from ansible.module_utils.swarm_service import Item, Service, idle_nodes, services_of
+from ansible.module_utils.swarm_service import Item, Service, hit_guard, idle_nodes, services_of
 from ansible.module_utils.swarm_state import State
 from ansible.module_utils.swarm_waits import MOST_FILTERED
 
 PAUSE = 0.5
 REPORT_PAUSE = 2  # seconds before a call reports what it waits for, so that quick work needs only one call
+MOST_LEADS = 3
 STOP_PATIENCE = 20  # seconds within which swarm has to notice that a container was stopped
 
 
@@ -115,6 +116,17 @@ class Mover(Manager):
         """A deadline that was given limits the whole work. The default one starts anew with each task that has moved."""
         return bool(time.time() - (self.state["began"] if self.params["strict"] else self.state["progress"]) >= self.params["wait"])
 
+    def leads(self, short: List[Service]) -> bool:
+        """Leads those of these services to their data that hit guards. Each gets a few tries, because it costs a pause of other nodes."""
+        tries = self.state.setdefault("led", {})
+        due = [one.id for one in short if tries.get(one.id, 0) < MOST_LEADS
+               and any(hit_guard(task) or state_of(task) == "rejected" for slot in one.slots().values() for task in slot[-2:])]
+        if not due or not self.changer.lead():
+            return False
+        tries.update({key: tries.get(key, 0) + 1 for key in due})
+        self.note_progress()
+        return True
+
     def end_waits(self) -> None:
         self.changer.settle()
 
@@ -151,7 +163,7 @@ class Mover(Manager):
 
     def undo_before_giving_up(self) -> None:
         try:
-            self.changer.unpause()
+            self.changer.nodes.unpause()
             self.changer.undo_all()
         except EngineError as error:
             raise Problem("the time is up after %d s, and the swarm does not answer: %s" % (self.params["wait"], error)) from error

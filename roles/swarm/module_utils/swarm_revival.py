@@ -12,7 +12,7 @@ from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_changes import kept_off
 from ansible.module_utils.swarm_mounts import has_data_per_slot, may_call
 from ansible.module_utils.swarm_nodes import comes_true
-from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_place, hit_guard, seconds_of, services_of
+from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_place, seconds_of, services_of
 from ansible.module_utils.swarm_volume_map import VolumeMap, read_map
 from ansible.module_utils.swarm_wait_rules import SCHEDULER_PATIENCE
 from ansible.module_utils.swarm_waits import Waits
@@ -28,12 +28,12 @@ def read_service(waits: Waits, service_id: str) -> List[Service]:
 
 def revive(waits: Waits, service: Service, slots: List[List[Item]]) -> bool:
     """Returns False if that is not safe or not allowed. A task with the restart condition none must never run twice."""
-    dead = {slot[-1]["Slot"]: slot[-1]["NodeID"] for slot in slots
-            if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]}) and not hit_guard(slot[-1])}
+    dead = {slot[-1]["Slot"]: slot[-1]["NodeID"] for slot in slots if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]})}
     if not dead or service.record or service.restart_condition == "none" or service.why_not_changed(not service.lacks_placement):
         return False
     rule = waits.read_unmoved()
-    if service.name in waits.moving or not set(dead.values()) <= set(rule.nodes) or (has_data_per_slot(service) and service.missing() > 1):
+    dead = {slot: node for slot, node in dead.items() if rule.mapped_homes(service).get(slot, node) == node}  # The others are led to their data.
+    if not dead or service.name in waits.moving or not set(dead.values()) <= set(rule.nodes) or (has_data_per_slot(service) and service.missing() > 1):
         return False
 
     def await_tasks() -> None:

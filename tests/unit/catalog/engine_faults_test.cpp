@@ -23,13 +23,15 @@ TEST(EngineFaults, EachVersionHasTheFaultsOfItsRanges) {
       {"29", ""},
       {"25.0.12", ""},
       {"28.5.2+dfsg1", ""},
-      {"29.5.0", ""},
+      {"29.5.0", "unknown_names"},
+      {"29.8.0", ""},
       {"25.0.14", "cut_connections encrypted_overlays"},
       {"28.2.2", "encrypted_overlays"},
-      {"29.1.3-0ubuntu3~24.04.2", "cut_connections encrypted_overlays garbled_snapshots"},
-      {"29.2", "garbled_snapshots"},
-      {"5:29.4.3-1", "garbled_snapshots"},
-      {"29.6", "rejected_tasks"}};
+      {"29.1.3-0ubuntu3~24.04.2",
+       "cut_connections encrypted_overlays garbled_snapshots unknown_names"},
+      {"29.2", "garbled_snapshots unknown_names"},
+      {"5:29.4.3-1", "garbled_snapshots unknown_names"},
+      {"29.6", "rejected_tasks unknown_names"}};
   for (const auto& [version, codes] : expected) {
     std::vector<std::string> found;
     for (const EngineFault& fault : shipped.engine_faults()) {
