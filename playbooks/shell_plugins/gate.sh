@@ -33,12 +33,12 @@ passes() {
 # The result looks like that of a module. Ansible would report a lost connection if nobody read its input.
 refuse() {
   timeout --foreground 1 cat >/dev/null 2>&1
-  echo "{\"failed\": true, \"rc\": 1, \"msg\": \"$1\"}"
+  echo "{\"failed\": true, \"rc\": 1, \"code\": \"$1\", \"msg\": \"$2\"}"
   exit 1
 }
 
 admit() {
-  passes || refuse "the machine serves another controller: its term is $t, and that of this controller is $term"
+  passes || refuse other_controller "the machine serves another controller: its term is $t, and that of this controller is $term"
 }
 
 # A full disk may still allow to overwrite the old line. The run goes on in any case, because it may be the repair.
@@ -56,7 +56,7 @@ end_older() {
     round=$((round + 1))
     # shellcheck disable=SC2086
     [ $round -le 40 ] || kill -$((round > 48 ? 9 : 15)) $pids 2>/dev/null
-    [ $round -le 80 ] || refuse "processes of an earlier run cannot be ended: $pids"
+    [ $round -le 80 ] || refuse fence_stuck "processes of an earlier run cannot be ended: $pids"
     sleep 0.25
   done
 }

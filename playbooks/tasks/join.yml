@@ -3,6 +3,8 @@
 - name: Not attempted
   ansible.builtin.fail:
     msg: "not attempted: first manager {{ clusterctl_initiator }} failed"
+  vars:
+    clusterctl_code: not_attempted
   when: hostvars | clusterctl_first_failed(inventory_hostname, ansible_limit is defined)
 
 - name: Converge the services of the cluster

@@ -36,7 +36,7 @@ def main():
         assert time.monotonic() < until
         time.sleep(0.01)
     if given["fails"]:
-        module.fail_json(msg="refused %s" % given["secret"])
+        module.fail_json(msg="refused %s" % given["secret"], code="leaves_data")
     module.exit_json(changed=True, text=given["text"], share=12 // given["number"], pid=os.getpid(), dry=module.check_mode,
                      hostile="{{ 6 * 7 }}", run=os.environ["CLUSTERCTL_RUN_ID"], stdout="a\\nb", warnings=["it is %s" % given["text"]],
                      **{"ansible_" + "facts": {"from_inventory": "node"}})  # as a hostile node would add them
@@ -268,6 +268,12 @@ def test_a_failure_names_its_service_and_spares_other_hosts(play, of_b, words):
     run = play({"one/verify": [ask(fails="{{ refuses }}", number="{{ number }}", secret="hunter22"), report("one")]}, of_b=of_b, refuses=False, number=1)
     assert run.code == 2 and list(run.causes) == ["b"] and run.facts["a", "one"]["healthy"]
     assert run.causes["b"]["service"] == "one" and words in run.causes["b"]["msg"] and words in run.output
+
+
+def test_a_bundled_failure_carries_the_code_of_its_module_or_task(play):
+    stop = {"name": "Stop", "ansible.builtin.fail": {"msg": "no"}, "vars": {"clusterctl_code": "autolock"}}
+    run = play({"one/verify": [ask(fails="{{ refuses }}", secret="hunter22"), stop]}, of_b={"refuses": True}, refuses=False)
+    assert ("b", "one") in run.bundled and {host: cause["code"] for host, cause in run.causes.items()} == {"a": "autolock", "b": "leaves_data"}
 
 
 def test_cancel_acts_between_the_tasks_of_a_bundle(play, tmp_path):

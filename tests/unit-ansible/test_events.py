@@ -147,6 +147,30 @@ def test_the_cause_of_a_failure_is_in_its_message(run, tmp_path):
     assert messages["Hidden", None] == "censored"
 
 
+def test_a_failure_carries_the_code_of_its_module_or_task(run, tmp_path):
+    (tmp_path / "library").mkdir()
+    (tmp_path / "library/refuse.py").write_text("""
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_problem import Problem, code_of
+module = AnsibleModule({"code": {}, "fails": {"type": "bool", "default": True}})
+(module.fail_json if module.params["fails"] else module.exit_json)(msg="no", **code_of(Problem("no", module.params["code"])))
+""")
+    (tmp_path / "code.yml").write_text("""
+- hosts: a
+  gather_facts: false
+  ignore_errors: true
+  tasks:
+    - {name: Raised, refuse: {code: leaves_data}}
+    - {name: Judged, refuse: {code: data_missing, fails: false}, failed_when: true}
+    - {name: Told, ansible.builtin.fail: {msg: It is told.}, vars: {clusterctl_code: not_attempted}}
+    - {name: Fine, refuse: {code: leaves_data, fails: false}}
+    - {name: No word, refuse: {code: "Not a word"}}
+""")
+    output, _ = run("code.yml").communicate(timeout=120)
+    codes = {e["task"]: e.get("code") for e in events(tmp_path) if e["event"] == "result"}
+    assert codes == {"Raised": "leaves_data", "Judged": "data_missing", "Told": "not_attempted", "Fine": None, "No word": None}, output
+
+
 def test_only_causes_that_the_message_leaves_out_are_added():
     """The chains are those that ansible-core 2.19 makes for a missing program, an undefined variable and a task that says no more."""
     spec = importlib.util.spec_from_file_location("clusterctl_events", TOP / "playbooks/plugins/callback/clusterctl_events.py")

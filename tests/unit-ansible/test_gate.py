@@ -36,7 +36,7 @@ class Node:
 
     def passes(self, gate, shell="/bin/sh"):
         done = subprocess.run(self.command(gate, "echo done").replace("/bin/sh", shell), shell=True, input="", capture_output=True, text=True, check=False)
-        assert done.stdout == "done\n" or "serves another controller" in json.loads(done.stdout)["msg"], done
+        assert done.stdout == "done\n" or json.loads(done.stdout)["code"] == "other_controller", done
         return done.returncode == 0
 
     def start(self, gate, script):

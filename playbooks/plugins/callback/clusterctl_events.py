@@ -23,6 +23,7 @@ import functools
 import json
 import mmap
 import os
+import re
 import sys
 import time
 from datetime import datetime, timezone
@@ -34,6 +35,7 @@ from ansible.plugins.callback import CallbackBase
 LIMIT = 4000
 STDERR_LIMIT = 2000
 CANCELLED = 250
+CODE = re.compile(r"[a-z0-9_]{1,64}")
 FACT_LIMIT = 256 * 1024
 LARGE_FACTS = {"clusterctl_machines": 3 * 1024 * 1024}  # A line may have 4 MiB.
 # Actions that run on the control host only; everything else has put a module on a node.
@@ -293,6 +295,8 @@ class CallbackModule(CallbackBase):
             line["delegate"] = cut(delegate)
         if item and not hidden:
             line["item"] = cut(values.get("_ansible_item_label", values.get("item", "")))
+        if action in ("fail", "assert") and "clusterctl_code" in task.vars:  # These take no code as an argument.
+            values = dict(values, code=task.vars["clusterctl_code"])
         self.texts(line, values, status, hidden, getattr(result, "exception", None))
         self.write("result", **line)
 
@@ -326,6 +330,8 @@ class CallbackModule(CallbackBase):
             line["rc"] = values["rc"]
         if status == "ok":
             return
+        if isinstance(values.get("code"), str) and CODE.fullmatch(values["code"]):
+            line["code"] = values["code"]
         stderr = values.get("stderr") or values.get("module_stderr")
         stdout = values.get("stdout") or values.get("module_stdout")
         if stderr:

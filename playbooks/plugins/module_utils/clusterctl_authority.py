@@ -195,7 +195,7 @@ class Authority:
             raise Problem("%s is not a valid certificate, or has expired" % self.certificate)
         if self.params["has_data"] and self.params["authority"].strip() not in ("", authority.strip()):
             raise Problem("%s holds data of a cluster with another certificate authority than %s: give back that cluster's directory"
-                          " (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.certificate))
+                          " (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.certificate), "etcd_cluster_id")
         certificate = self.sign() if self.params["name"] else ""
         return {"certificate": certificate, "authority": authority, "revoked": self.revoked(certificate), "changed": self.changed}
 

@@ -48,7 +48,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_authority import Authority
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_process import INHERITED_UMASK
 
 TEXT = {"type": "str", "default": ""}
@@ -74,7 +74,7 @@ def main() -> None:
     try:
         module.exit_json(**(authority.preview() if module.check_mode else authority.run()))
     except (Problem, OSError) as error:
-        module.fail_json(msg=in_words(error, module.params["directory"]))
+        module.fail_json(msg=in_words(error, module.params["directory"]), **code_of(error))
 
 
 if __name__ == "__main__":

@@ -39,7 +39,7 @@ import os
 from ansible.module_utils import etcd_rotation as rotation
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_authority import Authority
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_process import INHERITED_UMASK
 from ansible.module_utils.etcd_authorities import Authorities
 
@@ -71,7 +71,7 @@ def main() -> None:
         with contextlib.ExitStack() if module.check_mode else Authority(module).lock():
             result = OPERATIONS[params["operation"]](Authorities(module))
     except (Problem, OSError) as error:
-        module.fail_json(msg=in_words(error, params["directory"]))
+        module.fail_json(msg=in_words(error, params["directory"]), **code_of(error))
     module.exit_json(**result)
 
 

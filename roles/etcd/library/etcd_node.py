@@ -65,7 +65,7 @@ author: [clusterctl]
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_network import NAME
-from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.etcd_check import check
 from ansible.module_utils.etcd_compare import compare
 from ansible.module_utils.etcd_converge import converge
@@ -148,7 +148,7 @@ def main():
             raise Problem("%r cannot be the name of a member" % node.s["name"])
         result = OPERATIONS[module.params["operation"]](node)
     except (Problem, OSError) as error:
-        module.fail_json(msg=in_words(error), changes=node.changes)
+        module.fail_json(msg=in_words(error), changes=node.changes, **code_of(error))
     result.setdefault("changed", bool(node.changes))
     module.exit_json(changes=node.changes, **result)
 

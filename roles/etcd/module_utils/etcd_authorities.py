@@ -90,7 +90,7 @@ class Authorities:
             return self.leave_as_it_is(self.params["authority"] if is_foreign or not self.note["phase"] else self.trusted())
         if is_foreign and self.params["has_data"]:
             raise Problem("%s holds data of a cluster with another certificate authority than %s: give back that cluster's directory"
-                          " (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.present.certificate))
+                          " (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.present.certificate), "etcd_cluster_id")
         # Without a signer this is a new cluster, because the door check adds no member to one that would refuse it.
         signer = signer or self.newest()
         result: Dict[str, Any] = signer.preview() if self.module.check_mode else signer.issue()

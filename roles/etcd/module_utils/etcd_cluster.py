@@ -56,7 +56,7 @@ def look_at_peers(node):
         views.sort(key=lambda view: -len(view.members))
         if len(views[0].members) == len(views[-1].members):
             raise Problem("the other managers belong to different etcd clusters: %s" % ", ".join(
-                "%s in %x" % (host_of(view.endpoint), view.cluster) for view in views))
+                "%s in %x" % (host_of(view.endpoint), view.cluster) for view in views), "etcd_cluster_id")
         views = [view for view in views if view.cluster == views[0].cluster]
     return views, others, errors
 

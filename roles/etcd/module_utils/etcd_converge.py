@@ -61,7 +61,7 @@ def run_member(node):
                     discard(node, "removed the data of an unfinished founding")
                     continue
                 raise Problem("%s holds data of etcd cluster %x, the managers are in %x: clean this node and commission it again"
-                              % (node.s["data_dir"], data["cluster"], view.cluster))
+                              % (node.s["data_dir"], data["cluster"], view.cluster), "etcd_cluster_id")
             if view and not view.by_id(data["member"]):
                 discard(node, "removed the data of the former member %x" % data["member"])
                 continue
@@ -72,7 +72,8 @@ def run_member(node):
             return bootstrap(node)
         if time.time() >= deadline or not node.peers:
             if others:
-                raise Problem("the etcd cluster has no majority: %s" % "; ".join("%s %s" % (host_of(o["endpoint"]), o["reason"]) for o in others))
+                raise Problem("the etcd cluster has no majority: %s" % "; ".join("%s %s" % (host_of(o["endpoint"]), o["reason"]) for o in others),
+                              "swarm_no_leader")
             if node.module.params["holders"]:
                 errors.insert(0, "there is a cluster, its data is on %s" % ", ".join(node.module.params["holders"]))
             raise Problem("no usable etcd member to join: %s" % ("; ".join(errors) or "no other manager is known"))
@@ -134,6 +135,6 @@ def before_restart(node):
     alive = [m for m, a in zip(others, answers) if "error" not in a]
     if len(alive) < len(voters) // 2 + 1:
         raise Problem("restarting etcd here would lose the majority: only %d of the %d other members answer (%s do not)" % (
-            len(alive), len(others), ", ".join(m["name"] or hexadecimal(m["id"]) for m in others if m not in alive)))
+            len(alive), len(others), ", ".join(m["name"] or hexadecimal(m["id"]) for m in others if m not in alive)), "swarm_no_leader")
     if mine["leader"] == mine["member"] and alive:
         node.client.call(node.endpoint, ["move-leader", hexadecimal(alive[0]["id"])])

@@ -24,7 +24,7 @@ def remove(node):
             break
         if time.time() >= deadline:
             raise Problem("no member can be removed through %s: %s" % (
-                node.s["name"], "the cluster has no majority (%s)" % others[0]["reason"] if others else errors[0]))
+                node.s["name"], "the cluster has no majority (%s)" % others[0]["reason"] if others else errors[0]), "swarm_no_leader" if others else "")
         time.sleep(node.s["retry_delay"])
     removed = []
     for wanted in node.module.params["members"]:

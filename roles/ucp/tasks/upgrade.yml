@@ -35,6 +35,8 @@
 - name: Go no further without the managers
   ansible.builtin.fail:
     msg: "not attempted: first manager {{ ucp_leader }} could not upgrade UCP"
+  vars:
+    clusterctl_code: not_attempted
   when: ucp_leader != '' and ucp_leader not in ansible_play_hosts
 
 - name: Let UCP upgrade this worker

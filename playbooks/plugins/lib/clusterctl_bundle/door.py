@@ -112,7 +112,9 @@ class Door:
             return {}
         if task.action == ASSERT and self._variables.all_hold(Task(ASSERT, given).conditions("that")):
             return {}
-        return {"failed": True, "msg": self._variables.evaluate(given.get("fail_msg", given.get("msg", "the task failed")))}
+        message = self._variables.evaluate(given.get("fail_msg", given.get("msg", "the task failed")))
+        code = task.fields.get("vars", {}).get("clusterctl_code")
+        return {"failed": True, "msg": message, **({"code": code} if code else {})}
 
     def _register(self, result: Dict[str, Any]) -> None:
         if "register" in self._task.fields:
