@@ -9,6 +9,8 @@ from selenium.webdriver.common.keys import Keys
 
 import joining
 from browser import START
+from harness import wait_for
+from looking import WORKLOADS
 
 
 def test_from_an_empty_fleet_to_a_cluster(page, empty):
@@ -261,3 +263,16 @@ def test_the_command_line_has_every_option_that_a_form_offers(page, empty):
     for bare, full in commands:
         known = empty.cli(*bare.split()[1:], "--help").stdout.replace(",", " ").split()
         assert {word for word in full.split() if word.startswith("--")} <= set(known), full
+
+
+def test_the_page_of_a_service_pins_it_and_starts_it_empty_only_if_it_lacks_a_task(page, watched):
+    watched.double.orders(workloads=WORKLOADS)
+    wait_for(lambda: watched.get("/v1/workloads").ok()["workloads"], "the workloads")
+    page.open(watched, "/workloads/web").lists(".acts .act", ["Move…", "Pin…"])
+    for label, title in (("Pin…", "pin db to its data"), ("Start empty…", "start db empty")):
+        page.go("/workloads/db")
+        page.click(label, ".acts")
+        page.shows("No copy of its data is deleted", "dialog")
+        page.start()
+        page.job_is("succeeded")
+        assert watched.job("last")["title"] == title

@@ -163,6 +163,15 @@ function definition({ stack, image, ports, mounts, constraints }) {
   );
 }
 
+/**
+ * Only a service that lacks a task can be waiting for its data.
+ * @param {Workload} one
+ */
+function workOn({ mode, running, wanted }) {
+  if (mode !== "replicated") return [];
+  return ["workload-move", "workload-pin", ...(running < wanted ? ["workload-start-empty"] : [])];
+}
+
 /** @param {Fleet} fleet */
 export function workloadView(fleet) {
   const { workloads: list, tasks, problem } = state.view;
@@ -171,9 +180,10 @@ export function workloadView(fleet) {
   const one = list.workloads.find(workload => workload.name === name);
   const facts = one && dotted(`${replicas(one)} running`, one.mode, remark(one));
   const rows = list.reboot?.filter(row => row.kind === "service" && row.name === name);
-  const move = one?.mode === "replicated" && actionLink("workload-move", { workload: name });
+  const links = one ? workOn(one).map(kind => actionLink(kind, { workload: name })) : [];
   return [
-    headline(one ? stateOf(one, list)[0] : "unknown", name, facts, h("div.acts.controls", move)),
+    headline(one ? stateOf(one, list)[0] : "unknown", name, facts, h("div.acts.controls", links)),
+    findingList(rowsAbout(name), fleet),
     h(
       "div.columns",
       h("div", taskSection("Tasks", tasks, fleet), rebootSection(list, rows)),
