@@ -37,8 +37,7 @@ def guards(playbook: Any) -> None:
     given, folder = playbook.given.vars, playbook.orders.folder
     playbook.events.play("Keep the guards", playbook.targets)
     goal = wanted(folder, given["clusterctl_guards"], given["clusterctl_leave_data"])
-    managers = [given["clusterctl_peer"], *(name for name in given["clusterctl_managers"] if name in playbook.targets)]
-    asked = next((name for name in managers if name not in playbook.orders.down), managers[0])
+    asked = given["clusterctl_peer"]
     if not playbook.begin([asked]):
         return
     playbook.wait("swarm")

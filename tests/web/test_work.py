@@ -233,6 +233,8 @@ LINKS = {
     "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
     "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "rebalance": "workloads=web",
     "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1", "release": "nodes=w1",
+    "guards-on": "", "guards-off": "",
+    "workload-pin": "workload=db&destination=w1", "workload-start-empty": "workload=db",
 }
 # These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.
 OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-off", "power-on", "power-cycle", "locate", "start"}

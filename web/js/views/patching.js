@@ -59,6 +59,19 @@ function receiverSection(receivers) {
 }
 
 /** @param {Fleet} fleet */
+const guardSection = ({ cluster: { guards } }) =>
+  section(
+    "Guards of volumes",
+    actionLink(guards === "on" ? "guards-off" : "guards-on"),
+    h(
+      "p.guards",
+      guards === "on"
+        ? "They always stand. A service with a local volume waits for its node."
+        : "They stand only during jobs. If a node dies in between, its services may start empty.",
+    ),
+  );
+
+/** @param {Fleet} fleet */
 export function patchingView(fleet) {
   const { patchPolicy: policy, patches } = fleet;
   const { receivers } = state.view;
@@ -84,6 +97,7 @@ export function patchingView(fleet) {
       h(
         "div",
         policy.next.length > 0 && section("Next windows", null, windowList(policy)),
+        guardSection(fleet),
         receivers && receiverSection(receivers),
       ),
     ),

@@ -1,4 +1,4 @@
-// These rows of the table of actions set the patch policy and test the notifications.
+// These rows of the table of actions set the cluster's policies and test the notifications.
 import { send } from "../daemon/requests.js";
 import { state } from "../state.js";
 
@@ -64,6 +64,13 @@ const changing = bodyOf => ({
   start: async (_, values) => void (await send("PATCH", "patch-policy", bodyOf(values))),
 });
 
+/** @param {"on" | "off"} guards @param {string} note @returns {Method} */
+const switchingGuards = (guards, note) => ({
+  needsWriter: true,
+  preview: async () => ({ note }),
+  start: async () => void (await send("PATCH", "cluster", { guards })),
+});
+
 /** @type {Record<string, Action>} */
 export const POLICY_ACTIONS = {
   "patch-policy": {
@@ -88,6 +95,24 @@ export const POLICY_ACTIONS = {
     title: "Turn the schedule of patches off",
     command: "cluster patch-policy --days off",
     method: changing(() => ({ days: "off" })),
+  },
+  "guards-on": {
+    label: "Keep guards",
+    title: "Keep the guards of volumes between jobs",
+    command: "cluster update --guards on",
+    method: switchingGuards(
+      "on",
+      "A service with a local volume then stays down while its node is dead, and returns with it.",
+    ),
+  },
+  "guards-off": {
+    label: "Only during jobs",
+    title: "Remove the guards of volumes between jobs",
+    command: "cluster update --guards off",
+    method: switchingGuards(
+      "off",
+      "A service with a local volume then starts empty elsewhere if its node dies.",
+    ),
   },
   "notification-test": {
     label: "Send a test",

@@ -19,6 +19,7 @@ const ACTION_RIGHTS = [
   [/^backup-fetch$/, "fetch-backups"],
   [/^backup-/, "manage-backups"],
   [/^(rotate-sealing-key|patch-(policy|resume|off)|notification-test)$/, "change-cluster"],
+  [/^guards-(on|off)$/, "change-cluster"],
   [/^bmc-/, "manage-bmcs"],
   [/^controller-/, "manage-controllers"],
   [/^(resume|retry|unpause)$/, "run-jobs"],
