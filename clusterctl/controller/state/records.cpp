@@ -130,7 +130,8 @@ Status read_token_record(Collected& r, const Item& item) {
 Status read_health_record(Collected& r, const Item& item) {
   health::Memory memory;
   if (!item.value.is_object()) return read_into(memory, item);
-  const Json expected = encode_record(memory);
+  Json expected = encode_record(memory);
+  if (item.value.contains("data_alarms")) expected["data_alarms"] = {};  // It is absent if empty.
   for (const auto& member : expected.items()) {
     const std::string& name = member.key();
     health::Memory next = memory;
