@@ -137,6 +137,17 @@ def test_a_service_without_tasks_waits_for_its_data_too(swarm, db):
     assert (swarm.places("db"), swarm.made) == ("c", [])
 
 
+@pytest.mark.parametrize("places, mount", [("c", None), ("a c", SLOTS)])
+def test_a_slot_that_is_scaled_away_while_it_hits_guards_is_not_restarted(swarm, places, mount):
+    spec = swarm.add("db", places, mount)
+    swarm.keep_guards()
+    swarm.take_out("c")
+    deploy(swarm, changed(spec, len(places.split()) - 1))
+    swarm.tasks[:] = [task for task in swarm.tasks if task["DesiredState"] != "remove"]  # Swarm keeps only the slot's earlier tasks.
+    assert not swarm.put_back("c")
+    assert swarm.services["db"]["Version"]["Index"] == 2 and not swarm.look()["guards"]["due"]
+
+
 def test_a_scale_up_during_a_wait_puts_one_task_on_the_data_and_leaves_no_constraint(swarm, db):
     swarm.take_out("c")
     deploy(swarm, changed(db, 2))

@@ -6,7 +6,7 @@ import time
 from typing import Callable, Dict, List, NamedTuple, Set
 
 from ansible.module_utils.clusterctl_placement import at
-from ansible.module_utils.clusterctl_tasks import is_live, state_of
+from ansible.module_utils.clusterctl_tasks import WANTED, is_live, state_of
 from ansible.module_utils.swarm_changes import Changes, kept_off
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on, tasks_at_once
 from ansible.module_utils.swarm_nodes import comes_true, is_open
@@ -44,6 +44,9 @@ def may_restart(service: Service, tasks: List[Item], now: float) -> bool:
     if is_job(service.raw):
         run = [task for task in service.tasks if task.get("JobIteration") == tasks[-1].get("JobIteration")]
         return not any(state_of(task) == "complete" or is_live(task) for task in run)
+    others = {task.get("Slot") for task in service.tasks if task["DesiredState"] in WANTED} - {tasks[-1].get("Slot")}
+    if len(others) >= service.wanted:  # The slot was scaled away, and only its history is left.
+        return False
     ends = [changed_at(task) for task in tasks if state_of(task) == "complete"]
     is_due = not ends or now >= ends[-1] + service.restart_delay
     return is_due and not (service.healthy and service.why_not_changed(not service.lacks_placement))
