@@ -5,11 +5,13 @@ Each node has its own processes, mounts and host name. All of them end when the 
 
 import contextlib
 import ctypes
+import datetime
 import functools
 import io
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -21,7 +23,7 @@ from typing import Any
 
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 
-from reports import Reports
+from reports import Reports, now
 
 Item = dict[str, Any]
 
@@ -216,6 +218,11 @@ class RealSwarm(contextlib.AbstractContextManager):
 
     def await_state(self, node: Node, state: str) -> None:
         until(lambda: self.entry(node)["Status"]["State"] == state, f"{node.name} is {state}")
+
+    def registrations(self, node: Node) -> list[float]:
+        """Returns when the node began a session with the manager, on the clock of the reports. Only the manager's log has that."""
+        stamps = re.findall(rf'time="(\S+)" level=info msg="worker {node.id} was successfully registered', (self.logs / "node1.log").read_text())
+        return [datetime.datetime.fromisoformat(stamp).timestamp() - time.time() + now() for stamp in stamps]
 
     def reachable(self) -> dict[str, Engine]:
         return {node.id: node.surveyed for node in self.nodes.values() if node.answers and node.id}

@@ -14,7 +14,7 @@ from jobs import WAIT, Jobs
 from keeper import Keeper
 from owner import KEEP, Owner, definition
 from real_swarm import Item, Node, RealSwarm, until
-from reports import Fault, now
+from reports import Fault, Report, now
 from role_modules import StepFailed
 
 # Each storm has the first shape, and a few of the others. It starts on a worker, together with the services that share a volume.
@@ -47,7 +47,7 @@ class Storm:
         self.owner, self.jobs, self.began = Owner(swarm), Jobs(swarm, keeper), now()
         self.log: list[tuple[float, str]] = []
         self.promised: dict[tuple[str, str], float] = {}  # since when the data must not start afresh on the node
-        self.overlaps: collections.Counter[str] = collections.Counter()  # how often Docker itself may start a second writer of the data
+        self.overlaps: collections.Counter[str] = collections.Counter()  # how often the owner's start-first has asked for a second writer
         self.unprotected: set[str] = set()  # These services left their data before a guard could stand.
 
     def say(self, text: str) -> None:
@@ -106,6 +106,8 @@ class Storm:
             report = fault.report
             if report.service in UNGUARDED or report.service in self.unprotected:
                 continue
+            if fault.kind == "twice" and self.was_taken_for_dead(report):
+                continue
             if fault.kind == "twice" and overlaps[report.data]:
                 overlaps[report.data] -= 1
             elif fault.kind == "empty" and report.time < self.promised.get((report.data, report.node), now()):
@@ -113,6 +115,12 @@ class Storm:
                 self.unprotected.add(report.service)
             else:
                 yield fault
+
+    def was_taken_for_dead(self, start: Report) -> bool:
+        """A node whose containers have outlived its session stops the old task while it starts the new one, with or without guards."""
+        others = (one.time for one in self.swarm.reports.starts(start.service) if one.data == start.data and one.task != start.task)
+        before = max((when for when in others if when <= start.time), default=start.time)
+        return any(before < when < start.time for when in self.swarm.registrations(self.swarm.nodes[start.node]))
 
     def check(self) -> None:
         self.keeper.check()
@@ -329,8 +337,6 @@ class Storm:
     def bring_up(self, node: Node) -> None:
         self.say(f"{'thaw' if node.frozen else 'power on'} {node.name}")
         if node.frozen:
-            # An engine that was taken for dead stops its old tasks while it starts the new ones, with or without guards.
-            self.overlaps.update({report.data for report in self.swarm.reports.all if report.node == node.name != "node1"})
             node.thaw()
         else:
             self.power_on(node)
