@@ -181,3 +181,15 @@ def test_a_broken_connection_ends_the_wait_for_the_containers_with_its_own_cause
 
     with pytest.raises(Problem, match="^the connection broke"):
         swarm_copy_receiver.Copy(Broken(), 0, {"title": "volume db", "path": ""}).await_stop(1)
+
+
+def test_the_attributes_that_belong_to_a_node_are_neither_copied_nor_removed_nor_compared(nodes):
+    (nodes.original / "rows").write_text("old")
+    os.setxattr(nodes.original / "rows", "trusted.SGI_ACL_DEFAULT", b"source")
+    copy = nodes.first_pass()
+    own = {"security.selinux": b"system_u:object_r:container_file_t:s0\0", "trusted.SGI_ACL_FILE": b"target"}
+    for name, value in own.items():
+        os.setxattr(nodes.copied / "rows", name, value)
+    (nodes.original / "rows").write_text("newer")
+    copy.finish()
+    assert {name: os.getxattr(nodes.copied / "rows", name) for name in os.listxattr(nodes.copied / "rows")} == own

@@ -18,10 +18,12 @@ from typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.swarm_copy_folder import CopyFolder
-from ansible.module_utils.swarm_copy_tree import Entry, checksum, entries, fingerprint, paired
+from ansible.module_utils.swarm_copy_tree import ATTRIBUTES_OF_THE_NODE, Entry, checksum, entries, fingerprint, paired
 
-RSYNC = ["rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--inplace", "--delete", "--no-inc-recursive",
-         "--info=progress2"]
+# Without --no-whole-file, rsync 3.1.3 to 3.2.3 garbles each sparse file that it updates in place.
+# A filter of attributes ends rsync's own exclusion of system.*, which --acls takes care of.
+RSYNC = ["rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--inplace", "--no-whole-file", "--delete",
+         "--no-inc-recursive", "--info=progress2", *("--filter=-x " + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE))]
 FILES_CHANGED = (23, 24)  # rsync ends with these if files shrink or vanish while it reads them.
 MOST_PASSES = 4
 SHORT_PASS = 2  # seconds

@@ -2,6 +2,7 @@
 
 import contextlib
 import errno
+import fnmatch
 import glob
 import hashlib
 import os
@@ -12,6 +13,8 @@ from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Se
 
 TICK = 2  # Seconds within which a file may change again and keep its times.
 GONE = (FileNotFoundError, NotADirectoryError)
+# SELinux labels a file by the policy of its node, and XFS lists each ACL a second time.
+ATTRIBUTES_OF_THE_NODE = ("security.selinux", "trusted.SGI_ACL_*")
 
 
 class Entry(NamedTuple):
@@ -37,10 +40,11 @@ def walk(top: str) -> Iterator[Tuple[str, os.stat_result]]:
 
 
 def extended_attributes(path: str) -> List[Tuple[str, bytes]]:
-    """ACLs are among them. The label of SELinux belongs to the node."""
+    """ACLs are among them."""
     try:
         names = sorted(os.listxattr(path, follow_symlinks=False))
-        return [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names if name != "security.selinux"]
+        return [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names
+                if not any(fnmatch.fnmatchcase(name, pattern) for pattern in ATTRIBUTES_OF_THE_NODE)]
     except OSError as error:
         if error.errno not in (errno.ENOTSUP, errno.ENODATA):
             raise
@@ -114,8 +118,8 @@ def checksum(path: str) -> str:
         os.close(descriptor)
 
 
-def usage(top: str) -> Dict[str, int]:
-    """Holes take no space, and the names of a file share its space."""
+def usage(top: str, until: float = float("inf")) -> Dict[str, int]:
+    """Holes take no space, and the names of a file share its space. The count is `partial` if it has reached the monotonic time `until`."""
     total = {"bytes": 0, "files": 0}
     linked: Set[int] = set()
     for _path, found in walk(top):
@@ -124,6 +128,8 @@ def usage(top: str) -> Dict[str, int]:
             total["files"] += 1
         if found.st_nlink > 1 and not stat.S_ISDIR(found.st_mode):
             linked.add(found.st_ino)
+        if time.monotonic() > until:
+            return dict(total, partial=True)
     return total
 
 
