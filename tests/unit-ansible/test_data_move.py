@@ -1,15 +1,20 @@
 """What a manager does in a move of data, on the swarm in memory: what it refuses, and where the tasks run after a break at any point."""
 
 import itertools
+import json
 import types
 
 import pytest
 
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_swarm_labels import Labeller
+from ansible.module_utils.swarm_foresight import foresee
+from ansible.module_utils.swarm_kept_labels import kept_labels
 from ansible.module_utils.swarm_move_choice import Choice
 from ansible.module_utils.swarm_move_plan import named_volumes
 from ansible.module_utils.swarm_move_record import moving_services, recorded_moves
 from ansible.module_utils.swarm_move_services import Services
+from ansible.module_utils.swarm_volume_map import Home, Volume, VolumeMap, change_map, read_map
 from swarm_world import Killed, Swarm, definition
 
 TIDY = {"source": "", "target": ""}
@@ -51,14 +56,15 @@ def database(name="db", replicas=1, sources=("db",), constraints=(), **more):
 def plan(swarm, **params):
     """The source is b, and the target c."""
     usual = {"members": [{"name": "b", "ids": ["b"]}], "to": [{"name": "c", "ids": ["c"]}], "services": [], "storage": {}, "volumes": {"db": ""},
-             "leave_data": [], "move_data": True, "copy_binds": False, "last": False}
+             "leave_data": [], "move_data": True, "copy_binds": False, "last": False, "preview": False, "joins": False}
     return Choice(swarm, types.SimpleNamespace(params={**usual, **params})).plan()
 
 
 @pytest.fixture
 def planned(plugin):
-    def choose(swarm):
-        move, = plan(swarm)["moves"]
+    def choose(swarm, **params):
+        move, = plan(swarm, **params)["moves"]
+        move["places"] = [dict(place, bytes=20 << 20, volumes=[{"name": place["source"]}]) for place in move["places"]]
         answer = {"problem": "", "lacks": {}, "move": move, "left": 0, "swarm_candidate": move["candidates"][0]}
         return plugin("filter", "swarm_move_data").swarm_chosen_move(answer, [answer], "db")["move"]
 
@@ -70,7 +76,7 @@ def take(swarm, move, steps, **params):
     for step in steps.split():
         began, result = swarm.clock.now, {"line": ""}
         while "line" in result:
-            given = {"move": move, "wait": 600, "waited": swarm.clock.now - began, "verdict": "", "problems": TIDY, "resumed": False, **params}
+            given = {"move": move, "wait": 600, "waited": swarm.clock.now - began, "verdict": "", "problems": TIDY, **params}
             result = getattr(Services(swarm, types.SimpleNamespace(params=given)), step)()
     return result
 
@@ -174,3 +180,187 @@ def test_the_constraint_stays_while_a_member_may_have_a_stale_copy(swarm, planne
     assert swarm.workload("db").wait["waits"] == {"1": ["c", "c"]} and moving_services(swarm) == {"db"}
     del swarm.nodes["b"]
     assert moving_services(swarm) == set()
+
+
+def test_a_move_reports_the_volume_its_size_and_the_downtime_and_offers_the_pin(swarm, planned):
+    swarm.create(database(), "b")
+    move = planned(swarm, services=["db"])
+    take(swarm, move, "begin stop")
+    swarm.clock.sleep(30)
+    assert take(swarm, move, "commit start end")["notices"] == [{
+        "code": "data_moved", "message": "db is now on c with its volume db (20 MiB); it was down for 35 s",
+        "hint": "it is not pinned there; to pin it, run clusterctl workload pin db"}]
+
+
+def test_no_write_of_a_move_lets_swarm_restart_the_other_replicas_together(swarm, planned):
+    swarm.create(database(replicas=3, sources=["db{{.Task.Slot}}"], update={"Parallelism": 0}), "a b d")
+    move = planned(swarm)
+    for step in ("begin", "stop", "commit", "start"):
+        take(swarm, move, step)
+        assert [swarm.services["db"][key]["UpdateConfig"]["Parallelism"] for key in ("Spec", "PreviousSpec")] == [1, 1]
+
+
+def test_replicas_that_have_swapped_their_nodes_end_the_move(swarm, planned):
+    swarm.create(database(replicas=2, sources=["db{{.Task.Slot}}"]), "a b")
+    move = planned(swarm)
+    take(swarm, move, "begin")
+    swarm.tasks[0]["NodeID"], swarm.tasks[1]["NodeID"] = "b", "a"
+    with pytest.raises(Problem, match="started elsewhere"):
+        take(swarm, move, "stop")
+
+
+def test_a_move_that_release_1_0_0_began_ends_on_the_target(swarm, planned):
+    swarm.create(database(), "b")
+    move = planned(swarm)
+    take(swarm, move, "begin stop commit")
+    config, = swarm.configs.values()
+    record = {key: value for key, value in recorded_moves(swarm)[0].items() if key not in ("guarded", "stopped", "last_runs")}
+    record["services"] = [{key: value for key, value in one.items() if key not in ("rests", "places", "pinned")} for one in record["services"]]
+    config["Spec"]["Labels"]["clusterctl.move"] = json.dumps(record)
+    assert [notice["message"] for notice in take(swarm, record, "start end")["notices"]] == ["db is now on c with its data"]
+    assert swarm.places("db") == "c" and swarm.services["db"]["Spec"] == database() and not swarm.configs
+
+
+# ---- jobs, and services without a task --------------------------------------------------------
+
+
+def filled(*names, born=0):
+    return {"b": {"volumes": {name: {"data": True, "empty": False, "share": "", "path": "", "born": born} for name in names}}}
+
+
+def add_job(swarm, node="b", state="complete", **more):
+    swarm.services["dump"] = {"ID": "dump", "Version": {"Index": 1}, "Spec": dict(database("dump", **more), Mode={"ReplicatedJob": {}})}
+    swarm.add_task(swarm.services["dump"], 0, node, state)
+    swarm.tasks[-1]["DesiredState"] = "complete"
+
+
+def test_a_service_between_two_runs_is_not_left_behind_and_its_move_starts_no_run(swarm, planned):
+    swarm.scale = lambda _service: None  # Swarm gives such a slot no new task.
+    swarm.create(database(RestartPolicy={"Condition": "none"}), "b")
+    swarm.end(swarm.tasks[0], "complete")
+    assert "db would be left without its data on b (volume db)" in plan(swarm, move_data=False, storage=filled("db"))["refusal"]
+    notice, = take(swarm, planned(swarm, storage=filled("db")), "begin stop commit start end")["notices"]
+    assert notice["message"] == "db has no task, and its data is now on c"
+    assert swarm.services["db"]["Version"]["Index"] == 1
+
+
+def test_a_job_moves_with_the_service_whose_volume_it_shares_unless_it_is_pinned_or_runs(swarm):
+    swarm.create(database(), "b")
+    add_job(swarm)
+    assert [move["title"] for move in plan(swarm, services=["db"], storage=filled("db"))["moves"]] == ["db, dump"]
+    add_job(swarm, constraints=["node.hostname==b"])
+    assert 'the job dump is pinned by "node.hostname==b"' in plan(swarm, services=["db"], storage=filled("db"))["refusal"]
+    add_job(swarm, state="running")
+    assert "dump cannot be moved from b, because it is a job that is running" in plan(swarm, services=["db"], storage=filled("db"))["refusal"]
+
+
+@pytest.mark.parametrize("options, outcome, codes", [({}, "loses_data", ["leaves_data"]), ({"move_data": True}, "not_running", [])])
+def test_the_plan_of_a_removal_names_a_job_and_does_not_delete_its_volume(swarm, options, outcome, codes):
+    swarm.nodes["a"]["Spec"]["Role"] = "manager"
+    add_job(swarm)
+    found = foresee(swarm, {"drains": [[{"name": "b", "ids": ["b"], "absence": "removed"}]], "storage": filled("db"), **options}, True)
+    assert [(row["name"], row["outcome"], row["nodes"]) for row in found["services"]] == [("dump", outcome, ["b"])]
+    assert [one["code"] for one in found["findings"]] == codes and found["kept_volumes"] == {"b": ["db"]}
+
+
+def test_a_run_of_a_job_after_the_stop_ends_the_move(swarm, planned):
+    add_job(swarm)
+    move = planned(swarm, storage=filled("db"))
+    take(swarm, move, "begin stop")
+    add_job(swarm)
+    with pytest.raises(Problem, match="dump has started a run meanwhile"):
+        take(swarm, move, "commit")
+
+
+def test_a_job_that_has_run_elsewhere_since_does_not_take_an_old_copy_along(swarm):
+    add_job(swarm, "a")
+    assert plan(swarm, storage=filled("db", born=swarm.clock.now - 60))["moves"] == []
+    assert len(plan(swarm, storage=filled("db", born=swarm.clock.now + 60))["moves"]) == 1
+
+
+# ---- the labels of a replacement, and the map of volumes ----------------------------------------
+
+
+def label_newcomer(swarm, wanted, given=None):
+    """The node c replaces b, whose record has given it `wanted`."""
+    request = {"name": "c", "ids": ["c"], "wanted": wanted, "given": given or {}}
+    request.update({} if given else {"predecessor": {"name": "b", "ids": ["b"], "given": wanted}})
+    return Labeller(swarm, {"members": [request], "older": [], "wait": 5}, False).label()["labelled"]
+
+
+def labels(swarm, node):
+    return {key: value for key, value in swarm.nodes[node]["Spec"]["Labels"].items() if not key.startswith("clusterctl.")}
+
+
+@pytest.mark.parametrize("recorded", [{"db": "true", "rack": "7"}, {}])
+def test_the_label_that_pins_data_goes_over_with_that_data_and_back_with_an_undo(swarm, planned, recorded):
+    swarm.nodes["b"]["Spec"]["Labels"] = {"db": "true", "rack": "7", "com.docker.ucp.x": "1"}
+    pinned = database(constraints=["node.labels.db==true"])
+    swarm.create(pinned, "b")
+    add_job(swarm, sources=["dumps"], constraints=["node.labels.db==true"])
+    assert label_newcomer(swarm, recorded)["given"] == recorded and labels(swarm, "c") == {"rack": "7"}
+    label_newcomer(swarm, dict(recorded, ssd="yes"), recorded or {"old": "label"})
+    assert labels(swarm, "c") == {"rack": "7", "ssd": "yes"}
+    for verdict, home, other in (("undone", "b", "c"), ("", "c", "b")):
+        move = planned(swarm, storage=filled("db", "dumps"))
+        take(swarm, move, "begin stop")
+        assert move["title"] == "db, dump" and "db" not in labels(swarm, "c")
+        take(swarm, move, "commit start end", verdict=verdict)
+        assert swarm.places("db") == home and labels(swarm, home)["db"] == "true" and "db" not in labels(swarm, other)
+        assert swarm.services["db"]["Spec"] == pinned and swarm.services["dump"]["Version"]["Index"] == 1
+
+
+def test_a_label_that_was_held_back_goes_over_when_no_data_is_left_to_move(swarm):
+    swarm.nodes["b"]["Spec"]["Labels"] = {"db": "true"}
+    swarm.create(database(constraints=["node.labels.db==true"]), "b")
+    label_newcomer(swarm, {})
+    assert plan(swarm, leave_data=["db"]) == {"moves": [], "keep": {}, "heir_waits": True}
+    Choice(swarm, types.SimpleNamespace(params={"members": [{"name": "b", "ids": ["b"]}]})).hand_over()
+    assert swarm.nodes["c"]["Spec"]["Labels"] == {"db": "true"}
+
+
+def test_the_swarm_keeps_the_labels_of_a_dead_member_for_its_replacement(swarm):
+    swarm.nodes["b"]["Spec"]["Labels"] = {"db": "true", "rack": "7"}
+    state, get = {"Version": {"Index": 1}, "Spec": {}}, swarm.get
+    engine = types.SimpleNamespace(get=lambda path, **_options: state if path == "/swarm" else get(path),
+                                   post=lambda _path, spec, _query: state.update(Spec=spec))
+    params = {"members": [{"name": "b", "ids": ["b"]}], "successor": {"name": "new", "given": {"rack": "7"}}}
+    Choice(engine, types.SimpleNamespace(params=params)).keep_for_successor()
+    assert kept_labels(state, ["new"]) == {"db": "true"}
+
+
+def test_a_preview_judges_a_target_that_has_yet_to_join(swarm):
+    swarm.nodes["b"]["Spec"]["Labels"] = {"db": "true"}
+    swarm.create(database(constraints=["node.labels.db==true"]), "b")
+    asked = {"to": [{"name": "new", "ids": []}], "preview": True, "joins": True, "storage": filled("db")}
+    assert [(one["host"], one["pins"]) for one in plan(swarm, **asked)["moves"][0]["candidates"]] == [("new", {"db": []})]
+    add_job(swarm, constraints=["node.hostname==b"])
+    assert 'deploy it with "node.hostname == new"' in plan(swarm, **asked)["refusal"]
+
+
+def test_a_preview_does_not_refuse_the_repetition_of_a_move_that_broke_off(swarm, planned):
+    swarm.create(database(), "b")
+    take(swarm, planned(swarm), "begin")
+    assert list(plan(swarm, preview=True)) == ["unknown"]
+
+
+def test_a_plan_names_the_size_or_warns_against_removing_the_copy_on_the_target(plugin):
+    findings = plugin("filter", "swarm_move_data").swarm_move_findings
+    move = {"title": "db", "places": [{}], "services": [{"name": "db"}], "candidates": [{"host": "c"}]}
+    measured = {"problem": "", "measured": [{"title": "db", "move": move, "data": "volume db (20 MiB)"}]}
+    free = {"swarm_target": "c", "problem": "", "refusals": {}}
+    assert [one["message"] for one in findings({"problem": ""}, measured, [free], "b")] == ["The move of db copies the volume db (20 MiB) from b"]
+    found, = findings({"problem": ""}, measured, [dict(free, refusals={"db": {"refusal": "its volume db has content", "code": "has_content"}})], "b")
+    assert (found["code"], found["message"]) == ("move_refused", "db cannot be moved to c: its volume db has content")
+    assert found["hint"].startswith("do not remove it") and "clusterctl workload pin db --to c" in found["hint"]
+    silent = {"swarm_target": "c", "problem": "c does not answer"}
+    assert [one["code"] for one in findings({"problem": ""}, measured, [silent], "b")] == ["would_move", "preview_failed"]
+
+
+def test_the_map_of_volumes_follows_the_commit_and_its_undo(swarm, planned):
+    swarm.create(database(), "b")
+    change_map(swarm, lambda _old: VolumeMap({"db": Volume({"b": Home("b")})}, exists=True))
+    move = planned(swarm)
+    for steps, verdict, home in (("begin stop", "", "b"), ("commit", "", "c"), ("start end", "undone", "b")):
+        take(swarm, move, steps, verdict=verdict)
+        assert list(read_map(swarm).volumes["db"].homes) == [home]

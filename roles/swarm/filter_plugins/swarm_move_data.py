@@ -4,22 +4,73 @@ from typing import Any, Callable, Dict, List
 
 Item = Dict[str, Any]
 
+MOST_EXAMINED = 3  # A plan asks the possible targets in turn, and only if they are so few.
+
 
 def swarm_with_moves(hostvars: Item, hosts: List[str]) -> List[str]:
     return [name for name in hosts if (hostvars[name].get("swarm_plan") or {}).get("moves")]
+
+
+def advice_on(code: str, move: Item, host: str) -> str:
+    if code != "has_content":
+        return ""
+    command = "clusterctl workload pin %s --to %s" % (move["services"][0]["name"], host)
+    return "; do not remove it, because it may be the true copy: %s runs the service on it, and deletes neither copy" % command
 
 
 def swarm_chosen_move(measured: Item, examined: List[Item], title: str) -> Item:
     """Returns the move to the best target, or a `refusal`. A node that needs no new constraint comes first, and then the one with most space."""
     able = [one for one in examined if not one["problem"]]
     if measured["problem"] or not able:
-        reasons = ["from " + measured["problem"]] if measured["problem"] else ["to " + one["problem"] for one in examined[:3]]
+        reasons = ["from " + measured["problem"]] if measured["problem"] else [
+            "to " + one["problem"] + advice_on(one.get("code", ""), measured["move"], one["swarm_candidate"]["host"]) for one in examined[:3]]
         return {"refusal": "%s cannot be moved %s" % (title, "; ".join(reasons))}
     best = min(able, key=lambda one: (any(one["swarm_candidate"]["pins"].values()), -one["left"]))
     target, move = best["swarm_candidate"], {key: value for key, value in measured["move"].items() if key != "candidates"}
     move.update(target={"id": target["id"], "name": target["host"]}, services=[dict(one, pins=target["pins"][one["id"]]) for one in move["services"]])
+    move.update({key: target[key] for key in ("labels", "labels_stay") if target.get(key)})
     lacking = [dict(result["lacks"], host=move[side]["name"]) for side, result in (("source", measured), ("target", best)) if result["lacks"]]
     return {"move": move, "lacking": lacking if move["places"] else []}
+
+
+def swarm_few_targets(measured: List[Item]) -> List[str]:
+    hosts = sorted({target["host"] for one in measured if "move" in one for target in one["move"]["candidates"]})
+    return hosts if len(hosts) <= MOST_EXAMINED else []
+
+
+def refused(text: str) -> Item:
+    """The cure becomes the hint, unless several targets each have their own reason."""
+    message, _semicolon, hint = (text, "", "") if "; to " in text else text.partition("; ")
+    return {"code": "move_refused", "message": message, "hint": hint}
+
+
+def unknown(what: str, why: str) -> Item:
+    return {"code": "preview_failed", "message": "it is not known whether %s: %s" % (what, why), "hint": "the job checks this before it stops a service"}
+
+
+def findings_of_move(measured: Item, examined: List[Item], source: str) -> List[Item]:
+    title = measured["title"]
+    if "refusal" in measured:
+        return [refused("%s cannot be moved from %s: %s" % (title, source, measured["refusal"]))]
+    move = measured["move"]
+    answers = {one["swarm_target"]: one for one in examined if one["swarm_target"] in [target["host"] for target in move["candidates"]]}
+    refusals = {host: one["refusals"][title] for host, one in answers.items() if title in one.get("refusals", {})}
+    if answers and len(refusals) == len(answers):
+        reasons = ["to %s: %s%s" % (host, one["refusal"], advice_on(one["code"], move, host)) for host, one in refusals.items()]
+        return [refused("%s cannot be moved %s" % (title, "; ".join(reasons)))]
+    message = "The move of %s copies %s from %s" % (title, "the " + measured["data"] if move["places"] else "no data", source)
+    return [{"code": "would_move", "message": message, "hint": ""}] + [
+        unknown("%s can take the data of %s" % (host, title), one["problem"]) for host, one in answers.items() if one["problem"]]
+
+
+def swarm_move_findings(plan: Item, measured: Item, examined: List[Item], source: str) -> List[Item]:
+    """Returns what a plan says about the moves from one node. The arguments are the results of the tasks in predict_moves.yml."""
+    doubt = plan["problem"] or plan.get("unknown") or measured.get("problem")
+    if doubt:
+        return [unknown("the data of %s can move" % source, doubt)]
+    if "refusal" in plan:
+        return [refused(plan["refusal"])]
+    return [finding for one in measured.get("measured", []) for finding in findings_of_move(one, examined, source)]
 
 
 def swarm_move_verdict(comparisons: List[Item]) -> str:
@@ -44,4 +95,4 @@ def swarm_move_failure(started: Item, move: Item, reasons: List[str]) -> str:
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {"swarm_with_moves": swarm_with_moves, "swarm_chosen_move": swarm_chosen_move, "swarm_move_verdict": swarm_move_verdict,
-                "swarm_move_failure": swarm_move_failure}
+                "swarm_move_failure": swarm_move_failure, "swarm_few_targets": swarm_few_targets, "swarm_move_findings": swarm_move_findings}

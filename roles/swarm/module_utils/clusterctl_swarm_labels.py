@@ -11,6 +11,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.swarm_left_data import displaced_data
+from ansible.module_utils.swarm_move_labels import NOTE_LABEL, HeldBack, held_back, labels_of_others, pinning_labels
 
 Labels = Dict[str, str]
 Item = Dict[str, Any]
@@ -66,7 +67,7 @@ class Labeller(Manager):
                 self.inherit_labels(node_id, request["wanted"])
             node = self.engine.get("/nodes/" + segment(node_id))
             present = node["Spec"].get("Labels") or {}
-            result = merged(present, request["wanted"], request["given"])
+            result = self.with_inheritance(request, node, merged(present, request["wanted"], request["given"]))
             if result.labels != present:
                 if not self.check:
                     self.guard_change(waits, node_id, {"Labels": result.labels})
@@ -75,6 +76,21 @@ class Labeller(Manager):
             return {"v": 1, "asked": request["wanted"], "given": result.given, "warnings": taken_findings(request, result) + waits.warnings}
 
         return {"labelled": self.wait_for("the swarm to take the labels", attempt)}
+
+    def with_inheritance(self, request: Item, node: Item, result: Merged) -> Merged:
+        """Adds what a replacement inherits from its `predecessor`, and holds back the labels that have to wait for data."""
+        present, held = node["Spec"].get("Labels") or {}, held_back(node)
+        if "predecessor" not in request and NOTE_LABEL not in present:
+            return result
+        nodes = {one["ID"]: one for one in self.nodes()}
+        dropped = set(request["given"]) - set(request["wanted"])
+        labels = {key: value for key, value in {**held.labels, **result.labels}.items() if key in result.labels or key not in dropped}
+        labels.pop(NOTE_LABEL, None)
+        for entry in entries_of(request.get("predecessor", {}), [member(one) for key, one in nodes.items() if key != node["ID"]]):
+            labels = {**labels_of_others(nodes[entry["id"]], request["predecessor"]["given"]), **labels}
+            held = HeldBack(entry["id"], dict.fromkeys(pinning_labels(self.waits().read(), entry["id"]), ""))
+        waiting = {key: value for key, value in labels.items() if key in held.labels and key not in present and held.source in nodes}
+        return result._replace(labels={**{key: value for key, value in labels.items() if key not in waiting}, **HeldBack(held.source, waiting).as_note()})
 
     def predict_labels(self) -> Item:
         try:

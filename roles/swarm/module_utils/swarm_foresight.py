@@ -70,4 +70,4 @@ def foresee(engine: Any, params: Item, predicts: bool) -> Item:
         findings.append({"node": unseen[0], "code": "nodes_unseen", "hint": "plan for fewer nodes to see them",
                          "message": "plain containers and anonymous volumes are not listed for " + listing(unseen)})
     return {"findings": findings, "stranded": sorted(outlook.stranded), "services": [] if ends else outlook.rows(),
-            "kept_volumes": {names[node]: outlook.kept_volumes(node) for node in removed}}
+            "kept_volumes": {names[node]: outlook.kept_volumes(node) for node in removed if node in rule.storage}}

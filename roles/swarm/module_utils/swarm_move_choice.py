@@ -1,4 +1,4 @@
-"""The steps on a manager that come before a move, and change nothing."""
+"""The steps on a manager that come before and after the moves from a node."""
 
 import os
 import time
@@ -10,10 +10,17 @@ from ansible.module_utils.clusterctl_placement import at, lasting_mounts, listin
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
-from ansible.module_utils.swarm_mounts import Rule, consent_for
-from ansible.module_utils.swarm_move_plan import group_of, named_volumes, new_pins, places_on, shape_of, why_not_moved, why_not_there
+from ansible.module_utils.swarm_kept_labels import keep_labels
+from ansible.module_utils.swarm_mounts import PIN, Rule, consent_for, constraints_of
+from ansible.module_utils.swarm_move_labels import Labels, hand_over, held_back, labels_of_others, needed_labels, with_labels
+from ansible.module_utils.swarm_move_plan import (group_of, left_behind, named_volumes, new_pins, places_on, runs_when_changed, shape_of, why_not_moved,
+                                                  why_not_there)
 from ansible.module_utils.swarm_move_record import COPYING, Move, recorded_moves
-from ansible.module_utils.swarm_service import Item, Service, idle_nodes, services_of
+from ansible.module_utils.swarm_nodes import labels_of, overbooked_nodes
+from ansible.module_utils.swarm_service import Item, Service, idle_nodes, jobs_of, services_of
+from ansible.module_utils.swarm_volume_map import read_map
+
+NEWCOMER = "newcomer"  # the id of a target that has yet to join
 
 
 def ids_by_name(members: List[Item], nodes: List[Item]) -> Dict[str, str]:
@@ -28,6 +35,9 @@ class Choice:
     def __init__(self, engine: Any, module: Any) -> None:
         self.engine, self.params = engine, module.params
         self.changes: List[str] = []
+        self.targets: Dict[str, str] = {}  # the id of each possible target, by its name
+        self.heir = ""  # the id of the target that replaces the source
+        self.labels: Labels = {}  # those that it has yet to get
 
     def unsettled(self) -> Item:
         """A move between other nodes may belong to a job that is running, until only the tidying up is left of it."""
@@ -39,31 +49,52 @@ class Choice:
         nodes = self.engine.get("/nodes", timeout=20)
         has_work = self.params["services"] or any(lasting_mounts(one["Spec"]["TaskTemplate"]) for one in listed)
         tasks = self.engine.get("/tasks", timeout=60) if has_work else []
-        return Rule(nodes, services_of(listed, tasks, idle_nodes(nodes)), self.params["storage"], self.params["leave_data"])
+        return Rule(nodes, services_of(listed, tasks, idle_nodes(nodes)), self.params["storage"], self.params["leave_data"],
+                    jobs_of(listed, tasks), read_map(self.engine))
+
+    def find_targets(self, rule: Rule, source: str) -> None:
+        """From here on, `rule` has a replacement as it will be after the move. One that has yet to join counts as a twin of the source."""
+        if self.params["joins"] and source:
+            old, name = rule.nodes[source], self.params["to"][0]["name"]
+            rule.nodes[NEWCOMER] = dict(old, ID=NEWCOMER, Description=dict(old["Description"], Hostname=name), Status={"State": "ready"},
+                                        Spec=dict(old["Spec"], Availability="active"))
+            if source in rule.storage:  # Only its commission can show which shares it lacks.
+                rule.storage[NEWCOMER] = rule.storage[source]
+            self.targets = {name: NEWCOMER}
+            return
+        self.targets = {host: key for host, key in ids_by_name(self.params["to"], list(rule.nodes.values())).items() if key != source}
+        for key in (one for one in self.targets.values() if source and held_back(rule.nodes[one]).source == source):
+            node = rule.nodes[key]
+            self.heir, self.labels = key, {name: value for name, value in held_back(node).labels.items() if name not in labels_of(node)}
+            rule.nodes[key] = with_labels(node, self.labels)
 
     def plan(self) -> Item:
         """Returns the moves and the volumes to keep, or a `refusal`. Without `move_data` there are no moves."""
+        if self.params["preview"] and self.unsettled()["moves"]:
+            return {"unknown": "a move that broke off has to end first"}
         listed = self.engine.get("/services", timeout=60)
         rule, name = self.read(listed), self.params["members"][0]["name"]
         source = ids_by_name(self.params["members"], list(rule.nodes.values())).get(name, "")
+        self.find_targets(rule, source)
         moves: List[Move] = []
         try:
             for service in self.named(rule, source) if self.params["services"] else self.leaving(rule, source):
                 if not any(one["id"] == service.id for move in moves for one in move["services"]):
-                    moves.append(self.move_of(rule, group_of(rule, service, source), source))
+                    moves.append(self.move_of(rule, group_of(rule, service, source, self.labels), source))
         except Problem as problem:
             return {"refusal": str(problem)}
-        return {"moves": moves, "keep": named_volumes(listed, self.params["volumes"], self.params["leave_data"])}
+        return {"moves": moves, "keep": named_volumes(listed, self.params["volumes"], self.params["leave_data"]),
+                **({"heir_waits": True} if source and any(held_back(node).source == source for node in rule.nodes.values()) else {})}
 
     def named(self, rule: Rule, source: str) -> List[Service]:
         """Leaves out a service that an earlier run has moved already."""
-        targets, found = set(ids_by_name(self.params["to"], list(rule.nodes.values())).values()), []
+        targets, found = set(self.targets.values()), []
         for name in self.params["services"]:
-            service = next((one for one in rule.services if one.name == name), None)
+            service = next((one for one in rule.services + rule.jobs if one.name == name), None)
             if not service:
                 raise Problem("%s cannot be moved, because the swarm has no such service" % name)
             homes = set(rule.homes(service).values())
-            if source and (source in homes or not service.replicated or places_on(rule, service, source)):
+            if source and (source in homes or service.runs_everywhere or places_on(rule, service, source)):
                 found.append(service)
             elif not homes or not homes <= targets:
                 raise Problem("%s cannot be moved, because it has neither a task nor data on %s; name its node with --from%s"
@@ -74,14 +105,13 @@ class Choice:
         """Returns the services whose data has to go along. No task starts anywhere when the swarm ends with the job."""
         if not source or (self.params["last"] and not Before().has_operators_swarm()):
             return []
-        staying = [service for service in rule.services if rule.stays(service, {source})]
+        staying = left_behind(rule, source)
         if staying and not self.params["move_data"]:
             places = listing([str(place) for place in places_on(rule, staying[0], source)])
             others = ", and so would " + listing([one.name for one in staying[1:]]) if staying[1:] else ""
             raise Problem("%s would be left without its data on %s (%s)%s; pass --move-data, or %s"
                           % (staying[0].name, self.params["members"][0]["name"], places, others, consent_for(staying[0])))
-        idle = [one for one in rule.services if self.params["move_data"] and not rule.may_leave(one) and not rule.homes(one) and places_on(rule, one, source)]
-        return staying + [one for one in idle if not why_not_moved(rule, one, source, self.params["copy_binds"])]
+        return staying
 
     def move_of(self, rule: Rule, group: List[Service], source: str) -> Move:
         name, title = self.params["members"][0]["name"], listing([service.name for service in group])
@@ -92,8 +122,12 @@ class Choice:
                 obstacle = {"why": "its move to %s has not ended" % busy[service.id]["target"]["name"], "cure": "repeat that move when both nodes answer"}
             if obstacle:
                 raise Problem("%s cannot be moved from %s, because %s; %s" % (service.name, name, obstacle["why"], obstacle["cure"]))
-        targets = {host: key for host, key in ids_by_name(self.params["to"], list(rule.nodes.values())).items() if key != source}
-        reasons = {host: why_not_there(rule, group, source, key) for host, key in targets.items()}
+        overbooked = {key: "a new label there would stop tasks, because swarm still counts what the finished job %s has reserved; run docker service rm %s"
+                           % (listing(jobs), " ".join(jobs))
+                      for key, jobs in overbooked_nodes(self.engine).items() if at(rule.nodes.get(key), "Spec.Availability") == "active"}
+        if source in overbooked:
+            raise Problem("%s cannot be moved from %s: %s" % (title, name, overbooked[source]))
+        reasons = {host: overbooked.get(key) or why_not_there(rule, group, source, key) for host, key in self.targets.items()}
         if all(reasons.values()):
             raise Problem("%s cannot be moved %s" % (title, "; ".join("to %s: %s" % pair for pair in sorted(reasons.items())[:3]) or "to any other member"))
         places = sorted({(place.kind, place.source) for service in group for place in places_on(rule, service, source)})
@@ -101,12 +135,35 @@ class Choice:
         return {"v": 1, "id": time.strftime("%Y%m%d-") + os.urandom(3).hex(), "phase": COPYING, "title": title, "source": {"id": source, "name": name},
                 "removes": not self.params["services"], "places": [{"kind": kind, "source": path} for kind, path in places],
                 "needs": sorted(path for path in binds if "{{" not in path), "services": [entry_of(rule, service, source) for service in group],
-                "candidates": [{"host": host, "id": key, "pins": {one.id: new_pins(rule, one, source, key) for one in group}}
-                               for host, key in sorted(targets.items()) if not reasons[host]]}
+                "guarded": [path for kind, path in places if kind == "volume" and path in rule.volumes.volumes],
+                "candidates": [{"host": host, "id": key, "pins": {one.id: new_pins(rule, one, source, key) for one in group},
+                                **(self.labels_with(rule, group, source) if key == self.heir else {})}
+                               for host, key in sorted(self.targets.items()) if not reasons[host]]}
+
+    def labels_with(self, rule: Rule, group: List[Service], source: str) -> Item:
+        """Returns the labels that go over with this data. The source keeps those without which swarm would stop another task there."""
+        labels = {key: value for key, value in self.labels.items() if any(key in needed_labels(service) for service in group)}
+        needed = {key for one in rule.services if one not in group and one.on({source}) for key in needed_labels(one)}
+        return {"labels": labels, "labels_stay": sorted(set(labels) & needed)}
+
+    def hand_over(self) -> Item:
+        """No service has data on the sources any more, so their replacements get the remaining labels."""
+        sources = set(ids_by_name(self.params["members"], self.engine.get("/nodes", timeout=20)).values())
+        self.changes += ["gave the member %s the labels of the node that it replaces" % key for key in hand_over(self.engine, sources)]
+        return {}
+
+    def keep_for_successor(self) -> Item:
+        """A dead member is removed before its replacement joins, so the swarm keeps the labels that others have set."""
+        nodes, successor = {node["ID"]: node for node in self.engine.get("/nodes", timeout=20)}, self.params["successor"]
+        for key in ids_by_name(self.params["members"], list(nodes.values())).values():
+            keep_labels(self.engine, {successor["name"]: labels_of_others(nodes[key], successor["given"])})
+        return {}
 
 
 def entry_of(rule: Rule, service: Service, source: str) -> Item:
     """A service without tasks gets a home too, in case somebody scales it up meanwhile."""
     return {"id": service.id, "name": service.name, "image": at(service.spec, "TaskTemplate.ContainerSpec.Image"), "shape": shape_of(service),
             "homes": {str(slot): node for slot, node in rule.homes(service).items()} or {"1": source}, "idle": not service.current,
+            "rests": runs_when_changed(service), "places": [place.source for place in places_on(rule, service, source)],
+            "pinned": any(map(PIN.match, constraints_of(service))),
             "anonymous": rule.storage.get(source, {}).get("anonymous", {}).get(service.name, [])}

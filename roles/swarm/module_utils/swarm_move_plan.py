@@ -4,24 +4,56 @@ import collections
 import copy
 import re
 
-from typing import Iterable, List, Optional
+from typing import Collection, Iterable, List, Optional
 
 from ansible.module_utils.clusterctl_placement import Room, at, driver_of, host_ports, lasting_mounts, names_one_node, rooms_for, satisfies
-from ansible.module_utils.swarm_mounts import PIN, Place, Rule, constraints_of, is_allowed_on
-from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, Item, Service, digest_of
+from ansible.module_utils.clusterctl_tasks import is_live, state_of
+from ansible.module_utils.swarm_mounts import PIN, STARTED, Place, Rule, constraints_of, has_data_per_slot, is_allowed_on
+from ansible.module_utils.swarm_move_labels import needed_labels
+from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, Item, Service, digest_of, has_failed, hit_guard, is_job, seconds_of
 from ansible.module_utils.swarm_storage import is_within
 
 MOST_IDLE_SLOTS = 100  # A service without tasks does not tell how many slots it had.
 
 
 def places_on(rule: Rule, service: Service, source: str) -> List[Place]:
-    """Swarm forgets where a service without tasks has run. It counts as being where one of its volumes has content."""
-    if rule.homes(service):
-        return list(rule.data(service).get(source, []))
-    if service.current or not is_allowed_on(service, rule.nodes[source]):
+    """Returns the data that a move of the service would take from this node. A global one takes none."""
+    if service.runs_everywhere:
         return []
-    slots = [rule.places(service, source, slot) for slot in range(1, MOST_IDLE_SLOTS + 1)]
-    return sorted({place for places in slots if any(rule.seen(source, one.kind, one.source) and not one.empty for one in places) for place in places})
+    if service.current or service.wait or (service.replicated and source in rule.homes(service).values()):
+        return list(rule.data(service).get(source, []))
+    return places_at_rest(rule, service, source)
+
+
+def places_at_rest(rule: Rule, service: Service, source: str) -> List[Place]:
+    """A job, or a service without tasks, is where one of its volumes has content, unless the map or a later run names another node."""
+    homes = {node for _use, volume in rule.mapped(service) for node in volume.homes}
+    runs = {task["NodeID"]: seconds_of(task["CreatedAt"]) for task in service.tasks
+            if task.get("NodeID") in rule.nodes and state_of(task) in STARTED and not hit_guard(task)}
+    if (homes and source not in homes) or not is_allowed_on(service, rule.nodes[source]):
+        return []
+
+    def is_in_use(place: Place) -> bool:
+        if source not in rule.storage:
+            return source in (homes or runs)
+        seen = rule.seen(source, place.kind, place.source)
+        is_outdated = not homes and source not in runs and max(runs.values(), default=0) > seen.get("born", float("inf"))
+        return bool(seen) and not place.empty and not is_outdated
+
+    numbers = range(1, MOST_IDLE_SLOTS + 1) if has_data_per_slot(service) and source in rule.storage else [1]
+    return sorted({place for places in (rule.places(service, source, slot) for slot in numbers) if any(map(is_in_use, places)) for place in places})
+
+
+def left_behind(rule: Rule, source: str) -> List[Service]:
+    """Returns the services and jobs that would be without their data if the node left for good."""
+    return [one for one in rule.services + rule.jobs if lasting_mounts(one.spec["TaskTemplate"]) and not rule.may_leave(one)
+            and (rule.stays(one, {source}) or (not one.current and places_on(rule, one, source)))]
+
+
+def runs_when_changed(service: Service) -> bool:
+    """Returns True for a job, and for a service between two runs. A change of its constraints would start a run."""
+    has_finished = any(state_of(task) == "complete" or (has_failed(task) and service.restart_condition == "none") for task in service.tasks[-1:])
+    return is_job(service.raw) or bool(has_finished and service.wanted and not service.current and not service.wait)
 
 
 def path_of(rule: Rule, place: Place, source: str) -> str:
@@ -29,14 +61,18 @@ def path_of(rule: Rule, place: Place, source: str) -> str:
     return str(place.source if place.kind == "bind" else rule.seen(source, "volume", place.source).get("path", ""))
 
 
-def group_of(rule: Rule, service: Service, source: str) -> List[Service]:
-    """Returns the service and all that share data with it on this node, also through one another."""
-    paths = {one.id: [path_of(rule, place, source) or place.source for place in places_on(rule, one, source)] for one in rule.services if one.replicated}
+def group_of(rule: Rule, service: Service, source: str, labels: Collection[str] = ()) -> List[Service]:
+    """Returns the service and all that share data with it on this node, or one of the `labels` that go over, also through one another."""
+    paths = {one.id: [path_of(rule, place, source) or place.source for place in places_on(rule, one, source)] for one in rule.services + rule.jobs}
+
+    def belong_together(one: Service, other: Service) -> bool:
+        shares_label = paths[other.id] and not rule.may_leave(other) and set(labels) & needed_labels(one) & needed_labels(other)
+        return bool(shares_label) or any(is_within(a, b) or is_within(b, a) for a in paths[one.id] for b in paths[other.id])
+
     group, pending = [], [service]
     while pending:
         group.append(pending.pop())
-        pending += [other for other in rule.services if other not in group + pending
-                    and any(is_within(a, b) or is_within(b, a) for a in paths.get(group[-1].id, []) for b in paths.get(other.id, []))]
+        pending += [other for other in rule.services + rule.jobs if other not in group + pending and belong_together(group[-1], other)]
     return sorted(group, key=lambda one: one.name)
 
 
@@ -52,8 +88,8 @@ def why_not_copied(rule: Rule, service: Service, source: str, copy_binds: bool) 
             return {"why": "its %s is on a network file system" % str(place), "cure": "mount that on all nodes, or set the label %s=true" % SHARED_LABEL}
         if path_of(rule, place, source) and not copy_binds:
             return {"why": "its bind mount %s is copied only on request" % path_of(rule, place, source), "cure": "pass --copy-binds"}
-        for other in rule.services:
-            if not other.replicated and place in rule.data(other).get(source, []):
+        for other in (one for one in rule.services + rule.jobs if one.runs_everywhere):
+            if place in (places_at_rest(rule, other, source) if is_job(other.raw) else rule.data(other).get(source, [])):
                 return {"why": "the global service %s uses its %s too" % (other.name, place), "cure": "remove that mount from %s for the move" % other.name}
         for container in rule.storage.get(source, {}).get("containers", []):
             if place.source in container["writes"]:
@@ -63,9 +99,14 @@ def why_not_copied(rule: Rule, service: Service, source: str, copy_binds: bool) 
 
 def why_not_moved(rule: Rule, service: Service, source: str, copy_binds: bool = False) -> Optional[Item]:
     """Returns the reason and the cure if the service cannot take its data from this node, to whichever other."""
-    counts = collections.Counter(rule.homes(service).values())
-    if not service.replicated:
+    counts = collections.Counter(rule.homes(service).values() if service.current else [])
+    if service.runs_everywhere:
         return {"why": "it is a global service", "cure": "copy what you need by hand"}
+    if rule.has_lost(service, source):
+        return {"why": "its volume is gone from that node", "cure": "restore it, or run clusterctl workload start-empty " + service.name}
+    if is_job(service.raw):
+        running = {"why": "it is a job that is running", "cure": "wait until it has ended"}
+        return running if any(map(is_live, service.tasks)) else why_not_copied(rule, service, source, copy_binds)
     if service.label(CHANGE_LABEL) == "false":
         return {"why": "its label %s=false forbids the constraints that lead it" % CHANGE_LABEL, "cure": "remove that label"}
     if (service.updating and not service.wait and service.outdated(service.current)) or service.outdated(service.healthy):
@@ -111,10 +152,14 @@ def why_not_there(rule: Rule, group: List[Service], source: str, target: str) ->
             room.take(service.id, task.get("Spec"), host_ports(service.raw))
     for service in group:
         homes = list(rule.homes(service).values())
-        if target in homes:
+        if target in homes and service.replicated:
             return "it has another replica of " + service.name
-        moved = dict(service.raw, Spec=with_pins(service.spec, new_pins(rule, service, source, target)))
-        for _task in range(max(homes.count(source), 1)):
+        pins = new_pins(rule, service, source, target)
+        if pins and is_job(service.raw):
+            return ('the job %s is pinned by "%s", and would run if that were changed; remove the job, and after the move deploy it with "%s"'
+                    % (service.name, *pins[0]))
+        moved = dict(service.raw, Spec=with_pins(service.spec, pins))
+        for _task in range(max(homes.count(source), 1) if service.replicated else 1):
             rooms, reason = rooms_for(moved, [room])
             if not rooms:
                 return "%s cannot run there (%s)" % (service.name, reason.replace("no other node has", "it lacks").replace(" elsewhere", ""))

@@ -3,6 +3,7 @@
 import glob
 import os
 import re
+import time
 
 from typing import Any, List
 
@@ -16,12 +17,16 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_copy_folder import CopyFolder, lacking_packages
 from ansible.module_utils.swarm_copy_sender import distrust, trust
 from ansible.module_utils.swarm_copy_tree import has_content, usage
+from ansible.module_utils.swarm_guards import is_guard, make_durable, place_guard
+from ansible.module_utils.swarm_holders import hold, release_holders
 from ansible.module_utils.swarm_move_record import DONE
-from ansible.module_utils.swarm_move_volumes import (ENDED, MOVED_LABEL, OLD_COPY_LABEL, Item, container_name, create_volume, find_volume, remove_volume,
-                                                     running_users, service_of, title_of, user_mapping, users)
-from ansible.module_utils.swarm_storage import ANONYMOUS, file_systems, is_within, read_storage
+from ansible.module_utils.swarm_move_volumes import (ENDED, OLD_COPY_LABEL, Item, container_name, create_volume, find_volume, remove_volume, running_users,
+                                                     service_of, size_of, title_of, user_mapping, users)
+from ansible.module_utils.swarm_service import MOVED_PATH
+from ansible.module_utils.swarm_storage import ANONYMOUS, MOVED_LABEL, file_systems, is_within, read_storage
 
 KEY_PATIENCE = 120  # seconds for which the key stays valid while nobody is logged in with it
+PREVIEW_SECONDS = 5  # A plan counts files for so long.
 
 
 def volumes_with_content() -> List[str]:
@@ -72,6 +77,8 @@ class Source:
         volume = find_volume(self.engine, place["source"]) if place["kind"] == "volume" else {}
         if place["kind"] == "bind":
             return dict(place, path=os.path.realpath(place["source"]), volumes=[])
+        if is_guard(volume):
+            raise Problem("it has only a guard in place of the %s; name the node that has the data with --from" % title_of(place))
         options = volume.get("Options") or {}
         made = [{"name": place["source"], "labels": volume.get("Labels") or {}, "options": options}]
         if {"bind", "rbind"} & set(options.get("o", "").split(",")):
@@ -83,8 +90,23 @@ class Source:
         return dict(place, path=os.path.realpath(volume["Mountpoint"]) if volume else "", volumes=made)
 
     def measure(self) -> Item:
-        places = outermost([place for place in map(self.locate, self.move["places"]) if os.path.exists(place["path"])])
-        names = [service["name"] for service in self.move["services"]]
+        return {"move": self.measured(self.move, float("inf")), "lacks": lacking_packages(self.module)}
+
+    def preview_source(self) -> Item:
+        """Returns for each of the `moves` its title, and either the measured `move` or a `refusal`."""
+        found, until = [], time.monotonic() + PREVIEW_SECONDS
+        for move in self.params["moves"]:
+            try:
+                measured = self.measured(move, until)
+                sizes = ["%s (%s)" % (title_of(place), size_of([place])) for place in measured["places"]]
+                found.append({"title": move["title"], "move": measured, "data": listing(sizes)})
+            except Problem as problem:
+                found.append({"title": move["title"], "refusal": str(problem)})
+        return {"measured": found}
+
+    def measured(self, move: Item, until: float) -> Item:
+        places = outermost([place for place in map(self.locate, move["places"]) if os.path.exists(place["path"])])
+        names = [service["name"] for service in move["services"]]
         for place in places:
             for container in users(self.engine, place):
                 if not service_of(container) or (service_of(container) not in names and container["State"] not in ENDED):
@@ -92,8 +114,8 @@ class Source:
             inner = sorted(point for point in file_systems() if point != place["path"] and is_within(point, place["path"]))
             if inner:
                 raise Problem("the %s has another file system at %s; copy it by hand" % (title_of(place), inner[0]))
-            place.update(usage(place["path"]), inode=os.stat(place["path"]).st_ino)
-        return {"move": dict(self.move, places=places, user_mapping=user_mapping(self.engine)), "lacks": lacking_packages(self.module)}
+            place.update(usage(place["path"], until), inode=os.stat(place["path"]).st_ino)
+        return dict(move, places=places, user_mapping=user_mapping(self.engine))
 
     def host_keys(self) -> List[str]:
         sshd = self.module.get_bin_path("sshd")
@@ -127,7 +149,16 @@ class Source:
         return {"notices": [notice for place in self.move["places"] for notice in self.set_aside(place)]}
 
     def set_aside(self, place: Item) -> List[Item]:
-        """Gives the old copy a name on which no task starts. It can be repeated from any point."""
+        """Gives the old copy a name on which no task starts. On a node that is out of service, the other volumes are held again afterwards."""
+        was_held = place["kind"] == "volume" and release_holders(self.engine)
+        try:
+            return self.rename_old_copy(place)
+        finally:
+            if was_held and not self.move["removes"]:
+                hold(self.engine, read_storage(self.engine))
+
+    def rename_old_copy(self, place: Item) -> List[Item]:
+        """It can be repeated from any point."""
         if running_users(self.engine, place):
             raise Problem("the container %s runs on the old copy of the %s; stop it" % (running_users(self.engine, place)[0], title_of(place)))
         path, node, ending = place["path"], self.move["source"]["name"], ".old-" + self.move["id"]
@@ -143,17 +174,21 @@ class Source:
         if place["kind"] == "bind":
             return [{"code": "old_copy", "message": "the old copy stays on %s as %s" % (node, old), "hint": "delete it when you no longer need it"}]
         self.free_name(place)
-        if self.move["removes"] and (not self.move.get("healthy") or any(notice["code"] == "data_split" for notice in self.move["notices"])):
+        is_proven = self.move.get("healthy") or place["source"] in self.move.get("proven", [])
+        if self.move["removes"] and (not is_proven or any(notice["code"] == "data_split" for notice in self.move["notices"])):
             keep_volumes(kept_volumes() | {place["source"] + ending})
         return [] if self.move["removes"] else [{"code": "old_copy", "message": "the old copy of the %s stays on %s" % (title_of(place), node),
                                                  "hint": "to free its space, run there: docker volume rm " + place["source"] + ending}]
 
     def free_name(self, place: Item) -> None:
-        """If the stack file still names this node, its next deploy must fail here rather than start empty."""
-        if has_content(place["path"]) or not find_volume(self.engine, place["source"]):
+        """A guard takes the name. It lasts if a stack file or a label still selects this node, so that a task fails here rather than start empty."""
+        name, target = place["source"], self.move["target"]["name"]
+        if has_content(place["path"]):
             return
-        os.makedirs(place["path"], exist_ok=True)
-        remove_volume(self.engine, place["source"])
-        if any(service["pins"] for service in self.move["services"]) and not self.move["removes"]:
-            target = self.move["target"]["name"]
-            create_volume(self.engine, place["source"], {MOVED_LABEL: target}, {"type": "none", "o": "bind", "device": "/proc/data-was-moved-to-" + target})
+        if find_volume(self.engine, name):
+            os.makedirs(place["path"], exist_ok=True)
+            remove_volume(self.engine, name)
+        if self.move.get("labels_stay") or (any(service["pins"] for service in self.move["services"]) and not self.move["removes"]):
+            make_durable(os.path.dirname(create_volume(self.engine, name, {MOVED_LABEL: target}, {"type": "none", "o": "bind", "device": MOVED_PATH + target})))
+        elif name in self.move.get("guarded", []):
+            place_guard(self.engine, name, target)

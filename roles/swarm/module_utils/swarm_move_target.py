@@ -14,15 +14,17 @@ from ansible.module_utils.clusterctl_notes import read_note, sync_paths, write_n
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_copy_folder import CopyFolder, lacking_packages
 from ansible.module_utils.swarm_copy_tree import entries, fingerprint, has_content
+from ansible.module_utils.swarm_guards import has_files, is_guard, lift_guard, make_durable
 from ansible.module_utils.swarm_move_record import COMMITTED, UNDONE
-from ansible.module_utils.swarm_move_volumes import MOVED_LABEL, Item, create_volume, find_volume, remove_volume, running_users, title_of, user_mapping
-from ansible.module_utils.swarm_storage import file_systems, is_within
+from ansible.module_utils.swarm_move_volumes import Item, create_volume, find_volume, remove_volume, running_users, title_of, user_mapping
+from ansible.module_utils.swarm_storage import SYSTEM_PATH, file_systems, is_within
 
 MIB = 1 << 20
 SPARE_BYTES, SPARE_SHARE = 64 * MIB, 0.05  # The data grows while it is copied.
 REPORT_PAUSE = 2  # seconds
 PATIENCE = 300  # seconds for which a copy goes on without a word from the controller
 PULL_PATIENCE = 60  # seconds for which a registry may be silent
+ENGINE_PATH = re.compile(r"/(etc|usr|var/lib)/(.*/)?(docker|containerd)")  # A commission brings these.
 SSH_SETTINGS = """BatchMode yes
 IdentitiesOnly yes
 IdentityFile {0}/key
@@ -50,10 +52,16 @@ class Target:
 
     def __init__(self, engine: Any, module: Any) -> None:
         self.engine, self.module, self.params, self.move = engine, module, module.params, module.params["move"]
-        self.folder = CopyFolder.of(self.move["id"], "target")
-        self.incoming = "clusterctl-incoming-" + self.move["id"]
         self.volumes = ""
         self.changes: List[str] = []
+
+    @property
+    def folder(self) -> CopyFolder:
+        return CopyFolder.of(self.move["id"], "target")
+
+    @property
+    def incoming(self) -> str:
+        return "clusterctl-incoming-%s" % self.move["id"]
 
     def volume_path(self, name: str) -> str:
         self.volumes = self.volumes or os.path.realpath(self.engine.info()["DockerRootDir"] + "/volumes")
@@ -67,25 +75,47 @@ class Target:
         folder = self.volume_path(self.incoming) if place["kind"] == "volume" else os.path.join(os.path.dirname(self.home(place)), "." + self.incoming)
         return os.path.join(folder, str(self.move["places"].index(place)))
 
-    def require_free_name(self, place: Item) -> None:
+    def require_free_path(self, place: Item) -> None:
         if has_content(self.home(place)):
-            raise Problem("its %s has content, which is never overwritten" % title_of(place))
+            raise Problem("its %s has content, which is never overwritten" % title_of(place), "has_content")
         if self.home(place) in file_systems() or os.path.islink(self.home(place)):
             raise Problem("its %s is a mount point or a link, which a copy cannot replace" % title_of(place))
+
+    def require_free_name(self, place: Item) -> None:
+        self.require_free_path(place)
         for name in running_users(self.engine, place):
             raise Problem("its container %s uses the %s" % (name, title_of(place)))
         for wanted in place["volumes"]:
             found = find_volume(self.engine, wanted["name"])
-            if found and MOVED_LABEL not in (found.get("Labels") or {}) and (found["Driver"], found.get("Options") or {}) != ("local", wanted["options"]):
+            if found and not is_guard(found) and (found["Driver"], found.get("Options") or {}) != ("local", wanted["options"]):
                 raise Problem("it has a volume %s with other options" % wanted["name"])
+
+    def require_paths(self, paths: List[str]) -> None:
+        for path in paths:
+            if not os.path.exists(path) and not any(is_within(path, place["source"]) for place in self.move["places"]):
+                raise Problem("it lacks the path %s, which is mounted but not copied; create it there" % path)
+
+    def examine_newcomer(self) -> None:
+        """The machine has yet to be commissioned, so its engine is not asked."""
+        self.require_paths([path for path in self.move["needs"] if not SYSTEM_PATH.match(path) and not ENGINE_PATH.match(path)])
+        for place in (one for one in self.move["places"] if one["kind"] == "bind"):
+            self.require_free_path(place)
+
+    def preview_target(self) -> Item:
+        """Returns the refusals of the `moves` by their titles."""
+        found = {}
+        for self.move in self.params["moves"]:
+            try:
+                (self.examine_newcomer if self.params["joins"] else self.examine)()
+            except Problem as problem:
+                found[self.move["title"]] = {"refusal": str(problem), "code": problem.code}
+        return {"refusals": found}
 
     def examine(self) -> Item:
         """Fails unless the node can take the data. Returns the bytes that would be left."""
         if self.move["places"] and user_mapping(self.engine) != self.move["user_mapping"]:
             raise Problem("its engine maps users differently (userns-remap)")
-        for path in self.move["needs"]:
-            if not os.path.exists(path) and not any(is_within(path, place["source"]) for place in self.move["places"]):
-                raise Problem("it lacks the path %s, which is mounted but not copied" % path)
+        self.require_paths(self.move["needs"])
         needs: Dict[int, Counter[str]] = collections.defaultdict(collections.Counter)
         left = []
         for place in self.move["places"]:
@@ -163,10 +193,14 @@ class Target:
         return status
 
     def publish(self, place: Item, whole: str) -> None:
-        """The note lets a later run recognise the copy. The kernel refuses the rename of a folder if the other one has content."""
+        """The note lets a later run recognise the copy, and put the guards back. The kernel refuses the rename of a folder if the other one has content."""
         self.require_free_name(place)
-        write_note(self.draft(place) + ".json", {"fingerprint": whole}, durable=True)
+        present = [find_volume(self.engine, volume["name"]) for volume in place["volumes"]]
+        guards = {one["Name"]: {"labels": one["Labels"], "options": one["Options"]} for one in present if is_guard(one)}
+        write_note(self.draft(place) + ".json", {"fingerprint": whole, "guards": guards}, durable=True)
         for volume in place["volumes"]:
+            if not lift_guard(self.engine, volume["name"]):
+                raise Problem("its guard %s cannot be removed; remove the containers that refer to it" % volume["name"])
             found = find_volume(self.engine, volume["name"])
             if found and (found.get("Labels") or {}) != volume["labels"]:
                 remove_volume(self.engine, volume["name"])
@@ -199,11 +233,22 @@ class Target:
         return [{"code": "data_split", "message": "a task has written to the copy on %s, which stays there as %s" % (self.move["target"]["name"], aside),
                  "hint": "take from it what you need, and then delete it"}] if written else []
 
+    def put_guards_back(self, place: Item) -> None:
+        for name, guard in read_note(self.draft(place) + ".json").get("guards", {}).items():
+            found = find_volume(self.engine, name)
+            if found and not is_guard(found) and not has_files(found):
+                os.makedirs(found["Mountpoint"], exist_ok=True)
+                remove_volume(self.engine, name)
+            make_durable(os.path.dirname(create_volume(self.engine, name, guard["labels"], guard["options"])))
+
     def close_target(self) -> Item:
         self.folder.close()
         if self.move["phase"] == COMMITTED:
             return {"notices": []}
-        notices = [notice for place in self.move["places"] if self.move["phase"] == UNDONE for notice in self.take_back(place)]
+        notices = []
+        for place in self.move["places"] if self.move["phase"] == UNDONE else []:
+            notices += self.take_back(place)
+            self.put_guards_back(place)
         for folder in {os.path.dirname(self.draft(place)) for place in self.move["places"]}:
             with contextlib.suppress(FileNotFoundError):
                 shutil.rmtree(folder)  # The engine could not remove its volume from a full disk.

@@ -4,18 +4,24 @@ import os
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_engine import EngineError, remove_container, segment
+from ansible.module_utils.clusterctl_engine import EngineError, is_probe, remove_container, segment
 from ansible.module_utils.swarm_storage import SERVICE_LABEL, is_within
 
 Item = Dict[str, Any]
 
 OLD_COPY_LABEL = "clusterctl.old-copy"
-MOVED_LABEL = "clusterctl.moved-to"  # The volume only keeps a task from starting empty.
 ENDED = ("created", "exited", "dead", "removing")
 
 
 def title_of(place: Item) -> str:
     return "%s %s" % ("volume" if place["kind"] == "volume" else "bind mount", place["source"])
+
+
+def size_of(places: List[Item]) -> str:
+    size, unit = sum(place["bytes"] for place in places) / 1024, "KiB"
+    for larger in ("MiB", "GiB", "TiB"):
+        size, unit = (size / 1024, larger) if size >= 1000 else (size, unit)
+    return "%s%.*f %s" % ("more than " if any(place.get("partial") for place in places) else "", int(size < 10 and unit != "KiB"), size, unit)
 
 
 def find_volume(engine: Any, name: str) -> Item:
@@ -53,11 +59,11 @@ def container_name(container: Item) -> str:
 
 
 def users(engine: Any, place: Item) -> List[Item]:
-    """A container that mounts a folder above the place, as monitoring agents do, does not count."""
+    """A container that mounts a folder above the place, as monitoring agents do, does not count. Nor does one of clusterctl's own."""
     names = [place["source"]] + [volume["name"] for volume in place.get("volumes", [])]
     paths = [path for path in (place["source"], place.get("path", "")) if os.path.isabs(path)]
-    return [container for container in engine.get("/containers/json", {"all": "true"})
-            if any(mount.get("Name") in names or any(is_within(mount.get("Source") or "", path) for path in paths) for mount in container.get("Mounts") or [])]
+    return [container for container in engine.get("/containers/json", {"all": "true"}) if not is_probe(container)
+            and any(mount.get("Name") in names or any(is_within(mount.get("Source") or "", path) for path in paths) for mount in container.get("Mounts") or [])]
 
 
 def running_users(engine: Any, place: Item) -> List[str]:

@@ -6,7 +6,7 @@ from ansible.module_utils.clusterctl_placement import NO_OTHER_NODE, Drain, Stuc
 from ansible.module_utils.swarm_destinations import takers, unmet_need
 from ansible.module_utils.swarm_guard_plan import expected_map
 from ansible.module_utils.swarm_mounts import Place, Rule
-from ansible.module_utils.swarm_move_plan import named_volumes, why_not_moved
+from ansible.module_utils.swarm_move_plan import left_behind, named_volumes, places_on, why_not_moved
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, SHARED_LABEL, Item, Service
 from ansible.module_utils.swarm_wait_rules import refusal, why_not_held
 from ansible.module_utils.swarm_ways import forecast, overlap_obstacle, remarks_on, room_of
@@ -78,7 +78,7 @@ class Outlook:
 
     def __init__(self, rule: Rule, options: Options = Options(), names: Optional[Dict[str, str]] = None, predicts: bool = True) -> None:
         """If it `predicts` a job that has not begun, it counts on the guards that the job will place."""
-        self.today, self.options, self.names = rule, options, names or {}
+        self.today, self.options, self.names, self.predicts = rule, options, names or {}, predicts
         self.rule = rule = rule.with_map(expected_map(rule)) if predicts else rule
         self._findings: List[Finding] = []
         self._stuck: Dict[str, List[Tuple[Service, Stuck, bool]]] = {}  # by node; the flag is that of Finding.alone
@@ -111,6 +111,8 @@ class Outlook:
             own = [one for one in stuck if one.task["ServiceID"] == service.id]
             verdict = self.of_staying(service, group, own) if service in staying else self.of_leaving(service, group, own)
             self.note(service, self.with_lost_data(service, group, self.with_last_attempt(service, group, verdict)), group.nodes)
+        if group.absence == REMOVED and self.predicts:
+            self.add_data_at_rest(group, staying)
         for service in self.rule.companions(staying if group.absence != REMOVED else []):
             if service.loses_rollback_unasked() and not why_not_held(self.rule, service, group.nodes):
                 self.note(service, Verdict(STAYS_UP, "it is kept with its data while another service of its stack waits" + LOSES_ROLLBACK, PIN_IT), set())
@@ -118,6 +120,14 @@ class Outlook:
             drained = at(self.rule.nodes[node], "Spec.Availability") == "drain"
             for container in self.rule.storage.get(node, {}).get("containers") or []:
                 self._rows["container", container["name"], node] = of_container(container, group, drained), {node}
+
+    def add_data_at_rest(self, group: Group, staying: List[Service]) -> None:
+        """Jobs and services without a task have data too. Once the removal has begun, its move of data has dealt with them."""
+        for node in sorted(group.nodes):
+            for service in (one for one in left_behind(self.rule, node) if one not in staying):
+                where = "its %s is on %s" % (in_words(places_on(self.rule, service, node)), self.name_of(node))
+                self._residents.setdefault(node, []).append(service)
+                self.note(service, self.of_removed_data(service, group, node, where), {node})
 
     def note(self, service: Service, verdict: Optional[Verdict], nodes: Set[str]) -> None:
         if verdict:
@@ -168,7 +178,7 @@ class Outlook:
             obstacle = why_not_moved(self.rule, service, node, True) or {"why": where, "cure": cure}
         if obstacle:
             return self.refuse(service, node, obstacle)
-        return Verdict(SHORT_GAP, "%s, and is copied to %s" % (where, group.successor or "another node"))
+        return Verdict(SHORT_GAP if service.current else NOT_RUNNING, "%s, and is copied to %s" % (where, group.successor or "another node"))
 
     def of_stuck(self, service: Service, group: Group, stuck: List[Stuck], why: str) -> Verdict:
         """The downtime of the `stuck` tasks needs consent, unless it is within the service's limit."""
@@ -298,7 +308,7 @@ class Outlook:
     def kept_volumes(self, node: str) -> List[str]:
         """Returns the node's volumes that a service names, and that its owner has not given up."""
         filled = [name for name, volume in (self.rule.storage.get(node, {}).get("volumes") or {}).items() if not volume["empty"]]
-        return sorted(named_volumes([service.raw for service in self.rule.services], filled, self.rule.leave_data))
+        return sorted(named_volumes([service.raw for service in self.rule.services + self.rule.jobs], filled, self.rule.leave_data))
 
 
 def of_container(container: Item, group: Group, drained: bool = False) -> Verdict:

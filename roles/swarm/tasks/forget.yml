@@ -1,4 +1,13 @@
 ---
+- name: Keep the labels for the replacement
+  swarm_move:
+    op: keep_for_successor
+    members: "{{ clusterctl_lost | swarm_lost }}"
+    successor: "{{ clusterctl_successor }}"
+  register: swarm_labels_kept
+  failed_when: swarm_labels_kept.problem != ''
+  when: clusterctl_successor is defined
+
 - name: Remove lost members
   clusterctl_swarm:
     op: remove

@@ -38,6 +38,15 @@
       loop: "{{ hostvars | swarm_with_moves(ansible_play_hosts) }}"
       loop_control: {loop_var: swarm_turn}
 
+    - name: Give a replacement the labels that were held back
+      swarm_move:
+        op: hand_over
+        members: "{{ hostvars | swarm_scheduled(inventory_hostname) }}"
+      delegate_to: "{{ swarm_through }}"
+      register: swarm_handed_over
+      failed_when: swarm_handed_over.problem != ''
+      when: swarm_plan.heir_waits | default(false) and clusterctl_workloads | default([]) | length == 0
+
     # If no manager says which ones the services name, all stay.
     - name: Make the cleanup keep the volumes of services
       swarm_move:

@@ -69,7 +69,6 @@
         op: end
         move: "{{ swarm_record }}"
         unless: "{{ swarm_outcome.problem }}"
-        resumed: "{{ swarm_step is not defined }}"
         problems: {source: "{{ swarm_source_closed.problem }}", target: "{{ swarm_target_closed.problem }}"}
       delegate_to: "{{ swarm_through }}"
       register: swarm_ended
