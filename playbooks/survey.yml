@@ -51,6 +51,13 @@
       loop_control: {loop_var: clusterctl_service}
       when: (clusterctl_drains is defined or clusterctl_gone is defined) and clusterctl_peer | default('') == inventory_hostname
 
+    - name: Predict the moves of data
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: predict_moves
+      loop: "{{ clusterctl_services | clusterctl_schedulers if inventory_hostname in clusterctl_move_from | default([]) else [] }}"
+      loop_control: {loop_var: clusterctl_service}
+
     - name: Preview a prune
       ansible.builtin.include_tasks: tasks/prune.yml
       when: clusterctl_pruned is defined

@@ -173,6 +173,18 @@ class InputBuilder {
     in.secret_values.insert(in.secret_values.end(), values.begin(), values.end());
   }
 
+  // Returns the member that this node replaces, or nullptr.
+  const fleet::Node* predecessor_of(const fleet::Node& node) const {
+    if (plan::kind_of(job_.kind).targets != plan::Targets::kPair || !is_newcomer(node, job_))
+      return nullptr;
+    for (const NodeOutcome& other : job_.nodes) {
+      const auto found = fleet_->nodes.find(other.node);
+      if (other.node != node.id && found != fleet_->nodes.end() && found->second.status.applied)
+        return &found->second;
+    }
+    return nullptr;
+  }
+
   std::vector<std::string> peers() const {
     std::vector<std::string> out = stage_.def.peers;
     if (!type_of(stage_.def).spreads) return out;
@@ -274,6 +286,8 @@ class InputBuilder {
     }
     if (target && (converges(stage_.def) || type_of(stage_.def).sends_labels))
       host.labels = plan::labels_variable(node, !converges(stage_.def) || is_newcomer(node, job_));
+    if (const fleet::Node* old = target && converges(stage_.def) ? predecessor_of(node) : nullptr)
+      host.labels = plan::labels_of_successor(node, *old);
     add_ownership(host, node);
     if (const auto services = stage_.def.services.find(id); services != stage_.def.services.end()) {
       host.services = services->second;

@@ -71,6 +71,7 @@ Json cleanup_json(const Cleanup& cleanup) {
                        {"volumes", contents->volumes},
                        {"volume_count", contents->volume_count}});
       if (!contents->kept_volumes.empty()) node["kept_volumes"] = contents->kept_volumes;
+      if (contents->may_keep_volumes) node["may_keep_volumes"] = true;
     }
     nodes.push_back(std::move(node));
   }

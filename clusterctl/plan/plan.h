@@ -238,6 +238,7 @@ struct Contents {
   std::vector<std::string> containers, volumes;
   size_t container_count = 0, volume_count = 0;
   std::vector<std::string> kept_volumes = {};  // Services use these, so they are moved or kept.
+  bool may_keep_volumes = false;  // No manager has said which of `volumes` the services use.
 };
 struct Cleanup {
   std::string level;

@@ -3,9 +3,10 @@
 import pytest
 
 from callers import holder
-from looking import DB, WEB, start_looking, task
+from harness import wait_for
+from looking import DB, WEB, start_looking, task, turn_looks_on
 from test_maintenance import in_service
-from working import do, outcomes, plan_of, resume, said, stages_run, told, wait_for_event, warnings_of
+from working import do, inventory_of, outcomes, plan_of, resume, said, stages_run, told, wait_for_event, warnings_of
 
 MOVE = {"workloads": ["db"], "from": "w1", "to": "m1"}
 UNDRAINED = {"drain": "never", "always": True, "vars": {"docker_version": "26.1"}}
@@ -84,6 +85,54 @@ def test_a_move_starts_where_the_task_was_last_seen(cluster):
     variables = told(cluster, "move_data")
     assert (variables["clusterctl_workloads"], variables["clusterctl_move_to"], variables["clusterctl_copy_binds"]) == (["db"], ["m1"], True)
     assert cluster.double.calls("move_data")[0]["targets"] == ["w1"] and "clusterctl_job_removes" not in variables
+
+
+def test_a_move_starts_at_the_node_for_which_the_service_waits(cluster):
+    at_a_guard = task("db", 1, "m2", "starting")
+    cluster.double.orders(workloads={"services": [dict(DB, running=1, waits_for=["w1"])], "tasks": [at_a_guard]}, survey="data:w1:db")
+    turn_looks_on(cluster).restart()
+    wait_for(lambda: cluster.get("/v1/workloads").ok()["current"], "the first look")
+    shown = said(cluster.cli("workload", "move", "db", "--to", "m1", "--plan"))
+    assert "move db from w1 to m1" in shown and "copies the volume db_data (20 MiB) from w1." in shown
+
+
+def test_the_plan_finds_a_move_that_the_job_would_refuse(cluster):
+    cluster.double.orders(survey="unmovable:w1:db")
+    cluster.add("n1", "service-worker")
+    for command in (["workload", "move", "db", "--from", "w1", "--to", "m1", "--plan"], ["node", "replace", "w1", "--with", "n1", "--yes"]):
+        refused = cluster.cli(*command)
+        assert refused.returncode == 65 and "db cannot be moved" in said(refused) and "do not remove it" in said(refused), refused
+    variables = told(cluster, "survey")
+    assert (variables["clusterctl_move_from"], variables["clusterctl_move_to"], variables["clusterctl_move_to_joins"]) == (["w1"], ["n1"], True)
+    assert not cluster.double.calls("move_data")
+
+
+def test_a_replacement_learns_whose_labels_it_inherits(cluster):
+    for name in ("n1", "n2"):
+        cluster.add(name, "service-worker")
+    do(cluster, "replace", "w1", **{"with": "n1"})
+    assert inventory_of(cluster.double.calls("site")[-1])[2]["n1"]["clusterctl_scheduler_labels"]["predecessor"]["name"] == "w1"
+    do(cluster, "replace", "n1", force=True, powered_off=True, **{"with": "n2"})
+    assert told(cluster, "forget")["clusterctl_successor"] == {"name": "n2", "given": {}}
+
+
+def test_the_removal_of_a_dead_node_names_the_volume_of_a_service_that_has_started_elsewhere(cluster):
+    risk = {"kind": "strayed", "service": "db", "nodes": ["w1"], "message": "db started empty on m1; its data is on w1", "command": ""}
+    cluster.double.orders(workloads={"services": [dict(DB, running=1, mounts=["rows:/data", "/etc/ssl:/etc/ssl:ro"])], "tasks": [], "risks": [risk]},
+                          survey="row:w1:db:stays_up")
+    turn_looks_on(cluster).restart()
+    wait_for(lambda: cluster.get("/v1/workloads").ok()["current"], "the first look")
+    plan = plan_of(cluster, "decommission", nodes=["w1"], force=True, powered_off=True, look=True)
+    assert warnings_of(plan, "copy_stays") == ["w1 keeps its copy of the volume rows of db: db started empty on m1; its data is on w1"]
+    assert [(row["name"], row["outcome"]) for row in plan["services"]] == [("db", "loses_data")]
+
+
+def test_a_plan_does_not_claim_to_delete_a_volume_when_no_manager_has_answered(cluster):
+    cluster.double.orders(survey="volume:w1:rows")
+    assert "deletes 1 volume (rows)" in said(cluster.cli("node", "decommission", "w1", "--plan"))
+    cluster.double.orders(survey="volume:w1:rows", down=["m1", "m2", "m3"])
+    shown = said(cluster.cli("node", "decommission", "w1", "--plan"))
+    assert "deletes up to 1 volume (rows)" in shown and "it keeps the volumes that services use" in shown
 
 
 def test_a_move_locks_both_nodes_and_takes_turns_with_drains(workers):

@@ -43,6 +43,16 @@ def drain_findings(playbook: Any) -> Dict[str, Any]:
     return {"v": 1, "findings": found, "services": rows, "kept_volumes": kept}
 
 
+def preview_moves(playbook: Any, host: str) -> None:
+    """The order unmovable:HOST:SERVICE lets the target refuse that service."""
+    if host in playbook.given.vars.get("clusterctl_move_from", []):
+        found = [{"code": "would_move", "message": f"The move of {name} copies the volume {name}_data (20 MiB) from {host}"}
+                 for name in services_with_data(playbook, host)]
+        found += [{"code": "move_refused", "message": f"{name} cannot be moved: its volume has content", "hint": "do not remove it"}
+                  for source, name in playbook.orders.all("unmovable") if source == host]
+        playbook.events.fact(host, "clusterctl_move_findings", {"v": 1, "findings": found})
+
+
 def move_data(playbook: Any) -> None:
     playbook.events.play("Move data", playbook.targets)
     hosts = playbook.begin(playbook.targets)

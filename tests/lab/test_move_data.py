@@ -43,7 +43,8 @@ def assert_settled(lab, c, node):
     assert [one for one in NODES if lab.sh(one, f"ls {VOLUMES}/db/_data", check=False)] == [node]
     assert lab.sh(node, f"cd {VOLUMES}/db/_data; sha256sum -c sum; stat -c %u:%a .; docker volume inspect -f '{{{{.Labels.team}}}}' db").split() == [
         "table:", "OK", "999:750", "shop"]
-    assert "clusterctl" not in lab.sh("node1", "docker config ls; docker service inspect db; docker node inspect -f '{{.Spec}}' $(docker node ls -q)")
+    assert "clusterctl-move" not in lab.sh("node1", "docker config ls")
+    assert "clusterctl" not in lab.sh("node1", "docker service inspect db; docker node inspect -f '{{.Spec}}' $(docker node ls -q)")
     for one in NODES:
         assert lab.sh(one, f"grep clusterctl-move ~ops/.ssh/authorized_keys; ls -d /run/clusterctl-move* {VOLUMES}/clusterctl*", check=False) == ""
 
@@ -97,8 +98,11 @@ def test_a_database_runs_on_a_node_where_root_may_not_log_in(lab, c):
 
 def test_a_move_overwrites_nothing_and_takes_no_volume_from_a_container(lab, c):
     before = lab.sh("node1", "docker service inspect db")
-    lab.sh("node3", f"docker volume create db; echo mine >{VOLUMES}/db/_data/rows")
-    assert "node3: its volume db has content" in move(c, "node2", "node3", succeeds=False)
+    assert "copies the volume db (20 MiB) from node2" in move(c, "node2", "node3", "--plan")
+    lab.sh("node3", f"docker volume rm -f db; docker volume create db; echo mine >{VOLUMES}/db/_data/rows")
+    for options in (["--plan"], []):
+        said = move(c, "node2", "node3", *options, succeeds=False)
+        assert "node3: its volume db has content" in said and "clusterctl workload pin db --to node3" in said
     assert lab.sh("node3", f"cat {VOLUMES}/db/_data/*; rm {VOLUMES}/db/_data/rows") == "mine"
     lab.sh("node2", "docker create --name dump -v db:/data box:1 /busybox true")
     assert "the container dump uses the volume db too" in move(c, "node2", "node3", succeeds=False)
@@ -109,7 +113,8 @@ def test_a_move_overwrites_nothing_and_takes_no_volume_from_a_container(lab, c):
 def test_pinned_services_that_share_a_volume_move_together(lab, c):
     create(lab, "indexer", "src=db", "--constraint node.hostname==node2")
     c.until(lambda: tasks(lab, "indexer") == ["node2"])
-    assert 'change the constraint "node.hostname==node2" to "node.hostname == node3"' in move(c, "node2", "node3")
+    said = move(c, "node2", "node3")
+    assert 'change the constraint "node.hostname==node2" to "node.hostname == node3"' in said and "with its volume db (20 MiB); it was down for" in said
     assert_settled(lab, c, "node3")
     assert_has_all_rows(lab, c, "node3", "indexer")
     assert "table" in lab.sh("node2", f"ls {VOLUMES}/db.old-*/_data")
@@ -199,10 +204,11 @@ def test_one_replica_moves_with_the_volume_of_its_slot(lab, c):
     c.until(lambda: tasks(lab, "ring") == ["node2", "node3"])
     assert "constraint node.role==worker" in move(c, "node2", "node1", name="ring", succeeds=False)
     lab.sh("node1", "docker service update -d --no-resolve-image --constraint-rm node.role==worker ring")
-    volume, other = lab.sh("node2", "docker volume ls -qf name=ring"), lab.sh("node3", "docker ps -aqf name=ring")
+    without_guards = 'docker volume ls -qf name=ring | grep -vxF "$(docker volume ls -qf label=clusterctl.guard)"'
+    volume, other = lab.sh("node2", without_guards), lab.sh("node3", "docker ps -aqf name=ring")
     move(c, "node2", "node1", name="ring")
     assert tasks(lab, "ring") == ["node1", "node3"] and lab.sh("node3", "docker ps -aqf name=ring") == other
-    assert lab.sh("node1", "docker volume ls -qf name=ring") == volume
+    assert lab.sh("node1", without_guards) == volume
     assert lab.sh("node1", f"cat {VOLUMES}/{volume}/_data/rows").startswith(lab.sh("node2", "cat /run/lock/ring.acks") + "\n")
     lab.sh("node1", "docker service rm ring")
 
@@ -237,9 +243,14 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
     create(lab, "idle", "src=idle", "--constraint node.labels.db==true")
     c.until(lambda: tasks(lab, "agent") + tasks(lab, "idle") == ["node1", "node2", "node2"])
     lab.sh("node1", "docker service scale -d idle=0")
-    before = spec_of(lab, "db")
-    said = c.cli("node", "replace", "node2", "--with", "node3", "--yes", "--level", "images").stderr
+    lab.sh("node1", "docker node update --label-add rack=7 node2")
+    before, command = spec_of(lab, "db"), ["node", "replace", "node2", "--with", "node3", "--yes", "--level", "images"]
+    lab.sh("node2", "docker create --name dump -v db:/from:ro box:1 /busybox true")
+    assert "the container dump uses the volume db too" in c.cli(*command, code=65).stderr
+    lab.sh("node2", "docker rm dump")
+    said = c.cli(*command).stderr
     print(said)
+    assert json.loads(lab.sh("node1", "docker node inspect -f '{{json .Spec.Labels}}' node3")).items() >= {"db": "true", "rack": "7"}.items()
     assert_settled(lab, c, "node3")
     assert spec_of(lab, "db") == before and "agent (agent), idle.old-" in said
     assert len(lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()) == 2

@@ -130,6 +130,7 @@ def test_the_contents_leave_out_what_a_cleanup_spares_and_need_no_engine(engine,
     module = plugin("modules", "docker_contents")
     monkeypatch.setattr(module, "spared", {"containers": {"c1"}, "volumes": {"old"}}.get)
     volumes = [{"Name": name, "Driver": driver} for name, driver in (("0" * 64, "local"), ("old", "local"), ("pgdata", "local"), ("far", "ceph"))]
+    volumes.append({"Name": "guard", "Driver": "local", "Labels": {"clusterctl.guard": "n2"}, "Options": {"device": "/proc/clusterctl-guard/n2"}})
     found = module.contents(engine({("GET", "/containers/json"): [{"Id": "c1", "Names": ["/mine"]}, {"Id": "c2", "Names": ["/db"]}],
                                     ("GET", "/volumes"): {"Volumes": volumes}}), "")
     assert (found["containers"], found["volumes"]) == (["db"], ["pgdata", "0" * 64])

@@ -35,6 +35,7 @@ class WorkloadMove final : public JobCommand {
                  "clusterctl workload move SERVICE --to NODE");
   }
   bool asks() const override { return true; }
+  bool looks() const override { return true; }
   std::string question(const std::vector<std::string>&) const override {
     return fmt::format("Move {} to {}?", service_, given_value("to"));
   }

@@ -55,9 +55,14 @@ std::string all_that_is_deleted(const Json& nodes) {
     return nodes.size() < 2 || names.empty() ? "" : " on " + brief_names(names, kShortForm.names);
   };
   std::vector<std::string> parts;
+  const bool is_unsure = std::any_of(nodes.begin(), nodes.end(), [](const Json& node) {
+    return field(node, "may_keep_volumes") == true;
+  });
   if (!by.holding.empty() || by.unknown.empty())
-    parts.push_back(deleted(nodes, "volume") + " and " + deleted(nodes, "container") +
-                    on(by.holding));
+    parts.push_back(
+        (is_unsure ? "up to " : "") + deleted(nodes, "volume") + " and " +
+        deleted(nodes, "container") + on(by.holding) +
+        (is_unsure ? " (it keeps the volumes that services use, which are not known)" : ""));
   if (!by.unknown.empty())
     parts.push_back("containers and volumes" + on(by.unknown) + " whose names are not known");
   return join(parts, ", and ");

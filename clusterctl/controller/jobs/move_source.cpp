@@ -10,13 +10,19 @@
 namespace clusterctl::controller {
 namespace {
 
-// Returns the names of the nodes that should run the service, or else of those where it has failed.
+// Returns the names of the nodes that should run the service or for which it waits, or else of
+// those where it has failed. While it waits, a task that has not started may only be hitting a
+// guard.
 std::vector<std::string> nodes_of_workload(const fleet::Snapshot& fleet,
                                            const fleet::Workloads& workloads,
                                            const std::string& service) {
   std::set<std::string> current, former;
+  for (const fleet::Workload& one : workloads.services) {
+    if (one.name == service) current.insert(one.waits_for.begin(), one.waits_for.end());
+  }
+  const bool waits = !current.empty();
   for (const fleet::WorkloadTask& task : workloads.tasks) {
-    if (task.service == service && !task.member_id.empty())
+    if (task.service == service && !task.member_id.empty() && (!waits || task.state == "running"))
       (task.desired == "running" ? current : former).insert(task.member_id);
   }
   const auto has_task = [&](const auto& entry) {

@@ -62,6 +62,12 @@ class MoveHooks : public RequestHooks {
  public:
   using RequestHooks::RequestHooks;
 
+  // A request without a known source is refused when it is settled.
+  Status gather(const plan::Request& request) override {
+    const auto settled = with_source_of_move(*core().fleet(), looked(), request);
+    return settled ? RequestHooks::gather(*settled) : Status();
+  }
+
   Result<plan::Request> settle(const State& now, const plan::Request& request) override {
     return with_source_of_move(*now.fleet, looked(), request);
   }
@@ -101,6 +107,7 @@ constexpr std::array kRequestHooks{
 
 Status RequestHooks::gather(const plan::Request& request) {
   survey_ = survey_for(core(), request);
+  if (survey_ && around_.looked) survey_->last_look = looked().workloads;
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/rebalance.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -88,6 +89,19 @@ Json drain_variables(const fleet::Snapshot& fleet, const plan::Questions& questi
   return out;
 }
 
+// Returns the variables of the stage that moves data, with its sources and a target that has yet to
+// join.
+Json move_variables(const fleet::Snapshot& fleet, const plan::Stage& move) {
+  Json out = move.vars.own;
+  for (const std::string& id : move.nodes)
+    out["clusterctl_move_from"].push_back(fleet.nodes.at(id).name);
+  for (const std::string& name : plan::destinations_of(move)) {
+    const fleet::Node* node = fleet.by_name(name);
+    if (node && !node->status.applied) out["clusterctl_move_to_joins"] = true;
+  }
+  return out;
+}
+
 Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::StageStatus& stage,
                                        const plan::Questions& questions,
                                        const plan::Request& request) {
@@ -122,6 +136,7 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
     if (const auto before = hook_of(questions.previewed->name).before)
       input->stage_vars.update(before(core, {}, stage).value_or(Json::object()));
   }
+  if (questions.moved) input->stage_vars.update(move_variables(*now.fleet, *questions.moved));
   if (questions.rebalance) {
     input->stage_vars["clusterctl_workloads"] = questions.rebalance->workloads;
     Json& members = input->stage_vars["clusterctl_rebalanced"] = Json::array();
@@ -156,8 +171,9 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions,
   if (!input) return failed_survey(input.error().message);
   if (!core.survey_slots().try_acquire())
     return failed_survey("too many other plans are looking at nodes");
-  const auto limit =
-      questions.patched.empty() && !questions.previewed ? kSurveyLimit : kPatchSurveyLimit;
+  const auto limit = questions.patched.empty() && !questions.previewed && !questions.moved
+                         ? kSurveyLimit
+                         : kPatchSurveyLimit;
   const auto result = side_run(core, *input, stage.def, limit);
   core.survey_slots().release();
   if (!result) return failed_survey(result.error().message);
@@ -180,9 +196,11 @@ std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request)
   plan::Questions questions;
   plan::add_questions(*fleet, core.catalog(), request, *plan, questions);
   if (request.dry_run) plan::add_newcomers(*plan, questions);
+  plan::add_moved_data(request, *plan, questions);
   if (questions.empty()) return plan::Survey{};
   plan::Survey out = take_survey(core, questions, request);
   out.asked_newcomers = !questions.newcomers.empty();
+  out.asked_moves = questions.moved.has_value();
   return out;
 }
 

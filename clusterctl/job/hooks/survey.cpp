@@ -77,7 +77,9 @@ std::optional<plan::Contents> contents_in(const Json& fact) {
   };
   const size_t container_count = total("container_count", *containers);
   const size_t volume_count = total("volume_count", *volumes);
-  return plan::Contents{std::move(*containers), std::move(*volumes), container_count, volume_count};
+  return plan::Contents{
+      std::move(*containers), std::move(*volumes), container_count, volume_count, {},
+      volume_count > 0};
 }
 
 plan::Updates updates_in(const Json& fact) {
@@ -104,8 +106,10 @@ plan::Updates updates_in(const Json& fact) {
 void spare_kept_volumes(const Json& by_node, plan::Survey& survey) {
   if (!by_node.is_object()) return;
   for (auto& [node, contents] : survey.contents) {
+    if (by_node.contains(node)) contents.may_keep_volumes = false;
     for (std::string& name : get_strings(by_node, node).value_or(std::vector<std::string>())) {
-      if (std::erase(contents.volumes, name) == 0) continue;
+      const bool is_shortened = contents.volume_count > contents.volumes.size();
+      if (std::erase(contents.volumes, name) == 0 && !is_shortened) continue;
       --contents.volume_count;
       contents.kept_volumes.push_back(std::move(name));
     }
@@ -134,6 +138,8 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
       out.wiped[host] = messages_in(*fact, "wiped");
       out.images[host] = messages_in(*fact, "stored_images");
     }
+    if (const Json* fact = object_fact(result, host, "clusterctl_move_findings"))
+      out.data_moves[host] = findings_in(fact->value("findings", Json::array()));
     if (const Json* fact = object_fact(result, host, "clusterctl_updates"))
       out.updates[host] = updates_in(*fact);
     for (const auto& [name, problems] :

@@ -40,6 +40,18 @@ std::optional<Stage> labels_stage(const Context& context, const NodeList& nodes)
   return context.stage("labels", due, context.run_vars(context.managers(), peer, Json::object()));
 }
 
+Json labels_of_successor(const Node& node, const Node& predecessor) {
+  Json out = labels_variable(node, true);
+  if (out.is_null()) out = {{"wanted", Json::object()}, {"given", Json::object()}, {"new", true}};
+  Json ids = Json::array();
+  for (const auto& [service, status] : predecessor.status.services) ids.push_back(status.member_id);
+  out["predecessor"] = {{"name", predecessor.name},
+                        {"addr", predecessor.spec.addr},
+                        {"ids", std::move(ids)},
+                        {"given", predecessor.status.labels.value_or(fleet::SentLabels{}).given}};
+  return out;
+}
+
 Json labels_variable(const Node& node, bool sends) {
   const auto given = node.status.labels.value_or(fleet::SentLabels{}).given;
   const auto& wanted = sends ? node.spec.labels : given;

@@ -21,5 +21,8 @@ std::optional<Stage> labels_stage(const Context& context, const NodeList& nodes)
 // Returns the host variable clusterctl_scheduler_labels, or null if the node has no labels to keep.
 // Unless the run `sends` labels, it only restores those that the node was given.
 Json labels_variable(const Node& node, bool sends);
+// The same for a node that joins to replace another. It also inherits the labels that others have
+// set in the scheduler, and gets those that pin data only together with that data.
+Json labels_of_successor(const Node& node, const Node& predecessor);
 
 }  // namespace clusterctl::plan

@@ -293,7 +293,11 @@ void Replace::join_halves() {
     }
   }
   for (Stage& s : out_.stages) {
-    if (type_of(s).effect == Effect::kForgets) s.about = {old_->id};
+    if (type_of(s).effect != Effect::kForgets) continue;
+    s.about = {old_->id};
+    if (joins_)
+      s.vars.own["clusterctl_successor"] = {
+          {"name", new_->name}, {"given", old_->status.labels.value_or(fleet::SentLabels{}).given}};
   }
   const auto check = std::find_if(in_.stages.begin(), in_.stages.end(),
                                   [](const Stage& s) { return is_check(s); });

@@ -54,6 +54,15 @@ std::vector<std::string> destinations_of(const Stage& stage) {
   return get_strings(stage.vars.own, kDestinationsVariable).value_or(std::vector<std::string>());
 }
 
+void add_destinations_as_peers(const Stage& move, Stage& other) {
+  for (const std::string& id : move.peers) {
+    if (contains(other.nodes, id) || contains(other.peers, id)) continue;
+    other.peers.push_back(id);
+    if (const auto it = move.services.find(id); it != move.services.end())
+      other.services.insert(*it);
+  }
+}
+
 Stage undo_of_move(Stage move) {
   move.name = stage_name::kUndoMove;
   move.restores = true;

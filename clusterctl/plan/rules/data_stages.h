@@ -21,6 +21,8 @@ Stage move_data_stage(const Context& context, const NodeList& sources, const Nod
 bool carries_data(const Stage& stage);
 // Returns the names of the nodes to which the stage may copy.
 std::vector<std::string> destinations_of(const Stage& stage);
+// Lets the run of another stage reach the nodes that `move` reaches.
+void add_destinations_as_peers(const Stage& move, Stage& other);
 Stage undo_of_move(Stage move);
 
 // Returns true if the node is in service, answers and takes new tasks.

@@ -9,6 +9,7 @@
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/rules/adopted.h"
+#include "plan/rules/data_notes.h"
 #include "plan/rules/data_stages.h"
 #include "plan/rules/task_findings.h"
 #include "plan/rules/update_notes.h"
@@ -130,6 +131,7 @@ class Foresight {
     if (survey_ && request_.dry_run) note_previews(snapshot_, *survey_, plan_);
     if (auto ok = survey_ ? note_moves(*survey_, plan_) : Status(); !ok) return ok;
     if (survey_) note_tasks(more_room || !plan_.work.parts.empty());
+    if (survey_) note_data();
     note_kept_volumes();
     if (warnings_ > kMostWarnings) {
       plan_.warnings.push_back(
@@ -167,6 +169,10 @@ class Foresight {
               "--keep-existing if the node was removed as dead";
     std::optional<Contents>& contents = plan_.cleanup->nodes[node];
     if (survey_ && survey_->contents.count(node)) contents = survey_->contents.at(node);
+    // Only a removal asks the managers which volumes it has to keep.
+    if (contents &&
+        std::ranges::none_of(plan_.stages, [](const Stage& s) { return type_of(s).moves_data; }))
+      contents->may_keep_volumes = false;
     if (!contents && (survey_ || request_.dry_run)) {
       warn({"data_unknown",
             fmt::format("the cleanup (level {}) deletes the containers and volumes of {}, and "
@@ -174,12 +180,15 @@ class Foresight {
                         level, node, why_unknown(node)),
             hint, node});
     } else if (contents && contents->container_count + contents->volume_count > 0) {
-      warn(
-          {"data_loss",
-           fmt::format("the cleanup (level {}) of {} deletes {} and {}", level, node,
-                       counted_names(contents->volumes, contents->volume_count, "volume"),
-                       counted_names(contents->containers, contents->container_count, "container")),
-           hint, node});
+      warn({"data_loss",
+            fmt::format("the cleanup (level {}) of {} deletes {}{} and {}{}", level, node,
+                        contents->may_keep_volumes ? "up to " : "",
+                        counted_names(contents->volumes, contents->volume_count, "volume"),
+                        counted_names(contents->containers, contents->container_count, "container"),
+                        contents->may_keep_volumes
+                            ? "; it keeps the volumes that services use, which are not known"
+                            : ""),
+            hint, node});
     }
     if (level != "images" || !survey_ || !survey_->images.contains(node)) return;
     for (const std::string& images : survey_->images.at(node)) {
@@ -244,6 +253,13 @@ class Foresight {
   void take(TaskVerdict verdict) {
     for (Problem& refusal : verdict.refusals) problems_.add(Code::kConflict, std::move(refusal));
     for (Problem& warning : verdict.warnings) warn(std::move(warning));
+  }
+
+  // The table of services may have given the same reasons already.
+  void note_data() {
+    std::vector<Problem> refusals = note_data_moves(snapshot_, *survey_, plan_);
+    if (problems_.empty()) take({.refusals = std::move(refusals), .warnings = {}});
+    if (survey_->last_look) note_left_copies(snapshot_, *survey_->last_look, plan_);
   }
 
   void note_kept_volumes() {
@@ -317,6 +333,13 @@ void add_newcomers(const Plan& plan, Questions& questions) {
   }
 }
 
+void add_moved_data(const Request& request, const Plan& plan, Questions& questions) {
+  const auto stage = std::ranges::find_if(plan.stages, carries_data);
+  if (stage != plan.stages.end() && stage->nodes.size() <= kMostNewcomers &&
+      (request.dry_run || !kind_of(plan.kind).moves_one_service))
+    questions.moved = *stage;
+}
+
 Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Questions& questions) {
   const Request none;
@@ -326,13 +349,12 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   for (auto some : {questions.wiped, questions.restarted, questions.patched, questions.booted})
     ids.merge(some);
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
-  if (questions.previewed) {
-    const std::vector<std::string>& nodes = questions.previewed->nodes;
-    ids.insert(nodes.begin(), nodes.end());
+  for (const std::optional<Stage>* stage : {&questions.previewed, &questions.moved}) {
+    if (*stage) ids.insert((*stage)->nodes.begin(), (*stage)->nodes.end());
   }
   const bool asks_scheduler = !questions.drains.empty() || !questions.gone.empty() ||
                               !questions.labelled.empty() || !questions.new_roles.empty() ||
-                              questions.rebalance || questions.previewed;
+                              questions.rebalance || questions.previewed || questions.moved;
   const Node* peer = asks_scheduler ? context.peer(questions.dead) : nullptr;
   if (!peer && !questions.drains.empty()) peer = context.peer({});
   if (peer) ids.insert(peer->id);
@@ -351,6 +373,7 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
       out.services[node->id] = context.services_of_any_group(*node);
     }
   }
+  if (questions.moved) add_destinations_as_peers(*questions.moved, out);
   return out;
 }
 

@@ -4,11 +4,13 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "fleet/looked.h"
 #include "plan/plan.h"
 #include "plan/rules/absences.h"
 
@@ -35,6 +37,7 @@ struct Questions {
   std::set<std::string> booted;                  // Can they boot?
   std::optional<Request> rebalance;              // What would this rebalance move?
   std::optional<Stage> previewed;                // What would this stage do?
+  std::optional<Stage> moved;                    // Can this stage move the data, and how much?
   bool abrupt = false, change_services = false;  // the options of the drains
   bool with_services = false;                    // the option of the patch
   bool accept_downtime = false, move_data = false, copy_binds = false;
@@ -42,7 +45,7 @@ struct Questions {
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
            gone.empty() && newcomers.empty() && labelled.empty() && new_roles.empty() &&
-           patched.empty() && booted.empty() && !rebalance && !previewed;
+           patched.empty() && booted.empty() && !rebalance && !previewed && !moved;
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -50,6 +53,9 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
 // Asks about the firewalls of the first nodes that the plan commissions. Only a preview does this,
 // because the check of the job reports the same.
 void add_newcomers(const Plan& plan, Questions& questions);
+// Asks whether the data of services can move. A job that only moves data checks that first itself,
+// so only its preview asks.
+void add_moved_data(const Request& request, const Plan& plan, Questions& questions);
 
 // Builds the stage that answers the questions. It leaves out the nodes that do not answer.
 Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -85,7 +91,9 @@ struct Survey {
   std::optional<std::vector<DrainFinding>> moves;   // of a rebalance; absent likewise
   std::map<std::string, Updates> updates;
   std::map<std::string, std::vector<Problem>> previews;  // the notices of each node that answered
-  bool asked_newcomers = false;
+  std::map<std::string, std::vector<DrainFinding>> data_moves;  // has every source that answered
+  std::shared_ptr<const fleet::Workloads> last_look;  // It also knows what a dead node had.
+  bool asked_newcomers = false, asked_moves = false;
   std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered
   std::map<std::string, std::string> failures;            // why a node gave no answer
   std::string trouble;                                    // why the survey as a whole gave none

@@ -43,6 +43,7 @@ from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 
 MOST_NAMES = 1000  # The size of a fact is limited.
+GUARD_LABELS = {"clusterctl.guard", "clusterctl.moved-to"}
 # The engine makes up the names of anonymous volumes and of the containers of tasks.
 GENERATED = re.compile(r"[0-9a-f]{64}$|.*\.[0-9a-z]{25}$")
 
@@ -50,7 +51,13 @@ GENERATED = re.compile(r"[0-9a-f]{64}$|.*\.[0-9a-z]{25}$")
 def from_engine(engine: Any) -> Tuple[Dict[str, str], List[str]]:
     """Returns the names of the containers by id, and the names of the local volumes."""
     containers = {one["Id"]: (one.get("Names") or [one["Id"]])[0] for one in engine.get("/containers/json", {"all": "true"}) if not is_probe(one)}
-    return containers, [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or [] if one.get("Driver") == "local"]
+    volumes = (engine.get("/volumes") or {}).get("Volumes") or []
+    return containers, [one["Name"] for one in volumes if one.get("Driver") == "local" and not is_guard(one)]
+
+
+def is_guard(volume: Dict[str, Any]) -> bool:
+    """The role swarm places these volumes, which cannot be mounted and hold no data."""
+    return bool(GUARD_LABELS & set(volume.get("Labels") or {})) and (volume.get("Options") or {}).get("device", "").startswith("/proc/")
 
 
 def chosen_names_first(names: List[str]) -> List[str]:

@@ -1,0 +1,111 @@
+#include "plan/rules/data_notes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "plan/kinds.h"
+#include "plan/rules/data_stages.h"
+
+namespace clusterctl::plan {
+namespace {
+
+constexpr size_t kMostDataLines = 20;
+
+// Returns a text such as "volume shop_data". A mount is written as in a stack file.
+std::string named_volumes_of(const fleet::Workloads& workloads, const std::string& service) {
+  const auto found = std::ranges::find(workloads.services, service, &fleet::Workload::name);
+  if (found == workloads.services.end()) return "data";
+  std::vector<std::string> names;
+  for (const std::string& mount : found->mounts) {
+    if (!mount.starts_with('/') && mount.find(':') != std::string::npos)
+      names.push_back(mount.substr(0, mount.find(':')));
+  }
+  if (names.empty()) return "data";
+  return (names.size() == 1 ? "volume " : "volumes ") + join(names, ", ");
+}
+
+bool has_copy_on(const fleet::DataRisk& risk, const Node& node) {
+  using Kind = fleet::DataRisk::Kind;
+  return (risk.kind == Kind::kStrayed || risk.kind == Kind::kSplit) &&
+         std::ranges::any_of(node.status.services, [&](const auto& entry) {
+           return contains(risk.members, entry.second.member_id);
+         });
+}
+
+bool is_removed_by(const Plan& plan, const std::string& id) {
+  const auto part = plan.work.parts.find(id);
+  return absence_in(part == plan.work.parts.end() ? plan.kind : part->second) == Absence::kRemoved;
+}
+
+void mark_as_losing_data(const std::string& service, const std::string& node,
+                         const Problem& warning, Plan& plan) {
+  const auto row = std::ranges::find_if(plan.services, [&](const fleet::ServiceOutlook& one) {
+    return one.kind == "service" && one.name == service && one.outcome != "loses_data";
+  });
+  if (row == plan.services.end()) return;
+  row->outcome = "loses_data";
+  row->why = warning.message;
+  if (!contains(row->nodes, node)) row->nodes.push_back(node);
+  std::rotate(plan.services.begin(), row, row + 1);
+}
+
+}  // namespace
+
+std::vector<Problem> note_data_moves(const fleet::Snapshot& snapshot, const Survey& survey,
+                                     Plan& plan) {
+  const auto stage = std::ranges::find_if(plan.stages, carries_data);
+  if (!survey.asked_moves || stage == plan.stages.end()) return {};
+  std::vector<Problem> refusals;
+  size_t lines = 0;
+  for (const std::string& id : stage->nodes) {
+    const std::string& node = snapshot.nodes.at(id).name;
+    const auto answer = survey.data_moves.find(node);
+    if (answer == survey.data_moves.end()) {
+      plan.warnings.push_back(
+          {"preview_failed",
+           fmt::format("it is not known whether the data of {} can move: {}", node,
+                       survey.trouble.empty() ? "it gave no answer" : survey.trouble),
+           "the job checks this before it stops a service", node});
+      continue;
+    }
+    for (const DrainFinding& found : answer->second) {
+      const Problem problem{found.code, found.message, found.hint, node};
+      if (found.code == "move_refused") {
+        refusals.push_back(problem);
+      } else if (++lines <= kMostDataLines) {
+        found.code == "would_move" ? plan.notes.push_back(found.message + ".")
+                                   : plan.warnings.push_back(problem);
+      }
+    }
+  }
+  if (lines > kMostDataLines)
+    plan.notes.push_back(fmt::format("{} more moves of data follow.", lines - kMostDataLines));
+  return refusals;
+}
+
+void note_left_copies(const fleet::Snapshot& snapshot, const fleet::Workloads& last_look,
+                      Plan& plan) {
+  size_t lines = 0;
+  for (const std::string& id : plan.targets) {
+    if (!is_removed_by(plan, id)) continue;
+    const Node& node = snapshot.nodes.at(id);
+    for (const fleet::DataRisk& risk : last_look.risks) {
+      if (!has_copy_on(risk, node) || ++lines > kMostDataLines) continue;
+      const Problem warning{
+          "copy_stays",
+          fmt::format("{} keeps its copy of the {} of {}: {}", node.name,
+                      named_volumes_of(last_look, risk.service), risk.service, risk.message),
+          fmt::format("do not wipe that machine; to use its copy, keep it in the cluster and run "
+                      "`clusterctl workload pin {} --to {}`",
+                      risk.service, node.name),
+          node.name};
+      if (risk.kind == fleet::DataRisk::Kind::kStrayed)
+        mark_as_losing_data(risk.service, node.name, warning, plan);
+      plan.warnings.push_back(warning);
+    }
+  }
+}
+
+}  // namespace clusterctl::plan
