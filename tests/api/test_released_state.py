@@ -15,6 +15,7 @@ import released_state
 from test_backup import run, succeeds
 
 STATES = sorted(path.parent for path in pathlib.Path(__file__).parent.glob("released/*/store.sql"))
+UNVERIFIED_BACKUPS = ("0e5f9b48", "9e13673b")  # These programs did not yet decode what they saved.
 
 
 @pytest.fixture(params=STATES, ids=lambda path: path.name)
@@ -103,7 +104,7 @@ def test_a_released_backup_of_the_cluster_is_restored(archive, stopped):
     stopped.start().add("n1", addr="192.0.2.91")
     stopped.double.orders(down=["m1"])
     stopped.wait(stopped.submit("observe")["id"])
-    assert stopped.get("/v1/backups/latest").ok()["verified"] is False
+    assert stopped.get("/v1/backups/latest").ok()["verified"] is (archive.parents[1].name not in UNVERIFIED_BACKUPS)
     stopped.wait(stopped.submit("restore", nodes=["n1"], from_backup="latest", powered_off=True)["id"], "succeeded")
     assert [stopped.lifecycle(name) for name in ("m1", "n1", "w1")] == ["Decommissioned", "Allocated", "Allocated"]
 
