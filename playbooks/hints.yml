@@ -24,10 +24,12 @@ causes:
   # These quote the error of another node, which must not pass for that of the target.
   - code: move_refused
     text: ["cannot be moved"]
-    hint: "this service was not stopped: remove the cause, then repeat the command"
+    hint: >-
+      this service was not stopped: fix what the message names, then repeat the command. Remove no volume with content, which may be
+      the true copy; `clusterctl workload pin SERVICE --to NODE` runs the service on that copy and deletes neither
   - code: move_failed
     text: ["the move of * has failed"]
-    hint: "the service runs on that copy, or waits for its node: remove the cause, then repeat the command"
+    hint: "the service runs on that copy, or waits for its node: keep that copy, fix what the message names, then repeat the command"
 
   - code: other_controller
     text: "serves another controller"

@@ -29,6 +29,14 @@ DATA = {"reboot": [outlook("db", "waits", "its volume data is on w1"), outlook("
                    outlook("web", "stays_up", "its other replicas serve")],
         "risks": [{"kind": "unpinned", "service": "db", "nodes": ["w1"], "message": "db has its volume data on w1", "command": PIN}],
         "containers": [{"name": "vpn", "node": "w1", "restarts": True}], "unseen": "w2"}
+# The database has a volume. It runs, is down with w1, or has started empty on w2.
+SHOP_DB = {"name": "shop_db", "mode": "replicated", "image": "redis:7", "running": 1, "wanted": 1, "stack": "shop", "mounts": ["shop_data:/data"]}
+WAITING = {"services": [dict(SHOP_DB, running=0, waits_for=["w1"], reason="waits for w1, which has its data")]}
+EMPTY_START = {"kind": "strayed", "service": "shop_db", "nodes": ["w1"], "since": "2026-01-02T08:50:00Z",
+               "message": "shop_db started empty on w2 at 2026-01-02 08:50 UTC; its data is on w1", "command": "clusterctl workload pin shop_db --to w1",
+               "otherwise": "to keep the new copy instead, run clusterctl workload pin shop_db --to w2"}
+STARTED_EMPTY = {"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w2")], "risks": [EMPTY_START],
+                 "reboot": [dict(outlook("shop_db", "waits", "its volume shop_data is on w2"), nodes=["w2"], death="starts_empty")]}
 
 
 def turn_looks_on(daemon, **settings):

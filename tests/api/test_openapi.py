@@ -8,7 +8,7 @@ from contract import Contract, watched
 from hardware import UcsManager, add_bmc, blades
 from harness import wait_for
 from joining import announcement, new_token
-from looking import DATA, WORKLOADS, health, turn_looks_on
+from looking import DATA, STARTED_EMPTY, WAITING, WORKLOADS, health, turn_looks_on
 from patch_windows import tour_of_patch_policy
 from test_notifications import Receiver
 
@@ -127,6 +127,8 @@ def tour_of_jobs(daemon):
     daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1", "w1"]}).problem(409)
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m1", "m2", "m3"]}).problem(409)
     daemon.double.orders(survey=["volume:m3:pgdata", "container:m3:db"])
+    daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "dry_run": True, "look": True}).ok()
+    daemon.double.orders(survey="volume:m3:pgdata", down=["m1", "m2"])
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "dry_run": True, "look": True}).ok()
     daemon.double.orders(survey=["data:m3:db", "volume:m3:db_data", "single:m3:web", "row:m3:db:loses_data:refused"])
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "look": True}).problem(409, "leaves_data")
@@ -258,6 +260,9 @@ def tour_of_health(daemon):
         daemon.get("/v1/" + path).ok()
     daemon.ask("DELETE", "/v1/health/mutes/Failed").ok(204)
     daemon.ask("POST", "/v1/nodes/m3/disk-usage").ok()
+    daemon.double.orders(quick=["stopped:m3:docker"], workloads=dict(STARTED_EMPTY, services=[dict(WAITING["services"][0], waits_for=["m3"])]))
+    wait_for(lambda: any("down" in row for row in health(daemon)["checks"]), "a service that is down with its node")
+    assert daemon.get("/v1/workloads").ok()["reboot"][0]["death"]
 
 
 def tour_of_ways_in(daemon):

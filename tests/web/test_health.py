@@ -7,7 +7,7 @@ from selenium.webdriver.common.keys import Keys
 
 from browser import START
 from harness import wait_for
-from looking import DATA, DB, NO_PLACE, PIN, WEB, WORKLOADS, task
+from looking import DATA, DB, NO_PLACE, PIN, STARTED_EMPTY, WEB, WORKLOADS, task
 from test_connection import new_token
 from test_views import MARKUP
 
@@ -126,6 +126,19 @@ def test_workloads_say_why_they_are_short_and_where_they_run(page, watched):
     page.lists(".tasks tbody th", ["web.2"])
     page.go("/workloads/wbe")
     page.shows('the swarm has no service "wbe"', ".because")
+
+
+def test_a_service_without_its_data_is_red_and_has_a_button_that_pins_it(page, watched):
+    watched.double.orders(workloads=STARTED_EMPTY)
+    page.open(watched).lists("h1", ["Critical · shop_db has started without its data"])
+    page.shows("without its data", ".stacks .card.fault")
+    page.go("/workloads/shop_db")
+    page.shows("its data is on w1", "[data-check=DataLeftBehind]")
+    page.shows("starts empty", ".outlook")
+    page.lists(".cure code, .otherwise code", ["clusterctl workload pin shop_db --to w1", "clusterctl workload pin shop_db --to w2"])
+    assert page.texts("main .mark.fault") and not page.texts("main .mark.well")
+    page.click("Pin to w1…")
+    page.shows("clusterctl workload pin shop_db --to w1", "dialog")
 
 
 def test_the_page_says_what_a_reboot_would_do_and_how_to_pin_a_service(page, watched):

@@ -1,5 +1,5 @@
 // Sums up the state of the swarm's services, and groups them by stack.
-import { groupBy, naturalOrder } from "../collections.js";
+import { groupBy, lookUp, naturalOrder } from "../collections.js";
 import { isCutOff, state } from "../state.js";
 
 /** @param {WorkloadReport} report */
@@ -8,13 +8,43 @@ export const isCurrent = report => report.current && !isCutOff() && !state.view.
 /** @param {Workload} workload */
 export const isShort = ({ running, wanted }) => running < wanted;
 
-/** @param {Workload} workload @param {WorkloadReport} report @returns {[Mark, string]} */
+/** @type {Record<string, [Mark, string]>} */
+const DATA_STATES = {
+  DataLeftBehind: ["fault", "without its data"],
+  VolumeLost: ["fault", "its data is gone"],
+  DataSplit: ["warning", "its data is split"],
+};
+
+/**
+ * Returns the rows of the verdict, and the notes, that name the service.
+ * @param {string} name
+ */
+export function rowsAbout(name) {
+  const { checks = [], notes = [] } = state.fleet?.status.health ?? {};
+  return [...checks, ...notes].filter(row => row.workloads?.includes(name));
+}
+
+/** @param {Workload} workload @returns {[Mark, string] | undefined} */
+export const dataStateOf = ({ name }) =>
+  rowsAbout(name)
+    .map(row => lookUp(DATA_STATES, row.code))
+    .find(Boolean);
+
+/** @param {Workload} workload */
+export const lacksData = workload => dataStateOf(workload)?.[0] === "fault";
+
+/**
+ * The daemon keeps an alarm about data until it has seen its end, so that outranks an old list.
+ * @param {Workload} workload @param {WorkloadReport} report @returns {[Mark, string]}
+ */
 export function stateOf(workload, report) {
+  const data = dataStateOf(workload);
+  if (data?.[0] === "fault") return data;
   if (!isCurrent(report)) return ["unknown", "not known now"];
   if (workload.updating) return ["work", "being updated"];
   if (isShort(workload))
     return workload.running ? ["warning", "lacks replicas"] : ["fault", "down"];
-  return workload.wanted ? ["well", "running"] : ["free", "idle"];
+  return data ?? (workload.wanted ? ["well", "running"] : ["free", "idle"]);
 }
 
 /** @param {Workload} workload */
@@ -22,12 +52,15 @@ export const nameInStack = ({ name, stack }) =>
   stack && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
 
 /**
- * Services that lack replicas come first, and so do their stacks.
+ * Services that lack their data or replicas come first, and so do their stacks.
  * @param {Workload[]} workloads
  */
 export function byStack(workloads) {
+  const ranks = new Map(workloads.map(one => [one, lacksData(one) ? 2 : +isShort(one)]));
+  /** @param {Workload} one */
+  const rank = one => ranks.get(one) ?? 0;
   const sorted = [...workloads].sort(
-    (a, b) => +isShort(b) - +isShort(a) || +!a.stack - +!b.stack || naturalOrder(a.name, b.name),
+    (a, b) => rank(b) - rank(a) || +!a.stack - +!b.stack || naturalOrder(a.name, b.name),
   );
   return [...groupBy(sorted, one => one.stack)];
 }

@@ -1,7 +1,14 @@
 // The overview shows the swarm's services on one card for each stack.
 import { href, workloadHref } from "../address.js";
 import { h } from "../dom.js";
-import { byStack, isCurrent, isShort, nameInStack, stateOf } from "../fleet/workloads.js";
+import {
+  byStack,
+  isCurrent,
+  isShort,
+  lacksData,
+  nameInStack,
+  stateOf,
+} from "../fleet/workloads.js";
 import { state } from "../state.js";
 import { count, dotted, number, someNames } from "../text.js";
 import { noteLine } from "./causes.js";
@@ -59,8 +66,10 @@ export function applications(fleet) {
   }
   const stacks = byStack(list.workloads);
   const short = list.workloads.filter(isShort).length;
+  const empty = list.workloads.filter(lacksData).length;
   const facts = dotted(
     count(list.workloads.length, "service"),
+    empty > 0 && count(empty, "lacks its data", "lack their data"),
     isCurrent(list) && (short ? `${count(short, "lacks", "lack")} replicas` : "all replicas run"),
   );
   const cards = stacks.slice(0, MOST_STACKS).map(([stack, all]) => stackCard(stack, all, list));

@@ -27,6 +27,12 @@ function silence(row, fleet) {
 /** @param {HealthFinding} finding */
 const findingLine = finding => h("p.what", titleOf(finding), h("small", finding.detail));
 
+/**
+ * The second choice may give up data, so its command has no button that copies it.
+ * @param {string} sentence
+ */
+const withCommand = sentence => withCode(sentence.replace(/clusterctl [^`]*$/, "`$&`"));
+
 /** @param {Mute} mute */
 const muteLine = ({ until, by, reason }) =>
   h("p.advice", "Muted until ", time(until), ` by ${person(by)}: ${reason}`);
@@ -46,10 +52,12 @@ function causeLine(row, fleet, node) {
     h(
       "div",
       findingLine(row),
+      row.down && h("p.what.down", h("b", row.down)),
       silence(row, fleet),
       h("div.folded", row.folded.map(findingLine)),
       muted ? muteLine(muted) : !isFirstStep && h("p.advice", withCode(advice)),
       cureCommands(row, node),
+      row.otherwise && h("p.advice.otherwise", withCommand(row.otherwise)),
     ),
     h("span.since", "since ", time(since)),
     h(
@@ -57,6 +65,7 @@ function causeLine(row, fleet, node) {
       h(
         "span.acts",
         cureLinks(row, fleet, node),
+        code === "GuardsOff" && actionLink("guards-on"),
         job && h("a.act.plain", { href: href(`/jobs/${job}`, { node }) }, "Show job"),
         severity !== "note" &&
           (muted ? actionLink("unmute", check) : actionLink("mute", { ...check, mute_for: "2h" })),
@@ -79,6 +88,12 @@ export function causeLists(fleet, node = "") {
       lines.length > 0 && section(muted ? "Muted" : "Needs you", extra, h("ul.problems", lines))
     );
   });
+}
+
+/** @param {HealthRow[]} rows @param {Fleet} fleet */
+export function findingList(rows, fleet) {
+  const lines = rows.map(row => causeLine(row, fleet, ""));
+  return lines.length > 0 && section("Health", null, h("ul.problems", lines));
 }
 
 /** @param {Fleet} fleet */

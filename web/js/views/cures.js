@@ -37,6 +37,11 @@ const fitting = ({ remedies }, node) => remedies.filter(one => !node || one.node
  */
 function workOf({ request, action, job, nodes, accept_downtime }, node) {
   if (job) return { kind: action ?? "retry", values: { job, accept_downtime } };
+  if (request?.workloads)
+    return {
+      kind: request.kind,
+      values: { workload: request.workloads[0], destination: request.to },
+    };
   const name = action ?? "";
   const { kind, ...values } = request ?? {
     kind: name,

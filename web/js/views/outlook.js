@@ -12,6 +12,17 @@ const OUTCOMES = {
   not_running: ["free", "does not run"],
 };
 
+/** @type {Record<string, [Mark, string]>} */
+const DEATHS = {
+  starts_empty: ["fault", "starts empty"],
+  waits: ["out", "waits for it"],
+  moves: ["well", "moves"],
+  stays_up: ["well", "stays up"],
+};
+
+/** @param {Schemas["ServiceOutlook"]} row */
+const deathView = ({ death }) => death && [sign(DEATHS[death][0]), ` ${DEATHS[death][1]}`];
+
 /** @param {Schemas["ServiceOutlook"]} row */
 export function outcomeView({ outcome, refused }) {
   const [mark, words] = OUTCOMES[outcome];
@@ -20,10 +31,13 @@ export function outcomeView({ outcome, refused }) {
 
 /** @param {Schemas["ServiceOutlook"][]} [rows] */
 export function outlookTable(rows = []) {
+  const hasDeaths = rows.some(row => row.death);
   const cells = rows.map(row => [
     [row.name, row.kind === "container" && " (container)", h("small", someNames(row.nodes))],
     outcomeView(row),
+    ...(hasDeaths ? [deathView(row)] : []),
     [row.why, row.cure && h("small", "Cure: ", withCode(row.cure))],
   ]);
-  return cells.length > 0 && table("outlook", ["Service", "Outcome", "Why"], cells);
+  const heads = ["Service", "Outcome", ...(hasDeaths ? ["If its node dies"] : []), "Why"];
+  return cells.length > 0 && table("outlook", heads, cells);
 }

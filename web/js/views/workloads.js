@@ -2,11 +2,11 @@
 import { address, workloadHref } from "../address.js";
 import { naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
-import { byStack, isCurrent, stateOf } from "../fleet/workloads.js";
+import { byStack, dataStateOf, isCurrent, rowsAbout, stateOf } from "../fleet/workloads.js";
 import { state } from "../state.js";
 import { count, dotted, number, someNames } from "../text.js";
 import { actionLink } from "../work/links.js";
-import { noteList } from "./causes.js";
+import { findingList, noteList } from "./causes.js";
 import { outlookTable } from "./outlook.js";
 import {
   factList,
@@ -24,7 +24,8 @@ import {
 const replicas = ({ running, wanted }) => `${number(running)} of ${number(wanted)}`;
 
 /** @param {Workload} workload */
-const remark = ({ updating, reason }) => dotted(updating && "being updated", reason);
+const remark = workload =>
+  dotted(dataStateOf(workload)?.[1], workload.updating && "being updated", workload.reason);
 
 /** @param {string} name */
 const workloadLink = name => link(workloadHref(name), name);
