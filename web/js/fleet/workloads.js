@@ -20,8 +20,9 @@ const DATA_STATES = {
  * @param {string} name
  */
 export function rowsAbout(name) {
-  const { checks = [], notes = [] } = state.fleet?.status.health ?? {};
-  return [...checks, ...notes].filter(row => row.workloads?.includes(name));
+  const health = state.fleet?.status.health;
+  const rows = [...(health?.checks ?? []), ...(health?.notes ?? [])];
+  return rows.filter(row => row.workloads?.includes(name));
 }
 
 /** @param {Workload} workload @returns {[Mark, string] | undefined} */
