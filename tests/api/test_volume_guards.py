@@ -194,6 +194,7 @@ def test_a_new_service_gets_one_run_without_a_job_or_an_event(watched: Daemon) -
     assert modes(watched) == ["on", "on"] and messages(watched) == events
 
 
+@pytest.mark.full
 def test_a_new_service_is_guarded_while_a_job_works_on_the_only_manager(fleet: Daemon) -> None:
     fleet.commission("m1", "w1")
     fleet.double.orders(volumes=[], patch="gate:patched", **UPDATES)
@@ -214,6 +215,7 @@ def test_a_job_needs_no_run_if_a_look_has_found_nothing_to_guard(cluster: Daemon
     assert not runs(cluster)
 
 
+@pytest.mark.full
 def test_leading_needs_one_manager_and_is_repeated_only_after_a_pause(watched: Daemon) -> None:
     watched.double.orders(workloads={"guards": {"needed": True, "due": "lead db", "survey": False}})
     wait_for(lambda: len(runs(watched)) == 3, "the repetition")
@@ -221,6 +223,7 @@ def test_leading_needs_one_manager_and_is_repeated_only_after_a_pause(watched: D
     assert again["targets"] == [again["clusterctl_peer"]] and again["clusterctl_guards_lead"] and not again["clusterctl_guards_survey"]
 
 
+@pytest.mark.full
 def test_no_run_overlaps_a_drain_and_an_activation_does_not_wait_for_that_drain(workers: Daemon) -> None:
     do(workers, "pause", "w2")
     workers.double.orders(volumes=DB, availability="left:w1:drained:web.1")
@@ -236,6 +239,7 @@ def test_no_run_overlaps_a_drain_and_an_activation_does_not_wait_for_that_drain(
     wait_for(lambda: "shop" in standing(workers), "the new guard")
 
 
+@pytest.mark.full
 def test_a_run_beside_a_commission_spares_the_new_node_and_pauses_none(watched: Daemon) -> None:
     watched.add("w2", "service-worker")
     watched.double.orders(volumes=DB, site="gate:joined")
@@ -255,6 +259,7 @@ def test_a_leaving_node_is_surveyed_first_and_gets_no_guards_afterwards(workers:
     assert ["w1" in run["targets"] for run in runs(workers)] == [True, False]
 
 
+@pytest.mark.full
 def test_nothing_runs_during_or_after_the_release_of_the_cluster(watched: Daemon) -> None:
     watched.double.orders(volumes=DB, check_release="gate:checked")
     job = watched.submit("release", all=True)["id"]
@@ -268,6 +273,7 @@ def test_nothing_runs_during_or_after_the_release_of_the_cluster(watched: Daemon
     assert modes(watched) == ["on"]
 
 
+@pytest.mark.full
 def test_a_repair_gets_no_run_before_it_and_stops_one_that_hangs(watched: Daemon) -> None:
     watched.send("PATCH", "/v1/globals", {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}}).ok()
     watched.double.orders(volumes=DB + ["shop"], guards={"do": "gate:never", "times": 1})
@@ -276,6 +282,7 @@ def test_a_repair_gets_no_run_before_it_and_stops_one_that_hangs(watched: Daemon
     wait_for(lambda: "shop" in standing(watched), "the next run")
 
 
+@pytest.mark.full
 def test_a_run_that_keeps_failing_is_a_warning_until_one_succeeds(watched: Daemon) -> None:
     watched.double.orders(volumes=DB + ["shop"], guards="fail:2")
     health = wait_for_checks(watched, "GuardsFailing")
