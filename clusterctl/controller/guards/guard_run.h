@@ -1,6 +1,5 @@
-// Chooses the hosts of one run of guards.yml, and runs it outside any job
-// (docs/dev/run-contract.md). Any thread may call, but run_guards() not with an Edit, since a run
-// takes seconds.
+// Chooses the hosts of one run of guards.yml, and runs it outside any job.
+// Any thread may call, but run_guards() not with an Edit, since a run takes seconds.
 #pragma once
 
 #include <functional>

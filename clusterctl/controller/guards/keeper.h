@@ -1,6 +1,6 @@
-// Keeps the guards of volumes by running guards.yml: before a job disturbs a node, after such a
-// job, when the setting changes, and when a look finds work. It keeps those runs apart from the
-// stages that steer tasks. One thread starts them, one at a time. Any thread may call it.
+// Keeps the guards of volumes by running guards.yml (docs/dev/run-contract.md says when).
+// It keeps those runs apart from the stages that steer tasks. One thread starts them, one at a
+// time. Any thread may call it.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
-// Says what jobs mean for the guards of volumes: when they must stand, and when they must be left
-// alone. controller/guards/keeper.h acts on it. Pure; any thread.
+// Says when jobs need the guards of volumes, and when no run for them may start.
+// controller/guards/keeper.h acts on it. Pure; any thread.
 #pragma once
 
 #include <string>

@@ -1,5 +1,4 @@
-// Lets an adoption take a member as it is, even if one of its services is unhealthy, and ends it
-// with advice.
+// Lets an adoption take a member whose service is unhealthy, and ends it with advice.
 // Pure; any thread.
 #pragma once
 
