@@ -139,7 +139,7 @@ def test_a_rolling_job_places_guards_once_with_its_own_logins_and_lifts_them_aft
     off.double.open_gate("booted")
     assert "logs has a bind mount" in warnings(off.wait(job, "succeeded"))["unguarded"]
     wait_for(lambda: not standing(off), "the guards to be lifted")
-    first, _ = runs(off)
+    first = runs(off)[0]
     assert modes(off) == ["job", "off"] and first["targets"] == ["m1", "m2", "m3", "w1"] and first["clusterctl_leave_data"] == ["cache"]
     assert len({call["env"]["ANSIBLE_SSH_CONTROL_PATH_DIR"] for call in (first["call"], off.double.calls("reboot")[0])}) == 1
     assert [one["kind"] for one in off.get("/v1/jobs").ok()["jobs"]] == ["reboot", "commission"]
