@@ -18,6 +18,12 @@ def create(lab, name, *options):
                     "/busybox sleep 100000" % (name, " ".join(options)))
 
 
+def volumes(lab, node):
+    """Returns the names of the node's volumes, without the guards."""
+    rows = lab.sh(node, "docker volume ls --format '{{.Name}} {{.Labels}}'").splitlines()
+    return [row.split()[0] for row in rows if "clusterctl.guard=" not in row]
+
+
 def tasks(lab, service, state="Running"):
     """Nodes of the service's tasks, one entry for each; state None: whatever became of them."""
     rows = lab.sh("node1", "docker service ps --no-trunc --format '{{.Node}} {{.CurrentState}}' " + service).splitlines()

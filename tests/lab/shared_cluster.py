@@ -17,7 +17,7 @@ import product
 from real_cluster import both_say, holders
 
 EMPTY_THE_SWARM = "for kind in service secret config; do docker $kind ls -q | xargs -r docker $kind rm; done"
-EMPTY_THE_ENGINE = "docker system prune -af && docker volume ls -q | xargs -r docker volume rm"
+EMPTY_THE_ENGINE = "docker system prune -af && docker volume ls -q | xargs -r docker volume rm -f"
 # These commands describe a cluster. Add a row if a test leaves something behind that none of them shows.
 ON_ONE_MANAGER = {
     "swarm settings": "docker info -f '{{json .Swarm.Cluster.Spec}}'",

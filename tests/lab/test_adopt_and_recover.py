@@ -29,7 +29,7 @@ def store(lab, value):
 def assert_only_manager(lab, c, node, values):
     both_say(lab, node, [node])
     assert holders(lab, [node]) == [node] and c.lifecycle(node) == "Allocated"
-    assert sorted(lab.sh(node, "docker config ls --format '{{.Name}}'").split()) == values
+    assert sorted(set(lab.sh(node, "docker config ls --format '{{.Name}}'").split()) - {"clusterctl-volumes"}) == values
     assert lab.sh(node, ETCDCTL + "etcdctl get --prefix /app --print-value-only").split() == values
     c.until(lambda: "ENCRYPTED" in lab.sh(node, "cat /var/lib/docker/swarm/certificates/swarm-node.key"), 60, "the manager locks its key")
 

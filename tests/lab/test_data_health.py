@@ -8,7 +8,6 @@ import real_cluster
 pytestmark = pytest.mark.full
 
 NODES = ["node1", "node2"]
-FOLDER = "/var/lib/docker/volumes/shop_data/_data"
 DEPLOY = """docker stack deploy --resolve-image never -c - shop <<END
 version: "3.8"
 services:
@@ -32,6 +31,7 @@ def cluster_with_a_service_on_its_worker(lab, tmp_path):
     try:
         for node, group in zip(NODES, ("service-master", "service-worker")):
             c.cli("node", "add", node, "--addr", lab.address(node), "--host-group", group)
+        c.cli("cluster", "update", "--guards", "off")
         c.do("commission", NODES)
         real_cluster.give_image(lab, *NODES)
         lab.sh("node2", "docker run -d --name vpn --network none box:1 /busybox sleep 9999")
@@ -49,32 +49,29 @@ def runs_on(lab, c, nodes):
 
 def commands(c):
     health = c.rest("GET", "/v1/health", status=200)
-    return {row["code"]: row["remedies"][0]["command"] for row in health["checks"] + health.get("notes", []) if row["code"].startswith("Data")}
+    return {row["code"]: row["remedies"][0].get("command") for row in health["checks"] + health.get("notes", []) if row["code"].startswith("Data")}
 
 
-def command_of(c, code):
-    found = c.until(lambda: commands(c).get(code), 300, code)
-    print(found)
-    return found
+def follow(c, code):
+    """Runs the command of the row with this code."""
+    c.cli(*c.until(lambda: commands(c).get(code), 300, code).split()[1:], "--yes")
+    c.until(lambda: not commands(c), 180, "the row to end")
 
 
-def test_each_danger_is_named_and_its_command_ends_it(lab, c):
-    c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--reason", "a new disk")
-    c.until(lambda: "waits for node2, which has its data" in c.cli("workload", "ls").stdout, 120, "the reason")
+def test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_start(lab, c):
+    c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--reason", "a new fan")
+    c.until(lambda: "waits for node2, which has its data" in " ".join(c.cli("workload", "ls").stdout.split()), 120, "the reason")
     lab.sh("node1", DEPLOY)
-    runs_on(lab, c, ["node1"])
-    lab.sh("node1", command_of(c, "DataLeftBehind"))
-    runs_on(lab, c, [])
-    c.until(lambda: not commands(c), 120, "the alarm to end")
     c.cli("node", "maintenance", "exit", "node2")
     runs_on(lab, c, ["node2"])
-    assert "clusterctl." not in lab.sh("node1", "docker service inspect -f '{{json .Spec}}' shop_db")
+    c.until(lambda: not lab.sh("node1", "docker volume ls -q; docker config ls -q"), 120, "the guards to go")
 
-    lab.sh("node1", command_of(c, "DataSplit").replace(f"ssh {lab.address('node1')} sudo ", ""))
-    assert lab.sh("node1", f"cat {FOLDER}.old/log") == "started"
-
-    lab.sh("node1", command_of(c, "DataNotPinned"))
-    c.until(lambda: not commands(c), 120, "the note to end")
+    assert c.until(lambda: commands(c).get("DataNotPinned"), 300, "the note") == "clusterctl workload pin shop_db"
+    lab.run("kill", "node2")
+    runs_on(lab, c, ["node1"])
+    c.until(lambda: commands(c).get("DataLeftBehind"), 300, "the alarm")
+    lab.run("start", "node2")
+    follow(c, "DataLeftBehind")
     runs_on(lab, c, ["node2"])
-    rows = c.rest("GET", "/v1/workloads", status=200)["reboot"]
-    assert [(row["name"], row["outcome"], row["refused"]) for row in rows] == [("shop_db", "waits", False), ("vpn", "waits", False)]
+    assert lab.sh("node1", "cat /var/lib/docker/volumes/shop_data.old-*/_data/log") == "started"
+    assert lab.sh("node2", "cat /var/lib/docker/volumes/shop_data/_data/log").split() == ["started"] * 3

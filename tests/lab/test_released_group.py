@@ -127,7 +127,7 @@ def test_the_paused_update_restarts_only_the_remaining_engines_and_keeps_a_servi
     lab.sh("node1", "clusterctl job resume " + job)
     assert ask(lab, "job inspect " + job)["state"] == "succeeded"
     assert nodes_with_new_setting(lab) == NODES
-    assert real_cluster.tasks(lab, "db") == [home] == [node for node in NODES if lab.sh(node, "docker volume ls -qf name=rows")]
+    assert real_cluster.tasks(lab, "db") == [home] == [node for node in NODES if "rows" in real_cluster.volumes(lab, node)]
     restarted = restarted_since(lab, before)
     print("restarted:", sorted(restarted))
     assert {key for key in restarted if key[1] != "clusterctl-ucarp"} == {(node, "docker") for node in NODES if node not in done}

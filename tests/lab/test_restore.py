@@ -27,7 +27,8 @@ def content(lab, on):
 
     keys = json.loads(lab.sh(on, ETCDCTL + "get --prefix '' -w json"))["kvs"]
     return {"services": inspect("service", "docker service ls -q", "Spec"), "secrets": inspect("secret", "docker secret ls -q", "Spec"),
-            "configs": inspect("config", "docker config ls -q", "Spec"), "worker": inspect("node", "echo node3", "Spec"),
+            "configs": inspect("config", "docker config ls | awk 'NR > 1 && !/clusterctl-volumes/ { print $1 }'", "Spec"),
+            "worker": inspect("node", "echo node3", "Spec"),
             "networks": inspect("network", "docker network ls -q -f driver=overlay", "Name", "IPAM"), "etcd": {one["key"]: one["value"] for one in keys},
             "swarm": lab.sh(on, "docker info -f '{{json .Swarm.Cluster.Spec}} {{.Swarm.Cluster.ID}} {{.Swarm.Cluster.TLSInfo.TrustRoot}}'")}
 

@@ -33,8 +33,7 @@ def test_health_names_the_services_that_a_nodes_death_would_start_empty(c, stack
         said = health_says(c, "DataNotPinned")
         return {name for name in stacks.replicas() if name in said}
 
-    unpinned = {"chat_app", "chat_db", "chat_jobs", "chat_sessions", "monitor_alerts", "monitor_dashboards", "monitor_metrics", "proxy_console",
-                "store_broker", "store_keeper", "store_search", "vote_db"}
+    unpinned = {"monitor_alerts", "store_search"}  # No guard can stand for a folder, or for replicas that share a name.
     with contextlib.suppress(AssertionError):  # The next line shows the difference.
         c.until(lambda: named() == unpinned, 180)
     assert named() == unpinned
@@ -84,17 +83,16 @@ def test_a_node_takes_no_tasks_while_a_mount_of_theirs_is_missing(lab, c, stacks
         c.do("maintenance-exit", ["node4"])
 
 
-def test_a_deploy_during_a_wait_raises_the_alarm_and_health_names_the_split_data_afterwards(lab, c, stacks):
+def test_a_deploy_during_a_wait_without_guards_raises_the_alarm_and_a_pin_returns_the_service(c, stacks):
     records = stacks.records
-    before, = (run for run in list(records.running.values()) if run.service == "vote_db")
+    before, = (run for run in list(records.running.values()) if run.service == "monitor_alerts")
     c.do("maintenance-enter", [before.node], accept_downtime=True)
-    assert records.places("vote_db") == [] and not health_says(c, "DataLeftBehind")
-    stacks.deploy("vote")
-    c.until(lambda: records.places("vote_db") and "vote_db" in health_says(c, "DataLeftBehind"), 180, "the alarm")
+    assert records.places("monitor_alerts") == [] and not health_says(c, "DataLeftBehind")
+    stacks.deploy("monitor")
+    c.until(lambda: records.places("monitor_alerts") and "monitor_alerts" in health_says(c, "DataLeftBehind"), 180, "the alarm")
     alarm, = health_rows(c, "DataLeftBehind")
-    lab.sh("node1", alarm["remedies"][0]["command"])
-    c.until(lambda: not records.places("vote_db"), 120, "the printed command stops the task that has no data")
-    c.do("maintenance-exit", [before.node])
+    assert "monitor_alerts started empty" in c.do("maintenance-exit", [before.node], state="failed")["error"]
+    c.cli(*alarm["remedies"][0]["command"].split()[1:], "--yes")
     stacks.wait_until_whole()
-    assert before in list(records.running.values()), "the database runs on its data again"
-    c.until(lambda: "vote_db" in health_says(c, "DataSplit") and not health_says(c, "DataLeftBehind"), 300, "health names the split data")
+    assert before in list(records.running.values()), "it runs on its data again"
+    c.until(lambda: not health_says(c, "DataLeftBehind"), 300, "the end of the alarm")

@@ -15,7 +15,7 @@ import product
 from etcd_writer import MANAGERS, writing
 from onlookers import Load
 from open_stack import REPLICAS, holders, registry_vip
-from real_cluster import create, etcd_leader, give_image, swarm, tasks
+from real_cluster import create, etcd_leader, give_image, swarm, tasks, volumes
 from site_server import Site, needs_s3
 
 pytestmark = [pytest.mark.full, needs_s3]
@@ -295,7 +295,7 @@ def test_a_cluster_is_shut_down_and_comes_back_with_its_data(lab, c):
     for name, node in (("pinned", "node2"), ("loose", home)):
         assert tasks(lab, name) == [node]
         assert lab.sh(node, f"cat /var/lib/docker/volumes/{name}/_data/log").split() == ["started", "stopped", "started"]
-        assert [other for other in NODES if name in lab.sh(other, "docker volume ls -q").split()] == [node]
+        assert [other for other in NODES if name in volumes(lab, other)] == [node]
     assert lab.sh("node1", "docker service inspect --format '{{json .Spec}}' loose") == definition
     assert lab.sh("node4", "docker ps -q --filter name=plain")
     push(lab, "app:next")

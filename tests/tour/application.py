@@ -60,7 +60,7 @@ class Application:
         """Returns what the swarm and etcd hold of the application."""
         services = json.loads(self.cluster.sh("docker service inspect shop_web shop_store shop_db"))
         return {"services": {one["ID"]: one["Spec"] for one in services}, "etcd": self.cluster.etcdctl("get --prefix /shop"),
-                "ids": self.cluster.sh("docker secret ls -q; docker config ls -q; docker network ls -q -f driver=overlay")}
+                "ids": self.cluster.sh("docker secret ls -q; docker config ls -q -f name=greeting; docker network ls -q -f driver=overlay")}
 
     def data(self):
         with contextlib.closing(http.client.HTTPConnection(self.lab.vip, PORT, timeout=10)) as connection:

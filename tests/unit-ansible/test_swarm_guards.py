@@ -53,7 +53,8 @@ def test_a_new_service_makes_one_run_due(swarm):
 
 
 @pytest.mark.parametrize("places, settings", [
-    ("c", {"labels": {LEAVE_LABEL: "true"}}), ("c", {"mount": volume(**NFS)}), ("c", {"mount": volume("data-{{.Node.ID}}")}), ("b c", {})])
+    ("c", {"labels": {LEAVE_LABEL: "true"}}), ("c", {"mount": volume(**NFS)}), ("c", {"mount": volume("data-{{.Node.ID}}")}), ("b c", {}),
+    ("c", {"mount": volume("ucp-node-certs")})])
 def test_no_guard_stands_where_it_is_not_wanted_or_would_join_two_writers(swarm, places, settings):
     swarm.add("db", places, **settings)
     swarm.keep_guards()

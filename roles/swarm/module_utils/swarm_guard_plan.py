@@ -80,7 +80,9 @@ class Planner:
             return Plan(VolumeMap(), self.orders(VolumeMap(), set()))
         rule = self.rule.with_map(new)
         local = [one.name for one in rule.services if rule.stays(one, set(rule.data(one))) and not rule.is_guarded(one)]
-        return Plan(new._replace(local=local, exists=bool(volumes or local or self.old.exists)), self.orders(new, kept))
+        orders = self.orders(new, kept)
+        may_have_left_guards = self.old.exists and (orders or self.managed - set(self.seen))
+        return Plan(new._replace(local=local, exists=bool(volumes or local or may_have_left_guards)), orders)
 
     # ---- where the data is ------------------------------------------------------------------------------------------
 

@@ -98,7 +98,7 @@ def carry_out(engine: Any, order: Item, host: str) -> Item:
     for name in order["aside"]:
         aside = set_aside(engine, name)
         if aside:
-            notices.append({"code": "old_copy", "hint": "to free its space, run there: docker volume rm " + aside,
+            notices.append({"code": "old_copy", "hint": "keep it until you are sure that it has nothing that you need",
                             "message": "the other copy of the volume %s stays on %s as %s" % (name, host, aside)})
     changes += ["lifted the guard " + name for name in order["lift"] if name not in order["place"] and lift_guard(engine, name)]
     for name, where in sorted(order["place"].items()):

@@ -21,6 +21,7 @@ from ansible.module_utils.swarm_volume_map import Volume, VolumeMap
 STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
 # A node that joins later does not meet such a constraint by itself.
 PIN = re.compile(r"\s*node\.(id|hostname|labels\.[^=!\s]+)\s*==", re.IGNORECASE)
+VENDOR_VOLUMES = ("ucp-", "dtr-")  # Their installers create these on each node that needs them.
 ANY_SLOT = 987654321  # It stands in a name for the number of the slot.
 
 
@@ -147,6 +148,8 @@ class Rule:
         for mount in (one for one in lasting_mounts(service.spec["TaskTemplate"]) if one["Type"] == "volume" and ".Node." not in one["Source"]):
             name, kind = self.source_of(service, mount, "", ANY_SLOT), at(mount, "VolumeOptions.DriverConfig.Options.type") or ""
             is_local = driver_of(mount) == "local" and not is_network_type(kind) and service.label(SHARED_LABEL) != "true"
+            if name.startswith(VENDOR_VOLUMES):
+                continue
             if str(ANY_SLOT) not in name and "{{" not in name:
                 found.append(Use(service, name, 0, is_local))
             elif service.replicated and "{{" not in name:

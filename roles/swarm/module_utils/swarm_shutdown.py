@@ -41,7 +41,8 @@ def needs_paused_node(service: Service, nodes: List[Item]) -> bool:
 def staying_down(services: List[Service], nodes: List[Item]) -> List[Item]:
     ending = [one.name for one in services if one.replicated and one.healthy and at(one.spec, "TaskTemplate.RestartPolicy.Condition") == "none"]
     held = [one.name for one in services if needs_paused_node(one, nodes)]
-    rows = ((ending, "these services have the restart condition none, so they will not start again: ", "docker service update --force starts each afterwards"),
+    rows = ((ending, "these services have the restart condition none, so they will not start again: ",
+             "docker service update --force starts each afterwards; first pin one that has data with clusterctl workload pin"),
             (held, "these services have a task that needs a paused node, so it will not start again: ", "clusterctl node activate lets it start"))
     return [finding("stays_down", text + listing(names), hint) for names, text, hint in rows if names]
 

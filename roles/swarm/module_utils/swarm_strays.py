@@ -152,14 +152,15 @@ class Words:
             return {"message": "%s started empty on %s, where its volume %s was found to be new at %s"
                                % (name, node, loss.volume, in_utc(loss.since)),
                     "first": "restore its data from a backup, unless it may go on as it is", "command": self.pin(loss.service, loss.node)}
-        return {"message": "%s stays down, because its volume %s on %s is gone, empty or new" % (name, loss.volume, node),
-                "first": "remove the guard there with docker volume rm, and restore the volume while the node is drained",
-                "command": self.pin(loss.service, loss.node),
-                "otherwise": "to start it without its data, run clusterctl workload start-empty " + name}
+        message = "%s stays down, because its volume %s on %s is gone, empty or new" % (name, loss.volume, node)
+        empty = "to start it without its data, run clusterctl workload start-empty " + name
+        if self.rule.seen(loss.node, "volume", loss.volume).get("empty", True):
+            return {"message": message, "first": "restore its data from a backup into a new volume, and mount that", "otherwise": empty}
+        return {"message": message, "first": "make sure that the volume has the right data", "command": self.pin(loss.service, loss.node)}
 
 
 def as_warning(code: str, words: Item) -> Item:
-    steps = [", then run ".join(filter(None, [words.get("first"), words["command"]])), words.get("otherwise")]
+    steps = [", then run ".join(filter(None, [words.get("first"), words.get("command")])), words.get("otherwise")]
     return {"code": code, "message": words["message"], "hint": "; ".join(filter(None, steps))}
 
 
