@@ -99,6 +99,7 @@ PARTS = [
          covers="roles/swarm/ *moved_tasks *rebalance *out_of_service"),
     Part("lab-usual-stacks", "lab", "lab", 14, "33 services keep their data through mishaps", "lab/test_usual_stacks.py",
          covers="roles/swarm/ *keep_data *out_of_service *shutdown *outlook"),
+    Part("lab-power-cuts", "lab", "lab", 15, "the same when each node loses power", "lab/test_power_cuts.py", alone=True, covers="roles/swarm/ *guard"),
     Part("lab-unattended", "lab", "lab", 45, "the same under requests: reboot, upgrade, patch", "lab/test_unattended.py", alone=True, release="trixie",
          covers="roles/swarm/ roles/ucarp/ *out_of_service *services_gate"),
     Part("lab-patch-windows", "lab", "lab", 28, "the same in four windows of the patch policy", "lab/test_patch_windows.py", alone=True,
