@@ -56,7 +56,7 @@ def answer(module: Any, step: str) -> Dict[str, Any]:
         return read(module, step)
     problem = missing_mounts(module.params["leave_data"])
     if problem:
-        return {"problem": problem, "msg": problem, "code": "data_missing"}
+        return {"problem": problem, "msg": problem, "code": "mount_missing"}
     try:
         return dict(read(module, step), problem="")
     except EngineError:

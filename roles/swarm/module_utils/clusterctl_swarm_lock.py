@@ -43,7 +43,7 @@ class Lock(Swarm):
             return {}
         keys = self.params["unlock_key"].split() + self.params.get("former_keys", "").split()
         if not keys:
-            raise Problem("the manager is locked (autolock); " + HINT)
+            raise Problem("the manager is locked (autolock); " + HINT, "autolock")
         if not self.check:
             self.try_keys(keys)
         self.changes.append("unlocked the manager")
@@ -60,4 +60,4 @@ class Lock(Swarm):
                 if not error.status and self.status_now()["state"] in ("pending", "active"):
                     return
                 errors.append(error)
-        raise Problem("swarm_unlock_key does not unlock this manager (%s); %s" % (errors[0], HINT))
+        raise Problem("swarm_unlock_key does not unlock this manager (%s); %s" % (errors[0], HINT), "autolock")

@@ -53,7 +53,7 @@ class Node(Swarm):
         if not now["answers"]:
             raise Problem(now["message"])
         if now["state"] == "locked":
-            raise Problem("this manager is locked (autolock); it is still a member and does not join anew")
+            raise Problem("this manager is locked (autolock); it is still a member and does not join anew", "autolock")
         self.refuse_foreign(now)
         if now["state"] != "inactive":
             self.leave()

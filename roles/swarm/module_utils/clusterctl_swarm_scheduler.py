@@ -34,7 +34,7 @@ class Scheduler(Manager):
         wanted = self.params["members"][0]
         found = self.find(wanted)
         if not found:
-            raise Problem("the cluster does not list %s (%s)" % (wanted.get("name"), ", ".join(wanted.get("ids") or []) or wanted.get("addr")))
+            raise Problem("the cluster does not list %s (%s)" % (wanted.get("name"), ", ".join(wanted.get("ids") or []) or wanted.get("addr")), "not_in_swarm")
         return sorted(found, key=lambda m: m["state"] != "ready")[0]
 
     def is_no_member(self):
@@ -169,7 +169,7 @@ class Scheduler(Manager):
     def give_up_if_rejected(self, node: str, services: list) -> None:
         rule = Rule(self.nodes(), services)
         for message in filter(None, (why_rejected(rule, service, {node}, self.params["slots"]) for service in services)):
-            raise Problem(message)
+            raise Problem(message, "task_rejected")
 
     def vacate(self):
         """Waits until nothing is left. With `reported` it returns earlier, once what is left differs from that."""
@@ -183,7 +183,7 @@ class Scheduler(Manager):
             if not lines:
                 break
             if time.time() >= until:
-                raise Problem("not drained after %d s: %s" % (self.params["wait"], in_one_line(lines)))
+                raise Problem("not drained after %d s: %s" % (self.params["wait"], in_one_line(lines)), "drain_blocked")
             if reported is not None and time.time() - began >= REPORT_PAUSE and excerpt(lines) != reported:
                 return {"left": excerpt(lines)}
             time.sleep(pause_after(began))
