@@ -148,6 +148,7 @@ void Leader::report_to_group() {
 }
 
 void Leader::stop() {
+  if (notifier_) notifier_->set_stopping();
   if (listeners_) listeners_->stop();
   prober_thread_.reset();
   if (log_keeper_) log_keeper_->stop();

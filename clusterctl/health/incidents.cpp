@@ -65,7 +65,9 @@ void forget_gone(Incident& incident, const Troubles& present, const Facts& facts
     gone = stays ? std::nullopt : std::optional(gone.value_or(facts.now));
   }
   std::erase_if(incident.troubles, [&](const auto& entry) {
-    return entry.second && std::chrono::abs(facts.now - *entry.second) >= patience.over;
+    if (!entry.second || std::chrono::abs(facts.now - *entry.second) < patience.over) return false;
+    incident.ended = std::max(incident.ended, entry.second);
+    return true;
   });
 }
 
@@ -79,6 +81,17 @@ bool is_being_repaired(const Incident& incident, const Facts& facts) {
          std::ranges::any_of(incident.troubles, [&](const auto& entry) {
            return facts.awaited.contains(node_of(entry.first));
          });
+}
+
+// A row is as old as its first finding, which may belong to an earlier incident.
+Time start_of_trouble(const Memory& memory, const Row& row, Time now) {
+  for (const Finding& finding : row.findings) {
+    const std::string name = trouble_name(row, finding);
+    for (const Incident& one : memory.incidents) {
+      if (one.troubles.contains(name)) return now;
+    }
+  }
+  return std::min(row.since, now);
 }
 
 void add_trouble(Memory& memory, const std::string& name, const Row& row, const Facts& facts,
@@ -107,6 +120,8 @@ void add_trouble(Memory& memory, const std::string& name, const Row& row, const 
   if (joined == all.end())
     joined = all.insert(all.end(),
                         {++memory.last_incident, outage, now, now, Level::kOk, "", {}, of_data});
+  joined->began =
+      std::min(joined->began.value_or(joined->opened), start_of_trouble(memory, row, now));
   joined->grown = now;
   joined->troubles[name] = std::nullopt;
 }
@@ -160,10 +175,10 @@ bool has_data_alarm(const Memory& memory, const Troubles& present) {
 void clear_ended(Memory& memory, Time now, std::vector<News>& news) {
   for (const Incident& incident : memory.incidents) {
     if (!incident.troubles.empty()) continue;
-    news.push_back(
-        {event::kCleared,
-         fmt::format("over after {}: {}", format_duration(now - incident.opened), incident.summary),
-         incident.id});
+    const auto lasted = incident.ended.value_or(now) - incident.began.value_or(incident.opened);
+    news.push_back({event::kCleared,
+                    fmt::format("over after {}: {}", format_duration(lasted), incident.summary),
+                    incident.id});
   }
   std::erase_if(memory.incidents, [](const Incident& one) { return one.troubles.empty(); });
 }

@@ -49,6 +49,8 @@ static void convert(JsonFields& f, Incident& incident) {
   f.unless_empty("of_data", incident.of_data);
   f.unless_empty("down", incident.down);
   f.unless_empty("details", incident.details);
+  f.unless_empty("began", incident.began);
+  f.unless_empty("ended", incident.ended);
 }
 
 void convert(JsonFields& f, Memory& memory) {

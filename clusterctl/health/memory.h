@@ -38,6 +38,8 @@ struct Incident {
   bool of_data = false;                   // Its troubles are data alarms (data_alarms.h).
   std::set<std::string> down = {};        // the services that receivers have heard to be down
   std::vector<std::string> details = {};  // the lines that follow the summary in a message
+  // When its first trouble showed, which may be long before `opened`, and when its last one went.
+  std::optional<Time> began = {}, ended = {};
   bool operator==(const Incident&) const = default;
 };
 

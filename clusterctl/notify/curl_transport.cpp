@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <map>
+#include <thread>
+#include <utility>
 
 #include "base/curl_handles.h"
 #include "base/strings.h"
+#include "notify/smtp_session.h"
 #include "notify/transport.h"
 
 namespace clusterctl::notify {
@@ -17,29 +20,16 @@ size_t ignore_body(char*, size_t, size_t size, void*) {
 }
 
 struct Transfer {
-  Post post;            // libcurl reads the body from here
-  size_t sent = 0;      // of a mail's body
-  std::string refusal;  // the mail server's last reply with an error
-  CurlList lines;       // the headers of a post, or the recipients of a mail
-  CurlEasy easy;
+  Post post;  // libcurl reads the body from here
+  std::unique_ptr<SmtpSession> smtp;
+  CurlList headers;
   char error[CURL_ERROR_SIZE] = {};
+  CurlEasy easy;
+  std::jthread thread;  // A mail has its own, because libcurl blocks on the server's last replies.
 };
 
-size_t read_mail(char* buffer, size_t, size_t size, void* transfer) {
-  Transfer& t = *static_cast<Transfer*>(transfer);
-  const size_t copied = t.post.body.copy(buffer, size, t.sent);
-  t.sent += copied;
-  return copied;
-}
-
-size_t keep_refusal(char* line, size_t, size_t size, void* transfer) {
-  if (size > 0 && (line[0] == '4' || line[0] == '5'))
-    static_cast<Transfer*>(transfer)->refusal = truncate_utf8(trim(one_line({line, size})), 200);
-  return size;
-}
-
 void add_line(Transfer& t, const std::string& line) {
-  t.lines.reset(curl_slist_append(t.lines.release(), line.c_str()));
+  t.headers.reset(curl_slist_append(t.headers.release(), line.c_str()));
 }
 
 void prepare_http(CURL* h, Transfer& t) {
@@ -47,35 +37,10 @@ void prepare_http(CURL* h, Transfer& t) {
   add_line(t, "Expect:");
   curl_easy_setopt(h, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(h, CURLOPT_FOLLOWLOCATION, 0L);
-  curl_easy_setopt(h, CURLOPT_HTTPHEADER, t.lines.get());
+  curl_easy_setopt(h, CURLOPT_HTTPHEADER, t.headers.get());
   curl_easy_setopt(h, CURLOPT_POST, 1L);
   curl_easy_setopt(h, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(t.post.body.size()));
   curl_easy_setopt(h, CURLOPT_POSTFIELDS, t.post.body.c_str());
-}
-
-void prepare_mail(CURL* h, Transfer& t) {
-  constexpr long kReplySeconds = 15;
-  const MailSettings& mail = *t.post.mail;
-  for (const std::string& recipient : mail.to) add_line(t, recipient);
-  curl_easy_setopt(h, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-  if (mail.tls) curl_easy_setopt(h, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
-  if (mail.tls && !mail.user.empty()) {
-    curl_easy_setopt(h, CURLOPT_USERNAME, mail.user.c_str());
-    curl_easy_setopt(h, CURLOPT_PASSWORD, t.post.password.c_str());
-    // libcurl would prefer Kerberos or NTLM where a server offers them, and try nothing else.
-    curl_easy_setopt(h, CURLOPT_LOGIN_OPTIONS, "AUTH=PLAIN;AUTH=LOGIN");
-  }
-  // No receiver may inherit the connection of another, which may have no TLS.
-  curl_easy_setopt(h, CURLOPT_FORBID_REUSE, 1L);
-  // The limit of the transfer does not cover the wait for the reply to QUIT.
-  curl_easy_setopt(h, CURLOPT_SERVER_RESPONSE_TIMEOUT, kReplySeconds);
-  curl_easy_setopt(h, CURLOPT_MAIL_FROM, mail.from.c_str());
-  curl_easy_setopt(h, CURLOPT_MAIL_RCPT, t.lines.get());
-  curl_easy_setopt(h, CURLOPT_UPLOAD, 1L);
-  curl_easy_setopt(h, CURLOPT_READFUNCTION, read_mail);
-  curl_easy_setopt(h, CURLOPT_READDATA, &t);
-  curl_easy_setopt(h, CURLOPT_HEADERFUNCTION, keep_refusal);
-  curl_easy_setopt(h, CURLOPT_HEADERDATA, &t);
 }
 
 constexpr std::pair<CURLcode, const char*> kTransportHints[] = {
@@ -100,19 +65,14 @@ Outcome outcome_of(const Transfer& t, CURLcode code) {
     out.error = fmt::format("redirects are not followed, so set its url to {}",
                             truncate_utf8(shown_redirect(t.post.url, moved), 200));
   }
-  constexpr int kMailAccepted = 250;
-  if (t.post.mail) out.status = code == CURLE_OK ? kMailAccepted : 0;
   // A 2xx status counts as delivered even if the body was cut off.
-  if (code == CURLE_OK || out.delivered()) return out;
+  if (!t.smtp && (code == CURLE_OK || out.delivered())) return out;
   out.status = 0;
   out.error = one_line(t.error[0] ? t.error : curl_easy_strerror(code));
-  // The reply to a login is left out, because it may quote what was sent.
-  if (!t.refusal.empty() && (code == CURLE_SEND_ERROR || code == CURLE_WEIRD_SERVER_REPLY))
-    out.error = "the mail server answered " + t.refusal;
   for (const auto& [known, hint] : kTransportHints) {
     if (known == code) out.hint = hint;
   }
-  return out;
+  return t.smtp ? t.smtp->judge(std::move(out), code) : out;
 }
 
 class CurlTransport final : public Transport {
@@ -122,6 +82,8 @@ class CurlTransport final : public Transport {
   ~CurlTransport() override {
     for (auto& [handle, transfer] : transfers_) curl_multi_remove_handle(multi_.get(), handle);
     transfers_.clear();
+    for (auto& [ticket, mail] : mails_) mail->smtp->abort();
+    mails_.clear();
   }
 
   void start(Post post) override {
@@ -129,18 +91,19 @@ class CurlTransport final : public Transport {
     t->post = std::move(post);
     t->easy.reset(curl_easy_init());
     if (!multi_ || !t->easy) {
-      failed_.push_back({t->post.ticket, 0, "libcurl cannot be started"});
+      report({t->post.ticket, 0, "libcurl cannot be started"});
       return;
     }
     CURL* h = t->easy.get();
     prepare(h, *t);
+    if (t->post.mail) return start_mail(std::move(t));
+    prepare_http(h, *t);
     curl_multi_add_handle(multi_.get(), h);
     transfers_[h] = std::move(t);
   }
 
   std::vector<Outcome> wait(std::chrono::milliseconds limit) override {
-    std::vector<Outcome> out = std::move(failed_);
-    failed_.clear();
+    std::vector<Outcome> out;
     int running = 0;
     curl_multi_perform(multi_.get(), &running);
     collect(out);
@@ -155,8 +118,27 @@ class CurlTransport final : public Transport {
   void wake() override { curl_multi_wakeup(multi_.get()); }
 
  private:
+  void start_mail(std::unique_ptr<Transfer> transfer) {
+    Transfer& t = *transfer;
+    t.smtp = std::make_unique<SmtpSession>(
+        t.post, [this, &t] { report({.ticket = t.post.ticket, .error = "", .interim = true}); });
+    t.smtp->prepare(t.easy.get(), options_);
+    t.thread = std::jthread([this, &t] { report(outcome_of(t, curl_easy_perform(t.easy.get()))); });
+    mails_[t.post.ticket] = std::move(transfer);
+  }
+
+  void report(Outcome outcome) EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    reported_.push_back(std::move(outcome));
+    wake();
+  }
+
+  std::vector<Outcome> take_reported() EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return std::exchange(reported_, {});
+  }
+
   void prepare(CURL* h, Transfer& t) const {
-    t.post.mail ? prepare_mail(h, t) : prepare_http(h, t);
     curl_easy_setopt(h, CURLOPT_URL, t.post.url.c_str());
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(h, CURLOPT_QUICK_EXIT, 1L);  // slow DNS must not delay shutdown
@@ -172,6 +154,10 @@ class CurlTransport final : public Transport {
   }
 
   void collect(std::vector<Outcome>& out) {
+    for (Outcome& outcome : take_reported()) {
+      if (!outcome.interim) mails_.erase(outcome.ticket);
+      out.push_back(std::move(outcome));
+    }
     int left = 0;
     while (const CURLMsg* m = curl_multi_info_read(multi_.get(), &left)) {
       if (m->msg != CURLMSG_DONE) continue;
@@ -187,7 +173,9 @@ class CurlTransport final : public Transport {
   const TransportOptions options_;
   CurlMulti multi_;
   std::map<CURL*, std::unique_ptr<Transfer>> transfers_;
-  std::vector<Outcome> failed_;  // posts that could not be started
+  std::map<uint64_t, std::unique_ptr<Transfer>> mails_;  // by ticket
+  Mutex mutex_;
+  std::vector<Outcome> reported_ GUARDED_BY(mutex_);  // of mails, and of posts that did not start
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <cctype>
 
 #include "base/base64.h"
+#include "base/names.h"
 #include "base/strings.h"
 
 namespace clusterctl::notify {
@@ -61,6 +62,23 @@ bool is_mail_address(std::string_view text) {
   };
   return std::ranges::count(text, '@') == 1 && text.front() != '@' && text.back() != '@' &&
          text.size() <= kLongestAddress && std::ranges::all_of(text, is_harmless);
+}
+
+// A name with a dot is more likely an address whose @ was mistyped.
+bool is_mail_recipient(std::string_view text) {
+  const bool is_local = text.find_first_of("@.") == std::string_view::npos;
+  return is_mail_address(is_local ? std::string(text) + "@localhost" : std::string(text));
+}
+
+std::string url_with_greeting(const std::string& url, const std::string& host_name,
+                              const MailSettings& mail) {
+  const std::string origin = origin_of(url);
+  if (url != origin && url != origin + "/") return url;
+  for (const std::string& name : {host_name, mail.from.substr(mail.from.find('@') + 1)}) {
+    if (name.find('.') != std::string::npos && is_host_name(name))
+      return fmt::format("{}/{}", origin, name);
+  }
+  return url;
 }
 
 std::string mail_message(const MailSettings& mail, std::string_view text, Time time,

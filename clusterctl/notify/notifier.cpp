@@ -26,6 +26,13 @@ milliseconds delay_after(int attempts, const Options& o) {
   return milliseconds(static_cast<int64_t>(shortened));
 }
 
+// These answers of a chat are about the message. A webhook's may be about its signature.
+bool is_final(const Outcome& outcome, const Receiver& to) {
+  constexpr int kBadRequest = 400, kTooLarge = 413;
+  return outcome.retry == Retry::kNever ||
+         (to.kind == Kind::kChat && (outcome.status == kBadRequest || outcome.status == kTooLarge));
+}
+
 bool is_wanted(const Event& event, const Receiver& to) {
   if (!to.events.contains(event.type) || (event.in_incident && to.by_incident)) return false;
   if (event.routine && to.kind != Kind::kWebhook && !to.names_events) return false;
@@ -118,6 +125,9 @@ void Notifier::read_events(Lane& lane) {
 }
 
 void Notifier::take(Lane& lane, const Outcome& outcome) {
+  if (lane.handed_over != outcome.interim) lane.unsaved = true;
+  lane.handed_over = outcome.interim;
+  if (outcome.interim) return;
   lane.ticket.reset();
   if (outcome.delivered()) {
     if (!lane.last_error.empty())
@@ -129,16 +139,23 @@ void Notifier::take(Lane& lane, const Outcome& outcome) {
     return settle(lane);
   }
   const std::string error = one_line(outcome.why());
-  if (lane.last_error.empty())
-    log::warn("notifications: delivery to {} failed: {}; retrying", lane.to.name, error);
+  const bool gives_up = is_final(outcome, lane.to);
+  if (gives_up || lane.last_error.empty())
+    log::warn("notifications: delivery to {} failed: {}; {}", lane.to.name, error,
+              gives_up ? "this message is not sent again" : "retrying");
   lane.last_error = error;
   lane.last_failed = clock_.now();
   ++lane.failures;
+  if (gives_up) {
+    ++lane.dropped;
+    return settle(lane);
+  }
   if (lane.attempts >= options_.max_attempts && !lane.is_audit) {
     drop(lane, 1, fmt::format("were tried {} times", lane.attempts));
     return settle(lane);
   }
-  lane.due = options_.now() + delay_after(lane.attempts, options_);
+  const bool late = outcome.retry == Retry::kLate;
+  lane.due = options_.now() + (late ? options_.late_delay : delay_after(lane.attempts, options_));
 }
 
 // Moves the cursor past the first event, whether it was delivered or dropped.
@@ -203,7 +220,7 @@ void Notifier::save() {
   Cursors now;
   bool worth = false;
   for (Lane& lane : lanes_) {
-    now[lane.to.name] = lane.settled;
+    now[lane.to.name] = lane.handed_over ? lane.waiting.front().seq : lane.settled;
     const auto old = saved_.find(lane.to.name);
     worth =
         worth || lane.unsaved || old == saved_.end() || lane.settled > old->second + kUnsavedSkips;

@@ -2,7 +2,7 @@
 // Its durable queue is the fleet's log of numbered events plus one cursor per receiver. A job
 // therefore never waits for a receiver, and a restarted daemon resumes where it stopped. An event
 // is sent only when the previous one is settled. If an answer is lost, the delivery is repeated
-// with the same id.
+// with the same id, unless it is a mail that the server has got in full.
 //
 // The audit is a second log with cursors of its own. A receiver gets all of its records, also those
 // from before it was configured, and none is ever dropped for waiting too long.
@@ -11,6 +11,7 @@
 // const functions may be called from any thread.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -59,6 +60,7 @@ struct Options {
   std::chrono::hours max_age{24};
   std::chrono::milliseconds first_delay{1'000};  // doubles with every failure
   std::chrono::milliseconds max_delay{300'000};
+  std::chrono::milliseconds late_delay{300'000};  // for Retry::kLate
   std::function<Steady()> now = [] { return std::chrono::steady_clock::now(); };
   // Returns a random number from 0 to 1. It shortens a delay by up to half, so that daemons do not
   // all retry at once.
@@ -82,6 +84,9 @@ class Notifier {
   const std::vector<Receiver>& receivers() const { return receivers_; }
   // Returns one Problem for each receiver whose last delivery failed.
   std::vector<Problem> problems() const EXCLUDES(mutex_);
+  // The daemon sets this when it begins to stop, so that no test message keeps it waiting.
+  void set_stopping() { stopping_ = true; }
+  bool is_stopping() const { return stopping_; }
 
  private:
   struct Lane {
@@ -93,6 +98,7 @@ class Notifier {
     std::optional<uint64_t> ticket;  // the post in flight, which carries waiting.front()
     std::string body;                // the cached body of waiting.front()
     int attempts = 0;                // attempts to send waiting.front()
+    bool handed_over = false;        // The mail in flight must not be repeated after a restart.
     Steady due{};
     uint64_t delivered = 0, failures = 0, dropped = 0;
     std::optional<Time> last_delivered, last_failed;
@@ -120,6 +126,7 @@ class Notifier {
   Transport& transport_;
   Ledger& ledger_;
   const Clock& clock_;
+  std::atomic<bool> stopping_ = false;
   mutable Mutex mutex_;
   std::vector<Lane> lanes_ GUARDED_BY(mutex_);
   Cursors saved_ GUARDED_BY(mutex_);

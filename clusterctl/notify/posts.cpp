@@ -14,6 +14,10 @@ std::string signature(std::string_view secret, std::string_view timestamp, std::
 
 std::string body_for(const Receiver& to, Json told) {
   std::string text = get_string(told, "text").value_or("");
+  // People get the subject as the first line. A program may rely on the text's own.
+  const std::string subject = get_string(told, "subject").value_or("");
+  told.erase("subject");
+  if (to.kind != Kind::kWebhook && !subject.empty()) text.replace(0, text.find('\n'), subject);
   if (to.kind == Kind::kMail) return text;
   if (to.kind == Kind::kChat) {
     told = chat_body(to.format, to.url, text);

@@ -95,7 +95,7 @@ Status read_mail_settings(const Json& item, Receiver& out) {
   if (!is_mail_address(mail.from))
     return bad_setting("from must be one plain address, such as clusterctl@example.com");
   if (mail.to.empty() || mail.to.size() > kMaxRecipients ||
-      !std::ranges::all_of(mail.to, is_mail_address))
+      !std::ranges::all_of(mail.to, is_mail_recipient))
     return bad_setting(
         fmt::format("to must be a plain address, or a list of at most {}", kMaxRecipients),
         "write [ann@example.com, bob@example.com]");

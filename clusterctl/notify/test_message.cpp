@@ -20,7 +20,7 @@ Json test_result(const Receiver& to, const Outcome& outcome) {
 }  // namespace
 
 Result<Json> send_test(std::vector<Receiver> receivers, const std::string& name, const Json& told,
-                       Transport& transport, Time now) {
+                       Transport& transport, Time now, const std::function<bool()>& is_stopping) {
   std::vector<std::string> names;
   for (const Receiver& r : receivers) names.push_back(r.name);
   if (names.empty())
@@ -41,7 +41,11 @@ Result<Json> send_test(std::vector<Receiver> receivers, const std::string& name,
   }
   std::vector<Json> results(receivers.size());
   for (size_t open = results.size(); open > 0;) {
+    if (is_stopping())
+      return fail(Code::kUnavailable, "busy", "the daemon stops before all receivers have answered",
+                  "try again when it runs");
     for (const Outcome& outcome : transport.wait(std::chrono::seconds(1))) {
+      if (outcome.interim) continue;
       results[outcome.ticket] = test_result(receivers[outcome.ticket], outcome);
       --open;
     }

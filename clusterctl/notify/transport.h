@@ -24,11 +24,19 @@ struct Post {
   std::string password;
 };
 
+enum class Retry {
+  kSoon,
+  kLate,   // Quick attempts could lock the account.
+  kNever,  // The message was refused for good, or may have arrived.
+};
+
 struct Outcome {
   uint64_t ticket = 0;
   int status = 0;     // of HTTP or SMTP; 0 if there was no answer, or a mail was refused
   std::string error;  // one line: why there was no answer, or where a redirect leads
   std::string hint = {};
+  Retry retry = Retry::kSoon;
+  bool interim = false;  // The server has the whole mail. Its answer follows as another Outcome.
   bool delivered() const { return status >= 200 && status < 300; }
   // Says why the post was not delivered.
   std::string why() const {
@@ -50,6 +58,7 @@ class Transport {
 struct TransportOptions {
   std::chrono::milliseconds connect_timeout{5'000};
   std::chrono::milliseconds timeout{15'000};
+  std::chrono::seconds mail_timeout{1'800};  // for a whole mail, in place of those two
   std::string user_agent = "clusterctl";
 };
 

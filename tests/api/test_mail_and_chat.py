@@ -111,7 +111,7 @@ def test_mail_gets_the_outcome_of_each_job_and_a_chat_for_trouble_only_the_failu
         f"`clusterctl job inspect {good['id']}` shows the details."]
     assert server.mails[1].keys() == server.mails[0].keys() and "@channel <!here> ü" in server.mails[1].get_content()
     body = chat.accepted()[0]["json"]
-    assert list(body) == ["text"] and "has failed.\n\nWhy: @\u200bchannel ‹!here>" in body["text"] and "What to do: repair it" in body["text"]
+    assert list(body) == ["text"] and "has failed (cluster default).\n\nWhy: @\u200bchannel ‹!here>" in body["text"] and "What to do: repair it" in body["text"]
 
 
 def test_a_job_that_runs_out_of_time_is_not_mailed_as_a_success(cluster, mail):
@@ -121,7 +121,7 @@ def test_a_job_that_runs_out_of_time_is_not_mailed_as_a_success(cluster, mail):
     cluster.cli("node", "reboot", "m2", "--until", "1h", "--batch-time", "2h")
     wait_for(lambda: server.raw, "the mail")
     text = server.mails[0].get_content()
-    assert "has run out of time." in text and "The work on m2 is still to be done." in text and "`clusterctl job resume " in text
+    assert "has run out of time" in text and "The work on m2 is still to be done." in text and "`clusterctl job resume " in text
 
 
 def test_checking_the_configuration_finds_a_missing_secret_file(daemon):
@@ -138,7 +138,7 @@ def test_a_patch_window_makes_one_mail(cluster, mail):
         cluster.double.orders(fetch=updates, patch=updates, availability=order)
         report_of(cluster, open_window(cluster))
     wait_for(lambda: len(server.raw) >= 2, "both mails")
-    assert [one["Subject"] for one in server.mails] == ["Cluster default: patching is done", "Cluster default: patching has failed"]
+    assert [one["Subject"] for one in server.mails] == ["Cluster default: patching is done", "patching has failed (cluster default)"]
     good, bad = (one.get_content() for one in server.mails)
     assert "Installed 1 package update on m2.\r\nRebooted m2.\r\ndb was down for 43s." in good
     assert bad.count("db has not come back") == 1 and "patch-policy --resume" in bad

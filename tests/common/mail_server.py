@@ -21,6 +21,9 @@ class MailServer:
         self.raw: list[bytes] = []
         self.recipients: list[str] = []
         self.logins: list[str] = []
+        self.greetings: list[str] = []
+        self.refusals: list[str] = []  # the replies to the next mails
+        self.confirms = True  # If not, it keeps a mail but never answers.
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
         self.settings: dict[str, Any] = {"from": USER, "to": "ops@example.com"}
@@ -77,9 +80,14 @@ class MailServer:
         right = (login.login.decode(), login.password.decode()) == (USER, PASSWORD)
         return AuthResult(success=right, handled=False, message=None if right else f"535 5.7.8 {login.password.decode()} is wrong")
 
-    async def handle_DATA(self, _server: SMTP, _session: Any, envelope: Any) -> str:  # pylint: disable=invalid-name
+    async def handle_DATA(self, _server: SMTP, session: Any, envelope: Any) -> str:  # pylint: disable=invalid-name
         if "nobody@example.com" in envelope.rcpt_tos:
             return "550 5.1.1 no such mailbox"
+        if self.refusals:
+            return self.refusals.pop(0)
+        self.greetings.append(session.host_name)
         self.recipients += envelope.rcpt_tos
         self.raw.append(envelope.content)
+        if not self.confirms:
+            await asyncio.Event().wait()
         return "250 OK"

@@ -40,7 +40,7 @@ MOST_SOURCES = 35  # .cpp files in one folder
 THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
     "httplib.h": ["http/library.h"],
-    "curl/*": ["client/*", "base/curl_handles.h", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "store/etcd_connections.cpp"],
+    "curl/*": ["client/*", "base/curl_handles.h", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "notify/smtp_session.*", "store/etcd_connections.cpp"],
     "cctz/*": ["controller/patch/calendar.h"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],

@@ -12,7 +12,7 @@ SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/setup"
 def apt(**versions):
     """Returns stand-ins for a system with no package, which offers version 99 of all but these."""
     cases = "".join(f"{name.replace('_', '-')}) version='{version}';; " for name, version in versions.items())
-    return {"dpkg-query": "exit 1", "apt-get": 'echo "apt-get $*"',
+    return {"dpkg-query": "exit 1", "apt-get": 'echo "apt-get $*"', "debconf-set-selections": "read -r _",
             "apt-cache": f"shift; for name; do case $name in {cases}*) version=1:99;; esac; echo $name:; echo \"  Candidate: $version\"; done"}
 
 

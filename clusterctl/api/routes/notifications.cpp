@@ -18,10 +18,13 @@ Result<Response> test_receivers(controller::Controller& c, const notify::Notifie
   if (auto ok = check_keys(*body, {"receiver"}, "the request"); !ok) return fail(ok.error());
   const auto name = get_string(*body, "receiver");
   if (!name) return fail(name.error());
+  notify::TransportOptions options;
+  options.mail_timeout = std::chrono::seconds(50);  // The command line waits for 60 s.
   const auto results =
       notify::send_test(notifier ? notifier->receivers() : std::vector<notify::Receiver>(), *name,
                         controller::describe_test(c.core(), caller_of(r).name()),
-                        *notify::make_curl_transport({}), c.core().clock().now());
+                        *notify::make_curl_transport(options), c.core().clock().now(),
+                        [notifier] { return notifier->is_stopping(); });
   if (!results) return fail(results.error());
   c.audit().note(caller_of(r),
                  "send a test message to " + (name->empty() ? "all receivers" : *name));

@@ -9,6 +9,7 @@
 #include "controller/backup/hooks.h"
 #include "controller/jobs/resumable.h"
 #include "fleet/patch_policy.h"
+#include "health/incidents.h"
 #include "job/rolling/time_gate.h"
 #include "job/summary.h"
 
@@ -161,13 +162,7 @@ void add_incident_lines(const State& state, const Event& event, std::vector<std:
   lines.emplace_back("`clusterctl status` shows the present state.");
 }
 
-}  // namespace
-
-std::string headline_of(const fleet::Cluster& cluster, const std::string& statement) {
-  return told_sentence(fmt::format("Cluster {}: {}", cluster.shown_name(), statement));
-}
-
-std::string event_text(const State& state, const Event& event) {
+std::string statement_of(const State& state, const Event& event) {
   const EventWording wording = wording_of(event);
   std::string statement = fmt::format(
       fmt::runtime(wording.statement), fmt::arg("message", event.message),
@@ -177,11 +172,35 @@ std::string event_text(const State& state, const Event& event) {
   if (wording.trouble == Trouble::kOfJobs && job && job->state == job::State::kSucceeded &&
       is_trouble(state, event))
     statement += ", but needs attention";
-  std::vector<std::string> lines{headline_of(state.fleet->cluster, statement), ""};
+  return statement;
+}
+
+}  // namespace
+
+std::string headline_of(const fleet::Cluster& cluster, const std::string& statement) {
+  return told_sentence(fmt::format("Cluster {}: {}", cluster.shown_name(), statement));
+}
+
+std::string event_text(const State& state, const Event& event) {
+  const EventWording wording = wording_of(event);
+  std::vector<std::string> lines{headline_of(state.fleet->cluster, statement_of(state, event)), ""};
   if (wording.reports != Reports::kNothing) add_report_lines(state, event, lines);
   if (event.incident != 0) add_incident_lines(state, event, lines);
   lines.erase(std::unique(lines.begin(), lines.end()), lines.end());
   return trim(join(lines, "\n"));
+}
+
+std::string subject_of_trouble(const State& state, const Event& event) {
+  std::string what = event.incident == 0 ? statement_of(state, event) : event.message;
+  std::string where = fmt::format("cluster {}", state.fleet->cluster.shown_name());
+  if (event.incident != 0) where += fmt::format(", incident {}", event.incident);
+  // The message of an alarm is "LEVEL: FAULT".
+  if (const size_t colon = what.find(": ");
+      event.type == health::event::kRaised && colon != std::string::npos) {
+    where = fmt::format("{}, {}", what.substr(0, colon), where);
+    what.erase(0, colon + 2);
+  }
+  return told_sentence(fmt::format("{} ({})", what, where));
 }
 
 // A node or job that is no longer stored counts as trouble, so that no filter hides it.

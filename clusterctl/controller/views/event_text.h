@@ -17,4 +17,7 @@ bool is_trouble(const State& state, const Event& event);
 // Returns true if people need not hear of the event, or if a later one tells them.
 bool is_routine(const State& state, const Event& event);
 
+// Returns the first line for mail and chats, which begins with what has gone wrong.
+std::string subject_of_trouble(const State& state, const Event& event);
+
 }  // namespace clusterctl::controller

@@ -79,6 +79,7 @@ std::optional<Json> Notifications::describe(uint64_t seq) const {
   Json out{{"event", to_json(event)},
            {"cluster", about(state->fleet->cluster)},
            {"text", event_text(*state, event)}};
+  if (is_trouble(*state, event)) out["subject"] = subject_of_trouble(*state, event);
   // The job and the node are current, so a retry may say more than the first attempt.
   if (const auto job = state->jobs.find(event.job); job != state->jobs.end())
     out["job"] = about(*job->second);

@@ -70,6 +70,15 @@ TEST_F(HealthTest, UpkeepIsToldAfterTenMinutesAndAStartIsNoIncident) {
   EXPECT_THAT(news_, testing::ElementsAre("health.raised warning: w1: little disk space is left"));
 }
 
+TEST_F(HealthTest, TheAllClearGivesTheDurationOfTheFaultWithoutTheWaits) {
+  fleet_["w1"].status.warnings = {{"docker", "disk_space", "little is free", "", "verify"}};
+  watch_for(900);
+  fleet_["w1"].status.warnings.clear();
+  watch_for(60);
+  ASSERT_EQ(news_.size(), 2U);
+  EXPECT_THAT(news_[1], testing::ContainsRegex("^health.cleared over after 15m(00?s)?: "));
+}
+
 TEST_F(HealthTest, AMuteEndsByItselfAndMakesNothingUnseenGreen) {
   const auto mute_first_row = [&] {
     verdict();

@@ -10,6 +10,20 @@ namespace {
 
 using testing::HasSubstr;
 
+TEST(Mail, GreetsWithTheFullNameOrElseTheSendersDomain) {
+  MailSettings mail;
+  mail.from = "a@example.com";
+  EXPECT_EQ(url_with_greeting("smtp://x:25", "ctl.lan", mail), "smtp://x:25/ctl.lan");
+  EXPECT_EQ(url_with_greeting("smtp://x:25/", "ctl", mail), "smtp://x:25/example.com");
+  EXPECT_EQ(url_with_greeting("smtp://x:25/own.name", "ctl.lan", mail), "smtp://x:25/own.name");
+}
+
+TEST(Mail, GoesToALocalNameButNotToAnAddressWithoutItsAtSign) {
+  EXPECT_TRUE(is_mail_recipient("root"));
+  for (const char* bad : {"", "ops.example.com", "root\r\nDATA", "root@"})
+    EXPECT_FALSE(is_mail_recipient(bad)) << bad;
+}
+
 TEST(ChatBody, TheHostSelectsTheFormatUnlessOneIsSet) {
   const Json plain{{"text", "a"}};
   EXPECT_EQ(chat_body("", "https://chat.googleapis.com/v1/x", "a"), plain);

@@ -171,6 +171,45 @@ TEST_F(NotifierTest, AfterARestartTheUnansweredIsRepeatedUnderTheSameId) {
   EXPECT_THAT(transport_.posts, IsEmpty());
 }
 
+TEST_F(NotifierTest, AChatsRefusalOfOneMessageDropsItButAWebhookIsTriedAgain) {
+  receivers_.push_back(receiver("chat"));
+  receivers_[1].kind = Kind::kChat;
+  start();
+  add();
+  add();
+  turn();
+  turn({{transport_.posts[0].ticket, 400, ""}, {transport_.posts[1].ticket, 400, ""}});
+  EXPECT_EQ(view(0)["pending"], 2);
+  EXPECT_EQ(view(1)["dropped"], 1);
+  EXPECT_EQ(view(1)["state"], "sending");
+}
+
+TEST_F(NotifierTest, ARefusedLoginIsTriedAgainOnlyAfterFiveMinutes) {
+  start();
+  add();
+  turn();
+  turn({{transport_.posts.back().ticket, 0, "refused", "", Retry::kLate}});
+  later(seconds(299));
+  turn();
+  EXPECT_EQ(transport_.posts.size(), 1u);
+  later(seconds(1));
+  turn();
+  EXPECT_EQ(transport_.posts.size(), 2u);
+}
+
+TEST_F(NotifierTest, AMailThatWasHandedOverIsRepeatedAfterARestartOnlyIfItWasPutOff) {
+  start();
+  add();
+  turn();
+  turn({{.ticket = transport_.posts.back().ticket, .error = "", .interim = true}});
+  answer(0);
+  start();
+  ASSERT_EQ(transport_.posts.size(), 1u);
+  turn({{.ticket = transport_.posts.back().ticket, .error = "", .interim = true}});
+  start();
+  EXPECT_THAT(transport_.posts, IsEmpty());
+}
+
 TEST_F(NotifierTest, IdsDifferByEventReceiverAndFleet) {
   receivers_.push_back(receiver("b"));
   start();
