@@ -17,7 +17,7 @@ TEXT_ONLY = ["access/authority.cpp", "access/certificate.cpp", "access/private_f
              "base/error.cpp", "base/files.cpp", "base/process.cpp", "base/text_file.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp", "base/yaml_scalars.cpp", "notify/receiver.cpp",
              "store/sqlite_store.cpp", "store/sqlite_store_open.cpp", "store/sealing_keys.cpp", "store/kept_files.cpp", "notify/ledger.cpp",
              "notify/receiver_secrets.cpp", "notify/urls.cpp",
-             "lead/etcd_process.cpp"]
+             "lead/etcd_process.cpp", "controller/guards/guard_run.cpp", "controller/guards/keeper.cpp"]
 AT_START = {"damaged", "newer_format", "no_sealing_key", "newer_schema", "second_daemon"}  # of what else can be met later as well
 STATUS = dict(re.findall(r'Row\{Code::k(\w+), "\w+", (\d+)', (TOP / "clusterctl/base/error.cpp").read_text()))
 REASON = "reason of a job"

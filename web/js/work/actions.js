@@ -5,6 +5,7 @@ import { HARDWARE_ACTIONS } from "./hardware_actions.js";
 import { HEALTH_ACTIONS } from "./health_actions.js";
 import * as methods from "./methods.js";
 import * as offers from "./offers.js";
+import { WORKLOAD_ACTIONS } from "./workload_actions.js";
 
 const always = () => true;
 
@@ -93,31 +94,7 @@ export const ACTIONS = {
     positional: ["workloads"],
     more: ["change_services", "deadline", "leave_data"],
   },
-  "workload-move": {
-    label: "Move",
-    title: "Move a service with its data",
-    command: "workload move",
-    required: ["workload", "destination"],
-    positional: ["workload"],
-    more: ["source", "copy_binds"],
-  },
-  "workload-pin": {
-    label: "Pin",
-    title: "Pin a service to its data",
-    command: "workload pin",
-    required: ["workload"],
-    positional: ["workload"],
-    fields: ["destination"],
-  },
-  "workload-start-empty": {
-    label: "Start empty",
-    title: "Start a service without its data",
-    command: "workload start-empty",
-    required: ["workload"],
-    positional: ["workload"],
-    fields: ["destination"],
-    danger: true,
-  },
+  ...WORKLOAD_ACTIONS,
   prune: { label: "Prune", fields: ["services"], offered: offers.changeable, rare: true },
   "power-cycle": {
     label: "Power cycle",

@@ -1,0 +1,30 @@
+// These rows of the table of actions decide where a service has its data.
+
+/** @type {Record<string, Action>} */
+export const WORKLOAD_ACTIONS = {
+  "workload-move": {
+    label: "Move",
+    title: "Move a service with its data",
+    command: "workload move",
+    required: ["workload", "destination"],
+    positional: ["workload"],
+    more: ["source", "copy_binds"],
+  },
+  "workload-pin": {
+    label: "Pin",
+    title: "Pin a service to its data",
+    command: "workload pin",
+    required: ["workload"],
+    positional: ["workload"],
+    fields: ["destination"],
+  },
+  "workload-start-empty": {
+    label: "Start empty",
+    title: "Start a service without its data",
+    command: "workload start-empty",
+    required: ["workload"],
+    positional: ["workload"],
+    fields: ["destination"],
+    danger: true,
+  },
+};
