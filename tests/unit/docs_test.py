@@ -144,7 +144,8 @@ def test_the_kinds_of_events_are_those_of_the_sources():
         for path in sorted((TOP / "clusterctl" / room).rglob("*.*")):
             kinds |= set(re.findall('"%s"' % kind, path.read_text()))
     described = json.loads((TOP / "clusterctl/api/openapi.json").read_text())["components"]["schemas"]["Event"]["properties"]["type"]["enum"]
-    assert set(described) == kinds - {"node.hostname", "node.id"}  # These two begin constraints of swarm.
+    kinds -= {"node.hostname", "node.id"}  # These two begin constraints of swarm.
+    assert set(described) == kinds
     shown = (TOP / "tests/api/golden/events.txt").read_text().split("\n$ ")[0]
     assert set(re.findall(kind, shown)) == kinds, "clusterctl events --help"
 

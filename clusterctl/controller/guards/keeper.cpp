@@ -13,7 +13,7 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds kKeeperTick{500}, kLongestAwait{250};
+constexpr std::chrono::milliseconds kGuardTick{500}, kLongestAwait{250};
 constexpr std::chrono::seconds kPatienceOfRepair{10};
 
 }  // namespace
@@ -134,7 +134,7 @@ void GuardKeeper::loop(const std::stop_token& stop) {
       follow(*state);
       order = take_order(*state, hosts);
       looks_.note_guards_failure(pacing_.lasting_failure());
-      if (!order) changed_.wait_until(mutex_, SteadyClock::now() + kKeeperTick);
+      if (!order) changed_.wait_until(mutex_, SteadyClock::now() + kGuardTick);
     }
     if (order) run(*state, hosts, *order, stop);
   }
