@@ -31,6 +31,15 @@ def test_a_drain_opens_a_downtime_and_the_return_closes_it(swarm):
     assert opened == dict(closed, until=None) and closed["service"] == "db" and 100 <= closed["until"] - closed["from"] < 130
 
 
+def test_a_patch_that_restarts_the_engine_reports_the_service_that_was_down(swarm):
+    worked = call(swarm, "note", "a")["worked"]
+    swarm.clock.sleep(2)
+    for state in ("down", "ready"):
+        swarm.nodes["a"]["Status"]["State"] = state
+        swarm.settle()
+    assert [one["service"] for one in call(swarm, "compare", "a", worked=worked)["downtimes"]] == ["db"]
+
+
 @pytest.mark.parametrize("during_patch", [False, True])
 def test_the_return_leaves_to_the_drain_only_the_gaps_that_it_has_watched(swarm, during_patch):
     """A new leader renews the times of running tasks, so a second report would lengthen the gap."""

@@ -36,7 +36,9 @@ def loss_of(service: Service, slot: List[Item], batch: Batch) -> Optional[float]
     ends: List[float] = [seconds_of(successor["CreatedAt"]) for successor in tasks[1:]] + [changed_at(tasks[-1])]
     for task, end in zip(tasks, ends):
         is_watched = batch.drained and end >= batch.drained and task.get("NodeID") in batch.nodes
-        if state_of(task) in ("failed", "complete", "rejected") and not is_watched:
+        # Swarm shuts down the tasks of an engine that a package has restarted for too long. An update would have changed them.
+        was_lost = state_of(task) == "shutdown" and not batch.drained and task.get("NodeID") in batch.nodes and not service.outdated([task])
+        if (state_of(task) in ("failed", "complete", "rejected") or was_lost) and not is_watched:
             return max(batch.began, end)
     return None
 
