@@ -1,11 +1,11 @@
-"""The storm (storm.py). CI runs a few seeds, and the full tier 200, counted from CLUSTERCTL_TEST_SEED."""
+"""The storm (engine_storm.py). CI runs a few seeds, and the full tier 200, counted from CLUSTERCTL_TEST_SEED."""
 
 import os
 
 import pytest
 
 from keeper import Keeper
-from storm import Storm
+from engine_storm import Storm
 
 FIRST = int(os.environ.get("CLUSTERCTL_TEST_SEED") or 0)
 IN_CI, IN_ALL = 3, 200

@@ -110,6 +110,20 @@ def test_a_service_stays_down_while_its_node_is_dead_and_is_led_back(swarm, db):
     assert (swarm.places("db"), swarm.made) == ("c", []) and not swarm.look()["guards"]["due"]
 
 
+@pytest.mark.parametrize("condition, place", [("on-failure", "c"), ("none", "")])
+def test_a_power_cut_that_takes_the_last_restart_attempt_is_made_up_for(swarm, monkeypatch, condition, place):
+    swarm.add("db", "c", RestartPolicy={"Condition": condition, "MaxAttempts": 1})
+    swarm.keep_guards()
+    monkeypatch.setattr(swarm, "restart", lambda task: None)
+    monkeypatch.setattr(swarm, "scale", lambda service: service["Version"]["Index"] > 1 and GuardSwarm.scale(swarm, service))
+    swarm.switch("c", "down")
+    swarm.keep_guards()
+    swarm.switch("c", "ready")
+    swarm.end(swarm.tasks[0], "failed", "task: non-zero exit (255)")
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.made) == (place, [])
+
+
 def test_a_task_that_hits_a_guard_is_led_to_its_data_and_the_owner_learns_the_line(swarm, db):
     swarm.create(definition("web", 2), "c c")
     deploy(swarm, changed(db, Image="v2"))

@@ -55,7 +55,8 @@ def test_a_pinned_database_keeps_its_definition_and_accepts_its_downtime_by_a_la
     ({}, {"absence": "open"}, r"cannot move: db.1 \(its volume data is on c\)"),
     ({"Placement": PINNED}, {}, "cannot move: db.1"),
     ({}, {"absence": "removed", "accept_downtime": True, "accept_no_place": True}, "db would start without its data.*--move-data"),
-    ({"labels": {CHANGE_LABEL: "false"}, "mount": bind("/srv/db")}, {"accept_downtime": True, "change_services": True}, "db would start without its data.*pin it"),
+    ({"labels": {CHANGE_LABEL: "false"}, "mount": bind("/srv/db")},
+     {"accept_downtime": True, "change_services": True}, "db would start without its data.*pin it"),
     ({"mount": volume(**NFS), "container": SLOW_STOP}, {"abrupt": True}, "over a minute to stop")])
 def test_a_drain_is_refused_before_it_changes_anything(swarm, settings, options, words):
     spec = swarm.add("db", "c", **settings)

@@ -75,7 +75,10 @@ class Planner:
         volumes = {name: volume if name in kept else self.with_gaps(name, volume) for name, volume in known[:MOST_VOLUMES]}
         changes = {node: self.rule.storage[node].get("changed", 0) if node in self.seen else self.old.nodes.get(node, 0)
                    for node in self.rule.nodes}
-        new = VolumeMap(volumes, changes, self.absences(volumes), [], mode == ON, True)
+        absent, began = self.absences(volumes), {node: one.since for node, one in self.old.absent.items()}
+        last_absent = {node: since for node, since in {**self.old.last_absent, **began}.items()
+                       if node in self.rule.nodes and node not in absent}
+        new = VolumeMap(volumes, changes, absent, [], mode == ON, True, last_absent)
         if mode == OFF and not self.is_needed(new):
             return Plan(VolumeMap(), self.orders(VolumeMap(), set()))
         rule = self.rule.with_map(new)

@@ -10,7 +10,7 @@ from ansible.module_utils.clusterctl_tasks import WANTED, is_live, state_of
 from ansible.module_utils.swarm_changes import Changes, kept_off
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on, tasks_at_once
 from ansible.module_utils.swarm_nodes import comes_true, is_open
-from ansible.module_utils.swarm_service import CHANGE_LABEL, SHORT_DELAY, Item, Service, changed_at, has_no_node, hit_guard, is_job
+from ansible.module_utils.swarm_service import CHANGE_LABEL, SHORT_DELAY, Item, Service, changed_at, has_no_node, hit_guard, is_job, seconds_of
 
 # Swarm tries again by itself; it has to be made to; or a new task fails beside the old one, which has to stop first.
 PAUSE, RESTART, STOP_OLD = "pause", "restart", "stop the old task"
@@ -35,6 +35,13 @@ def tasks_by_slot(service: Service) -> Dict[int, List[Item]]:
 def was_turned_away(task: Item, homes: Set[str]) -> bool:
     """A node that lacks the image or a path rejects a task before it reaches the guard."""
     return hit_guard(task) or (state_of(task) == "rejected" and task.get("NodeID") not in homes)
+
+
+def died_with_node(rule: Rule, service: Service, task: Item) -> bool:
+    """Swarm counts a power cut as a restart attempt, which may have been the last."""
+    since = rule.volumes.last_absent.get(task.get("NodeID", ""), 0)
+    may_run_again = service.replicated and service.restart_condition != "none" and state_of(task) in ("failed", "shutdown")
+    return bool(may_run_again and task["DesiredState"] == "shutdown" and seconds_of(task["CreatedAt"]) < since <= changed_at(task))
 
 
 def may_restart(service: Service, tasks: List[Item], now: float) -> bool:
@@ -85,6 +92,8 @@ def due_leads(rule: Rule, now: float) -> List[Lead]:
         for slot, home in homes.items():
             others = set() if service.uses_slots() else set(homes.values())
             action = action_for(service, slots[slot], {home} | others, now) if slot in slots else ""
+            if slot in slots and died_with_node(rule, service, slots[slot][-1]) and may_restart(service, slots[slot], now):
+                action = RESTART
             found += [Lead(service, slot, home, action, slots[slot][-1])] if action else []
     return found
 

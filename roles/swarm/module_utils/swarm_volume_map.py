@@ -53,6 +53,7 @@ class VolumeMap(NamedTuple):
     local: List[str] = []  # the services that have local data and no guard
     lasting: bool = False  # The guards also stand between jobs.
     exists: bool = False
+    last_absent: Dict[str, int] = {}  # for a node that has come back by itself, when its absence began
 
 
 def encoded(value: Any) -> Any:

@@ -240,7 +240,8 @@ class Waits(Changes):
         if self.await_placed(service, step.total):
             self.rewrite(service, service.wait, times=1, **options)
             return True
-        self.rewrite(service, service.wait, **(dict(options, most=1) if step.most else {"replicas": step.total - 1}))
+        options.update({"most": 1} if step.most else {"replicas": step.total - 1})
+        self.rewrite(service, service.wait, **options)
         time.sleep(2)  # Swarm has to replace the pending tasks before the other nodes are active again.
         return False
 

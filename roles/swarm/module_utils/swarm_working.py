@@ -25,7 +25,7 @@ from ansible.module_utils.swarm_downtime import Batch, downtime, last_loss, runn
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
 from ansible.module_utils.swarm_mover import REPORT_PAUSE, Mover, pause_after
 from ansible.module_utils.swarm_revival import revive
-from ansible.module_utils.swarm_service import (Item, Service, changed_at, digest_of, has_failed, has_no_node, has_no_place, hit_guard, idle_nodes, jobs_of,
+from ansible.module_utils.swarm_service import (Item, Service, changed_at, digest_of, has_failed, has_no_node, has_no_place, idle_nodes, jobs_of,
                                                 seconds_of, services_of)
 from ansible.module_utils.swarm_strays import check_batch, places_of_local
 from ansible.module_utils.swarm_volume_map import read_map
@@ -133,7 +133,7 @@ class Look:
         elif has_no_node(slot[-1]):
             why = "its task is pending (%s)" % reason_of(slot[-1])
         elif has_no_place(slot):
-            why = "its task does not reach the node with its data (%s)" % reason_of(next(filter(hit_guard, slot[-2:]))).rpartition("/proc/")[2].partition(":")[0]
+            why = "its task hits guards, and does not reach the node with its data"
         elif NO_IMAGE.search(last_error(slot)):
             why, cure = "its image is missing on %s (%s)" % (node, last_error(slot)), "build or load the image there, or push it to a registry"
         elif last_error(slot) or service.ends_at_once(slot):
