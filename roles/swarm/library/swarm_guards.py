@@ -40,7 +40,7 @@ from ansible.module_utils.swarm_holders import release_holders
 from ansible.module_utils.swarm_pin import Pin
 from ansible.module_utils.swarm_storage import survey
 
-ON_A_MANAGER = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "choose": Pin, "pin": Pin}
+ON_A_MANAGER: Dict[str, Any] = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "choose": Pin, "pin": Pin}
 TEXT, NAMES, MAP = {"type": "str", "default": ""}, {"type": "list", "elements": "str", "default": []}, {"type": "dict", "default": {}}
 ARGUMENTS = {
     "op": {"type": "str", "required": True, "choices": ["survey", "carry_out", "release", "lift_all", *ON_A_MANAGER]},

@@ -142,15 +142,16 @@ class Shutdown(Manager):
         waiting = [service for service in waits.settle() if service.missing()]
         rule = waits.read_unmoved()
         back = {node for node in absent if is_open(rule.nodes.get(node))}
-        late = [one for one in rule.services if one.missing() and not one.wait and not rule.is_pinned(one) and set(rule.mapped_homes(one).values()) - back]
+        waiting += [one for one in rule.services if one.missing() and not one.wait and not rule.is_pinned(one)
+                    and not all(is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values())]
         end_absence(self.engine, back)
         findings = [finding("not_back", "these services lack tasks after the start: " + listing([one.name for one in short]),
                             "clusterctl workload ps says why")] if short else []
-        if waiting or late:
-            findings.append(finding("data_stays", "these services wait for the nodes that have their data: " + listing([one.name for one in waiting + late]),
+        if waiting:
+            findings.append(finding("data_stays", "these services wait for the nodes that have their data: " + listing([one.name for one in waiting]),
                                     "run clusterctl workload rebalance when those are back; clusterctl workload start-empty SERVICE starts one empty"))
         findings += [finding(**one) for one in check_return(rule, absent)]
-        return {"findings": findings, "waits_for_data": bool(waiting or late)}
+        return {"findings": findings, "waits_for_data": bool(waiting)}
 
     def await_tasks(self) -> List[Service]:
         began = time.monotonic()
