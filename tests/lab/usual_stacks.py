@@ -193,6 +193,8 @@ class Stacks:
     def definitions(self):
         """Returns the definition of each service, and of each node with its labels."""
         services = json.loads(self.lab.sh("node1", "docker service inspect $(docker service ls -q)"))
+        for one in (one for one in services if one["Spec"]["Name"] == "chores_shaky"):
+            del one["Spec"]["TaskTemplate"]["ForceUpdate"]  # A forced update starts it again after a power cut.
         nodes = json.loads(self.lab.sh("node1", "docker node inspect $(docker node ls -q)"))
         return {**{one["Spec"]["Name"]: one["Spec"] for one in services}, **{one["Description"]["Hostname"]: one["Spec"] for one in nodes}}
 
