@@ -124,6 +124,21 @@ def test_a_power_cut_that_takes_the_last_restart_attempt_is_made_up_for(swarm, m
     assert (swarm.places("db"), swarm.made) == (place, [])
 
 
+def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_try(swarm, db, monkeypatch):
+    swarm.create(definition("app", 1, RestartPolicy={"MaxAttempts": 1}), "a")
+    monkeypatch.setattr(swarm, "scale", lambda service: (service["ID"] == "db" or "node.id" in str(service["Spec"])) and GuardSwarm.scale(swarm, service))
+    swarm.switch("c", "down")
+    swarm.keep_guards()
+    swarm.end(swarm.wanted("app")[0], "failed", "task: non-zero exit (1)")
+    assert not swarm.look()["guards"]["due"]
+    swarm.switch("c", "ready")
+    swarm.keep_guards()
+    swarm.keep_guards()
+    assert swarm.places("app")
+    swarm.end(swarm.wanted("app")[0], "failed", "task: non-zero exit (1)")
+    assert not swarm.look()["guards"]["due"]
+
+
 def test_a_task_that_hits_a_guard_is_led_to_its_data_and_the_owner_learns_the_line(swarm, db):
     swarm.create(definition("web", 2), "c c")
     deploy(swarm, changed(db, Image="v2"))

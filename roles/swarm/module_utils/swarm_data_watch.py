@@ -9,13 +9,14 @@ import time
 
 from typing import Any, Dict, List, Optional, Tuple
 
-from ansible.module_utils.clusterctl_placement import at, lasting_mounts
+from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.swarm_guard_plan import OFF
 from ansible.module_utils.swarm_guarding import due_leading, due_survey, may_have_data
 from ansible.module_utils.swarm_mounts import Rule
 from ansible.module_utils.swarm_outlook import MOST_ROWS, of_reboots
 from ansible.module_utils.swarm_risks import Risks
-from ansible.module_utils.swarm_service import RECORD_LABEL, Item, idle_nodes, jobs_of, services_of
+from ansible.module_utils.swarm_service import Item, idle_nodes, jobs_of, services_of
+from ansible.module_utils.swarm_waits import may_be_concerned
 from ansible.module_utils.swarm_workloads import Listing
 
 REST = 20  # In a swarm that keeps changing, the thread rests so many times as long as it has worked.
@@ -68,7 +69,7 @@ class DataWatch:
 
     def judge_data(self, swarm: Listing, members: Dict[str, Item], request: Item) -> Item:
         """Returns the waits, the alarms, and what is due for the guards."""
-        services = [one for one in swarm.services if lasting_mounts(at(one, "Spec.TaskTemplate")) or RECORD_LABEL in (at(one, "Spec.Labels") or {})]
+        services = list(filter(may_be_concerned, swarm.services))
         mode, leave_data, needed = request.get("guards") or OFF, request.get("leave_data"), swarm.volumes.exists or may_have_data(services)
         stamp = stamp_of(swarm, services, members), mode, leave_data, swarm.volumes.absent and time.time() // 60
         if not self.urgent or self.urgent[0] != stamp:

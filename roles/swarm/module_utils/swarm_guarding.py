@@ -10,9 +10,10 @@ from ansible.module_utils.swarm_leading import due_leads
 from ansible.module_utils.swarm_mounts import Rule, is_the_same_everywhere
 from ansible.module_utils.swarm_move_record import moving_services
 from ansible.module_utils.swarm_nodes import is_ready, labels_of
+from ansible.module_utils.swarm_revival import given_up_in_outage, revive
 from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL, Item, Service, digest_of, hit_guard
 from ansible.module_utils.swarm_volume_map import VolumeMap, change_map, change_volumes, read_map, remove_map
-from ansible.module_utils.swarm_wait_rules import crowded_services, is_over
+from ansible.module_utils.swarm_wait_rules import SCHEDULER_PATIENCE, crowded_services, is_over
 from ansible.module_utils.swarm_waits import Waits
 
 KEEP = "keep"  # as a mode: the one that the map has, and nothing without a map
@@ -65,6 +66,7 @@ def due_leading(rule: Rule) -> str:
     work: List[Any] = [(lead.service.id, lead.service.raw["Version"]["Index"], lead.slot, lead.action, last_start(lead.service))
                        for lead in due_leads(rule, time.time())]
     work += [one.id for one in crowded_services(rule)]
+    work += [slot[-1]["ID"] for slots in given_up_in_outage(rule).values() for slot in slots]
     work += [one.id for one in rule.services if one.wait and rule.mapped(one) and is_over(rule, one, set(), time.time())]
     work += [key for key, node in rule.nodes.items() if PAUSED_LABEL in labels_of(node)]
     return str(digest_of({"work": work})) if work else ""
@@ -110,7 +112,8 @@ class Guarding:
             return {"notices": []}
         self.waits.hold_crowded(before)
         names = {use.volume for lead in due_leads(before, time.time()) for use, _volume in before.mapped(lead.service)}
-        self.waits.settle(only_mapped=True)
+        revived = [service for service, slots in given_up_in_outage(before).items() if revive(self.waits, service, slots)]
+        self.waits.settle(patience=SCHEDULER_PATIENCE if revived else 0, only_mapped=not revived)
         change_volumes(self.engine, names, lambda volume: volume._replace(led=int(time.time())))
         return {"notices": self.waits.warnings}
 

@@ -10,13 +10,14 @@ from typing import Dict, List, Set
 from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm_changes import kept_off
-from ansible.module_utils.swarm_mounts import has_data_per_slot, may_call
+from ansible.module_utils.swarm_mounts import Rule, has_data_per_slot, may_call
 from ansible.module_utils.swarm_nodes import comes_true
-from ansible.module_utils.swarm_service import DATA_LABEL, Item, Service, changed_at, has_failed, has_no_place, seconds_of, services_of
+from ansible.module_utils.swarm_service import DATA_LABEL, SHORT_DELAY, Item, Service, changed_at, has_failed, has_no_place, seconds_of, services_of
 from ansible.module_utils.swarm_volume_map import VolumeMap, read_map
 from ansible.module_utils.swarm_wait_rules import SCHEDULER_PATIENCE
 from ansible.module_utils.swarm_waits import Waits
 
+LONGEST_OUTAGE = 7 * 86400  # A later start of a service has nothing to do with it.
 STOP_SECONDS = 60  # A program may refuse its clients so long before its task has ended.
 
 
@@ -80,6 +81,17 @@ def revive_drained(waits: Waits, node_id: str) -> None:
     limited = [task for task in ended if was_stopped(task) and task.get("Slot") and at(task, "Spec.RestartPolicy.MaxAttempts")]
     for service in (one for key in sorted({task["ServiceID"] for task in limited}) for one in read_service(waits, key)):
         revive(waits, service, [slot for slot in service.dead_slots() if slot[-1]["ID"] in {task["ID"] for task in limited}])
+
+
+def given_up_in_outage(rule: Rule) -> Dict[Service, List[List[Item]]]:
+    """Returns the slots that have used up their attempts while a service that they may call was down with its node, and is back."""
+    began = rule.volumes.last_absent
+    back = [(one, began[task["NodeID"]] - STOP_SECONDS, seconds_of(task["CreatedAt"]) + SHORT_DELAY) for one in rule.services if rule.mapped(one)
+            for task in one.healthy if task["NodeID"] in began and seconds_of(task["CreatedAt"]) < began[task["NodeID"]] + LONGEST_OUTAGE]
+    found = {service: [slot for slot in service.dead_slots() if has_failed(slot[-1]) and any(
+        one is not service and may_call(service, one) and since <= changed_at(slot[-1]) and seconds_of(slot[-1]["CreatedAt"]) <= until
+        for one, since, until in back)] for service in rule.services if back and service.restart_condition != "none"}
+    return {service: slots for service, slots in found.items() if slots and not service.why_not_changed(not service.lacks_placement)}
 
 
 class Dependants:

@@ -31,6 +31,13 @@ MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 FORGOTTEN_SECONDS = 3  # The scheduler takes about one for a task that it has not forgotten.
 
 
+def may_be_concerned(service: Item) -> bool:
+    """A service with a limit of restarts may use that up while another one waits."""
+    template = at(service, "Spec.TaskTemplate")
+    return bool(lasting_mounts(template) or at(template, "RestartPolicy.MaxAttempts")
+                or RECORD_LABEL in (at(service, "Spec.Labels") or {}))
+
+
 class Waits(Changes):
     """`storage` and `leave_data` are those of the Rule."""
 
@@ -41,9 +48,8 @@ class Waits(Changes):
         self.moving: Set[str] = set()
 
     def read(self) -> Rule:
-        """Returns the rule for the swarm as it is now. It has only the services with mounts."""
-        listed = [one for one in self.engine.get("/services", timeout=60)
-                  if lasting_mounts(at(one, "Spec.TaskTemplate")) or RECORD_LABEL in (at(one, "Spec.Labels") or {})]
+        """Returns the rule for the swarm as it is now. It has only the services that a wait may concern."""
+        listed = list(filter(may_be_concerned, self.engine.get("/services", timeout=60)))
         filters = {"service": [one["ID"] for one in listed]} if len(listed) <= MOST_FILTERED else {}
         try:
             tasks = self.engine.get("/tasks", {"filters": json.dumps(filters)}, timeout=60) if listed else []
