@@ -7,7 +7,6 @@ import pytest
 
 import product
 from mail_server import MailServer
-from real_cluster import swarm
 from usual_stacks import NODES, deployed_stacks
 
 pytestmark = pytest.mark.full
@@ -76,7 +75,8 @@ def test_all_services_return_with_their_data_after_a_power_cut(lab, c, mail, sta
     alone = {name for name in marked if stacks.records.places(name) == [node] and deaths(c)[name] == "waits"}
     with stacks.keep_their_data():
         cut_power(lab, stacks, node)
-        c.until(lambda: swarm(lab, manager)[node][0] == "Down", 120, "swarm to miss the node")
+        # The question fails while the managers elect a leader.
+        c.until(lambda: lab.sh(manager, "docker node inspect -f {{.Status.State}} " + node, check=False) == "down", 180, "swarm to miss the node")
         c.until(lambda: all(any(name in one.get_body(("plain",)).get_content() for one in mail.mails[before:]) for name in alone), 300,
                 f"a mail that names {alone}")
         assert not any(stacks.records.places(name) for name in alone)
