@@ -8,7 +8,7 @@
     storage: "{{ hostvars | swarm_volumes(swarm_guard_hosts, [swarm_guard_result]) }}"
     managed: "{{ swarm_managed }}"
     leave_data: "{{ swarm_guard_leave | default(swarm_leave_data) }}"
-  delegate_to: "{{ swarm_guard_manager | default(swarm_through) }}"
+  delegate_to: "{{ swarm_guard_manager | default(swarm_through) or inventory_hostname }}"
   register: swarm_ordered
   when: inventory_hostname == swarm_guard_hosts[0]
 
@@ -40,7 +40,7 @@
         storage: "{{ hostvars | swarm_volumes(swarm_guard_hosts, [swarm_guard_result, 'swarm_placed']) }}"
         managed: "{{ swarm_managed }}"
         leave_data: "{{ swarm_guard_leave | default(swarm_leave_data) }}"
-      delegate_to: "{{ swarm_guard_manager | default(swarm_through) }}"
+      delegate_to: "{{ swarm_guard_manager | default(swarm_through) or inventory_hostname }}"
       when: inventory_hostname == swarm_guard_hosts[0]
 
     - name: Keep what the node has to tell

@@ -14,4 +14,5 @@ swarm_notices: >-
 swarm_containers_before: "{{ swarm_departure.containers | default(swarm_plain.containers | default([])) }}"
 # The doors that keep the guards share these.
 swarm_managed: "{{ clusterctl_members | default('') | regex_findall('(?m)^swarm ([^ ]+) ') }}"
-swarm_guard_asked: "{{ clusterctl_peer | default('') or clusterctl_managers | select('in', ansible_play_hosts_all) | first | default(inventory_hostname) }}"
+swarm_guard_asked: >-
+  {{ clusterctl_peer | default('') or clusterctl_managers | select('in', ansible_play_hosts_all) | first | default('') or inventory_hostname }}
