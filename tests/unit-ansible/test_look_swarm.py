@@ -112,6 +112,8 @@ class Scheduler:
         self.sent = 0
 
     def get(self, path, _query=None):
+        if path == "/configs":
+            return []
         nodes = [swarm_node("m1"), swarm_node("w2", "worker", "down"), swarm_node("w3", "worker", availability="drain")]
         return [self.service] if path == "/services" else nodes
 

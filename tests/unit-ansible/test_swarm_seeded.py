@@ -6,12 +6,12 @@ import random
 
 import pytest
 from data_world import NFS, DataSwarm, bind, volume
-from swarm_jobs import call, members, put_back, table, take_out, whole_cluster
+from swarm_jobs import call, members, put_back, scheduler, table, take_out, whole_cluster
 from swarm_world import Killed
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, LIMIT_LABEL
-from ansible.module_utils.swarm_waits import strayed
+from ansible.module_utils.swarm_strays import strays
 
 FIRST_SEED = int(os.environ.get("CLUSTERCTL_TEST_SEED", "0"))
 SEEDS = range(FIRST_SEED, FIRST_SEED + (400 if os.environ.get("CLUSTERCTL_TEST_SOAK") else 40))
@@ -24,6 +24,7 @@ MOUNTS = [(bind("/var/run/docker.sock"), False, False), (bind("/etc/app", ReadOn
 def random_swarm(draw, monkeypatch):
     swarm, specs = DataSwarm(*NODES.split()), {}
     swarm.clock.install(monkeypatch)
+    monkeypatch.setattr("ansible.module_utils.swarm_outlook.expected_map", lambda rule: rule.volumes)  # These jobs place no guards.
     for name in ("one", "two", "three"):
         mount, local, written = draw.choice(MOUNTS)
         labels = {LIMIT_LABEL: draw.choice(["", "", "", "0", "2", "50%"]), CHANGE_LABEL: draw.choice([""] * 6 + ["true", "true", "false"]),
@@ -98,7 +99,7 @@ def test_no_task_leaves_its_data_through_crashes_late_nodes_and_other_jobs_and_a
         swarm.alone.remove(name)
         swarm.deploy(specs[name])
     swarm.settle()
-    assert sorted(strayed(swarm.get("/nodes"), swarm.workloads())) == sorted(wiped)
+    assert sorted(one.service.name for one in strays(scheduler(swarm, late).waits().read())) == sorted(wiped)
     swarm.switch(late, "ready")
     with_a_crash(swarm, draw, lambda: put_back(swarm, f"{late} {other}", leave_data=wiped))
     call(swarm, "undo", NODES)

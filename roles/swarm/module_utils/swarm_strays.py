@@ -65,7 +65,9 @@ def by_the_map(rule: Rule, service: Service, task: Item) -> Optional[Stray]:
 def by_the_labels(rule: Rule, service: Service, task: Item) -> Optional[Stray]:
     """A deploy ends a wait, but leaves the labels of the nodes that have the data."""
     marked = [key for key, node in rule.nodes.items() if DATA_LABEL + service.name in labels_of(node)]
-    if service.wait or not marked or task["NodeID"] in marked:
+    neighbours = service.on({task["NodeID"]})
+    has_joined_another = len(neighbours) > 1 and task is neighbours[-1] and not service.missing()
+    if service.wait or not marked or (task["NodeID"] in marked and not has_joined_another):
         return None
     for node in (one for one in marked if not service.on({one}) and is_allowed_on(service, rule.nodes[one])):
         places = rule.places(service, node, task["Slot"])
