@@ -36,10 +36,10 @@ def severities(daemon, code):
 def test_a_large_swarm_on_a_faulty_engine_takes_no_manager_but_every_upgrade(cluster):
     cluster.add("n1")
     run_engines(cluster, "29.1.3")
-    assert severities(cluster, "EngineFault") == ["note", "note"]
+    assert severities(cluster, "EngineFault") == ["note"] * 3
     plan(cluster, "promote", nodes=["w1"]).ok()
     run_engines(cluster, "29.1.3", *LARGE)
-    assert severities(cluster, "EngineFault") == ["note", "warning"]
+    assert severities(cluster, "EngineFault") == ["note", "note", "warning"]
     assert "EngineFault" in [row["code"] for row in cluster.get("/v1/health").ok()["checks"]]
     assert "29.1.5" not in cluster.cli("health").stdout, "that version mends one fault, but loses data"
     plan(cluster, "promote", nodes=["w1"]).problem(409, "faulty_engine")

@@ -346,9 +346,8 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     assert sorted(answer for answer in contract.answers_never_seen() if " /v1/controllers/" not in answer and " /v1/copies" not in answer) == []
     # test_datacenter.py has a service whose own tool upgrades further nodes; only work on hundreds of nodes is planned in pieces.
     # Remedies use only a few fields of a request. test_find_leader.py has a job that a new leader resumes. Only a group gives a pass.
-    # test_service_data.py has a decommission for which no manager answers.
     assert sorted(name for name in contract.fields_never_seen() if not name.startswith(("JobRequest.", "Controller")) and not is_no_id(name)) == [
-        "GET /v1/me.pass", "Job.later", "Job.resumed_by", "Plan.cleanup.nodes.may_keep_volumes", "Plan.later", "Plan.stages.about"]
+        "GET /v1/me.pass", "Job.later", "Job.resumed_by", "Plan.later", "Plan.stages.about"]
 
 
 @pytest.mark.parametrize("path", ["/v1/nodes", "/v1/jobs", "/v1/plans", "/v1/revisions", "/v1/managers", "/v1/services", "/v1/notifications", "/v1/events", "/v1/tokens", "/v1/join-tokens", "/v1/audit"])

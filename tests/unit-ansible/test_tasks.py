@@ -94,6 +94,8 @@ class Engine:
             return self.members[path.rsplit("/", 1)[1]]
         if path == "/services":
             return list(SERVICES.values())
+        if path == "/configs":
+            return []
         assert path == "/tasks"
         wanted = __import__("json").loads(query["filters"])
         return [t for t in self.list if t["NodeID"] in wanted.get("node", [t["NodeID"]]) and t["ServiceID"] in wanted.get("service", [t["ServiceID"]])]
