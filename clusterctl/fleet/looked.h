@@ -66,7 +66,7 @@ struct DataRisk {
   bool operator==(const DataRisk&) const = default;
 };
 
-// What a manager says about the guards of volumes.
+// Holds a manager's report on the guards of volumes.
 struct GuardWork {
   bool needed = true;    // Some service may have local data, or guards still stand.
   std::string due = {};  // a digest of the work that is due; empty if there is none

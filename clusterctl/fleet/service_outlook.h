@@ -16,7 +16,7 @@ struct ServiceOutlook {
   std::vector<std::string> nodes = {};
   std::string why = {}, cure = {};
   bool refused = false;  // The work is refused because of this row.
-  // What the death of its node does: "waits", "starts_empty", "moves", "stays_up" or "".
+  // Names the effect of its node's death: "waits", "starts_empty", "moves", "stays_up" or "".
   std::string death = {};
   bool operator==(const ServiceOutlook&) const = default;
 };

@@ -30,7 +30,7 @@ struct Cluster {
   uint64_t term = 1;
   std::string term_holder = "";  // random for each raised term, to tell equal ones apart
   std::string renamed_to = "";   // the name that it was given while nodes depended on `name`
-  // Whether the guards of volumes stay between jobs: "on" or "off" as an operator has chosen. Until
+  // Says if guards stay between jobs. It is "on" or "off" once an operator has chosen. Until
   // then it is "founded" if this release has founded the swarm, which counts as on, or else empty.
   std::string guards = "";
   bool keeps_guards() const { return guards == "on" || guards == "founded"; }

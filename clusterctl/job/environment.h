@@ -101,7 +101,7 @@ struct Trouble {
   bool stops_jobs = true;  // If false, a job only notes that it was there before its start.
 };
 
-// What the keeper of the guards of volumes says to a stage that wants to start.
+// Holds the guard keeper's answer to a stage that wants to start.
 struct GuardAnswer {
   bool waits = false;
   bool has_work = false;     // A look has seen that some service needs guards.

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::chrono::seconds kGuardRunLimit{180}, kGuardRunLimitPerNode{3};
 
-// What the unfinished jobs do to their nodes. Both sets hold ids.
+// Holds the ids of the nodes that unfinished jobs take out of the cluster.
 struct Departures {
   std::set<std::string> coming;  // They will leave, but may still have the data of services.
   std::set<std::string> begun;   // They are being cleaned or released, or their power is cut.

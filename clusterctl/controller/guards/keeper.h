@@ -36,7 +36,7 @@ class GuardKeeper final : public GuardGate {
   void forget(const std::string& job_id) override EXCLUDES(mutex_);
 
  private:
-  // What is known of a job while its stepper lives.
+  // Tracks the requests of one job while its stepper lives.
   struct Turn {
     enum class Phase { kIdle, kAsks, kInRun, kAnswered };
     Phase phase = Phase::kIdle;
