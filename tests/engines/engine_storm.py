@@ -106,7 +106,7 @@ class Storm:
             report = fault.report
             if report.service in UNGUARDED or report.service in self.unprotected:
                 continue
-            if fault.kind == "twice" and self.was_taken_for_dead(report):
+            if fault.kind == "twice" and self.is_dockers_own_overlap(report):
                 continue
             if fault.kind == "twice" and overlaps[report.data]:
                 overlaps[report.data] -= 1
@@ -116,11 +116,12 @@ class Storm:
             else:
                 yield fault
 
-    def was_taken_for_dead(self, start: Report) -> bool:
-        """A node whose containers have outlived its session stops the old task while it starts the new one, with or without guards."""
+    def is_dockers_own_overlap(self, start: Report) -> bool:
+        """With or without guards, swarm does not wait for the old task if its node has lost its session, or if an update overtakes another."""
         others = (one.time for one in self.swarm.reports.starts(start.service) if one.data == start.data and one.task != start.task)
         before = max((when for when in others if when <= start.time), default=start.time)
-        return any(before < when < start.time for when in self.swarm.registrations(self.swarm.nodes[start.node]))
+        updates = [when for when, name in self.owner.updates if name == start.service and before < when < start.time]
+        return len(updates) > 1 or any(before < when < start.time for when in self.swarm.registrations(self.swarm.nodes[start.node]))
 
     def check(self) -> None:
         self.keeper.check()

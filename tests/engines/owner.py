@@ -8,6 +8,7 @@ from typing import Any
 from ansible.module_utils.clusterctl_engine import EngineError
 
 from real_swarm import IMAGE, SECOND, Item, RealSwarm, until
+from reports import now
 
 RELEASES = itertools.count(1)
 KEEP = "owner.keep"  # The owner's prunes spare the volumes with this label.
@@ -34,6 +35,7 @@ class Owner:
     def __init__(self, swarm: RealSwarm) -> None:
         self.swarm = swarm
         self.files: dict[str, Item] = {}
+        self.updates: list[tuple[float, str]] = []  # when the owner has changed which service
 
     def service(self, name: str) -> Item:
         return self.swarm.manager.get("/services/" + name)
@@ -65,6 +67,7 @@ class Owner:
 
     def update(self, name: str, change: Callable[[Item], Item], **query: str) -> None:
         """Swarm refuses an update if it has written to the service itself since it was read."""
+        self.updates.append((now(), name))
         while True:
             service = self.service(name)
             try:

@@ -33,7 +33,7 @@ exec 9<>"$file.pipe"
 if read -r -t 0 <&9; then say twice; fi
 echo >&9
 
-trap 'count; exit 0' TERM
+trap '[ -z "$STOP_SECONDS" ] || /busybox sleep "$STOP_SECONDS"; count; exit 0' TERM
 count
 [ -z "$ONCE" ] || exit 0
 /busybox sleep 86400 9>&- &

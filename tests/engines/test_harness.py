@@ -4,7 +4,7 @@ import pathlib
 import subprocess
 
 from owner import Owner, definition
-from real_swarm import RealSwarm, until
+from real_swarm import SECOND, RealSwarm, until
 
 
 def test_a_start_on_an_empty_a_stale_or_a_used_volume_is_reported(new_swarm):
@@ -23,6 +23,18 @@ def test_a_start_on_an_empty_a_stale_or_a_used_volume_is_reported(new_swarm):
     pathlib.Path(second.volumes()["rows"]["Mountpoint"], "db").write_text(old)
     owner.start(owner.files["db"])
     assert [(fault.kind, fault.report.node) for fault in swarm.reports.faults()] == [("twice", "node1"), ("empty", "node2"), ("stale", "node2")]
+
+
+def test_swarm_alone_starts_a_second_writer_when_a_rollback_overtakes_a_deploy(new_swarm):
+    """No guard can prevent this, so the storm accepts it."""
+    swarm = new_swarm(1)
+    owner, spec = Owner(swarm), definition("db", "rows")
+    spec["TaskTemplate"]["ContainerSpec"].update(StopGracePeriod=60 * SECOND, Env=[*spec["TaskTemplate"]["ContainerSpec"]["Env"], "STOP_SECONDS=60"])
+    owner.start(spec)
+    owner.deploy("db")
+    until(lambda: len(swarm.tasks("db")) == 2, "the deploy has begun")
+    owner.roll_back("db")
+    assert [fault.kind for fault in until(swarm.reports.faults, "the second writer is noticed", 50)] == ["twice"]
 
 
 def test_a_swarm_reaches_no_other_network_and_leaves_nothing_behind(private_mounts, programs, tmp_path):
