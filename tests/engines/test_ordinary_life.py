@@ -1,5 +1,7 @@
 """With guards on every node, the owners of services go on working as before, and need no command of ours."""
 
+import time
+
 import pytest
 from ansible.module_utils.swarm_service import hit_guard
 
@@ -20,6 +22,9 @@ class Life:
 
     def guarded(self, volume):
         return [name for name, node in self.swarm.nodes.items() if "clusterctl.guard" in (node.volumes().get(volume, {}).get("Labels") or {})]
+
+    def wanted_tasks(self, name):
+        return [task for task in self.swarm.tasks(name) if task["DesiredState"] in ("ready", "running")]
 
     def await_guards(self, volume, *nodes):
         until(lambda: self.keeper.check() or self.guarded(volume) == sorted(nodes), f"{volume} has guards on {nodes}")
@@ -109,3 +114,26 @@ def test_a_service_stays_down_while_its_node_is_dead_unless_it_may_leave_its_dat
     node.await_engine()
     start = life.await_start("db", 2)
     assert (start.node, start.generation) == ("node2", 1)
+
+
+@pytest.mark.parametrize("absence", ["drain", "power cut"])
+def test_a_start_first_deploy_while_the_node_is_away_leaves_one_writer(life, absence):
+    """Swarm gives the waiting slot a second task, and pauses the update when that hits a guard."""
+    node, jobs = life.swarm.nodes["node2"], Jobs(life.swarm, life.keeper)
+    life.owner.files["db"]["UpdateConfig"]["Order"] = "start-first"
+    with life.keeper.lock:
+        if absence == "drain":
+            jobs.take_out("node2")
+        else:
+            node.cut_power()
+        until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
+        until(lambda: len(life.wanted_tasks("db")) == 2 or life.owner.deploy("db") or time.sleep(3), "the slot has a second task")
+        if absence == "drain":
+            life.keeper.run = lambda with_survey=True: None  # In a reboot, the guards need not run before the activation.
+            jobs.put_back("node2")
+    if absence == "power cut":
+        until(lambda: len(life.wanted_tasks("db")) == 1, "the second task ends")
+        node.power_on()
+        node.await_engine()
+    life.await_start("db", 2)
+    assert len(life.wanted_tasks("db")) == 1 and not life.swarm.reports.faults()

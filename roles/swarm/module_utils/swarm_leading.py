@@ -14,6 +14,7 @@ from ansible.module_utils.swarm_service import CHANGE_LABEL, SHORT_DELAY, Item, 
 
 # Swarm tries again by itself; it has to be made to; or a new task fails beside the old one, which has to stop first.
 PAUSE, RESTART, STOP_OLD = "pause", "restart", "stop the old task"
+END_SECOND = "end the second task"  # Two tasks of a slot look for its data, and both would stay there.
 PLACING_SECONDS = SHORT_DELAY + 5
 
 
@@ -85,8 +86,20 @@ def open_homes(rule: Rule, service: Service) -> Dict[int, str]:
             if is_open(rule.nodes.get(node)) and is_allowed_on(service, rule.nodes[node]) and not rule.has_lost(service, node)}
 
 
+def has_second_task(service: Service, tasks: List[Item]) -> bool:
+    """A start-first update adds a task to a waiting slot, and never ends the other one after a guard has made it fail."""
+    states = [state_of(task) for task in tasks if task["DesiredState"] in WANTED]
+    is_stuck = "running" not in states or (states.count("running") > 1 and not service.updating)
+    return len(states) > 1 and is_stuck and any(map(hit_guard, tasks))
+
+
+def second_tasks(rule: Rule) -> List[Lead]:
+    return [Lead(service, slot, "", END_SECOND, tasks[-1]) for service in rule.services if service.replicated and not service.wait and rule.mapped(service)
+            for slot, tasks in tasks_by_slot(service).items() if has_second_task(service, tasks)]
+
+
 def due_leads(rule: Rule, now: float) -> List[Lead]:
-    found = []
+    found = second_tasks(rule)
     for service in (one for one in rule.services + rule.jobs if not one.wait and not rule.may_leave(one)):
         homes, slots = open_homes(rule, service), tasks_by_slot(service)
         for slot, home in homes.items():
@@ -106,17 +119,28 @@ class Leader:
 
     def lead(self, rule: Rule) -> List[Lead]:
         """Takes one node with data after another, and returns what it has led."""
-        leads = due_leads(rule, time.time())
+        leads = due_leads(self.read() if self.end_second_tasks(rule) else rule, time.time())
         for lead in (one for one in leads if one.action == STOP_OLD):
             self.stop_old_task(lead)
         done = []
-        for home in sorted({lead.home for lead in leads}):
+        for home in sorted({lead.home for lead in leads if lead.home}):
             rule = self.read()
             due = [one for one in due_leads(rule, time.time()) if one.home == home and one.action != STOP_OLD]
             if due:
                 self.lead_to(rule, home, due)
                 done += due
         return done
+
+    def end_second_tasks(self, rule: Rule) -> bool:
+        """Returns True if there were any. A write makes swarm keep one task of each slot, unless it is just replacing the other."""
+        for attempt in range(5):
+            leads = second_tasks(self.read() if attempt else rule)
+            if not leads:
+                return attempt > 0
+            for fresh in filter(None, map(self.changes.unchanged, {lead.service.id: lead.service for lead in leads}.values())):
+                self.changes.apply(fresh, fresh.raw["Spec"])
+            comes_true(lambda: not second_tasks(self.read()), 2)
+        return True
 
     def stop_old_task(self, lead: Lead) -> None:
         """After a failed start-first, swarm keeps both tasks, and the new one would reach the data beside the old one.
