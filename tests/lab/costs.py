@@ -1,12 +1,18 @@
-"""Counts what a job costs: starts of Ansible, logins on the node that gets most, and modules that ran on nodes. The daemon's looks must be off."""
+"""Counts what a job costs: starts of Ansible, logins on the node that gets most, and modules that ran on nodes.
+
+The daemon's looks and lasting guards must be off, because they log in too.
+"""
 
 import collections
+import datetime
 
 Costs = collections.namedtuple("Costs", "runs logins modules")
 
 
-def logins(lab, node):
-    return int(lab.sh(node, "journalctl --sync; journalctl -q -u ssh -o cat | grep -c '^Accepted '", check=False))
+def logins(lab, node, until=""):
+    """The run that removes a job's guards logs in after the job has ended."""
+    limit = f"--until @{datetime.datetime.fromisoformat(until).timestamp():.3f}" if until else ""
+    return int(lab.sh(node, f"journalctl --sync; journalctl -q -u ssh -o cat {limit} | grep -c '^Accepted '", check=False))
 
 
 def run_within(limits, lab, c, kind, nodes, **request):
@@ -15,7 +21,7 @@ def run_within(limits, lab, c, kind, nodes, **request):
     job = c.do(kind, nodes, **request)
     events = c.events(job["id"])
     costs = Costs(runs=sum(event["event"] == "start" for event in events),
-                  logins=max(logins(lab, node) - before[node] for node in nodes),
+                  logins=max(logins(lab, node, job["ended"]) - before[node] for node in nodes),
                   modules=sum(event["event"] == "result" and event["module"] for event in events))
     assert all(0 < cost <= limit for cost, limit in zip(costs, limits)), f"the {kind} has taken {costs}, and may take {limits}"
     return job

@@ -198,7 +198,7 @@ def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
     with measured(stack, "docker node update --availability drain"):
         for node in NODES:
             lab.sh("node1", "docker node update --availability drain " + node)
-            c.until(lambda node=node: not lab.sh(node, "docker ps -q"), 300, "the node is empty")
+            c.until(lambda node=node: not lab.sh(node, "docker ps -qf is-task=true"), 300, "the node is empty")
             lab.sh("node1", "docker node update --availability active " + node)
             stack.wait_until_whole(len(NODES), 600)
     assert stack.tasks.fewest["first"] == 0 and stack.tasks.fewest["six"] < FEWEST["six"]

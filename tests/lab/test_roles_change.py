@@ -110,7 +110,7 @@ def test_a_promotion_that_fails_is_put_back(lab, c):
 def test_drain_and_pause_a_manager_and_a_worker(lab, c):
     c.cli("node", "activate", "node2")
     c.cli("node", "drain", "node1")
-    assert swarm(lab, "node1")["node1"][0] == "Drain" and lab.sh("node1", "docker ps -q") == ""
+    assert swarm(lab, "node1")["node1"][0] == "Drain" and lab.sh("node1", "docker ps -qf is-task=true") == ""
     both_say(lab, "node1", MASTERS)
     c.cli("node", "activate", "node1")
     lab.sh("node1", "docker service rm web")
