@@ -9,8 +9,10 @@ from swarm_jobs import call, table, whole_cluster
 from swarm_world import definition
 
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm_leading import RESTART, due_leads
 from ansible.module_utils.swarm_service import LEAVE_LABEL
 from ansible.module_utils.swarm_volume_map import LABEL, NAME, read_map
+from ansible.module_utils.swarm_waits import Waits
 
 SLOTS = volume("data{{.Task.Slot}}")
 
@@ -122,6 +124,17 @@ def test_a_power_cut_that_takes_the_last_restart_attempt_is_made_up_for(swarm, m
     swarm.end(swarm.tasks[0], "failed", "task: non-zero exit (255)")
     swarm.keep_guards()
     assert (swarm.places("db"), swarm.made) == (place, [])
+
+
+@pytest.mark.parametrize("error, actions", [("mount /proc/clusterctl-guard/the-data-is-on-c", [RESTART]), ("task: non-zero exit (1)", [])])
+def test_a_crash_is_made_up_for_if_a_guard_has_taken_an_earlier_attempt(swarm, error, actions):
+    swarm.add("db", "c", RestartPolicy={"MaxAttempts": 1})
+    swarm.keep_guards()
+    swarm.end(swarm.tasks[0], "failed", error)
+    swarm.restart(swarm.tasks[0])
+    swarm.tasks[1]["NodeID"] = "c"
+    swarm.end(swarm.tasks[1], "failed", "task: non-zero exit (255)")
+    assert [lead.action for lead in due_leads(Waits(swarm, []).read(), swarm.clock.now)] == actions
 
 
 def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_try(swarm, db, monkeypatch):

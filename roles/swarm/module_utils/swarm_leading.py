@@ -45,6 +45,13 @@ def died_with_node(rule: Rule, service: Service, task: Item) -> bool:
     return bool(may_run_again and task["DesiredState"] == "shutdown" and seconds_of(task["CreatedAt"]) < since <= changed_at(task))
 
 
+def lost_attempts_to_guards(service: Service, tasks: List[Item]) -> bool:
+    """Swarm has given the slot up earlier than its owner wants, because it counts each task that hits a guard as an attempt."""
+    is_given_up = tasks[-1]["DesiredState"] == "shutdown" and state_of(tasks[-1]) in ("failed", "shutdown")
+    return (is_given_up and service.replicated and service.restart_condition != "none" and bool(at(service.spec, "TaskTemplate.RestartPolicy.MaxAttempts"))
+            and any(hit_guard(task) and not service.outdated([task]) for task in tasks))
+
+
 def may_restart(service: Service, tasks: List[Item], now: float) -> bool:
     """No run of a job may be repeated, and a periodic service must not run early."""
     if service.label(CHANGE_LABEL) == "false" or service.record:
@@ -68,7 +75,8 @@ def action_for(service: Service, tasks: List[Item], homes: Set[str], now: float)
     if running:
         return STOP_OLD if has_hit and last not in running and last["DesiredState"] != "shutdown" else ""
     if last["DesiredState"] == "shutdown":
-        return RESTART if was_turned_away(last, homes) and may_restart(service, tasks, now) else ""
+        is_ours = was_turned_away(last, homes) or lost_attempts_to_guards(service, tasks)
+        return RESTART if is_ours and may_restart(service, tasks, now) else ""
     if not is_astray:
         return ""
     if service.restart_delay <= SHORT_DELAY:
