@@ -81,6 +81,8 @@ class Storm:
     def calm_down(self) -> None:
         while self.mend() is not False:
             pass
+        for node in self.swarm.nodes.values():
+            self.await_ready(node)
         self.say("wait for all services")
         until(lambda: self.check() or not self.missing(), "all services run again")
         until(lambda: all(self.swarm.entry(node)["Spec"]["Availability"] == "active" for node in self.swarm.nodes.values()), "all nodes are active")
@@ -161,7 +163,7 @@ class Storm:
                 lines.append(f"{name} does not run; {self.owner.service(name).get('UpdateStatus')}")
                 lines += [f"    {task['ID'][:8]} slot {task.get('Slot')} on {self.swarm.name_of(task.get('NodeID', ''))}: {task['Status']['State']}, "
                           f"should be {task['DesiredState']}; {task['Status'].get('Err', '')}" for task in self.swarm.tasks(name)]
-            lines += [f"{node.name} is {self.swarm.entry(node)['Spec']}" for node in self.swarm.nodes.values()]
+            lines += [f"{node.name} is {self.swarm.entry(node)['Status']['State']}, {self.swarm.entry(node)['Spec']}" for node in self.swarm.nodes.values()]
         return "\n".join(lines + [f"The logs of the engines are in {self.swarm.logs}."])
 
     # ---- choices ------------------------------------------------------------------------------
@@ -208,7 +210,7 @@ class Storm:
         return done
 
     def put_back(self, node: Node) -> None:
-        self.swarm.await_state(node, "ready")
+        self.await_ready(node)
         self.job(f"activate {node.name}", lambda: self.jobs.put_back(node.name))
         assert node.name not in self.jobs.departures, f"{node.name} cannot return"
 
@@ -328,7 +330,16 @@ class Storm:
         node = self.pick_node()
         self.say(f"restart the engine of {node.name}")
         node.restart_engine()
-        self.swarm.await_state(node, "ready")
+        self.await_ready(node)
+
+    def await_ready(self, node: Node) -> None:
+        """A node that returns just when swarm gives it up stays down until its engine restarts, with or without guards."""
+        try:
+            until(lambda: self.is_ready(node), f"{node.name} is ready", 30)
+        except AssertionError:
+            self.say(f"swarm still takes {node.name} for down, so restart its engine")
+            node.restart_engine()
+            self.swarm.await_state(node, "ready")
 
     def power_on(self, node: Node) -> None:
         node.power_on()
