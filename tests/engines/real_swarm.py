@@ -116,7 +116,7 @@ class Node:
                 env=environment, stdin=subprocess.PIPE, stdout=log, stderr=log)
 
     def await_engine(self) -> None:
-        until(lambda: self.engine.get("/_ping"), f"the engine of {self.name} answers; see {self.swarm.logs}")
+        until(lambda: self.engine.get("/_ping"), f"the engine of {self.name} answers; see {self.swarm.logs}", 300)
 
     def cut_power(self) -> None:
         """Kills the engine and its containers, and returns when they are gone."""
