@@ -9,7 +9,7 @@ from swarm_jobs import call, table, whole_cluster
 from swarm_world import definition
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm_leading import RESTART, due_leads
+from ansible.module_utils.swarm_leading import END_SURPLUS, RESTART, due_leads
 from ansible.module_utils.swarm_service import LEAVE_LABEL
 from ansible.module_utils.swarm_volume_map import LABEL, NAME, read_map
 from ansible.module_utils.swarm_waits import Waits
@@ -134,6 +134,17 @@ def test_a_crash_is_made_up_for_if_a_guard_has_taken_an_earlier_attempt(swarm, e
     swarm.restart(swarm.tasks[0])
     swarm.tasks[1]["NodeID"] = "c"
     swarm.end(swarm.tasks[1], "failed", "task: non-zero exit (255)")
+    assert [lead.action for lead in due_leads(Waits(swarm, []).read(), swarm.clock.now)] == actions
+
+
+@pytest.mark.parametrize("seconds, actions", [(-1, [END_SURPLUS]), (1, [])])
+def test_a_task_that_swarm_has_made_after_a_scale_to_0_is_ended(swarm, db, seconds, actions):
+    """Swarm ends a task by itself that is older than the change."""
+    swarm.end(swarm.tasks[0], "failed", "mount /proc/clusterctl-guard/the-data-is-on-c")
+    swarm.restart(swarm.tasks[0])
+    swarm.tasks[1]["NodeID"] = "c"
+    swarm.clock.now += seconds
+    swarm.services["db"].update(Spec=changed(db, replicas=0), UpdatedAt=swarm.clock.stamp())
     assert [lead.action for lead in due_leads(Waits(swarm, []).read(), swarm.clock.now)] == actions
 
 

@@ -112,7 +112,7 @@ class Scheduler(Manager):
             rule = waits.read_unmoved()
             if entry["availability"] == "drain" and unguarded_losses(rule, node):
                 raise Problem(unguarded_losses(rule, node), "data_missing")
-            waits.end_second_tasks(rule)
+            waits.end_surplus_tasks(rule)
             waits.hold_crowded(rule)
         if (entry["availability"], wanted) == ("pause", "active"):
             waits.nodes.require_changeable(node)

@@ -14,7 +14,7 @@ from ansible.module_utils.swarm_service import CHANGE_LABEL, SHORT_DELAY, Item, 
 
 # Swarm tries again by itself; it has to be made to; or a new task fails beside the old one, which has to stop first.
 PAUSE, RESTART, STOP_OLD = "pause", "restart", "stop the old task"
-END_SECOND = "end the second task"  # Two tasks of a slot look for its data, and both would stay there.
+END_SURPLUS = "end the surplus task"  # Swarm has failed to end a task, because it was replacing that after a guard.
 PLACING_SECONDS = SHORT_DELAY + 5
 
 
@@ -101,13 +101,18 @@ def has_second_task(service: Service, tasks: List[Item]) -> bool:
     return len(states) > 1 and is_stuck and any(map(hit_guard, tasks))
 
 
-def second_tasks(rule: Rule) -> List[Lead]:
-    return [Lead(service, slot, "", END_SECOND, tasks[-1]) for service in rule.services if service.replicated and not service.wait and rule.mapped(service)
-            for slot, tasks in tasks_by_slot(service).items() if has_second_task(service, tasks)]
+def has_survived_scaling(service: Service, tasks: List[Item]) -> bool:
+    is_surplus = len({task["Slot"] for task in service.current}) > service.wanted and tasks[-1] in service.current
+    return is_surplus and any(map(hit_guard, tasks)) and seconds_of(tasks[-1]["CreatedAt"]) > seconds_of(service.raw["UpdatedAt"])
+
+
+def surplus_tasks(rule: Rule) -> List[Lead]:
+    return [Lead(service, slot, "", END_SURPLUS, tasks[-1]) for service in rule.services if service.replicated and not service.wait and rule.mapped(service)
+            for slot, tasks in tasks_by_slot(service).items() if has_second_task(service, tasks) or has_survived_scaling(service, tasks)]
 
 
 def due_leads(rule: Rule, now: float) -> List[Lead]:
-    found = second_tasks(rule)
+    found = surplus_tasks(rule)
     for service in (one for one in rule.services + rule.jobs if not one.wait and not rule.may_leave(one)):
         homes, slots = open_homes(rule, service), tasks_by_slot(service)
         for slot, home in homes.items():
@@ -127,7 +132,7 @@ class Leader:
 
     def lead(self, rule: Rule) -> List[Lead]:
         """Takes one node with data after another, and returns what it has led."""
-        leads = due_leads(self.read() if self.end_second_tasks(rule) else rule, time.time())
+        leads = due_leads(self.read() if self.end_surplus_tasks(rule) else rule, time.time())
         for lead in (one for one in leads if one.action == STOP_OLD):
             self.stop_old_task(lead)
         done = []
@@ -139,15 +144,15 @@ class Leader:
                 done += due
         return done
 
-    def end_second_tasks(self, rule: Rule) -> bool:
-        """Returns True if there were any. A write makes swarm keep one task of each slot, unless it is just replacing the other."""
+    def end_surplus_tasks(self, rule: Rule) -> bool:
+        """Returns True if there were any. A write makes swarm end them, unless it is just replacing them again."""
         for attempt in range(5):
-            leads = second_tasks(self.read() if attempt else rule)
+            leads = surplus_tasks(self.read() if attempt else rule)
             if not leads:
                 return attempt > 0
             for fresh in filter(None, map(self.changes.unchanged, {lead.service.id: lead.service for lead in leads}.values())):
                 self.changes.apply(fresh, fresh.raw["Spec"])
-            comes_true(lambda: not second_tasks(self.read()), 2)
+            comes_true(lambda: not surplus_tasks(self.read()), 2)
         return True
 
     def stop_old_task(self, lead: Lead) -> None:

@@ -165,8 +165,8 @@ class Waits(Changes):
 
     # ---- ending a wait ----------------------------------------------------------------------------------------------
 
-    def end_second_tasks(self, rule: Rule) -> None:
-        Leader(self, self.read_unmoved).end_second_tasks(rule)
+    def end_surplus_tasks(self, rule: Rule) -> None:
+        Leader(self, self.read_unmoved).end_surplus_tasks(rule)
 
     def lead(self, rule: Optional[Rule] = None) -> bool:
         """Leads the tasks that hit guards to their data. Returns True if there were any."""
