@@ -11,7 +11,7 @@ import ansible.module_utils
 import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path += [str(TOP / "tests/unit-ansible"), str(TOP / "tests/roles")]
+sys.path += [str(TOP / "tests/unit-ansible"), str(TOP / "tests/roles"), str(TOP / "playbooks/plugins/lib")]
 ansible.module_utils.__path__ += [str(path) for path in [TOP / "playbooks/plugins/module_utils", TOP / "playbooks/look", *TOP.glob("roles/*/module_utils")]]
 
 import debian_engines

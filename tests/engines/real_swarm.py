@@ -154,6 +154,11 @@ class Node:
     def volumes(self) -> dict[str, Item]:
         return {volume["Name"]: volume for volume in self.engine.get("/volumes")["Volumes"] or []}
 
+    def pauses(self) -> list[float]:
+        """Returns the Unix times at which containers were paused, as far as the engine's last 256 events reach."""
+        events = map(json.loads, self.engine.exchange("GET", f"/events?since=1&until={time.time():.6f}000")[1].splitlines())
+        return [event["timeNano"] / SECOND for event in events if event["Action"] == "pause"]
+
     def containers(self, service: str) -> list[Item]:
         """Returns those that run."""
         return self.engine.get("/containers/json", {"filters": json.dumps({"label": ["com.docker.swarm.service.name=" + service]})})

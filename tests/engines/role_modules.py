@@ -20,6 +20,10 @@ CALL = threading.local()
 class StepFailed(Exception):
     """A module has failed, or a task has refused the work, as it would end a job."""
 
+    def __init__(self, message: str, code: str = "") -> None:
+        super().__init__(message)
+        self.code = code
+
 
 class Exit(BaseException):
     pass
@@ -38,12 +42,12 @@ class Module:
     def exit_json(self, **result: Any) -> None:
         raise Exit(result)
 
-    def fail_json(self, msg: str, **_result: Any) -> None:
-        raise StepFailed(f"{CALL.arguments.get('op')}: {msg}")
+    def fail_json(self, msg: str, code: str = "", **_result: Any) -> None:
+        raise StepFailed(f"{CALL.arguments.get('op')}: {msg}", code)
 
     def get_bin_path(self, name: str) -> str | None:
         """No module may run the host's administrative programs here."""
-        return shutil.which(name) if name in ("rsync", "ssh") else None
+        return shutil.which(name) if name in ("rsync", "ssh", "tar") else None
 
     def run_command(self, command: list[str], **_options: Any) -> None:
         raise AssertionError(f"a module would run {command} on this machine")

@@ -56,7 +56,7 @@ def until(condition):
 
 @pytest.fixture
 def nodes(tmp_path, top):
-    made = Nodes(tmp_path, load(top / "roles/swarm/action_plugins/swarm_move.py", "action_swarm_move").program())
+    made = Nodes(tmp_path, load(top / "roles/swarm/action_plugins/swarm_move.py", "action_swarm_move").packed("swarm_copy_main"))
     yield made
     made.target.close()
     made.source.close()

@@ -4,44 +4,23 @@ It never fails, because a move has to be brought to an end whichever node is los
 The step is left out if the argument `unless` has the problem of an earlier one.
 """
 
-import base64
-import io
 import os
-import pathlib
 import sys
 import time
-import zipfile
 
 from typing import Any, Dict, List
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../playbooks/plugins/lib"))
-from clusterctl_bundle import internals, payload
+from clusterctl_bundle import internals
 from clusterctl_bundle.direct import DirectAction
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report
+from clusterctl_volumes.program import packed
 
-FOLDERS = (payload.TOP / "roles/swarm/module_utils", payload.TOP / "playbooks/plugins/module_utils")
 COPYING_STEPS = ("prepare", "offer", "copy", "copy_rest")
 REPEAT_SECONDS = 60  # The controller stops a run that stays silent.
-
-
-def program() -> str:
-    """Returns swarm_copy_main.py and what it imports as a zip archive that Python can run, in base64."""
-    files = {"ansible/module_utils/common/text/converters.py": "to_native = str\n"}
-    files.update({str(folder / "__init__.py"): "" for folder in list(pathlib.PurePath(*files).parents)[:-1]})
-    pending = {"__main__.py": "swarm_copy_main"}
-    while pending:
-        path, name = pending.popitem()
-        if path not in files:
-            files[path] = next(one for folder in FOLDERS for one in folder.glob(name + ".py")).read_text(encoding="utf-8")
-            pending.update({"ansible/module_utils/%s.py" % one.replace(".", "/"): one for one in payload.IMPORT.findall(files[path])})
-    packed = io.BytesIO()
-    with zipfile.ZipFile(packed, "w") as archive:
-        for path, text in files.items():
-            archive.writestr(path, text)
-    return base64.b64encode(packed.getvalue()).decode()
 
 
 class ActionModule(DirectAction):
@@ -55,7 +34,7 @@ class ActionModule(DirectAction):
         if self._task.delegate_to and host not in variables["groups"]["all"]:  # Ansible would make up a host of that name.
             return [{"changed": False, "problem": "%s is not among the nodes of this job" % host}]
         if arguments.get("op") in ("prepare", "offer"):
-            arguments["program"] = program()
+            arguments["program"] = packed("swarm_copy_main")
         try:
             result = self.until_done(calls[0]._replace(arguments=arguments), variables)
         except AnsibleError as error:

@@ -111,6 +111,12 @@ argument_specs:
   pin:
     short_description: Pin a service to its data, or start it without that data
     options: *options
+  backup_volumes:
+    short_description: Save the services' volumes with restic on the control host
+    options: *options
+  restore_volumes:
+    short_description: Bring a service's volumes back from such a backup
+    options: *options
   release:
     short_description: Remove the guards from a node that clusterctl no longer manages
     options: {}

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 
-from typing import Any, Dict, List
+from typing import Any, Dict, Iterable, List
 
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
@@ -22,11 +22,11 @@ from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 PREFIX = "/run/clusterctl-move-"
 
 
-def lacking_packages(module: Any) -> Dict[str, Any]:
+def lacking_packages(module: Any, programs: Iterable[str] = ("rsync", "ssh")) -> Dict[str, Any]:
     """Returns the arguments with which clusterctl_packages installs what a copy needs, or {}."""
     family = "Debian" if os.path.exists("/etc/debian_version") else "RedHat"
-    packages = {"rsync": "rsync", "ssh": "openssh-client" if family == "Debian" else "openssh-clients"}
-    names = [package for program, package in packages.items() if not module.get_bin_path(program)]
+    packages = {"ssh": "openssh-client" if family == "Debian" else "openssh-clients"}
+    names = [packages.get(program, program) for program in programs if not module.get_bin_path(program)]
     return {"family": family, "names": names} if names else {}
 
 

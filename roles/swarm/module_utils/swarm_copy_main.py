@@ -1,4 +1,4 @@
-"""The program that both nodes run during a copy. The action swarm_move packs it with what it imports."""
+"""The program that both nodes run during a copy. clusterctl_volumes/program.py packs it with what it imports."""
 
 import sys
 

@@ -10,6 +10,7 @@ import time
 from typing import Any, Dict, List, Optional, Tuple
 
 from ansible.module_utils.clusterctl_placement import at
+from ansible.module_utils.swarm_backup_choice import to_back_up
 from ansible.module_utils.swarm_guard_plan import OFF
 from ansible.module_utils.swarm_guarding import due_leading, due_survey, may_have_data
 from ansible.module_utils.swarm_mounts import Rule
@@ -68,16 +69,17 @@ class DataWatch:
         return {key: pair[1] for key, pair in self.parsed.items()}
 
     def judge_data(self, swarm: Listing, members: Dict[str, Item], request: Item) -> Item:
-        """Returns the waits, the alarms, and what is due for the guards."""
+        """Returns the waits, the alarms, the services to back up, and what is due for the guards."""
         services = list(filter(may_be_concerned, swarm.services))
         mode, leave_data, needed = request.get("guards") or OFF, request.get("leave_data"), swarm.volumes.exists or may_have_data(services)
         stamp = stamp_of(swarm, services, members), mode, leave_data, swarm.volumes.absent and time.time() // 60
         if not self.urgent or self.urgent[0] != stamp:
             rule = rule_for(swarm, services, self.storage(members), leave_data)
             survey = due_survey(rule, set(members), set(swarm.moving), mode) if needed else ""
+            saved = to_back_up(rule)
             rule.services, rule.jobs = ([one for one in some if one.id not in swarm.moving] for some in (rule.services, rule.jobs))
             risks = Risks(rule, names_of(members))
-            self.urgent = stamp, rule, {"waits": risks.waits(), "risks": risks.alarms()}, survey
+            self.urgent = stamp, rule, {"waits": risks.waits(), "risks": risks.alarms(), "to_back_up": saved}, survey
         _stamp, rule, found, survey = self.urgent
         return dict(found, guards={"needed": needed, "survey": bool(survey), "due": survey + (due_leading(rule) if swarm.volumes.exists else "")})
 

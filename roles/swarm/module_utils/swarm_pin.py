@@ -4,7 +4,7 @@ import collections
 import copy
 import time
 
-from typing import Any, Dict, List, Set
+from typing import Any, Dict, List, Sequence, Set
 
 from ansible.module_utils.clusterctl_placement import at, lasting_mounts, listing, names_one_node, satisfies
 from ansible.module_utils.clusterctl_problem import Problem
@@ -52,11 +52,11 @@ def constraint_for(rule: Rule, node: str) -> str:
     return "node.hostname == " + name if is_unique else "node.id == " + node
 
 
-def pinned_spec(service: Service, constraint: str, most: int) -> Item:
+def pinned_spec(service: Service, constraint: str, most: int, dropped: Sequence[str] = ()) -> Item:
     """With start-first, the next update would run two tasks on the data. A drain is refused without the label."""
     spec = copy.deepcopy(service.spec)
     placement = spec["TaskTemplate"].setdefault("Placement", {})
-    kept = [one for one in constraints_of(service) if not names_one_node(one) and one != constraint]
+    kept = [one for one in constraints_of(service) if not names_one_node(one) and one != constraint and one not in dropped]
     placement.update({"Constraints": kept + [constraint]}, **({"MaxReplicas": most} if most else {}))
     if at(spec, "UpdateConfig.Order") == "start-first" and service.written_mounts():
         spec["UpdateConfig"]["Order"] = "stop-first"
@@ -64,10 +64,13 @@ def pinned_spec(service: Service, constraint: str, most: int) -> Item:
 
 
 class Pin:
-    """`params` are those of the module swarm_guards. The guards are renewed before, between and after its steps."""
+    """`params` are those of the module swarm_guards. The guards are renewed before, between and after its steps.
 
-    def __init__(self, engine: Any, params: Item) -> None:
-        self.engine, self.params, self.name = engine, params, params["service"]
+    The pin replaces the constraints that name one node, and the `dropped` ones.
+    """
+
+    def __init__(self, engine: Any, params: Item, dropped: Sequence[str] = ()) -> None:
+        self.engine, self.params, self.name, self.dropped = engine, params, params["service"], dropped
         self.changes: List[str] = []
         self.waits = Waits(engine, self.changes, params["storage"])
         self.rule = Rule([], [])
@@ -95,7 +98,7 @@ class Pin:
             if node not in self.rule.nodes:
                 raise Problem("%s has its data on %s, which has left the swarm; commission that machine again with "
                               "--keep-existing, or run clusterctl workload start-empty %s" % (self.name, node, self.name))
-            for one in constraints_of(service):
+            for one in (one for one in constraints_of(service) if one not in self.dropped):
                 if not names_one_node(one) and PIN_LABEL + self.name not in one and not satisfies(self.rule.nodes[node], one):
                     raise Problem("%s does not meet the constraint %s of %s; change that first"
                                   % (self.rule.name_of(node), one, self.name))
@@ -169,7 +172,11 @@ class Pin:
 
     def pin(self) -> Item:
         """Writes the constraint for the `homes`, ends a wait, and waits until the tasks run wherever they can."""
-        service, homes, notices = self.read(), {int(slot): node for slot, node in self.params["homes"].items()}, []
+        homes = {int(slot): node for slot, node in self.params["homes"].items()}
+        return {"notices": self.place(homes) + self.await_tasks(set(homes.values()))}
+
+    def place(self, homes: Homes) -> List[Item]:
+        service, notices = self.read(), []
         if homes and is_job(service.raw):
             line = constraint_for(self.rule, min(homes.values()))
             notices.append({"code": "not_pinned", "message": "%s is not changed, because any change would run the job again" % self.name,
@@ -179,7 +186,7 @@ class Pin:
         if service.wait:
             self.waits.release(service)
         self.waits.remove_labels(self.name, marked_nodes(self.engine.get("/nodes", timeout=20)).get(self.name, []))
-        return {"notices": notices + self.await_tasks(set(homes.values()))}
+        return notices
 
     def write_pin(self, service: Service, counts: Dict[str, int]) -> List[Item]:
         label, most = PIN_LABEL + self.name, min(counts.values()) if len(counts) > 1 else 0
@@ -191,7 +198,7 @@ class Pin:
         self.waits.use_newest_api()
         for _try in range(TRIES):
             fresh = Service(self.engine.get("/services/" + service.id), [], set())
-            spec = pinned_spec(fresh, constraint, most)
+            spec = pinned_spec(fresh, constraint, most, self.dropped)
             if spec == fresh.raw["Spec"] or self.waits.write(fresh.raw, spec):
                 break
         else:

@@ -1,0 +1,21 @@
+"""Filters of the role swarm for backups of volumes."""
+
+from typing import Any, Callable, Dict, List
+
+Item = Dict[str, Any]
+
+
+def swarm_hosts_by_id(hostvars: Item, hosts: List[str], result: str) -> Dict[str, str]:
+    return {hostvars[host][result]["node_id"]: host for host in hosts if (hostvars[host].get(result) or {}).get("node_id")}
+
+
+def swarm_backup_preview(hostvars: Item, hosts: List[str], choice: Item) -> List[Item]:
+    sizes = [notice for host in hosts for notice in (hostvars[host].get("swarm_previewed") or {}).get("notices") or []]
+    problems = [dict(problem, message="%s cannot be backed up: %s" % (name, problem["message"])) for name, problem in sorted(choice["problems"].items())]
+    omissions = [{"code": "left_out", "message": "%s: %s" % pair, "hint": ""} for pair in sorted(choice["left_out"].items())]
+    return sorted(sizes, key=lambda one: str(one["message"])) + omissions + problems
+
+
+class FilterModule:
+    def filters(self) -> Dict[str, Callable[..., Any]]:
+        return {"swarm_hosts_by_id": swarm_hosts_by_id, "swarm_backup_preview": swarm_backup_preview}

@@ -1,0 +1,74 @@
+#!/usr/bin/python
+"""Takes one step in a backup or a restore of the services' volumes."""
+
+DOCUMENTATION = r"""
+module: swarm_volume_backup
+short_description: Take one step in a backup or a restore of volumes
+description:
+  - On a manager, C(choose) returns the groups of volumes to save.
+  - On a node with volumes, C(preview) measures its O(groups), C(programs) says which packages it lacks, and C(begin_backup) prepares the copy of one.
+  - On the target of a restore, C(examine) refuses or accepts the O(backup), C(begin_restore) prepares its arrival, C(publish) gives it new names, and
+    C(install) gives it to the services. On both nodes, C(end_work) deletes the temporary copies.
+  - On a manager, C(plan) and C(close_node) say which services get the restored data, C(note_home) moves its guards, and C(start) pins those services.
+  - The action of the same name adds the steps that use restic on the control host. They are C(open), C(save) and C(close), and C(find) and C(fetch).
+options:
+  op: {description: The step., type: str, required: true}
+  storage: {description: "What the nodes have said about their volumes, by member id.", type: dict, default: {}}
+  hosts: {description: "The nodes' names in the inventory, by member id.", type: dict, default: {}}
+  services: {description: The only services to back up; or those that use the restored data., type: list, elements: str, default: []}
+  groups: {description: From the result of C(choose)., type: list, elements: dict, default: []}
+  max_pause: {description: Seconds for which containers may be paused., type: int, default: 10}
+  work: {description: The result of C(begin_backup) or C(begin_restore)., type: str, default: ""}
+  backup: {description: The result of C(find)., type: dict, default: {}}
+  service: {description: The service to restore., type: str, default: ""}
+  to: {description: "The node to restore it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
+  host: {description: This node's name in the inventory., type: str, default: ""}
+  leave_data: {description: The services that may start without the data that the backup lacks., type: list, elements: str, default: []}
+  orders: {description: The result of C(close_node)., type: dict, default: {}}
+  stopped: {description: The result of C(install)., type: list, elements: str, default: []}
+  wait: {description: Seconds that a service may take to stop or start., type: int, default: 600}
+  program: {description: The program that the node runs. The action sets it., type: str, default: ""}
+  socket: {description: The engine's socket., type: path, default: /var/run/docker.sock}
+author: [clusterctl]
+"""
+
+from typing import Any, Dict
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_engine import Engine, EngineError
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
+from ansible.module_utils.swarm_backup_choice import BackupChoice
+from ansible.module_utils.swarm_backup_source import BackupSource
+from ansible.module_utils.swarm_restore_pin import RestorePin
+from ansible.module_utils.swarm_restore_target import RestoreTarget
+
+STEPS: Dict[str, Any] = {
+    "choose": BackupChoice,
+    **dict.fromkeys(("preview", "programs", "begin_backup", "end_work"), BackupSource),
+    **dict.fromkeys(("examine", "begin_restore", "publish", "install"), RestoreTarget),
+    **dict.fromkeys(("plan", "close_node", "note_home", "start"), RestorePin),
+}
+ARGUMENTS: Dict[str, Any] = {
+    "op": {"type": "str", "required": True, "choices": list(STEPS)},
+    **dict.fromkeys(("storage", "hosts", "backup", "orders"), {"type": "dict", "default": {}}),
+    **dict.fromkeys(("groups", "to"), {"type": "list", "elements": "dict", "default": []}),
+    **dict.fromkeys(("services", "leave_data", "stopped"), {"type": "list", "elements": "str", "default": []}),
+    **dict.fromkeys(("work", "service", "host", "program"), {"type": "str", "default": ""}),
+    "max_pause": {"type": "int", "default": 10},
+    "wait": {"type": "int", "default": 600},
+    "socket": {"type": "path", "default": "/var/run/docker.sock"},
+}
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS)
+    try:
+        step = STEPS[module.params["op"]](Engine(module.params["socket"]), module)
+        answer = getattr(step, module.params["op"])()
+    except (Problem, EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error), **code_of(error))
+    module.exit_json(changed=bool(step.changes), changes=step.changes, **answer)
+
+
+if __name__ == "__main__":
+    main()

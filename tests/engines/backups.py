@@ -1,0 +1,94 @@
+"""Backups and restores of volumes: the modules and the controller's steps in the order of the role's tasks, with the real restic and without Ansible."""
+
+import itertools
+import json
+import pathlib
+from typing import Any
+
+from clusterctl_volumes import nodes
+from clusterctl_volumes.fetching import Fetching
+from clusterctl_volumes.processes import Failure
+from clusterctl_volumes.saving import Saving
+from clusterctl_volumes.store import Store
+
+import guard_runs
+from jobs import WAIT, members
+from real_swarm import Item, Node, RealSwarm
+from role_modules import StepFailed, run
+
+MODULE = "swarm_volume_backup"
+
+
+def as_seen_by_the_controller(node: Node) -> nodes.Node:
+    """The node's programs run without SSH."""
+    def call(op: str, **arguments: Any) -> Item:
+        try:
+            return run(MODULE, node, op, **arguments)
+        except StepFailed as error:
+            raise Failure(str(error).partition(": ")[2], error.code) from error
+
+    return nodes.Node(node.name, call, list)
+
+
+class Backups:
+    """`settings` is what the daemon would write into store.json, and `catalog` what it has been told last."""
+
+    def __init__(self, swarm: RealSwarm, folder: pathlib.Path) -> None:
+        self.swarm, self.folder, self.ids = swarm, folder, (f"job{number:05}" for number in itertools.count(1))
+        self.destination = folder / "destination"
+        (self.destination / "cluster").mkdir(parents=True, exist_ok=True)
+        self.settings: Item = {"url": str(self.destination), "folder": "cluster", "password": "secret", "repositories": ["volumes-0a"], "keep": 0,
+                               "max_pause": 60, "lock": str(folder / "lock")}
+        self.catalog: Item = {}
+        self.notices: list[Item] = []
+        self.say = lambda line: None
+
+    def store(self, **more: Any) -> Store:
+        (self.folder / "store.json").write_text(json.dumps({**self.settings, "id": next(self.ids), **more}))
+        return Store(str(self.folder), self.say)
+
+    def ask(self, op: str, **arguments: Any) -> Item:
+        return run(MODULE, self.swarm.nodes["node1"], op, storage=guard_runs.surveys(self.swarm.reachable()), wait=WAIT, **arguments)
+
+    def choose(self, *services: str) -> Item:
+        return self.ask("choose", services=services, hosts={node.id: node.name for node in self.swarm.nodes.values() if node.answers})
+
+    def back_up(self, *services: str) -> Item:
+        """tasks/backup_volumes.yml. Returns the outcome of each service."""
+        store, choice = self.store(), self.choose(*services)
+        Saving(store).open()
+        for group in choice["groups"]:
+            Saving(store).save(as_seen_by_the_controller(self.swarm.nodes[group["host"]]), group)
+        self.notices = Saving(store).close(choice["problems"], choice["left_out"])["notices"]
+        self.catalog = store.read("catalog")
+        self.settings["repositories"] = self.catalog["repositories"]
+        return self.catalog["services"]
+
+    def of(self, service: str) -> list[Item]:
+        """Returns the good ones, the newest first."""
+        return [one for one in self.catalog["backups"] if service in one["services"] and one["read_back"]]
+
+    def find(self, service: str, entry: Item | None, drill: bool) -> tuple[Fetching, Item]:
+        fetching = Fetching(self.store(restore=dict(entry or self.of(service)[0], drill=drill)))
+        return fetching, fetching.find(service)["backup"]
+
+    def drill(self, service: str, to: str, entry: Item | None = None) -> list[pathlib.Path]:
+        """Returns the folders of the new volumes."""
+        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, entry, True)
+        return [pathlib.Path(node.volumes()[name]["Mountpoint"]) for name in fetching.fetch(as_seen_by_the_controller(node), backup)["names"]]
+
+    def restore(self, service: str, to: str, entry: Item | None = None, leave_data: tuple[str, ...] = ()) -> list[Item]:
+        """tasks/restore_volumes.yml. Returns the notices."""
+        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, entry, False)
+        own = {"backup": backup, "service": service, "to": members(node)}
+        run(MODULE, node, "examine", backup=backup, host=to, services=self.ask("plan", **own, leave_data=leave_data)["services"])
+        fetching.fetch(as_seen_by_the_controller(node), backup)
+        notices = self.guard()
+        plan = self.ask("close_node", **own, leave_data=leave_data)
+        installed = run(MODULE, node, "install", backup=backup, host=to, services=plan["services"], wait=WAIT)
+        self.ask("note_home", **own, orders=plan["orders"])
+        notices += self.guard() + installed["notices"]
+        return notices + self.ask("start", **own, orders=plan["orders"], stopped=installed["stopped"])["notices"] + self.guard()
+
+    def guard(self) -> list[Item]:
+        return guard_runs.renew(self.swarm.manager, self.swarm.reachable(), "on")

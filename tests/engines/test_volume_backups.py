@@ -1,0 +1,309 @@
+"""A backup of volumes is of one instant and is read back, and a restore gives it to the service without overwriting anything."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+import threading
+
+import pytest
+from ansible.module_utils.swarm_copy_tree import entries
+from clusterctl_volumes.processes import Failure
+
+from backups import Backups
+from keeper import Keeper
+from owner import Owner, definition
+from real_swarm import SECOND, until
+from role_modules import StepFailed
+
+SAVED = {"saved": True}
+
+
+class World:
+    def __init__(self, swarm, folder):
+        self.swarm, self.owner, self.backups = swarm, Owner(swarm), Backups(swarm, folder)
+
+    def folder(self, node, volume):
+        return pathlib.Path(self.swarm.nodes[node].volumes()[volume]["Mountpoint"])
+
+    def paused(self):
+        return [one["Id"] for node in self.swarm.nodes.values() if node.answers for one in node.engine.get("/containers/json") if one["State"] == "paused"]
+
+    def count_pauses(self):
+        return len(self.swarm.nodes["node1"].pauses())
+
+    def leftovers(self):
+        return list(self.swarm.memory.glob("node*/docker/tmp/.clusterctl-*"))
+
+    def last_start(self, name):
+        start = self.swarm.reports.starts(name)[-1]
+        return start.node, start.generation
+
+
+@pytest.fixture
+def alone(new_swarm, tmp_path):
+    """`db` runs on the only node."""
+    world = World(new_swarm(1), tmp_path)
+    world.owner.start(definition("db", "rows"))
+    return world
+
+
+def fill_with_odd_files(top):
+    (top / "folder").mkdir()
+    (top / "folder/large").write_bytes(os.urandom(3 << 20))
+    os.link(top / "folder/large", top / "second name")
+    (top / "link").symlink_to("/etc/passwd")
+    (top / os.fsdecode(b"new\nline \xff")).write_text("odd")
+    with open(top / "holes", "wb") as file:
+        file.seek(1 << 30)
+        file.write(b"end")
+    os.setxattr(top / "holes", "trusted.note", b"\0value")
+    os.chown(top / "holes", 1234, 5678)
+    os.chmod(top / "holes", 0o4750)
+    os.chown(top, 999, 998)
+    os.chmod(top, 0o700)
+
+
+def described(top):
+    return [(one.path, one.attributes) for one in entries(str(top))]
+
+
+def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_neither_runs_nor_is_deleted(new_swarm, tmp_path):
+    world = World(new_swarm(3), tmp_path)
+    swarm, owner, backups = world.swarm, world.owner, world.backups
+    owner.change_node("node2", Labels={"disk": "fast"})
+    owner.start(definition("db", "rows", constraints=("node.labels.disk==fast",)))
+    owner.start_on(definition("dump", "rows"), "node2")
+    owner.start(definition("cache", "scratch", labels={"clusterctl.leave-data": "true"}))
+    fill_with_odd_files(world.folder("node2", "rows"))
+    backups.guard()
+    outcome = backups.back_up()
+    assert outcome == {"db": SAVED, "dump": SAVED, "cache": {"left_out": "it has the label clusterctl.leave-data=true"}}
+    assert not world.paused() and not world.leftovers() and len(swarm.reports.starts("db")) == 1
+    drilled, = backups.drill("db", "node1")
+    assert described(drilled) == described(world.folder("node2", "rows")) and (drilled / "holes").stat().st_blocks < 1000
+
+    dead = swarm.nodes["node2"]
+    dead.cut_power()
+    swarm.await_state(dead, "down")
+    notices = backups.restore("db", "node3")
+    assert [one["message"] for one in notices] == ["db is pinned to node3", "dump is pinned to node3"]
+    assert owner.await_service("db") == owner.await_service("dump") == ["node3"] and world.last_start("db") == ("node3", 1)
+
+    with Keeper(swarm) as keeper:
+        keeper.start()
+        dead.power_on()
+        dead.await_engine()
+        old, = until(lambda: [name for name in dead.volumes() if name.startswith("rows.old-")], "the old copy is renamed")
+        until(lambda: "clusterctl.guard" in (dead.volumes().get("rows", {}).get("Labels") or {}), "a guard takes its place")
+    assert (world.folder("node2", old) / "folder/large").exists() and not swarm.reports.faults()
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("target", ["node1", "node2"])
+def test_a_restore_over_a_running_service_renames_its_copy(new_swarm, tmp_path, target):
+    world = World(new_swarm(2), tmp_path)
+    world.owner.start(definition("db", "rows", constraints=("node.hostname == node1",), restart={"Condition": "on-failure"}))
+    world.backups.back_up()
+    (world.folder("node1", "rows") / "mistake").touch()
+    world.backups.restore("db", target)
+    assert world.owner.await_service("db") == [target] and world.last_start("db") == (target, 1)
+    old, = [name for name in world.swarm.nodes["node1"].volumes() if ".old-" in name]
+    assert (world.folder("node1", old) / "mistake").exists() and not (world.folder(target, "rows") / "mistake").exists()
+    assert not [name for name in world.swarm.nodes[target].volumes() if ".restored-" in name]
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("volume, placement", [("part-{{.Task.Slot}}", {}), ("part", {"MaxReplicas": 1})])
+def test_the_replica_of_a_dead_node_is_restored_and_the_other_keeps_its_copy(new_swarm, tmp_path, volume, placement):
+    world, spec = World(new_swarm(3), tmp_path), definition("ring", volume, 2)
+    spec["TaskTemplate"]["Placement"] = placement
+    world.owner.start_on(spec, "node1", "node2")
+    for node in ("node1", "node2"):
+        (world.folder(node, *world.swarm.nodes[node].volumes()) / "origin").write_text(node)
+    world.backups.guard()
+    world.backups.back_up()
+    world.swarm.nodes["node2"].cut_power()
+    world.swarm.await_state(world.swarm.nodes["node2"], "down")
+    world.backups.restore("ring", "node3", next(one for one in world.backups.of("ring") if one["node"] == "node2"))
+    assert sorted(world.owner.await_service("ring")) == ["node1", "node3"]
+    used = {node: world.swarm.nodes[node].containers("ring")[0]["Mounts"][0]["Source"] for node in ("node1", "node3")}
+    assert {node: pathlib.Path(path, "origin").read_text() for node, path in used.items()} == {"node1": "node1", "node3": "node2"}
+
+
+@pytest.mark.full
+def test_a_bind_mount_is_saved_on_request_and_a_restore_without_it_is_refused(new_swarm, tmp_path):
+    world, spec = World(new_swarm(2), tmp_path), definition("db", "rows")
+    folder = world.swarm.memory / "uploads"
+    folder.mkdir()
+    (folder / "picture").write_text("first")
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"].append({"Type": "bind", "Source": str(folder), "Target": "/uploads"})
+    world.owner.start_on(spec, "node1")
+    assert world.backups.choose()["left_out"] == {"db": f"the bind mount {folder} needs the label clusterctl.backup-binds=true"}
+    world.backups.back_up()
+    with pytest.raises(StepFailed, match=f"the backup lacks the bind mount {folder} of db; if it may start empty, pass --leave-data db"):
+        world.backups.restore("db", "node2")
+    world.owner.update("db", lambda old: {**old, "Labels": {"clusterctl.backup-binds": "true"}})
+    world.backups.back_up()
+    (folder / "picture").write_text("second")
+    world.backups.restore("db", "node1")
+    assert [(one / "picture").read_text() for one in sorted(world.swarm.memory.glob("uploads*"))] == ["first", "second"]
+
+
+@pytest.mark.full
+def test_the_data_of_a_removed_stack_is_restored_for_its_next_deploy(new_swarm, tmp_path):
+    world = World(new_swarm(2), tmp_path)
+    world.owner.start_on(definition("db", "rows"), "node1")
+    world.backups.back_up()
+    world.owner.remove("db")
+    assert world.backups.restore("db", "node2")[-1]["hint"] == "deploy it with the constraint node.hostname == node2"
+    world.owner.start(definition("db", "rows", constraints=("node.hostname == node2",)))
+    assert world.last_start("db") == ("node2", 1)
+
+
+@pytest.mark.full
+def test_backups_after_an_empty_start_push_no_good_one_out(alone):
+    top, backups = alone.folder("node1", "rows"), alone.backups
+    backups.settings["keep"] = 1
+    (top / "base").mkdir()
+    for _backup in range(2):
+        backups.back_up()
+    good, = backups.of("db")
+    (top / "base").rmdir()
+    (top / "base").mkdir()
+    for _backup in range(2):
+        backups.back_up()
+    newest, older = backups.of("db")
+    assert older == good and newest["volumes"][0]["data"] != good["volumes"][0]["data"] and backups.drill("db", "node1", good)
+
+
+@pytest.mark.full
+def test_a_changed_bit_fails_the_restore_and_sends_new_backups_to_a_new_repository(alone):
+    backups = alone.backups
+    backups.back_up()
+    sound, packs = backups.of("db")[0], set(backups.destination.glob("cluster/*/data/*/*"))
+    (alone.folder("node1", "rows") / "large").write_bytes(os.urandom(20 << 20))
+    backups.back_up()
+    pack = max(set(backups.destination.glob("cluster/*/data/*/*")) - packs, key=lambda path: path.stat().st_size)
+    content = bytearray(pack.read_bytes())
+    content[len(content) // 2] ^= 1
+    pack.write_bytes(content)
+    with pytest.raises(Failure, match="^the backup job00002 of rows is damaged in .*; choose an older one with --backup$"):
+        backups.drill("db", "node1")
+    assert list(alone.swarm.nodes["node1"].volumes()) == ["rows"] and not alone.leftovers()
+    assert backups.back_up() == {"db": SAVED} and backups.notices[0]["message"].endswith("volumes-0a is damaged; new backups go to volumes-0a-2")
+    assert (backups.drill("db", "node1")[0] / "large").stat().st_size == 20 << 20 and backups.drill("db", "node1", sound)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("setting, value, line", [("password", "wrong", "volumes-0a cannot be used: the key does not open it"),
+                                                  ("folder", "absent", "absent is missing; is its disk mounted?")])
+def test_a_wrong_key_or_an_absent_destination_pauses_nothing(alone, setting, value, line):
+    backups, settings = alone.backups, dict(alone.backups.settings)
+    backups.back_up()
+    backups.settings[setting], pauses = value, alone.count_pauses()
+    for work in (backups.back_up, lambda: backups.drill("db", "node1")):
+        with pytest.raises(Failure) as failure:
+            work()
+        assert str(failure.value).endswith(line)
+    backups.settings = settings
+    assert alone.count_pauses() == pauses == 1 and os.listdir(backups.destination) == ["cluster"] and backups.drill("db", "node1")
+
+
+@pytest.mark.full
+def test_a_full_destination_fails_only_the_volume_that_does_not_fit(alone):
+    backups = alone.backups
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=180m", "destination", backups.destination / "cluster"], check=True)
+    alone.owner.start(definition("notes", "texts"))
+    backups.back_up()
+    (alone.folder("node1", "rows") / "large").write_bytes(os.urandom(200 << 20))
+    outcome = backups.back_up()
+    assert outcome["notes"] == SAVED and outcome["db"]["problem"]["message"].endswith("cannot be used: its disk is full")
+    assert not alone.paused() and not alone.leftovers() and [one["id"] for one in backups.of("db")] == ["job00001"] and backups.drill("db", "node1")
+
+
+@pytest.mark.full
+def test_a_node_without_room_is_not_filled(alone):
+    """The second time, another program takes the room while the copy is there."""
+    backups, large = alone.backups, alone.folder("node1", "rows") / "large"
+    subprocess.run(["mount", "-o", "remount,size=400m", alone.swarm.memory], check=True)
+    large.write_bytes(os.urandom(150 << 20))
+    problem = backups.back_up()["db"]["problem"]
+    assert problem["code"] == "no_room" and " MiB free, and the copy needs " in problem["message"] and not alone.count_pauses()
+
+    def take_room(line):
+        if "saving" in line and not (alone.swarm.memory / "other").exists():
+            disk = os.statvfs(alone.swarm.memory)
+            (alone.swarm.memory / "other").write_bytes(bytes(disk.f_bavail * disk.f_frsize - (40 << 20)))
+
+    os.truncate(large, 60 << 20)
+    backups.say = take_room
+    assert backups.back_up()["db"]["problem"]["message"].endswith("/docker/tmp has too little room left")
+    assert not alone.leftovers() and not alone.paused() and not backups.catalog["backups"]
+
+
+@contextlib.contextmanager
+def during_the_pause(world, monkeypatch, action):
+    """The last rsync hangs until `action` has returned. It gets the process that makes the copy."""
+    programs = world.backups.folder / "bin"
+    programs.mkdir()
+    (programs / "rsync").write_text(f'#!/bin/sh\ncase "$*" in *--size-only*) ;; *) echo $PPID >{programs}/pid\n'
+                                    f'until [ -e {programs}/go ]; do sleep 0.05; done;; esac\nexec /usr/bin/rsync "$@"\n')
+    (programs / "rsync").chmod(0o755)
+
+    def act():
+        try:
+            action(int(until(lambda: (programs / "pid").exists() and (programs / "pid").read_text(), "the pause begins")))
+        finally:
+            (programs / "go").touch()
+
+    thread = threading.Thread(target=act)
+    with monkeypatch.context() as patch:
+        patch.setenv("PATH", f"{programs}:{os.environ['PATH']}")
+        thread.start()
+        yield
+        thread.join()
+
+
+def test_the_node_ends_a_pause_at_its_limit_and_the_task_stays(alone, monkeypatch):
+    """A paused container counts as unhealthy."""
+    def await_end(_pid):
+        until(lambda: not alone.paused(), "the pause ends")
+
+    alone.owner.files["db"]["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {"Test": ["CMD", "/busybox", "true"], "Interval": SECOND // 2, "Retries": 1}
+    alone.owner.deploy("db")
+    until(lambda: len(alone.swarm.reports.starts("db")) == 2 and alone.owner.works("db"), "db has a health check")
+    alone.backups.settings["max_pause"] = 3
+    with during_the_pause(alone, monkeypatch, await_end):
+        problem = alone.backups.back_up()["db"]["problem"]
+    assert problem["message"] == "on node1, the last changes could not be copied within the pause of 3 s" and not alone.backups.catalog["backups"]
+    until(lambda: "(healthy)" in alone.swarm.nodes["node1"].containers("db")[0]["Status"], "db is healthy again")
+    assert len(alone.swarm.reports.starts("db")) == 2 and not alone.leftovers()
+
+
+@pytest.mark.full
+def test_a_copy_that_is_killed_during_the_pause_ends_the_pause(alone, monkeypatch):
+    alone.backups.settings["max_pause"] = 3600
+    with during_the_pause(alone, monkeypatch, lambda pid: os.kill(pid, signal.SIGKILL)):
+        assert alone.backups.back_up()["db"]["problem"]["message"] == "on node1, the connection broke"
+    until(lambda: not alone.paused() and not alone.leftovers(), "the node has tidied up")
+
+
+@pytest.mark.full
+def test_a_task_that_is_replaced_during_the_pause_causes_another_pause(alone, monkeypatch):
+    def deploy(_pid):
+        alone.owner.deploy("db")
+        until(lambda: len(alone.swarm.reports.starts("db")) == 2 and alone.owner.works("db"), "the new task runs")
+
+    with during_the_pause(alone, monkeypatch, deploy):
+        assert alone.backups.back_up() == {"db": SAVED}
+    assert alone.count_pauses() == 2 and not alone.paused()
+
+
+@pytest.mark.full
+def test_a_container_that_its_owner_has_paused_stays_paused(alone):
+    container, = alone.swarm.nodes["node1"].containers("db")
+    alone.swarm.manager.post(f"/containers/{container['Id']}/pause")
+    assert alone.backups.back_up() == {"db": SAVED} and alone.paused() == [container["Id"]]
+    alone.swarm.manager.post(f"/containers/{container['Id']}/unpause")
