@@ -110,7 +110,7 @@ struct Controller::Parts {
   Steppers steppers{core, guards, [this] { return health.outages(); },
                     [this] { return looks.looked()->overlay; }};
   JobControl job_control{core, jobs, steppers};
-  Scheduler scheduler{core, presence, steppers, audit, health};
+  Scheduler scheduler{core, presence, steppers, audit, health, looks};
 };
 
 Controller::Controller(Deps deps) : parts_(std::make_unique<Parts>(std::move(deps))) {}

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "controller/apply/plans.h"
 #include "controller/audit.h"
+#include "controller/health/looks.h"
 #include "controller/jobs/former_managers.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/job_retention.h"
@@ -46,6 +47,7 @@ void Scheduler::loop(std::stop_token stop) {
   std::stop_callback wake(stop, [&wakeup] { wakeup.interrupt(); });
   while (!stop.stop_requested()) {
     patch_schedule_.step();
+    const auto looked = looks_.looked();
     std::vector<std::jthread> exited;  // declared first, so they are joined without the lock
     Edit edit(core_, Caller::daemon("scheduler"));
     const auto idle = [&] { return !wakeup.is_set(edit) && !steppers_.any_exited(edit); };
@@ -53,6 +55,7 @@ void Scheduler::loop(std::stop_token stop) {
       wakeup.wait_until(edit, std::chrono::steady_clock::now() + std::chrono::seconds(1));
     if (stop.stop_requested()) return;
     do_periodic_work(edit);
+    backup_schedule_.queue_due_volumes(edit, *looked);
     if (idle()) continue;
     wakeup.clear(edit);
     exited = steppers_.take_exited(edit);

@@ -16,16 +16,19 @@ namespace clusterctl::controller {
 
 class Audit;
 class Core;
+class Looks;
 class Presence;
 class Steppers;
 
 class Scheduler {
  public:
-  Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit, const Health& health)
+  Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit, const Health& health,
+            const Looks& looks)
       : core_(core),
         presence_(presence),
         steppers_(steppers),
         audit_(audit),
+        looks_(looks),
         patch_schedule_(core, health) {}
 
   void start();
@@ -47,6 +50,7 @@ class Scheduler {
   Presence& presence_;
   Steppers& steppers_;
   Audit& audit_;
+  const Looks& looks_;
   DriftPolicy drift_policy_;
   BackupSchedule backup_schedule_;
   PatchSchedule patch_schedule_;

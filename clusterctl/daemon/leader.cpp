@@ -209,6 +209,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.takeover = takeover_;
   out.version = CLUSTERCTL_VERSION;
   out.backups_dir = backups_dir(config_);
+  out.run_path = run::base_environment(config_.ansible_env).at("PATH");
   out.has_guards_playbook = ::access((config_.playbooks / "guards.yml").c_str(), F_OK) == 0;
   out.looks = look_settings(config_);
   if (config_.looks_enabled && !out.looks.off.empty()) log::warn("{}", out.looks.off);

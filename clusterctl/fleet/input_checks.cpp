@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "base/names.h"
 #include "base/ssh_key.h"
@@ -245,6 +246,12 @@ Status check_vars(const Json& vars, std::string_view what, size_t max_bytes) {
                 "put big values into files");
   }
   return {};
+}
+
+bool is_workload_name(std::string_view name) {
+  return !name.empty() && name.size() <= 63 && std::ranges::all_of(name, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  });
 }
 
 }  // namespace clusterctl::fleet

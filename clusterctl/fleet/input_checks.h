@@ -39,4 +39,7 @@ Status check_vars(const Json& vars, std::string_view what, size_t max_bytes);
 // Quotes untrusted text for a message, reduced to one line of at most 60 bytes.
 std::string shown(std::string_view text);
 
+// Returns true if swarm allows this name for a service.
+bool is_workload_name(std::string_view name);
+
 }  // namespace clusterctl::fleet

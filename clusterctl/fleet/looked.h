@@ -92,6 +92,8 @@ struct Workloads {
   std::string data_failure = {};            // why `reboot` is missing and `risks` is incomplete
   bool judged = true;  // False until the manager has judged the data for the first time.
   std::optional<GuardWork> guards = {};
+  // The services whose volumes a backup would take. It has no value until the manager knows them.
+  std::optional<std::vector<std::string>> to_back_up = {};
 };
 
 // The time in which a workload has lacked replicas. One whose tasks keep failing is whole at times.
@@ -125,6 +127,10 @@ struct Looked {
   std::map<std::string, Shortage> shortages;  // by the name of the workload
   std::shared_ptr<const Overlay> overlay = std::make_shared<Overlay>();
   std::optional<GuardsFailure> guards_failure;
+
+  std::optional<std::vector<std::string>> to_back_up() const {
+    return workloads ? workloads->to_back_up : std::nullopt;
+  }
 };
 
 // Facts from a manager count as current for this long.

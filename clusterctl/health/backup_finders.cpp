@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
+#include "fleet/backup/volumes.h"
 #include "health/finders.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/good_backups.h"
@@ -68,6 +69,37 @@ void find_failed_copy(const Facts& facts, Findings& out) {
                              leaves ? "no new backup has reached " + policy.to.url
                                     : "the controller has not been backed up",
                              minute_of_backup(last))});
+}
+
+void find_unsaved_volumes(const Facts& facts, Findings& out) {
+  constexpr size_t kMostInCommand = 5;
+  const auto is_member = [](const auto& entry) { return entry.second.status.applied.has_value(); };
+  if (!fleet::backups_of(facts.fleet).policy.volumes ||
+      std::ranges::none_of(facts.fleet.nodes, is_member))
+    return;
+  const auto services = facts.looked.to_back_up();
+  if (!services) {
+    out.push_back({code::kVolumesNotBackedUp, nullptr, fleet::kVolumesUnseen});
+    out.back().advice =
+        facts.looked.off.empty() ? "wait for the next look at a manager" : facts.looked.off;
+    return;
+  }
+  auto verdicts = fleet::judge_volumes(facts.fleet, *services, facts.now);
+  std::erase_if(verdicts, [](const fleet::VolumeVerdict& one) { return one.lack.empty(); });
+  // A row shows only its first messages.
+  std::ranges::stable_partition(verdicts, [](const auto& one) { return !one.problem.empty(); });
+  std::string command = "clusterctl cluster backup";
+  for (const fleet::VolumeVerdict& one : verdicts) {
+    if (verdicts.size() <= kMostInCommand) command += " --volumes-of " + one.service;
+  }
+  for (const fleet::VolumeVerdict& one : verdicts) {
+    out.push_back({.code = code::kVolumesNotBackedUp,
+                   .message = one.problem.empty() ? one.lack : one.lack + ": " + one.problem,
+                   .item = one.service,
+                   .advice = one.hint,
+                   .by_hand = !one.hint.empty(),
+                   .command = command});
+  }
 }
 
 void find_old_backups(const Facts& facts, Findings& out) {

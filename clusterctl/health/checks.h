@@ -151,6 +151,7 @@ inline constexpr std::string_view kUnhealthy = "Unhealthy";
 inline constexpr std::string_view kUpdatesKeptBack = "UpdatesKeptBack";
 inline constexpr std::string_view kVersionsDiffer = "VersionsDiffer";
 inline constexpr std::string_view kVolumeLost = "VolumeLost";
+inline constexpr std::string_view kVolumesNotBackedUp = "VolumesNotBackedUp";
 inline constexpr std::string_view kWaiting = "WaitingForAcceptance";
 inline constexpr std::string_view kWorkloadInterrupted = "WorkloadInterrupted";
 }  // namespace code

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <map>
 
+#include "base/strings.h"
 #include "health/data_alarms.h"
+#include "health/down_services.h"
 #include "health/finders.h"
 #include "health/lasting_faults.h"
 
@@ -35,6 +37,22 @@ void add_cure_of_risk(const fleet::DataRisk& risk, Finding& finding) {
   } else if (risk.otherwise.empty()) {
     // The command gives the data up, so it is never offered as the cure.
     finding.otherwise = "to start it without that data, run " + risk.command;
+  }
+}
+
+// Data that is still on a node that answers is newer than its backup.
+void offer_restore(const Facts& facts, const fleet::DataRisk& alarm, Finding& finding) {
+  for (const auto& [id, node] : facts.fleet.nodes) {
+    const auto has_data = [&](const auto& entry) {
+      return contains(alarm.members, entry.second.member_id);
+    };
+    if (std::ranges::none_of(node.status.services, has_data) ||
+        (alarm.kind != RiskKind::kLost && node.status.presence != fleet::Presence::kDisappeared))
+      continue;
+    const std::string offer = restore_sentence(facts.fleet, alarm.service, node.name);
+    if (offer.empty()) continue;
+    finding.otherwise = finding.otherwise.empty() ? offer : offer + "; " + finding.otherwise;
+    return;
   }
 }
 
@@ -99,6 +117,7 @@ void find_data_alarms(const Facts& facts, const Memory& memory, Findings& out) {
       finding.advice = "it may be over, which a look confirms shortly after the job";
     } else if (has_own_row) {
       add_cure_of_risk(alarm, finding);
+      offer_restore(facts, alarm, finding);
     }
     out.push_back(std::move(finding));
   }

@@ -7,6 +7,7 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "fleet/backup/volumes.h"
 
 namespace clusterctl::health {
 namespace {
@@ -83,6 +84,8 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
       if (member == members.end()) continue;
       out.push_back({service.name, member->second.node, service.running > 0 && !foreseen,
                      member->second.dead && !frozen && service.has_written_mount()});
+      if (out.back().can_start_empty)
+        out.back().restore = restore_sentence(facts.fleet, service.name, out.back().node->name);
     }
   }
   return out;
@@ -123,15 +126,27 @@ std::string down_sentence(const std::vector<DownService>& down) {
   return join(parts, "; ");
 }
 
-std::string start_empty_sentence(const std::vector<DownService>& down) {
+std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& service,
+                             const std::string& node) {
+  const fleet::VolumeBackup* backup = fleet::last_backup_from(fleet, service, node);
+  if (!backup) return "";
+  return fmt::format("to restore the backup of {}, run {}", minute_of(*backup),
+                     restore_command(fleet, service, *backup, "NODE"));
+}
+
+std::string other_choices(const std::vector<DownService>& down) {
   std::set<std::string> names;
+  std::vector<std::string> parts;
   for (const DownService& one : down) {
     if (one.can_start_empty) names.insert(one.name);
+    if (!one.restore.empty() && parts.size() < kNamedGroups) parts.push_back(one.restore);
   }
   if (names.empty()) return "";
   const bool is_one = names.size() == 1;
-  return fmt::format("to start {} empty on purpose, run clusterctl workload start-empty {}",
-                     is_one ? *names.begin() : "a service", is_one ? *names.begin() : "SERVICE");
+  parts.push_back(
+      fmt::format("to start {} empty on purpose, run clusterctl workload start-empty {}",
+                  is_one ? *names.begin() : "a service", is_one ? *names.begin() : "SERVICE"));
+  return join(parts, "; ");
 }
 
 }  // namespace clusterctl::health

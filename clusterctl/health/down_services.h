@@ -14,6 +14,7 @@ struct DownService {
   const fleet::Node* node = nullptr;  // It returns with this node.
   bool partly = false;                // Its replicas on other nodes run.
   bool can_start_empty = false;       // Its node is dead and has its data, and the swarm works.
+  std::string restore = {};           // It offers the backup of that data, if there is one.
 };
 
 // Returns an entry for each service and each node that it needs and that `findings` show to be out.
@@ -21,8 +22,11 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
 
 // Returns "db is down until w1 returns", or "" for no services.
 std::string down_sentence(const std::vector<DownService>& down);
-// Returns the sentence that says how to start them without their data, or "".
-std::string start_empty_sentence(const std::vector<DownService>& down);
+// Returns the sentence that offers the backup of the service's data from that node, or "".
+std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& service,
+                             const std::string& node);
+// Returns the sentences that say how to restore them or start them without their data, or "".
+std::string other_choices(const std::vector<DownService>& down);
 // Returns "a, b and c". It counts those after the first `most`.
 std::string list_of_services(const std::set<std::string>& names, size_t most);
 

@@ -136,6 +136,7 @@ void add_down_services(std::vector<Row>& rows, const std::vector<DownService>& d
 std::set<std::string> items_of(const Findings& findings) {
   std::set<std::string> out;
   for (const Finding& finding : findings) out.insert(finding.item);
+  out.erase("");
   return out;
 }
 
@@ -205,8 +206,9 @@ std::string Row::key() const {
 
 std::string Row::title() const {
   const std::string out = fmt::format(fmt::runtime(check->title), subject);
-  return check->lists_items ? out + ": " + list_of_services(items_of(findings), kServicesInTitle)
-                            : out;
+  const std::string items =
+      check->lists_items ? list_of_services(items_of(findings), kServicesInTitle) : "";
+  return items.empty() ? out : out + ": " + items;
 }
 
 std::string Row::advice() const {
@@ -214,7 +216,7 @@ std::string Row::advice() const {
 }
 
 std::string Row::otherwise() const {
-  return down.empty() ? findings.front().otherwise : start_empty_sentence(down);
+  return down.empty() ? findings.front().otherwise : other_choices(down);
 }
 
 std::set<std::string> Row::workloads() const {

@@ -247,7 +247,8 @@ class Evaluation {
     // The run may have talked only to others, so it does not show whether this host answers.
     const plan::StageType& type = type_of(stage_.def);
     if (stage_.def.availability.count(id) || type.sends_labels || type.ties_services ||
-        type.runs_site_steps || type.places_service || (type.moves_data && type.through_manager))
+        type.runs_site_steps || type.places_service || type.runs_beside ||
+        (type.moves_data && type.through_manager))
       return change;
     const auto counts = result_.hosts().find(name);
     const auto cause = result_.cause(name);

@@ -116,8 +116,8 @@ class Finish {
   bool was_not_needed(const NodeOutcome& n) const {
     if (job_.stages.empty() || plan::kind_of(job_.kind).places_one_service) return false;
     const StageStatus& last = job_.stages.back();
-    return type_of(last.def).any_target && last.state == StageState::kSucceeded &&
-           !last.reports.contains(n.node);
+    return type_of(last.def).any_target && !type_of(last.def).runs_beside &&
+           last.state == StageState::kSucceeded && !last.reports.contains(n.node);
   }
 
   void warn_of_unfinished_rotation() {

@@ -35,9 +35,11 @@ bool holds_everything(const Job& job) {
 // Returns the stages whose nodes the job holds. A batch that has ended holds none.
 std::vector<const StageStatus*> held_stages(const Job& job) {
   std::vector<const StageStatus*> out;
-  if (plan::kind_of(job.kind).places_one_service) return out;
+  if (plan::kind_of(job.kind).places_one_service || runs_beside(job)) return out;
   if (holds_everything(job)) {
-    for (const StageStatus& stage : job.stages) out.push_back(&stage);
+    for (const StageStatus& stage : job.stages) {
+      if (!type_of(stage.def).runs_beside) out.push_back(&stage);
+    }
     return out;
   }
   for (const StageStatus& stage : job.live_stages()) {
@@ -155,8 +157,16 @@ bool read_only(const Job& job) {
   return kind.read_only || (kind.only_saves && std::ranges::all_of(job.stages, reads));
 }
 
+bool runs_beside(const Job& job) {
+  if (job.stages.empty() || !type_of(job.stages.back().def).runs_beside) return false;
+  return std::ranges::all_of(job.stages, [](const StageStatus& stage) {
+    return type_of(stage.def).runs_beside || stage.state == StageState::kSucceeded ||
+           stage.state == StageState::kSkipped;
+  });
+}
+
 bool disrupts_managers(const Job& job) {
-  if (use_of_target(job) != kChanges) return false;
+  if (use_of_target(job) != kChanges || runs_beside(job)) return false;
   return std::any_of(job.work.roles.begin(), job.work.roles.end(),
                      [](const auto& entry) { return entry.second == fleet::Role::kManager; });
 }
@@ -171,12 +181,12 @@ bool holds_only_batches(const Job& job) {
 }
 
 bool still_needs(const Job& job, const std::string& node) {
-  const NodeOutcome* n = is_final(job.state) ? nullptr : job.outcome(node);
+  const NodeOutcome* n = is_final(job.state) || runs_beside(job) ? nullptr : job.outcome(node);
   return n && !n->settled;
 }
 
 std::vector<std::string> held_nodes(const Job& job) {
-  if (plan::kind_of(job.kind).places_one_service) return {};
+  if (plan::kind_of(job.kind).places_one_service || runs_beside(job)) return {};
   const bool all = holds_everything(job);
   std::set<std::string_view> in_batch;
   for (const StageStatus* stage : all ? std::vector<const StageStatus*>() : held_stages(job)) {

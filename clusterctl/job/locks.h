@@ -22,6 +22,9 @@ struct Conflict {
 
 bool read_only(const Job& job);
 
+// Returns true if all that is left of the job is safe beside other work. It then holds no node.
+bool runs_beside(const Job& job);
+
 // Returns true if the job changes or restarts a manager. Only one such job runs at a time.
 bool disrupts_managers(const Job& job);
 

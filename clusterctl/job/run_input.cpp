@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "base/strings.h"
-#include "fleet/backup/backups.h"
+#include "fleet/backup/volumes.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
 #include "job/hooks/moved_tasks.h"
@@ -151,6 +151,7 @@ class InputBuilder {
     in.private_key = context_.defaults.private_key;
     in.other_keys = context_.defaults.other_keys;
     if (auto status = add_former_unlock_keys(in); !status) return fail(status.error());
+    if (type_of(stage_.def).opens_repository) mask_repository_secrets(in);
     in.run_dir = context_.runs.dir(run_id).string();
     for (const std::string& id : stage_.nodes) {
       if (auto status = add_host(in, id, true); !status) return fail(status.error());
@@ -257,6 +258,14 @@ class InputBuilder {
     in.stage_vars["clusterctl_former_unlock_keys"] = std::move(keys->vars);
     keep_secrets(in, keys->secret_values);
     return {};
+  }
+
+  // The run reads them from a file, and they must not reach its log either.
+  void mask_repository_secrets(ansible::RunInput& in) const {
+    for (const char* name : {fleet::kVolumeSecret, fleet::kDestinationSecret}) {
+      if (const auto secret = context_.environment.resolve({{"secret", name}}))
+        keep_secrets(in, secret->secret_values);
+    }
   }
 
   Status add_host(ansible::RunInput& in, const std::string& id, bool target) {

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/value_count.h"
+#include "fleet/input_checks.h"
 
 namespace clusterctl::look {
 namespace {
@@ -98,6 +99,14 @@ std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   return out;
 }
 
+std::optional<std::vector<std::string>> services_to_back_up(const Json& given) {
+  auto names = get_strings(given, "to_back_up");
+  if (!names || !given.value("to_back_up", Json()).is_array()) return std::nullopt;
+  std::erase_if(*names, [](const std::string& name) { return !fleet::is_workload_name(name); });
+  names->resize(std::min(names->size(), kMaxWorkloads));
+  return std::move(*names);
+}
+
 fleet::Workloads decode_workloads(const Json& given, Time asked) {
   fleet::Workloads out;
   out.observed = asked;
@@ -127,6 +136,7 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
   out.unseen = line_of(given, "unseen", 500);
   out.judged = given.contains("unseen");
   out.data_failure = line_of(given, "data_failure");
+  out.to_back_up = services_to_back_up(given);
   if (const auto it = given.find("guards"); it != given.end() && it->is_object()) {
     out.guards = {get_bool(*it, "needed", true).value_or(true), line_of(*it, "due"),
                   get_bool(*it, "survey", true).value_or(true)};

@@ -62,4 +62,8 @@ Error limit_overrides(Error refusal, const Fields& offered) {
   return refusal;
 }
 
+bool saves_only_volumes(const Request& request) {
+  return kind_of(request.kind).only_saves && !request.workloads.empty();
+}
+
 }  // namespace clusterctl::plan

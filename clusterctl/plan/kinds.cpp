@@ -5,6 +5,7 @@
 #include "fleet/conditions.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/recovery.h"
+#include "plan/backup/volumes.h"
 #include "plan/context.h"
 #include "plan/drift/key_rotations.h"
 #include "plan/power/power.h"
@@ -273,7 +274,7 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kBackup,
          .make = plan_backup,
-         .takes = kDraining | Fields{&R::services, &R::vars},
+         .takes = kDraining | Fields{&R::services, &R::vars, &R::workloads},
          .recheck = recheck_backup,
          .in_maintenance = true,
          .backup_cause = fleet::BackupCause::kManual,
@@ -412,6 +413,14 @@ constexpr std::array kTable{
     Kind{.name = "workload-start-empty",
          .make = plan_workload_start_empty,
          .takes = {&R::workloads, &R::to},
+         .targets = Targets::kManagers,
+         .in_maintenance = true,
+         .skips_queue = true,
+         .repeats_all_stages = true,
+         .places_one_service = true},
+    Kind{.name = "workload-restore",
+         .make = plan_workload_restore,
+         .takes = {&R::workloads, &R::to, &R::from, &R::volume_backup, &R::drill, &R::leave_data},
          .targets = Targets::kManagers,
          .in_maintenance = true,
          .skips_queue = true,

@@ -242,6 +242,9 @@ const Kind& kind_of(std::string_view name);
 // Returns true if the request may change the group or capabilities of commissioned nodes.
 bool reassigns(const Request& request);
 
+// Returns true if the request is for a backup of some services' volumes, and of nothing else.
+bool saves_only_volumes(const Request& request);
+
 // Returns true if accepting a job of this kind may change the spec of its nodes.
 bool changes_spec(const Kind& kind);
 

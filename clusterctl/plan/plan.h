@@ -90,6 +90,8 @@ struct Request {
   std::string from;                   // recover: the survivor; workload-move: the source
   std::string from_backup;            // restore: the id of the backup
   std::string to;                     // workload-move: the destination
+  std::string volume_backup;          // workload-restore: the id of the backup
+  bool drill = false;                 // workload-restore: no service gets the data
   // These services of the swarm may start without their data.
   std::vector<std::string> leave_data;
   bool move_data = false;   // decommission: the services take their volumes along

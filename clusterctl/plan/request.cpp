@@ -6,6 +6,7 @@
 
 #include "base/time.h"
 #include "fleet/backup/backups.h"
+#include "fleet/backup/volumes.h"
 #include "fleet/name_index.h"
 #include "fleet/words.h"
 #include "plan/empty_choice.h"
@@ -169,7 +170,15 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
     const auto backup = fleet::find_backup(fleet::backups_of(snapshot), out.from_backup);
     if (backup) out.from_backup = (*backup)->id;
   }
-  if (kind.targets == Targets::kManagers || kind.keeps_named_nodes) return out;
+  if (kind.takes.has(&Request::volume_backup)) {
+    if (const auto backup =
+            fleet::find_volume_backup(snapshot, out.workloads.at(0), out.volume_backup, out.from)) {
+      out.volume_backup = (*backup)->id;
+      out.from = (*backup)->node;
+    }
+  }
+  if (kind.targets == Targets::kManagers || kind.keeps_named_nodes || saves_only_volumes(out))
+    return out;
   if (kind.targets == Targets::kReplacements) {
     out.nodes.clear();
     fleet::Problems none;

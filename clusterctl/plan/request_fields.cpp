@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/duration.h"
 #include "base/name_ranges.h"
@@ -225,19 +224,13 @@ void read_bmcs(fleet::Problems& problems, const Json& body, const RequestField&,
   }
 }
 
-// These are the names that swarm allows for a service.
 void read_workloads(fleet::Problems& problems, const Json& body, const RequestField& f,
                     Request& r) {
   auto& names = member_of<std::vector<std::string>>(r, f);
   names = problems.take(get_strings(body, f.name));
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
-  const auto is_name = [](const std::string& name) {
-    return !name.empty() && name.size() <= 63 && std::ranges::all_of(name, [](unsigned char c) {
-      return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
-    });
-  };
-  const auto bad = std::ranges::find_if_not(names, is_name);
+  const auto bad = std::ranges::find_if_not(names, fleet::is_workload_name);
   const bool empty =
       !f.empty_code.empty() && names.empty() && body.value(f.name, Json()).is_array();
   if (bad == names.end() && !empty && names.size() <= kMaxNodes) return;
@@ -356,6 +349,8 @@ constexpr RequestField kRequestFields[] = {
     {.name = "skip_boot_check", .member = &Request::skip_boot_check},
     {.name = "batch_wait", .member = &Request::batch_wait, .read = read_duration},
     {.name = "batch_time", .member = &Request::batch_time, .read = read_duration},
+    {.name = "backup", .member = &Request::volume_backup},
+    {.name = "drill", .member = &Request::drill},
 };
 // clang-format on
 

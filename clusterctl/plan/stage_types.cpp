@@ -69,6 +69,27 @@ constexpr StageType placing_service(std::string_view name) {
           .guards = Guards::kWanted};
 }
 
+constexpr StageType copying_volumes(std::string_view name, std::string_view playbook,
+                                    Effect effect) {
+  return {.name = name,
+          .playbook = playbook,
+          .effect = effect,
+          .proof = Proof::kReport,
+          .fences = false,
+          .keeps_peers = true,
+          .vital = true,
+          .any_target = true,
+          .opens_repository = true,
+          .runs_beside = true};
+}
+
+constexpr StageType switching_volumes() {
+  StageType out = placing_service(stage_name::kRestoreVolumes);
+  out.playbook = "restore_volumes.yml";
+  out.opens_repository = true;
+  return out;
+}
+
 constexpr StageType steps_of_site(std::string_view name) {
   return {.name = name,
           .playbook = "site_steps.yml",
@@ -147,6 +168,9 @@ constexpr std::array kStageTypes{
     tying_services(stage_name::kReleaseServices),
     placing_service("pin"),
     placing_service("start-empty"),
+    copying_volumes(stage_name::kBackupVolumes, "backup_volumes.yml", Effect::kReads),
+    copying_volumes(stage_name::kFetchVolumes, "restore_volumes.yml", Effect::kChanges),
+    switching_volumes(),
     steps_of_site(stage_name::kBeforeLeave),
     steps_of_site(stage_name::kAfterReturn),
     StageType{.name = "survey",

@@ -22,6 +22,9 @@ inline constexpr const char* kForget = "forget";
 inline constexpr const char* kDrain = "drain";
 inline constexpr const char* kBackup = "backup";
 inline constexpr const char* kOfflineBackup = "offline-backup";
+inline constexpr const char* kBackupVolumes = "backup-volumes";
+inline constexpr const char* kFetchVolumes = "fetch-volumes";
+inline constexpr const char* kRestoreVolumes = "restore-volumes";
 inline constexpr const char* kFetch = "fetch";
 inline constexpr const char* kRollback = "rollback";
 inline constexpr const char* kBoot = "boot";
@@ -132,6 +135,10 @@ struct StageType {
   bool places_service = false;
   // The run has the site's own tasks, which need not contact the targets (job/hooks/site_steps.h).
   bool runs_site_steps = false;
+  // The run gets the password of the volumes' backups (controller/backup/volume_hooks.h).
+  bool opens_repository = false;
+  // The run may take hours and is safe beside any other work, so it holds no node (job/locks.h).
+  bool runs_beside = false;
   Guards guards = Guards::kNone;
   // The usual duration on servers, for the estimate of a plan. Most of a reboot is their self-test.
   int seconds = 5;

@@ -61,7 +61,8 @@ def route_rows(daemon, callers):
 def job_rows(daemon, callers):
     fields = {"replace": {"with": "w2"}, "service-upgrade": {"services": ["docker"], "version": "28.1"}, "adopt": {"adoption": "none"},
               "restore": {"from_backup": "none"}, "workload-move": {"workloads": ["db"], "from": "w1", "to": "w2"},
-              "workload-pin": {"workloads": ["db"], "to": "w1"}, "workload-start-empty": {"workloads": ["db"]}}
+              "workload-pin": {"workloads": ["db"], "to": "w1"}, "workload-start-empty": {"workloads": ["db"]},
+              "workload-restore": {"workloads": ["db"], "to": "w1"}}
     kinds = daemon.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]
     requests = {kind: {"kind": kind, **fields.get(kind, {})} for kind in kinds}
     requests.update({"update with a variable": {"kind": "update", "vars": {"docker_version": "28.1"}},

@@ -10,6 +10,7 @@ from repetitions import choose
 from adopting import look, member, put_members
 from hardware import UcsManager, add_bmc, blades
 from harness import TOP, Daemon
+from volume_backups import leave_backup_of_db
 from working import do, outcomes, pause_in, resume
 
 TARGETS = ["m2", "m3", "w1"]  # The job pauses after m2, so a manager and a worker are still due.
@@ -79,6 +80,7 @@ MEANWHILE = {
     "workload-move": [job("workload-move", workloads=["db"], to="w1", **{"from": "w2"})],
     "workload-pin": [job("workload-pin", workloads=["db"], to="w1")],
     "workload-start-empty": [job("workload-start-empty", workloads=["db"])],
+    "workload-restore": [leave_backup_of_db, job("workload-restore", workloads=["db"], to="w2")],
 }
 PAIRS = [(rolling, "between", other) for rolling in ROLLING for other in MEANWHILE]
 PAIRS += [(rolling, "before", other) for rolling in ROLLING for other in ("promote", "replace", "decommission", "drain")]

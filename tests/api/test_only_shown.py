@@ -6,6 +6,7 @@ import re
 import pytest
 
 from hardware import UcsManager, add_bmc, blades
+from volume_backups import leave_backup_of_db
 
 GOLDEN = pathlib.Path(__file__).parent / "golden"
 FILE = "all:\n  hosts:\n    n9: {ansible_host: 192.0.2.99}\n"
@@ -23,7 +24,7 @@ COMMANDS = {
     "cluster adopt": "m1", "cluster backup-policy": "--every 1d", "cluster recover": "--from m1", "node release-address": "m1",
     "bmc scan": "", "node power": "cycle w1", "node locate": "w1", "workload rebalance": "", "node release": "w1",
     "node prune": "w1", "cluster shutdown": "", "cluster start": "", "workload move": "db --from w1 --to m1",
-    "workload pin": "db --to w1", "workload start-empty": "db",
+    "workload pin": "db --to w1", "workload start-empty": "db", "workload restore": "db --to w1",
 }
 
 
@@ -48,6 +49,7 @@ def test_what_is_only_shown_is_not_done(site):
     assert have == {name.replace(" ", "-") for name in COMMANDS}
     file = site.directory / "hosts.yml"
     file.write_text(FILE)
+    leave_backup_of_db(site)
     before, calls = everything(site), len(site.double.calls())
     for name, arguments in COMMANDS.items():
         done = site.cli(*name.split(), *arguments.format(file=file, failed=site.failed).split(), "--plan")

@@ -215,7 +215,16 @@ def tour_of_backups(daemon):
     daemon.get("/v1/backups/controller").ok()
     daemon.send("POST", "/v1/backups/latest/retrieve", {}).ok()
     assert daemon.get("/v1/backups/controller/archive").status == 200
-    daemon.send("PATCH", "/v1/backups/policy", {"to": None, "controller": False, "recipients": []}).ok()
+    daemon.double.orders(backup_volumes=["data:m1:db", "data:m1:wiki"])
+    daemon.send("PATCH", "/v1/backups/policy", {"volumes": True, "max_pause": "5s"}).ok()
+    daemon.wait(daemon.submit("backup", workloads=["db", "wiki"])["id"], "succeeded")
+    daemon.double.orders(backup_volumes=["data:m1:db", "unsaved:db"])
+    daemon.send("PATCH", "/v1/backups/policy?dry_run=true", {"volumes": True}).ok()
+    daemon.double.orders()
+    for path in ("/v1/backups/volumes?limit=1", "/v1/backups/volumes?service=db", "/v1/status"):
+        daemon.get(path).ok()
+    daemon.wait(daemon.submit("workload-restore", workloads=["db"], to="m1", drill=True)["id"], "succeeded")
+    daemon.send("PATCH", "/v1/backups/policy", {"to": None, "volumes": False, "controller": False, "recipients": []}).ok()
 
 
 def tour_of_plans(daemon):

@@ -211,6 +211,7 @@ TABLE = [
     Elsewhere("GuardsFailing", "the playbook fails", "api/test_volume_guards.py::test_a_run_that_keeps_failing_is_a_warning_until_one_succeeds"),
     Untested("PatchOverdue", "the job hangs", "it takes 30 minutes; a unit test moves the clock, and the remedy only shows the job"),
     Elsewhere("BackupNotCopied", "the destination is full", "api/test_backup_copies.py::test_a_failed_copy_is_a_health_check_until_its_remedy_has_run"),
+    Elsewhere("VolumesNotBackedUp", "a node has no room", "api/test_volume_backups.py::test_health_names_a_failed_volume_until_it_has_a_good_backup"),
     Elsewhere("BackupNotCopied", "another controller has written there", "api/test_good_backups.py::test_a_restored_controller_writes_only_when_told"),
     Row("DiskLow", "unused images take the space", STAND_IN, [step.start_looks, {"quick": ["disk:w1:low", "disk:w1:images"]}], "less than 2048 MB are free",
         "cure: clusterctl node prune w1"),

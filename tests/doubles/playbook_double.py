@@ -20,6 +20,7 @@ from rotation_double import rotate_keys, rotate_ssh
 from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, stop_tasks
 from site_double import check_release, release_node, site_steps
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
+from volume_double import backup_volumes, restore_volumes
 from working_double import end_check, report_working
 
 VERSION = "2.14.18"
@@ -35,6 +36,7 @@ class Playbook(AdoptionMixin):
     assess, recover = assess, recover
     boot, power, scan = boot, power, scan
     keep_data, move_data, pin = keep_data, move_data, pin
+    backup_volumes, restore_volumes = backup_volumes, restore_volumes
 
     def __init__(self, given, cluster, events, orders):
         self.given, self.cluster, self.events, self.orders = given, cluster, events, orders

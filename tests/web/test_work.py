@@ -11,6 +11,7 @@ import joining
 from browser import START
 from harness import wait_for
 from looking import WORKLOADS
+from volume_backups import leave_backup_of_db, stores
 
 
 def test_from_an_empty_fleet_to_a_cluster(page, empty):
@@ -234,7 +235,7 @@ LINKS = {
     "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "rebalance": "workloads=web",
     "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1", "release": "nodes=w1",
     "guards-on": "", "guards-off": "",
-    "workload-pin": "workload=db&destination=w1", "workload-start-empty": "workload=db",
+    "workload-pin": "workload=db&destination=w1", "workload-start-empty": "workload=db", "workload-restore": "workload=db&destination=w1&drill=true",
 }
 # These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.
 OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-off", "power-on", "power-cycle", "locate", "start"}
@@ -243,6 +244,7 @@ OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-
 @pytest.mark.full
 def test_every_kind_of_work_has_a_plan_and_a_working_command(page, cluster):
     assert set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS) | OTHER_KINDS
+    leave_backup_of_db(cluster)
     cluster.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).ok()
     cluster.wait(cluster.submit("maintenance-enter", nodes=["w2"])["id"], "succeeded")
     cluster.send("PATCH", "/v1/globals", {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}}).ok()
@@ -265,6 +267,20 @@ def test_the_command_line_has_every_option_that_a_form_offers(page, empty):
     for bare, full in commands:
         known = empty.cli(*bare.split()[1:], "--help").stdout.replace(",", " ").split()
         assert {word for word in full.split() if word.startswith("--")} <= set(known), full
+
+
+def test_the_page_turns_backups_of_volumes_on_and_restores_one(page, cluster):
+    leave_backup_of_db(cluster)
+    page.open(cluster, "/backups").shows("Volumes are not included")
+    page.act("Set schedule", volumes="on")
+    page.shows("no look has listed the services with volumes")
+    page.shows("db on w1", "table.backups")
+    page.click("Restore…", "table.backups")
+    page.fill(destination="m2")
+    page.shows("Nothing is overwritten", "dialog")
+    page.start()
+    page.job_is("succeeded")
+    assert (cluster.job("last")["request"]["to"], stores(cluster)[-1]["restore"]["node"]) == ("m2", "w1")
 
 
 def test_the_page_of_a_service_pins_it_and_starts_it_empty_only_if_it_lacks_a_task(page, watched):

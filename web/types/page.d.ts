@@ -48,6 +48,7 @@ interface ViewData {
   tasks?: TaskList;
   backups?: Backup[];
   policy?: BackupPolicy;
+  volumes?: VolumeBackupList;
   controllers?: ControllerGroup;
   receivers?: Receiver[];
   bmcs?: Bmc[];

@@ -11,17 +11,23 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "base/log.h"
+#include "base/strings.h"
 #include "base/time.h"
+#include "base/time_json.h"
 #include "controller/audit.h"
 #include "controller/backup/copies.h"
 #include "controller/backup/copy_check.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/policy_change.h"
 #include "controller/backup/upkeep.h"
+#include "controller/backup/volume_preview.h"
+#include "controller/health/looks.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
+#include "fleet/backup/volumes.h"
 #include "http/body.h"
 #include "http/paging.h"
+#include "http/problem.h"
 
 namespace clusterctl::api {
 namespace {
@@ -51,6 +57,34 @@ Result<Response> list_backups(controller::Core& core, const Request& r) {
   return paged_answer(
       r, {{"backups", std::move(list)}, {"folder", core.settings().backups_dir.string()}},
       "backups", false, "id");
+}
+
+Result<Response> list_volume_backups(const controller::Controller& c, const Request& r) {
+  const auto snapshot = c.core().fleet();
+  const Time now = c.core().clock().now();
+  const std::string only = r.query_string("service");
+  Json out{{"backups", Json::array()}, {"services", Json::array()}, {"summary", nullptr}};
+  for (const fleet::VolumeBackup& backup : fleet::volumes_of(*snapshot).backups) {
+    if (only.empty() || contains(backup.services, only))
+      out["backups"].push_back(fleet::volume_backup_view(backup));
+  }
+  if (fleet::backups_of(*snapshot).policy.volumes) {
+    const auto seen = c.looks().looked()->to_back_up();
+    out["summary"] = fleet::summarize_volumes(*snapshot, seen, now);
+    std::vector<std::string> names = seen.value_or(std::vector<std::string>());
+    for (const auto& [name, service] : fleet::volumes_of(*snapshot).services) {
+      if (!seen) names.push_back(name);
+    }
+    for (const fleet::VolumeVerdict& one : fleet::judge_volumes(*snapshot, names, now)) {
+      if (!only.empty() && one.service != only) continue;
+      out["services"].push_back({{"name", one.service},
+                                 {"time", time_or_null(one.time)},
+                                 {"lack", one.lack},
+                                 {"problem", one.problem},
+                                 {"hint", one.hint}});
+    }
+  }
+  return paged_answer(r, std::move(out), "backups", false, "key");
 }
 
 Result<Response> show_backup(controller::Core& core, const Request& r) {
@@ -211,6 +245,11 @@ Result<Response> answer_policy_change(controller::Core& core, const Request& r) 
     const auto services = plan::services_with_data(plan::Context(*snapshot, core.catalog(), none));
     const auto expiring = fleet::foresee_expiry(*snapshot, *policy, services, core.clock().now());
     out["deletes"] = {{"backups", expiring.backups}, {"sets", expiring.sets}};
+    if (policy->volumes && body->contains("volumes")) {
+      const controller::VolumePreview preview = controller::preview_volumes(core, none);
+      out["volume_plan"] = {{"notes", preview.notes},
+                            {"warnings", http::warnings_json(preview.warnings)}};
+    }
   }
   return Response::json(out);
 }
@@ -230,6 +269,9 @@ void add_backup_routes(Router& router, controller::Controller& c) {
   router.get("/v1/backups/controller", Right::kListBackups, with_core(show_controller_backup));
   router.get("/v1/backups/controller/archive", Right::kFetchEncryptedBackups,
              [&c](const Request& r) { return send_controller_backup(c, r); });
+  router.get(
+      "/v1/backups/volumes", Right::kListBackups,
+      [&c](const Request& r) { return list_volume_backups(c, r); }, http::paged({"service"}));
   router.get("/v1/backups/{b}", Right::kListBackups, with_core(show_backup));
   router.del("/v1/backups/{b}", Right::kManageBackups, with_core(answer_backup_removal));
   router.get("/v1/backups/{b}/archive", Right::kFetchEncryptedBackups,

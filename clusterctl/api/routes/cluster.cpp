@@ -3,12 +3,14 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "controller/cluster_settings.h"
+#include "controller/health/looks.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
 #include "controller/views/cluster_views.h"
 #include "controller/views/health_view.h"
 #include "controller/views/inventory_view.h"
 #include "controller/views/views.h"
+#include "fleet/backup/volumes.h"
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/problem.h"
@@ -33,8 +35,13 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
     problem["remedies"] = Json::array();
     out["problems"].push_back(std::move(problem));
   }
-  if (fields.wants("backup"))
-    out["backup"] = plan::backup_status_view(*c.core().fleet(), c.core().catalog());
+  if (fields.wants("backup")) {
+    const auto snapshot = c.core().fleet();
+    Json& backup = out["backup"] = plan::backup_status_view(*snapshot, c.core().catalog());
+    if (backup.is_object() && fleet::backups_of(*snapshot).policy.volumes)
+      backup["volumes"] = fleet::summarize_volumes(*snapshot, c.looks().looked()->to_back_up(),
+                                                   c.core().clock().now());
+  }
   if (fields.wants("health")) out["health"] = controller::health_view(*c.health().assess());
   return fields.apply(std::move(out));
 }

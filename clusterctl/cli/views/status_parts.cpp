@@ -225,6 +225,7 @@ Lines status_overview(const Json& status, Time now, int width) {
                wrap_text("VIP:      ", address_holders(field(status, "vip"), health), margins));
   if (const Json& backup = field(status, "backup"); backup.is_object())
     append_lines(out, wrap_text("Backup:   ", good_backup_text(backup, now), margins));
+  append_lines(out, wrap_text("Volumes:  ", text(field(status, "backup"), "volumes"), margins));
   const std::string age = health.is_known() ? facts_age(field(status, "health"))
                                             : oldest_observation(field(status, "services"), now);
   append_lines(out, wrap_text("Observed: ", age, margins));

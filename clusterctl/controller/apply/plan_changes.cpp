@@ -24,7 +24,7 @@ namespace {
 std::map<std::string, plan::Busy> busy_nodes(const State& now) {
   std::map<std::string, plan::Busy> out;
   for (const auto& [id, job] : now.jobs) {
-    if (job::is_final(job->state) || job::read_only(*job)) continue;
+    if (job::is_final(job->state) || job::read_only(*job) || job::runs_beside(*job)) continue;
     const plan::Busy busy{id, job->kind};
     const bool overrides = plan::may_remove_nodes(busy);
     for (const job::NodeOutcome& n : job->nodes) {

@@ -1,13 +1,9 @@
 #include "controller/backup/copy_folder.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "backup/cluster_archive.h"
 #include "base/digest.h"
-#include "base/ids.h"
-#include "base/time.h"
 #include "controller/backup/copies.h"
 #include "fleet/backup/sets.h"
 
@@ -26,20 +22,6 @@ std::vector<SetFile> archives_of_set(const Core& core, const fleet::BackupSet& s
 
 bool is_intact_here(const SetFile& file) {
   return backup::sha256_of_file(file.local) == file.sha256;
-}
-
-Status check_may_write(const fleet::BackupPolicy& policy) {
-  if (const auto time = ulid_time(policy.copy.foreign)) {
-    return backup::destination_failed(
-        fmt::format("nothing is copied to {}, because this controller does not know the newest "
-                    "backup there, from {}Z",
-                    policy.to.url, format_time(*time).substr(0, 16)),
-        "if this is the controller to keep, run `clusterctl cluster backups copy --take-over`");
-  }
-  if (!policy.copy.restored) return {};
-  return backup::destination_failed(
-      fmt::format("nothing is copied to {}, because this controller was restored", policy.to.url),
-      "unless that was a drill, run `clusterctl cluster backups copy`");
 }
 
 Status CopyFolder::list(const fleet::CopyProgress& copy) {

@@ -9,7 +9,7 @@
 #include "backup/destination.h"
 #include "backup/set_index.h"
 #include "controller/state/core.h"
-#include "fleet/backup/backups.h"
+#include "fleet/backup/volumes.h"
 
 namespace clusterctl::controller {
 
@@ -24,9 +24,6 @@ struct SetFile {
 // Returns the archives of a set, with the controller's last.
 std::vector<SetFile> archives_of_set(const Core& core, const fleet::BackupSet& set);
 bool is_intact_here(const SetFile& file);
-
-// Fails if the progress forbids writing to the destination.
-Status check_may_write(const fleet::BackupPolicy& policy);
 
 class CopyFolder {
  public:

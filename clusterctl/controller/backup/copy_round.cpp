@@ -2,6 +2,7 @@
 // So each one that the destination shows can be restored together with the cluster's data.
 #include "controller/backup/copy_round.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include "controller/backup/folder.h"
 #include "controller/backup/opening.h"
 #include "controller/backup/upkeep.h"
+#include "controller/backup/volume_hooks.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/sets.h"
 #include "plan/backup/good_backups.h"
@@ -36,6 +38,26 @@ backup::ClusterArchive archive_of(const fleet::Backup& saved) {
   return out;
 }
 
+Result<backup::AgeLock> lock_of_policy(const State& state) {
+  const auto keys = backup_keys(state, Json::object());
+  if (!keys) return fail(keys.error());
+  backup::AgeLock out{fleet::backups_of(*state.fleet).policy.recipients, ""};
+  if (out.empty()) out.passphrase = keys->passphrase;
+  if (out.empty()) return no_key_for_copies();
+  return out;
+}
+
+// Returns the digest of the file.
+Result<std::string> write_encrypted(const fs::path& path, const std::string& text,
+                                    const backup::AgeLock& lock) {
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!file.valid()) return fail(errno_error("create", path));
+  auto writer = backup::AgeWriter::create(file.get(), path, lock);
+  Status done = writer ? writer->write(text) : fail(writer.error());
+  if (done) done = writer->finish();
+  return done ? backup::sha256_of_file(path) : fail(done.error());
+}
+
 class CopyRound {
  public:
   CopyRound(Core& core, const ControllerPaths& paths, const fleet::BackupPolicy& policy,
@@ -49,6 +71,7 @@ class CopyRound {
     Status done = save_controller();
     if (done) done = reached;
     if (done && there_) done = deliver(reads);
+    if (done && there_) done = deliver_volume_key();
     if (done) done = check_one_key();
     if (done && there_) done = expire(true);
     return !stop_.stop_requested() && finish(done) && done;
@@ -73,8 +96,8 @@ class CopyRound {
   }
 
   Result<backup::SaveRequest> request_for(const fleet::BackupSet& set, const State& state) const {
-    const auto keys = backup_keys(state, Json::object());
-    if (!keys) return fail(keys.error());
+    auto lock = lock_of_policy(state);
+    if (!lock) return fail(lock.error());
     const fleet::Backups& backups = fleet::backups_of(*state.fleet);
     backup::SaveRequest out{controller_backup_path(core_, set.id),
                             paths_.config,
@@ -82,9 +105,7 @@ class CopyRound {
                             false,
                             core_.settings().version,
                             core_.clock().now(),
-                            {backups.policy.recipients, ""}};
-    if (out.lock.empty()) out.lock.passphrase = keys->passphrase;
-    if (out.lock.empty()) return no_key_for_copies();
+                            std::move(*lock)};
     out.work_dir = out.archive.parent_path();
     for (const std::string& id : set.cluster_backups)
       out.cluster_archives.push_back(archive_of(backups.all.at(id)));
@@ -181,6 +202,37 @@ class CopyRound {
     }
     if (auto ok = note_copied(); !ok) return ok;
     return put_missing_indexes();
+  }
+
+  // With this file and the operator's key, plain restic opens the volumes' backups.
+  Status deliver_volume_key() const {
+    const auto state = core_.state();
+    const fleet::BackupPolicy& policy = fleet::backups_of(*state->fleet).policy;
+    if (!policy.volumes && fleet::volumes_of(*state->fleet).backups.empty()) return {};
+    const std::string password = volume_password(*state),
+                      key = fleet::present_backup_key(*state->fleet);
+    SetFile file{"",
+                 fleet::volume_repository_name(password) + ".key.age",
+                 policy.copy.volume_key_sha256,
+                 {}};
+    if (policy.copy.volume_key == key && there_->is_intact(file).value_or(false)) return {};
+    file.local = controller_backup_path(core_, "").replace_filename(file.name);
+    const auto digest = lock_of_policy(*state).and_then([&](const backup::AgeLock& lock) {
+      return write_encrypted(file.local, password + "\n", lock);
+    });
+    file.sha256 = digest.value_or("");
+    Status done = digest ? there_->put(file) : fail(digest.error());
+    remove_local_files();
+    if (done) (void)there_->remove(file.name, false);
+    if (done && !there_->is_intact(file).value_or(false))
+      done = backup::destination_failed(
+          fmt::format("{} does not return {} as it was written", policy.to.url, file.name),
+          "check the destination");
+    const Status stored = update([&](fleet::CopyProgress& copy, Change&) {
+      copy.volume_key = done ? key : "";
+      copy.volume_key_sha256 = file.sha256;
+    });
+    return done ? stored : done;
   }
 
   bool has_full_size(const SetFile& file) const {

@@ -101,7 +101,7 @@ void add_copied_backups(Edit& edit, const fleet::Backups& known) {
         !stat_backup(edit.core(), backup))
       continue;
     const bool taken = known.all.contains(backup.id) || edit.change.backups.contains(backup.id);
-    if (taken || contains({"latest", "policy", "expire", "controller"}, backup.id))
+    if (taken || contains({"latest", "policy", "expire", "controller", "volumes"}, backup.id))
       backup.id = file;
     if (known.all.contains(backup.id)) continue;
     describe_copied(edit.core(), backup);

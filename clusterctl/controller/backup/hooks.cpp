@@ -177,7 +177,9 @@ class BackupPacker {
     Edit edit(core_, Caller::daemon("backups"));
     edit.change.backups[backup.id] = backup;
     edit.change.add_event("backup.made", "", job_.id,
-                          fleet::describe_backup(backup) + " is made, without volumes");
+                          fleet::describe_backup(backup) + (job::opens_repository(job_)
+                                                                ? " is made, and the volumes follow"
+                                                                : " is made, without volumes"));
     if (backup.cause == fleet::BackupCause::kSchedule) {
       fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
       policy.tries = 0;

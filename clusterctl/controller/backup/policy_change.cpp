@@ -1,12 +1,15 @@
 #include "controller/backup/policy_change.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 
 #include "backup/age.h"
+#include "base/ids.h"
 #include "base/names.h"
+#include "base/strings.h"
 #include "controller/backup/copies.h"
 #include "controller/backup/copy_folder.h"
 #include "controller/state/permission.h"
@@ -61,8 +64,9 @@ void restart_copies(const fleet::BackupPolicy& before, bool asks, Time now,
     if (after.controller) after.copy.since = now;
     asks = true;
   }
-  if (after.controller && (asks || after.recipients != before.recipients ||
-                           after.keep != before.keep || after.keep_copies != before.keep_copies))
+  if (after.controller &&
+      (asks || after.volumes != before.volumes || after.recipients != before.recipients ||
+       after.keep != before.keep || after.keep_copies != before.keep_copies))
     ++after.copy.asked;
 }
 
@@ -109,6 +113,26 @@ Result<WantedPolicy> wanted_policy(const Core& core, const State& state, const J
   return WantedPolicy{std::move(*policy), std::move(*secret)};
 }
 
+Status check_restic(const Core& core) {
+  for (const std::string& folder : split(core.settings().run_path, ':', true)) {
+    if (::access((fs::path(folder) / "restic").c_str(), X_OK) == 0) return {};
+  }
+  return fail(Code::kConflict, "no_program", "the backups of volumes need restic on the controller",
+              "run `apt install restic` there");
+}
+
+// The catalog describes one destination. Any other change may cure the backups that have failed.
+void follow_with_volumes(const State& state, const fleet::BackupPolicy& after, Change& change) {
+  if (after.volumes && !state.secrets.contains(fleet::kVolumeSecret))
+    change.secrets[fleet::kVolumeSecret] = Json(random_hex(32));
+  const fleet::VolumeCatalog& before = fleet::volumes_of(*state.fleet);
+  const bool moves = after.to.url != fleet::backups_of(*state.fleet).policy.to.url;
+  fleet::VolumeCatalog catalog = moves ? fleet::VolumeCatalog() : before;
+  for (auto& [name, service] : catalog.services) service.tries = 0;
+  if (catalog != before)
+    change.volume_catalog = std::make_shared<fleet::VolumeCatalog>(std::move(catalog));
+}
+
 // Returns the policy with the sets that the daemon will find at its destination.
 Result<fleet::BackupPolicy> with_sets_there(const Core& core, const WantedPolicy& wanted) {
   fleet::BackupPolicy policy = wanted.policy;
@@ -132,6 +156,9 @@ Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, 
                                                  const Caller& caller) {
   auto wanted = wanted_policy(core, *core.state(), patch, caller);
   if (!wanted) return fail(wanted.error());
+  if (auto ok = wanted->policy.volumes && patch.contains("volumes") ? check_restic(core) : Status();
+      !ok)
+    return fail(ok.error());
   const bool tries =
       sets_destination(patch) && !wanted->policy.to.url.empty() && !core.settings().trial;
   if (tries && wanted->policy.to.url != fleet::backups_of(*core.fleet()).policy.to.url)
@@ -149,6 +176,7 @@ Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, 
   if (wanted->policy.to.url == tried.url) wanted->policy.to.folder = tried.folder;
   if (wanted->policy == fleet::backups_of(*state->fleet).policy) return wanted->policy;
   edit.change.backup_policy = wanted->policy;
+  follow_with_volumes(*state, wanted->policy, edit.change);
   if (wanted->secret != destination_secret(*state)) {
     auto& stored = edit.change.secrets[fleet::kDestinationSecret];
     if (!wanted->secret.empty()) stored = Json(wanted->secret);

@@ -1,6 +1,7 @@
 #include "controller/backup/schedule.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/log.h"
 #include "base/strings.h"
@@ -8,7 +9,9 @@
 #include "controller/backup/hooks.h"
 #include "controller/jobs/job_queue.h"
 #include "fleet/backup/policy.h"
+#include "fleet/backup/volumes.h"
 #include "fleet/patch_policy.h"
+#include "job/locks.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/good_backups.h"
 #include "plan/kinds.h"
@@ -75,6 +78,9 @@ bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
   request.kind = plan::kind_name::kBackup;
   request.allow_outage = due && fleet::schedule_allows_outage(policy, edit.now());
   const std::string skipped = leave_out_refused(*snapshot, edit.core().catalog(), request);
+  // The volumes have a key of their own, so they need no new backup.
+  if (!due && policy.volumes && request.services.empty())
+    request.services = plan::services_with_data({*snapshot, edit.core().catalog(), request});
   if (!skipped.empty() && skipped != policy.trouble) {
     policy.trouble = skipped;
     edit.change.backup_policy = policy;
@@ -123,6 +129,34 @@ void BackupSchedule::queue_due_job(Edit& edit) {
     return;
   memory.refused = now;
   memory.refused_policy = fleet::backups_of(*edit.fleet()).policy;
+}
+
+void BackupSchedule::queue_due_volumes(Edit& edit, const fleet::Looked& looked) {
+  const auto snapshot = edit.fleet();
+  const auto& seen = looked.workloads;
+  if (!seen || !seen->to_back_up || !fleet::backups_of(*snapshot).policy.volumes ||
+      std::exchange(memory_.get(edit).looked, seen->observed) == seen->observed)
+    return;
+  plan::Request request;
+  request.kind = plan::kind_name::kBackup;
+  request.workloads = fleet::volumes_due(*snapshot, *seen->to_back_up, edit.now());
+  // A job that changes the cluster may be moving or restoring that very data.
+  const auto is_at_work = [](const auto& entry) {
+    return entry.second->state == job::State::kRunning && !job::read_only(*entry.second);
+  };
+  if (request.workloads.empty() || snapshot->isolated_since || backup_is_under_way(*edit.state()) ||
+      std::ranges::any_of(edit.state()->jobs, is_at_work))
+    return;
+  const auto plan = plan::make_plan(*snapshot, edit.core().catalog(), request);
+  if (!plan) return;
+  auto catalog = std::make_shared<fleet::VolumeCatalog>(fleet::volumes_of(*snapshot));
+  for (const std::string& name : request.workloads) {
+    catalog->services[name].tried = edit.now();
+    ++catalog->services[name].tries;
+  }
+  edit.change.volume_catalog = std::move(catalog);
+  if (const auto job = commit_new_job(edit, request, *plan, Origin{kBackupScheduleInitiator}); !job)
+    log::warn("the scheduled backup of volumes cannot start: {}", job.error().line());
 }
 
 }  // namespace clusterctl::controller

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "controller/state/edit.h"
 #include "fleet/backup/backups.h"
+#include "fleet/looked.h"
 
 namespace clusterctl::controller {
 
@@ -13,6 +14,8 @@ bool backup_is_under_way(const State& state);
 class BackupSchedule {
  public:
   void queue_due_job(Edit& edit);
+  // Backs up the volumes of the services that are new or have failed, and nothing else.
+  void queue_due_volumes(Edit& edit, const fleet::Looked& looked);
 
  private:
   struct Memory {
@@ -20,6 +23,7 @@ class BackupSchedule {
     // A refused backup is planned again after a pause, or when the policy changes.
     Time refused{};
     fleet::BackupPolicy refused_policy;
+    Time looked{};  // The volumes are judged once for each look.
   };
   Guarded<Memory> memory_;
 };

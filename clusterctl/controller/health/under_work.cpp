@@ -11,7 +11,7 @@ namespace {
 void add_busy_nodes(const job::Job& job, std::set<std::string>& busy) {
   const job::StageStatus* latest = nullptr;
   for (const job::StageStatus& stage : job.stages) {
-    if (!stage.started || plan::is_read_only(stage.def)) continue;
+    if (!stage.started || plan::is_read_only(stage.def) || type_of(stage.def).runs_beside) continue;
     if (!latest || stage.started >= latest->started) latest = &stage;
   }
   if (!latest) return;
@@ -26,7 +26,7 @@ UnderWork under_work(const State& state) {
   for (const auto& [id, job] : state.jobs) {
     if (job->started && job->ended > out.last_end && !job::read_only(*job))
       out.last_end = job->ended;
-    if (job::is_final(job->state) || job::read_only(*job)) continue;
+    if (job::is_final(job->state) || job::read_only(*job) || job::runs_beside(*job)) continue;
     const bool running = job->state == job::State::kRunning;
     for (const job::NodeOutcome& n : job->nodes) {
       out.awaited.insert(n.node);

@@ -68,7 +68,8 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   // The planner of a replacement, a restore or a recovery works out what remains.
   const plan::Kind& kind = plan::kind_of(request.kind);
   const bool keeps_nodes = kind.targets == plan::Targets::kPair ||
-                           kind.targets == plan::Targets::kReplacements || kind.keeps_named_nodes;
+                           kind.targets == plan::Targets::kReplacements || kind.keeps_named_nodes ||
+                           plan::saves_only_volumes(request);
   if (!keeps_nodes) request.nodes.clear();
   request.if_busy = "queue";
   // A person who goes on after the end time does not want the job to end at once.

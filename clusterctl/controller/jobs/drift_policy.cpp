@@ -79,7 +79,9 @@ plan::Request request_for(std::string kind, std::vector<std::string> nodes) {
 // no job runs, since that may add or remove further nodes.
 std::vector<plan::Request> following_updates(const State& state, const catalog::Catalog& catalog) {
   std::vector<plan::Request> out;
-  const auto is_open = [](const auto& entry) { return !job::is_final(entry.second->state); };
+  const auto is_open = [](const auto& entry) {
+    return !job::is_final(entry.second->state) && !job::runs_beside(*entry.second);
+  };
   for (const catalog::Service& service : catalog.services()) {
     if (!service.follows || std::ranges::any_of(state.jobs, is_open)) continue;
     const std::string reason = plan::drift_reason({plan::followed_item(service.name)});

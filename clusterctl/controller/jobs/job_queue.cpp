@@ -22,6 +22,7 @@
 #include "fleet/operation.h"
 #include "job/locks.h"
 #include "job/rolling/shutdown_gate.h"
+#include "plan/backup/volumes.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::controller {
@@ -41,7 +42,7 @@ std::multimap<std::string, const job::Job*> holders_of_nodes(const State& now,
                                                              const std::set<std::string>& ids) {
   std::multimap<std::string, const job::Job*> out;
   for (const auto& [id, job] : now.jobs) {
-    if (job::is_final(job->state)) continue;
+    if (job::is_final(job->state) || job::runs_beside(*job)) continue;
     if (!repeats(*job, request, ids)) {
       for (std::string& node : job::held_nodes(*job)) out.emplace(std::move(node), job.get());
       continue;
@@ -123,6 +124,7 @@ Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::
   }
   if (auto ok = plan::foresee(*now.fleet, core.catalog(), request, survey, *plan); !ok)
     return fail(ok.error());
+  plan::note_volume_backups(*now.fleet, request, core.clock().now(), *plan);
   for (const plan::Stage& stage : plan->stages) {
     const auto preview = hook_of(stage.name).preview;
     if (auto ok = preview ? preview(core, now, *plan) : Status(); !ok) return fail(ok.error());
@@ -211,7 +213,7 @@ OpenJobs open_jobs(const State& now, int max_parallel_runs) {
   for (const auto& [id, job] : now.jobs) {
     if (job::is_final(job->state)) continue;
     out.jobs.push_back(job.get());
-    running += job->state == job::State::kRunning && !job::urgent(*job);
+    running += job->state == job::State::kRunning && !job::urgent(*job) && !job::runs_beside(*job);
   }
   std::ranges::stable_partition(
       out.jobs, [](const job::Job* job) { return !job->continuation.resumed_at.empty(); });

@@ -6,6 +6,7 @@
 #include "controller/adopt/adoptions.h"
 #include "controller/backup/assessments.h"
 #include "controller/backup/folder.h"
+#include "controller/backup/volume_preview.h"
 #include "controller/jobs/move_source.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
@@ -73,15 +74,42 @@ class MoveHooks : public RequestHooks {
   }
 };
 
-class PinHooks : public RequestHooks {
+class WorkloadHooks : public RequestHooks {
  public:
   using RequestHooks::RequestHooks;
 
   Result<plan::Request> settle(const State&, const plan::Request& request) override {
-    if (auto ok = check_workload_seen(looked(), request.workloads.at(0)); !ok)
-      return fail(ok.error());
+    for (const std::string& service : request.workloads) {
+      if (auto ok = check_workload_seen(looked(), service); !ok) return fail(ok.error());
+    }
     return request;
   }
+};
+
+class BackupHooks : public WorkloadHooks {
+ public:
+  using WorkloadHooks::WorkloadHooks;
+
+  Status gather(const plan::Request& request) override {
+    const auto copies_volumes = [](const plan::Stage& s) { return type_of(s).opens_repository; };
+    if (request.dry_run && request.look) {
+      const auto plan = plan::make_plan(*core().fleet(), core().catalog(), request);
+      if (plan && std::ranges::any_of(plan->stages, copies_volumes))
+        preview_ = preview_volumes(core(), request);
+    }
+    return RequestHooks::gather(request);
+  }
+
+  Result<plan::Plan> make_plan(const State& now, const plan::Request& request) override {
+    auto plan = RequestHooks::make_plan(now, request);
+    if (!plan) return plan;
+    plan->notes.insert(plan->notes.end(), preview_.notes.begin(), preview_.notes.end());
+    plan->warnings.insert(plan->warnings.end(), preview_.warnings.begin(), preview_.warnings.end());
+    return plan;
+  }
+
+ private:
+  VolumePreview preview_;
 };
 
 template <typename Hooks>
@@ -96,11 +124,12 @@ struct HooksOfKind {
 
 constexpr std::array kRequestHooks{
     HooksOfKind{"adopt", make_request_hooks<AdoptionHooks>},
+    HooksOfKind{"backup", make_request_hooks<BackupHooks>},
     HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
     HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
     HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
-    HooksOfKind{"workload-pin", make_request_hooks<PinHooks>},
-    HooksOfKind{"workload-start-empty", make_request_hooks<PinHooks>},
+    HooksOfKind{"workload-pin", make_request_hooks<WorkloadHooks>},
+    HooksOfKind{"workload-start-empty", make_request_hooks<WorkloadHooks>},
 };
 
 }  // namespace

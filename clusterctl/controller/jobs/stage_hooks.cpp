@@ -7,6 +7,7 @@
 #include "controller/backup/assessments.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/hooks.h"
+#include "controller/backup/volume_hooks.h"
 #include "controller/guards/founding.h"
 #include "controller/power/bmc_results.h"
 #include "controller/rotate/ssh_key_hooks.h"
@@ -33,6 +34,9 @@ const StageHook& hook_of(std::string_view stage) {
       {"load-backup", unpack_backup_folder, nullptr},
       {"reinstall", unpack_backup_folder, nullptr},
       {"repair", unpack_backup_folder, nullptr},
+      {plan::stage_name::kBackupVolumes, prepare_volume_backup, store_volume_catalog},
+      {plan::stage_name::kFetchVolumes, prepare_volume_restore, close_volume_folder},
+      {plan::stage_name::kRestoreVolumes, prepare_volume_restore, close_volume_folder},
 
       {plan::kAssessStage, nullptr, judge_assessment},
 
@@ -57,6 +61,7 @@ std::span<const ProposalHook> proposal_hooks() {
   static constexpr ProposalHook kHooks[] = {
       // The plaintext of a backup is gone by the time that anybody sees the job end.
       {.at_end = remove_backup_work, .before_nodes = note_failed_backup},
+      {.before_nodes = note_volume_results},
       {.after_nodes = put_bmc_results},
       {.after_nodes = choose_guards_at_founding},
       {.after_nodes = end_schedules_after_release},

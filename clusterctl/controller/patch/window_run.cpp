@@ -10,6 +10,8 @@
 #include "controller/patch/window_work.h"
 #include "fleet/name_index.h"
 #include "fleet/words.h"
+#include "job/hooks/backup.h"
+#include "job/locks.h"
 #include "job/rolling/time_gate.h"
 #include "plan/kinds.h"
 
@@ -38,7 +40,11 @@ class WindowRun {
 
   void advance(const Assessment* health) {
     read_jobs();
-    if (latest_ && latest_->state != job::State::kSucceeded) return end_after_bad_job();
+    looked_ = health ? health->looked : nullptr;
+    // A volume that always fails must not keep the nodes from their updates.
+    if (latest_ && latest_->state != job::State::kSucceeded &&
+        !job::has_failed_only_in_volumes(*latest_))
+      return end_after_bad_job();
     if (run_.stopped) return end({"policy_changed", "the policy was changed meanwhile", ""});
     if (latest_ && job::ran_out_of_time(*latest_)) return end(lack_of_time());
     auto work = work_of_window(*state_->fleet, edit_.core().catalog(), policy_, run_.window.start);
@@ -89,7 +95,9 @@ class WindowRun {
 
   void start_next_job(WindowWork work, const Assessment& health) {
     for (const auto& [id, other] : state_->jobs) {
-      if (job::is_final(other->state) || plan::kind_of(other->kind).read_only) continue;
+      if (job::is_final(other->state) || plan::kind_of(other->kind).read_only ||
+          job::runs_beside(*other))
+        continue;
       run_.obstacle = unfinished_job_obstacle(*other);
       return;
     }
@@ -174,7 +182,7 @@ class WindowRun {
         if (outcome->state != job::OutcomeState::kSucceeded) policy_.left.push_back(id);
       }
     }
-    close_window(edit_, policy_, result, std::move(why));
+    close_window(edit_, policy_, result, std::move(why), looked_.get());
   }
 
   Edit& edit_;
@@ -186,6 +194,7 @@ class WindowRun {
   const job::Job* const latest_;
   std::map<std::string, const job::NodeOutcome*> outcomes_;  // the latest of each node, by id
   std::vector<std::string> unreached_;                       // ids of nodes that got no job
+  std::shared_ptr<const fleet::Looked> looked_;
   bool has_begun_ = false;
 };
 

@@ -19,13 +19,15 @@ bool concerns_fleet(const Change& change) {
   return !change.nodes.empty() || !change.removed_nodes.empty() || !change.tombstones.empty() ||
          change.globals || change.cluster || change.isolated_since || !change.secrets.empty() ||
          !change.confirmed_nodes.empty() || !change.backups.empty() || change.backup_policy ||
-         change.patch_policy || !change.bmcs.empty() || !change.machines.empty();
+         change.volume_catalog || change.patch_policy || !change.bmcs.empty() ||
+         !change.machines.empty();
 }
 
 void change_backups(fleet::Snapshot& snapshot, const Change& change) {
-  if (change.backups.empty() && !change.backup_policy) return;
+  if (change.backups.empty() && !change.backup_policy && !change.volume_catalog) return;
   auto backups = std::make_shared<fleet::Backups>(fleet::backups_of(snapshot));
   if (change.backup_policy) backups->policy = *change.backup_policy;
+  if (change.volume_catalog) backups->volumes = change.volume_catalog;
   for (const auto& [id, backup] : change.backups) {
     if (backup) {
       backups->all[id] = *backup;

@@ -53,6 +53,7 @@ struct Change {
   std::optional<health::Memory> health = std::nullopt;
   std::map<std::string, std::optional<fleet::Backup>> backups = {};  // by id; nullopt: remove
   std::optional<fleet::BackupPolicy> backup_policy = std::nullopt;
+  std::shared_ptr<const fleet::VolumeCatalog> volume_catalog = nullptr;
   std::shared_ptr<const fleet::PatchPolicy> patch_policy = nullptr;
   std::map<std::string, std::optional<fleet::Bmc>> bmcs = {};           // by name; nullopt: remove
   std::map<std::string, std::optional<fleet::Machines>> machines = {};  // by the name of their BMC

@@ -245,6 +245,10 @@ Status check_controller_backup(const Caller& caller, const fleet::Snapshot& flee
   const auto passphrase = [](const Json& vars) {
     return vars.contains(fleet::kBackupPassphrase) ? vars[fleet::kBackupPassphrase] : Json();
   };
+  if (policy.volumes && !before.volumes) {
+    return fail(Code::kForbidden, "not_by_token", "a named token cannot start backups of volumes",
+                "use the Unix socket, or the token of the daemon's token file");
+  }
   if (before.controller && before.recipients == policy.recipients &&
       passphrase(fleet.globals) == passphrase(globals))
     return {};

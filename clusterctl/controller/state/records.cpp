@@ -10,6 +10,7 @@
 #include "controller/state/open_rotations.h"
 #include "controller/state/secret_salt.h"
 #include "controller/state/ssh_keys.h"
+#include "fleet/backup/volumes.h"
 #include "fleet/identity/tombstone.h"
 #include "fleet/node_json.h"
 #include "fleet/patch_policy.h"
@@ -46,7 +47,7 @@ void secret_fields(JsonFields& f, const std::string& name, Json& value) {
   const auto check = [&](auto form) { place.holds(form); };
   if (name == kSshKeyRing) check(SshKeyRing());
   if (name == plan::kFormerUnlockKeys) check(std::vector<std::string>());
-  if (name == kSecretSalt || name == fleet::kDestinationSecret ||
+  if (name == kSecretSalt || name == fleet::kDestinationSecret || name == fleet::kVolumeSecret ||
       name.starts_with(fleet::password_secret("")))
     check(std::string());
   for (const plan::KeyRotation& rotation : plan::key_rotations()) {
@@ -231,6 +232,12 @@ constexpr RecordKind kRecordKinds[] = {
      }},
     {"backup_policy",
      [](Collected& r, const Item& item) { return read_into(r.backups.policy, item); }},
+    {"volume_backups",
+     [](Collected& r, const Item& item) {
+       const auto catalog = std::make_shared<fleet::VolumeCatalog>();
+       r.backups.volumes = catalog;
+       return read_into(*catalog, item);
+     }},
     {"patch_policy",
      [](Collected& r, const Item& item) {
        const auto policy = std::make_shared<fleet::PatchPolicy>();
@@ -355,6 +362,7 @@ void put_records(const State& before, const Change& change, Batch& batch) {
             [](const Json& value) { return Json{{"v", 1}, {"value", value}}; });
   batch.set("backups/", change.backups, record);
   if (change.backup_policy) batch.put("backup_policy", record(*change.backup_policy));
+  if (change.volume_catalog) batch.put("volume_backups", record(*change.volume_catalog));
   if (change.patch_policy) batch.put("patch_policy", record(*change.patch_policy));
   batch.set("bmcs/", change.bmcs, record);
   batch.set("machines/", change.machines, [](fleet::Machines machines) {

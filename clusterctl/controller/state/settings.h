@@ -42,6 +42,7 @@ struct Settings {
   bool has_guards_playbook = false;  // A site's own playbooks may lack guards.yml.
   std::string version;               // of this program
   fs::path backups_dir;              // the folder for backups of the cluster's data
+  std::string run_path;              // the PATH of playbook runs
   fs::path site_dir;  // the folder of the site's own steps; empty if there is no configuration file
 };
 

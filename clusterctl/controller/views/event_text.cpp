@@ -10,6 +10,7 @@
 #include "controller/jobs/resumable.h"
 #include "fleet/patch_policy.h"
 #include "health/incidents.h"
+#include "job/hooks/backup.h"
 #include "job/rolling/time_gate.h"
 #include "job/summary.h"
 
@@ -220,7 +221,8 @@ bool is_routine(const State& state, const Event& event) {
   const EventWording wording = wording_of(event);
   const job::Job* job = kept_job(state, event.job);
   if (wording.trouble == Trouble::kIfNodeIsGone) return job || !is_trouble(state, event);
-  if (wording.reports != Reports::kJob || !job) return false;
+  if (wording.reports != Reports::kJob || !job || job::has_failed_only_in_volumes(*job))
+    return false;
   if (job->initiator == fleet::kPatchPolicyInitiator || !resumed_by(state, *job).empty())
     return true;
   const bool unasked = job->request.unasked || job->initiator == kBackupScheduleInitiator;

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -125,10 +126,15 @@ struct CopyProgress {
   bool restored = false;   // It may be a drill, so nothing is written until a copy is asked for.
   std::string foreign;     // the id of the newest set there, if another controller has written it
   bool take_over = false;  // The next round writes in spite of that set.
+
+  // The file there that holds the password of the volumes' backups has this key and this digest.
+  std::string volume_key, volume_key_sha256;
   bool operator==(const CopyProgress&) const = default;
 };
 
-// The operator sets the members up to `keep_copies`, and the daemon keeps the others.
+inline constexpr std::chrono::seconds kUsualMaxPause{10};
+
+// The operator sets the members up to `max_pause`, and the daemon keeps the others.
 struct BackupPolicy {
   std::optional<std::chrono::seconds> every;  // no value: there is no schedule
   std::optional<std::chrono::minutes> at;     // the time of day in UTC
@@ -137,7 +143,9 @@ struct BackupPolicy {
   std::vector<std::string> recipients;  // age's public keys
   bool controller = false;              // The controller is backed up too.
   BackupDestination to;
-  std::optional<int> keep_copies;  // no value: as many as `keep`
+  std::optional<int> keep_copies;                   // no value: as many as `keep`
+  bool volumes = false;                             // The services' volumes are backed up too.
+  std::chrono::seconds max_pause = kUsualMaxPause;  // of a service, for the end of its copy
 
   Time since{};                   // when the schedule was set
   std::optional<Time> tried;      // when it last started a job
@@ -148,9 +156,12 @@ struct BackupPolicy {
   bool operator==(const BackupPolicy&) const = default;
 };
 
+struct VolumeCatalog;  // volumes.h
+
 struct Backups {
   std::map<std::string, Backup> all;  // by id
   BackupPolicy policy;
+  std::shared_ptr<const VolumeCatalog> volumes = {};  // It may be null.
 
   std::vector<const Backup*> newest_first() const;
 };

@@ -154,6 +154,8 @@ static void convert(JsonFields& f, CopyProgress& copy) {
   f.unless_empty("restored", copy.restored);
   f.unless_empty("foreign", copy.foreign);
   f.unless_empty("take_over", copy.take_over);
+  f.unless_empty("volume_key", copy.volume_key);
+  f.unless_empty("volume_key_sha256", copy.volume_key_sha256);
 }
 
 static void convert(JsonFields& f, BackupDestination& to) {
@@ -180,6 +182,8 @@ void convert(JsonFields& f, BackupPolicy& policy) {
   f.field("to", policy.to);
   f.field("keep_copies", policy.keep_copies).at_least(0);
   f.field("copy", policy.copy);
+  f.unless_empty("volumes", policy.volumes);
+  f.field_if(policy.max_pause != kUsualMaxPause, "max_pause", policy.max_pause).at_least(1);
 }
 
 }  // namespace clusterctl::fleet

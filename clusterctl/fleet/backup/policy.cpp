@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/duration.h"
 #include "base/time.h"
 #include "base/time_json.h"
 #include "fleet/backup/sets.h"
@@ -85,7 +86,19 @@ void patch_copies(BackupPolicy& policy, const Json& patch, Problems& problems) {
     policy.keep_copies = problems.take(read_kept_backups(patch, "keep_copies"));
 }
 
+void patch_volumes(BackupPolicy& policy, const Json& patch, Problems& problems) {
+  policy.volumes = problems.take(get_bool(patch, "volumes", policy.volumes));
+  if (!patch.contains("max_pause")) return;
+  const auto pause =
+      parse_duration_within(plain_text(patch["max_pause"]), {.most = std::chrono::hours(1)});
+  if (pause) policy.max_pause = std::chrono::duration_cast<std::chrono::seconds>(*pause);
+  if (!pause) problems.add(pause.error());
+}
+
 Status check_whole_policy(const BackupPolicy& policy) {
+  if (policy.volumes && policy.to.url.empty())
+    return bad_policy("the backups of volumes need a destination",
+                      "name one with --to, or add --no-volumes");
   if (!policy.to.url.empty() && !policy.controller)
     return bad_policy("a destination always gets the controller's backup too", "add --to off");
   if (policy.at && (!policy.every || (*policy.every % std::chrono::days(1)).count() != 0))
@@ -155,11 +168,11 @@ Time last_time_of_day(Time time, std::chrono::minutes at) {
 Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now) {
   const BackupPolicy before = policy;
   Problems problems;
-  problems.take(
-      check_keys(patch,
-                 {"every", "at", "keep", "allow_outage", "recipients", "controller", "to", "region",
-                  "access_key", "secret_key", "ca", "allow_same_disk", "keep_copies"},
-                 "the policy for backups"));
+  problems.take(check_keys(
+      patch,
+      {"every", "at", "keep", "allow_outage", "recipients", "controller", "to", "region",
+       "access_key", "secret_key", "ca", "allow_same_disk", "keep_copies", "volumes", "max_pause"},
+      "the policy for backups"));
   if (patch.contains("every")) policy.every = problems.take(read_backup_interval(patch["every"]));
   if (!policy.every) policy.at.reset();
   if (patch.contains("at")) policy.at = problems.take(read_time_of_day(patch["at"]));
@@ -172,6 +185,7 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
   if (patch.contains("recipients"))
     policy.recipients = problems.take(get_strings(patch, "recipients"));
   patch_copies(policy, patch, problems);
+  patch_volumes(policy, patch, problems);
   if (problems.empty()) problems.take(check_whole_policy(policy));
   if (problems.empty()) problems.take(check_reach(before, policy));
   if (!problems.empty()) return problems.refuse("the policy is not changed");
@@ -185,11 +199,15 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
   return policy;
 }
 
+std::chrono::seconds pause_after_tries(const BackupPolicy& policy, int tries) {
+  if (tries == 0) return {};
+  const std::chrono::seconds wait = std::chrono::minutes(10) * (1 << std::min(tries - 1, 16));
+  return std::min(wait, policy.every.value_or(std::chrono::days(1)));
+}
+
 Time earliest_retry(const BackupPolicy& policy) {
   if (policy.tries == 0 || !policy.tried) return {};
-  const std::chrono::seconds wait =
-      std::chrono::minutes(10) * (1 << std::min(policy.tries - 1, 16));
-  return *policy.tried + std::min(wait, policy.every.value_or(std::chrono::days(1)));
+  return *policy.tried + pause_after_tries(policy, policy.tries);
 }
 
 std::optional<Time> next_backup_time(const BackupPolicy& policy) {
@@ -268,6 +286,8 @@ Json backup_policy_view(const BackupPolicy& policy, const Json& globals) {
           {"private_ca", !policy.to.ca.empty()},
           {"allow_same_disk", policy.to.allow_same_disk},
           {"keep_copies", policy.keep_copies.value_or(policy.keep)},
+          {"volumes", policy.volumes},
+          {"max_pause", policy.max_pause.count()},
           {"copy", copy_progress_view(policy)}};
 }
 

@@ -23,6 +23,9 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
 // waits ten minutes, and twice as long after each further one, but never longer than the interval.
 std::optional<Time> next_backup_time(const BackupPolicy& policy);
 
+// Returns that wait after so many tries.
+std::chrono::seconds pause_after_tries(const BackupPolicy& policy, int tries);
+
 // Returns the time before which the daemon repeats no backup that has failed.
 Time earliest_retry(const BackupPolicy& policy);
 

@@ -22,6 +22,23 @@ bool backup_has_failed(const Job& job) {
   });
 }
 
+bool opens_repository(const Job& job) {
+  return std::ranges::any_of(job.stages,
+                             [](const StageStatus& s) { return type_of(s.def).opens_repository; });
+}
+
+bool has_failed_only_in_volumes(const Job& job) {
+  if (job.state != State::kFailed || !plan::kind_of(job.kind).only_saves || owes_backup(job))
+    return false;
+  bool has_failed_there = false;
+  for (const StageStatus& s : job.stages) {
+    if (s.state == StageState::kSucceeded || s.state == StageState::kSkipped) continue;
+    if (!type_of(s.def).opens_repository) return false;
+    has_failed_there = true;
+  }
+  return has_failed_there;
+}
+
 std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next) {
   if (!type_of(next.def).copies_data || !next.run.empty()) return std::nullopt;
   if (auto stop = too_many_failures(job)) return stop;

@@ -15,6 +15,11 @@ bool owes_backup(const Job& job);
 // Returns true if one of those stages has failed or was interrupted.
 bool backup_has_failed(const Job& job);
 
+// Returns true if the job backs up or restores volumes.
+bool opens_repository(const Job& job);
+// Returns true if a backup has done all of its work except for that on the volumes.
+bool has_failed_only_in_volumes(const Job& job);
+
 // Stops a job before such a stage if its node has failed, or if the job would stop anyway.
 std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next);
 

@@ -167,8 +167,9 @@ bool takes_turns(const plan::Stage& stage) {
 }
 
 void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result) {
-  if (const plan::StageType& type = type_of(stage.def);
-      type.spreads || type.moves_data || type.ties_services || type.places_service) {
+  if (const plan::StageType& type = type_of(stage.def); type.spreads || type.moves_data ||
+                                                        type.ties_services || type.places_service ||
+                                                        type.runs_beside) {
     for (const auto& [id, report] : stage.reports) add_task_warnings(job, report, "");
     if (type.spreads || type.moves_data) stage.reports.clear();
   }

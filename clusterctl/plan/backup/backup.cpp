@@ -13,6 +13,8 @@
 #include "fleet/backup/backups.h"
 #include "fleet/identity/recognize.h"
 #include "fleet/input_checks.h"
+#include "plan/backup/volumes.h"
+#include "plan/kinds.h"
 #include "plan/maintenance/no_drain.h"
 #include "plan/maintenance/out_of_service.h"
 #include "plan/rules/repair.h"
@@ -103,17 +105,16 @@ class BackupPlanner {
     return join(parts, " and ");
   }
 
-  std::vector<std::string> notes() const {
+  std::vector<std::string> notes(bool with_volumes = false) const {
     std::vector<std::string> out = notes_;
     if (out.empty()) out.emplace_back("The backup stops nothing.");
     const fleet::Snapshot& snapshot = context_.snapshot();
     const bool locked = !fleet::backups_of(snapshot).policy.recipients.empty() ||
                         snapshot.globals.contains(fleet::kBackupPassphrase) ||
                         request_.vars.contains(fleet::kBackupPassphrase);
-    out.push_back(
-        fmt::format("Volumes are not included. The archive holds the cluster's secrets, "
-                    "and it is {}encrypted.",
-                    locked ? "" : "not "));
+    out.push_back(fmt::format("{}The archive holds the cluster's secrets, and it is {}encrypted.",
+                              with_volumes ? "" : "Volumes are not included. ",
+                              locked ? "" : "not "));
     return out;
   }
 
@@ -339,6 +340,7 @@ void back_up_before_upgrade(const Context& context, Plan& plan) {
 }
 
 Result<Plan> plan_backup(const Context& context) {
+  if (saves_only_volumes(context.request())) return plan_volume_backup(context);
   fleet::Problems problems;
   const auto services = requested_backup_services(context, problems);
   BackupPlanner planner(context, requested_backup_nodes(context, services, problems));
@@ -352,10 +354,13 @@ Result<Plan> plan_backup(const Context& context) {
   if (!problems.empty()) return problems.refuse("no backup is made");
   Plan plan;
   plan.kind = context.request().kind;
-  plan.title = fmt::format("back up {}, without volumes", planner.what());
   plan.stages = planner.stages();
+  const bool with_volumes = add_volume_backup(context, plan);
+  plan.title =
+      fmt::format("back up {}, {} volumes", planner.what(), with_volumes ? "and the" : "without");
   plan.quorum = planner.quorum();
-  plan.notes = planner.notes();
+  const std::vector<std::string> notes = planner.notes(with_volumes);
+  plan.notes.insert(plan.notes.begin(), notes.begin(), notes.end());
   for (const BackupSource& source : planner.sources()) {
     const auto role = role_of(context.catalog(), *source.node).value_or(fleet::Role::kWorker);
     if (plan.work.roles.edit().emplace(source.node->id, role).second)

@@ -1,4 +1,6 @@
 // Plans the two jobs that say where a service belongs: with its data, or on empty volumes.
+#include "plan/maintenance/workload_pin.h"
+
 #include <fmt/format.h>
 
 #include "fleet/identity/recognize.h"
@@ -11,16 +13,6 @@
 namespace clusterctl::plan {
 namespace {
 
-// Returns the node of the request's `to`, or null if it names none. That node may be dead.
-Result<const Node*> chosen_node(const Context& context) {
-  if (context.request().to.empty()) return nullptr;
-  const auto node = context.snapshot().find(context.request().to);
-  if (!node) return fail(node.error());
-  if (serves(**node)) return *node;
-  return fail(Code::kConflict, "transition", (*node)->name + " is not in service",
-              into_service_hint(**node));
-}
-
 // Any member may hold a copy, so the run asks all that answer. The manager comes first.
 NodeList nodes_to_ask(const Context& context, const Node& manager) {
   NodeList out{&manager};
@@ -32,8 +24,18 @@ NodeList nodes_to_ask(const Context& context, const Node& manager) {
   return out;
 }
 
-// The job's only node is the manager through which it works.
-Result<Plan> plan_placing(const Context& context, const char* stage_name, const Node* to) {
+}  // namespace
+
+Result<const Node*> chosen_node(const Context& context) {
+  if (context.request().to.empty()) return nullptr;
+  const auto node = context.snapshot().find(context.request().to);
+  if (!node) return fail(node.error());
+  if (serves(**node)) return *node;
+  return fail(Code::kConflict, "transition", (*node)->name + " is not in service",
+              into_service_hint(**node));
+}
+
+Result<Stage> stage_on_members(const Context& context, const char* stage_name) {
   const NodeList managers = context.managers();
   if (managers.empty()) {
     return fail(Code::kNotFound, "no_nodes", "there is no cluster yet",
@@ -47,8 +49,14 @@ Result<Plan> plan_placing(const Context& context, const char* stage_name, const 
         no_usable_manager(context, managers, "this needs a manager, and no manager answers"));
     return problems.refuse("nothing is changed");
   }
-  Stage stage = context.stage(stage_name, nodes_to_ask(context, *manager),
-                              context.run_vars(managers, manager, context.manager_vars(managers)));
+  return context.stage(stage_name, nodes_to_ask(context, *manager),
+                       context.run_vars(managers, manager, context.manager_vars(managers)));
+}
+
+Result<Plan> plan_placing(const Context& context, const char* stage_name, const Node* to) {
+  auto on_members = stage_on_members(context, stage_name);
+  if (!on_members) return fail(on_members.error());
+  Stage stage = std::move(*on_members);
   stage.vars.own["clusterctl_workloads"] = context.request().workloads;
   stage.vars.own["clusterctl_guards"] = context.snapshot().cluster.keeps_guards() ? "on" : "job";
   if (to) {
@@ -56,12 +64,10 @@ Result<Plan> plan_placing(const Context& context, const char* stage_name, const 
     if (stage.services.emplace(to->id, context.services_of(*to)).second)
       stage.peers.push_back(to->id);
   }
-  Plan plan = maintenance_plan(context, {manager}, stage_name);
+  Plan plan = maintenance_plan(context, {&context.snapshot().nodes.at(stage.nodes[0])}, stage_name);
   plan.stages.push_back(std::move(stage));
   return plan;
 }
-
-}  // namespace
 
 Result<Plan> plan_workload_pin(const Context& context) {
   if (auto ok = check_pin_form(context.request()); !ok) return fail(ok.error());

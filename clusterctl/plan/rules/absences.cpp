@@ -81,4 +81,9 @@ std::map<std::string, fleet::Role> new_roles_of(const fleet::Snapshot& snapshot,
   return out;
 }
 
+bool is_removed_by(const Plan& plan, const std::string& id) {
+  const auto part = plan.work.parts.find(id);
+  return absence_in(part == plan.work.parts.end() ? plan.kind : part->second) == Absence::kRemoved;
+}
+
 }  // namespace clusterctl::plan

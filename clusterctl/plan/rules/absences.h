@@ -34,4 +34,7 @@ std::vector<std::string> removed_undrained(const fleet::Snapshot& snapshot, cons
 std::map<std::string, fleet::Role> new_roles_of(const fleet::Snapshot& snapshot,
                                                 const catalog::Catalog& catalog, const Plan& plan);
 
+// Returns true if the plan takes this target out of the cluster for good.
+bool is_removed_by(const Plan& plan, const std::string& id);
+
 }  // namespace clusterctl::plan

@@ -34,11 +34,6 @@ bool has_copy_on(const fleet::DataRisk& risk, const Node& node) {
          });
 }
 
-bool is_removed_by(const Plan& plan, const std::string& id) {
-  const auto part = plan.work.parts.find(id);
-  return absence_in(part == plan.work.parts.end() ? plan.kind : part->second) == Absence::kRemoved;
-}
-
 void mark_as_losing_data(const std::string& service, const std::string& node,
                          const Problem& warning, Plan& plan) {
   const auto row = std::ranges::find_if(plan.services, [&](const fleet::ServiceOutlook& one) {

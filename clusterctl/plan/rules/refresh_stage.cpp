@@ -93,10 +93,30 @@ class StageRefresher {
   const bool acts_for_others_;
 };
 
+// Such a stage may begin hours after its plan, and its job has held no node meanwhile.
+void renew_members(Stage& stage, const Context& context) {
+  const fleet::Snapshot& snapshot = context.snapshot();
+  const auto has_left = [&](const std::string& id) {
+    const auto node = snapshot.nodes.find(id);
+    return node == snapshot.nodes.end() || !node->second.status.applied;
+  };
+  std::erase_if(stage.nodes, has_left);
+  std::erase_if(stage.peers, has_left);
+  const Node* peer = context.peer({});
+  if (!peer) return;
+  stage.vars.managers = names_of(context.managers());
+  stage.vars.peer = peer->name;
+  stage.services[peer->id] = context.services_of(*peer);
+  std::erase(stage.nodes, peer->id);
+  std::erase(stage.peers, peer->id);
+  stage.nodes.insert(stage.nodes.begin(), peer->id);
+}
+
 }  // namespace
 
 void refresh_stage(Stage& stage, const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                    const Request& request, const std::set<std::string>& own) {
+  if (type_of(stage).opens_repository) renew_members(stage, {snapshot, catalog, request});
   if (type_of(stage).keeps_peers) return;
   const Context context(snapshot, catalog, request);
   StageRefresher(stage, context, own).renew();

@@ -350,6 +350,9 @@ workload pin:
   json: ["workload pin db --plan"]
   refuse: ["workload pin", "workload pin db/1 --plan", "workload pin db --to nobody --plan", "workload pin db"]
   complete: ["workload pin db --to m"]
+workload restore:
+  refuse: ["workload restore db", "workload restore db --to w1", "workload restore db --to w1 --plan"]
+  complete: ["workload restore db --to m"]
 workload start-empty:
   show: ["workload start-empty db --plan", "workload start-empty db --to m1 --plan"]
   json: ["workload start-empty db --plan"]

@@ -154,8 +154,10 @@ async function loadOpenView(polls = false) {
     return { workloads, tasks };
   }
   if (view === "backups") {
-    const [{ backups }, policy] = await Promise.all([get("backups"), get("backups/policy")]);
-    return { backups, policy };
+    const [{ backups }, policy, volumes] = await Promise.all(
+      ["backups", "backups/policy", "backups/volumes?limit=200"].map(path => get(path)),
+    );
+    return { backups, policy, volumes };
   }
   if (view === "hardware") {
     const [bmcs, machines] = await Promise.all(["bmcs", "machines"].map(loadAll));

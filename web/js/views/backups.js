@@ -7,7 +7,7 @@ import { actionLink } from "../work/links.js";
 import { failure, placeholder, section, sign, table, time } from "./parts.js";
 
 /** @type {Record<string, Mark>} */
-const STATE_MARKS = { ok: "well", unchecked: "unknown" };
+const STATE_MARKS = { ok: "well", verified: "well", unchecked: "unknown" };
 
 /** @param {Backup} one */
 function backupRow(one) {
@@ -30,6 +30,47 @@ function backupRow(one) {
       actionLink("restore", { from_backup: id }),
     ),
   ];
+}
+
+/** @param {VolumeBackup} one */
+function volumeRow({
+  id,
+  time: when,
+  node,
+  services,
+  state: now,
+  bytes,
+  paused_ms: pause,
+  volumes,
+}) {
+  return [
+    [sign(STATE_MARKS[now] ?? "fault"), time(when), h("small", id)],
+    [`${services.join(", ")} on ${node}`, h("small", volumes.map(one => one.source).join(", "))],
+    dotted(now, `${number(Math.ceil(bytes / 1e6))} MB`, `paused for ${number(pause)} ms`),
+    h(
+      "div.acts",
+      actionLink("workload-restore", { workload: services[0], backup: id, origin: node }),
+    ),
+  ];
+}
+
+/** @param {VolumeBackupList} list @param {Parameters<typeof table>[1]} heads */
+function volumeSection({ backups, services, summary, next }, heads) {
+  const troubled = services.filter(one => one.lack || one.problem);
+  return section(
+    "Backups of volumes",
+    null,
+    h(
+      "p",
+      summary ? `${summary}.` : "Volumes are not included. The schedule's dialog turns that on.",
+    ),
+    troubled.map(({ name, lack, problem, hint }) =>
+      failure([lack || name, problem].filter(Boolean).join(": "), hint),
+    ),
+    backups.length > 0 && table("backups", heads, backups.map(volumeRow)),
+    next &&
+      h("p.none", h("code", "clusterctl cluster backups ls --volumes"), " lists the older ones."),
+  );
 }
 
 /** @param {BackupPolicy} policy */
@@ -66,20 +107,20 @@ function schedule({ every, next, keep, encryption, trouble }) {
 }
 
 export function backupsView() {
-  const { backups, policy, problem } = state.view;
-  if (!backups || !policy) return placeholder(problem);
-  const heads = ["Made", "Services", "State", h("span.unseen", "Action")];
+  const { backups, policy, volumes, problem } = state.view;
+  if (!backups || !policy || !volumes) return placeholder(problem);
+  const heads = () => ["Made", "Services", "State", h("span.unseen", "Action")];
   const keys = Object.keys(ROTATIONS).map(what => actionLink(`rotate-${what}`, {}, what));
   return [
     h("h1", "Backups and keys"),
     section(
       "Backups",
       [actionLink("backup"), actionLink("backup-policy"), actionLink("recover")],
-      h("p", "Volumes are not included."),
       schedule(policy),
       copies(policy),
-      backups.length > 0 && table("backups", heads, backups.map(backupRow)),
+      backups.length > 0 && table("backups", heads(), backups.map(backupRow)),
     ),
+    volumeSection(volumes, heads()),
     section("Rotate a key", null, h("p.acts", keys)),
   ];
 }

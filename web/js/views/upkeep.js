@@ -6,7 +6,7 @@ import { jobMark } from "./job_list.js";
 import { briefOutcome } from "./job_outcome.js";
 import { card, link, withCode } from "./parts.js";
 
-const BACKUP_CHECKS = ["BackupTooOld", "BackupNotCopied"];
+const BACKUP_CHECKS = ["BackupTooOld", "BackupNotCopied", "VolumesNotBackedUp"];
 
 /** @type {Record<string, [Mark, string]>} */
 const WINDOW_RESULTS = {
@@ -101,7 +101,8 @@ function lastBackup({ status: { backup, health }, backupPolicy: policy }) {
     time ? mark : null,
     link("#/backups", time ? `Verified ${distance(time)}` : "None verified"),
     trouble,
-    time && dotted(clock(time), copied && "copied", "without volumes"),
+    time && dotted(clock(time), copied && "copied", !backup.volumes && "without volumes"),
+    backup.volumes && `Volumes: ${backup.volumes}`,
     policy.next ? `Next: ${clock(policy.next)}` : "No schedule is set.",
   );
 }

@@ -181,7 +181,10 @@ export function workloadView(fleet) {
   const one = list.workloads.find(workload => workload.name === name);
   const facts = one && dotted(`${replicas(one)} running`, one.mode, remark(one));
   const rows = list.reboot?.filter(row => row.kind === "service" && row.name === name);
-  const links = one ? workOn(one).map(kind => actionLink(kind, { workload: name })) : [];
+  const restores = fleet.backupPolicy.volumes && (!one || one.mounts.length > 0);
+  const links = [...(one ? workOn(one) : []), ...(restores ? ["workload-restore"] : [])].map(kind =>
+    actionLink(kind, { workload: name }),
+  );
   return [
     headline(one ? stateOf(one, list)[0] : "unknown", name, facts, h("div.acts.controls", links)),
     findingList(rowsAbout(name), fleet),

@@ -46,14 +46,19 @@ export const CLUSTER_ACTIONS = {
     positional: ["address"],
     fields: ["trust_notes"],
   },
-  backup: { label: "Back up", title: "Back up the cluster's data", command: "cluster backup" },
+  backup: {
+    label: "Back up",
+    title: "Back up the cluster's data",
+    command: "cluster backup",
+    more: ["volumes_of"],
+  },
   "backup-policy": {
     label: "Set schedule",
     title: "Set the schedule of backups",
     command: "cluster backup-policy",
     method: methods.backupPolicy,
-    fields: ["every", "at", "keep", "recipients", "to", "allow_outage"],
-    more: ["access_key", "secret_key", "region", "keep_copies", "allow_same_disk"],
+    fields: ["every", "at", "keep", "recipients", "to", "volumes", "allow_outage"],
+    more: ["access_key", "secret_key", "region", "keep_copies", "allow_same_disk", "max_pause"],
   },
   "backup-copy": {
     label: "Copy now",

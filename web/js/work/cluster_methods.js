@@ -61,8 +61,9 @@ export const backupPolicy = {
     const ids = someNames([...deletes.backups, ...deletes.sets]) || "nothing";
     return { note: `Empty fields stay as they are. The next backup and copy delete ${ids}.` };
   },
-  async start(_, values) {
-    await send("PATCH", "backups/policy", values, "", PATIENT_MS);
+  async start(_, { volumes, ...values }) {
+    const body = { ...values, ...(volumes && { volumes: volumes === "on" }) };
+    await send("PATCH", "backups/policy", body, "", PATIENT_MS);
   },
 };
 

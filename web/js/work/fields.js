@@ -113,6 +113,15 @@ export const FIELDS = {
   region: { label: "Region" },
   keep_copies: { label: "Copies to keep" },
   allow_same_disk: { label: "Allow the controller's own disk", type: "flag" },
+  volumes: {
+    label: "Back up volumes too",
+    choices: () => ["on", "off"],
+    words: value => [value === "on" ? "--volumes" : "--no-volumes"],
+  },
+  max_pause: { label: "Longest pause of a service", hint: "10s" },
+  volumes_of: { label: "Only the volumes of these services", type: "list" },
+  drill: { label: "Only a drill: fill new volumes, and touch no service", type: "flag" },
+  origin: { label: "Node whose data it was", option: "--from" },
   take_over: { label: "Take over from another controller", type: "flag" },
   skip_backup: { label: "Make no backup first", type: "flag" },
   level: { label: "Remove up to", choices: () => ["membership", "state", "packages", "images"] },
@@ -241,10 +250,21 @@ export const parseInput = input =>
 /** @param {string} kind @param {Values} values */
 export const jobRequest = (
   kind,
-  { no_drain: skips, identity, passphrase, workload, source, destination, ...values },
+  {
+    no_drain: skips,
+    identity,
+    passphrase,
+    workload,
+    source,
+    origin,
+    destination,
+    volumes_of: only,
+    ...values
+  },
 ) => ({
   ...values,
-  ...(workload && { workloads: [workload], from: source, to: destination }),
+  ...(workload && { workloads: [workload], from: source ?? origin, to: destination }),
+  ...(only && { workloads: only }),
   ...((identity || passphrase) && {
     vars: { backup_identity: identity, backup_passphrase: passphrase },
   }),

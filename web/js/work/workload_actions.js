@@ -27,4 +27,14 @@ export const WORKLOAD_ACTIONS = {
     fields: ["destination"],
     danger: true,
   },
+  "workload-restore": {
+    label: "Restore",
+    title: "Restore the volumes of a service",
+    command: "workload restore",
+    required: ["workload", "destination"],
+    positional: ["workload"],
+    fields: ["drill"],
+    more: ["backup", "origin", "leave_data"],
+    danger: true,
+  },
 };

@@ -13,12 +13,12 @@ namespace {
 class ClusterBackup final : public JobCommand {
  public:
   explicit ClusterBackup(const JobKind& kind)
-      : JobCommand(kind, "Back up the data of swarm, etcd and other services, without volumes") {
+      : JobCommand(kind, "Back up the data of swarm, etcd and other services") {
     details = job_help(
-        "Volumes are not included. The data of each service comes from one healthy member and\n"
-        "goes into one archive on the controller. --plan says whether anything stops for that,\n"
-        "and an outage is refused without --allow-outage. clusterctl backup saves the\n"
-        "controller's own state instead.\n\n"
+        "The data of each service comes from one healthy member and goes into one archive on\n"
+        "the controller. --plan says whether anything stops for that, and an outage is refused\n"
+        "without --allow-outage. Volumes are included only after cluster backup-policy\n"
+        "--volumes. clusterctl backup saves the controller's own state instead.\n\n"
         "Examples:\n"
         "  clusterctl cluster backup --plan\n"
         "  clusterctl cluster backup manager2 --service etcd");
@@ -27,6 +27,8 @@ class ClusterBackup final : public JobCommand {
     names(o, "NAMES",
           "the members to take the data from; default: a healthy one that does not lead");
     list(o, "services", "--service,--services", "NAMES", "back up only these services");
+    list(o, "workloads", "--volumes-of", "SERVICE",
+         "back up only the volumes of this service of the swarm; can be repeated");
     deadline(o);
     allow_outage(o);
     common(o);
@@ -52,11 +54,14 @@ class ClusterBackupPolicy final : public Command {
         "An encrypted schedule backs up the controller too. --to copies both backups, always\n"
         "encrypted, to a folder or to https://HOST/BUCKET[/PREFIX], and tries that place first.\n"
         "clusterctl restore brings them back from there.\n\n"
+        "--volumes adds the local volumes of the swarm's services, which restic stores at that\n"
+        "place. Each service is paused for a moment. With --plan, it shows the volumes.\n\n"
         "Examples:\n"
         "  clusterctl cluster backup-policy --every 1d --at 02:30 --keep 14\n"
         "  clusterctl cluster backup-policy --recipient \"$(age-keygen -y key.txt)\"\n"
         "  clusterctl cluster backup-policy --to /mnt/backups\n"
         "  clusterctl cluster backup-policy --to https://s3.example.com/backups --access-key ID\n"
+        "  clusterctl cluster backup-policy --volumes --plan\n"
         "  clusterctl cluster backup-policy --every off";
   }
   void options(Options& o) override {
@@ -74,11 +79,14 @@ class ClusterBackupPolicy final : public Command {
     o.value("--keep-copies", "N", keep_copies_, "how many copies stay, or all; off: as --keep");
     o.flag("--allow-same-disk", same_disk_, "accept a folder on the controller's own disk");
     s3_.add_to(o);
+    o.flag("--volumes", volumes_, "back up the volumes of the swarm's services too");
+    o.flag("--no-volumes", no_volumes_, "stop that; the backups stay and can be restored");
+    o.value("--max-pause", "DUR", max_pause_, "how long a service may be paused; default: 10s");
     o.flag("--plan", plan_, "show the policy and what it would delete, and save nothing");
   }
   Result<int> run(Session& session) override {
     if ((outage_ && no_outage_) || (no_recipients_ && !recipients_.empty()) ||
-        (controller_ && no_controller_)) {
+        (controller_ && no_controller_) || (volumes_ && no_volumes_)) {
       return fail(Code::kInvalid, "usage", "an option and its opposite exclude each other",
                   "give one of them");
     }
@@ -116,6 +124,7 @@ class ClusterBackupPolicy final : public Command {
     if (!s3) return fail(s3.error());
     for (const auto& [key, value] : {std::pair{"to", to_},
                                      {"keep_copies", keep_copies_},
+                                     {"max_pause", max_pause_},
                                      {"region", s3->region},
                                      {"access_key", s3->access_key},
                                      {"secret_key", s3->secret_key},
@@ -123,6 +132,7 @@ class ClusterBackupPolicy final : public Command {
       if (!value.empty()) body[key] = value;
     }
     if (controller_ || no_controller_) body["controller"] = controller_;
+    if (volumes_ || no_volumes_) body["volumes"] = volumes_;
     if (same_disk_) body["allow_same_disk"] = true;
     return {};
   }
@@ -144,6 +154,9 @@ class ClusterBackupPolicy final : public Command {
     row("Encryption:", text(policy, "encryption"));
     for (const std::string& key : texts(field(policy, "recipients"))) row("Recipient:", key);
     row("Controller:", field(policy, "controller") == true ? "backed up too" : "not backed up");
+    if (field(policy, "volumes") == true)
+      row("Volumes:", "backed up too, with a pause of at most " +
+                          backup_interval_text(number(field(policy, "max_pause"))));
     const Json& copy = field(policy, "copy");
     const std::string to = text(policy, "to");
     row("Copy to:", to.empty() ? "nowhere" : to + "/" + text(copy, "folder"));
@@ -163,6 +176,16 @@ class ClusterBackupPolicy final : public Command {
     show_deleted(session, "The next backup deletes these backups:", field(deletes, "backups"));
     show_deleted(session,
                  "The next copy deletes these sets at the destination:", field(deletes, "sets"));
+    show_volume_plan(session, field(policy, "volume_plan"));
+  }
+
+  static void show_volume_plan(Session& session, const Json& plan) {
+    for (const std::string& note : texts(field(plan, "notes"))) session.line(note);
+    for (const Json& warning : field(plan, "warnings")) {
+      const std::string hint = text(warning, "hint");
+      session.line(
+          fmt::format("warning: {}{}{}", text(warning, "message"), hint.empty() ? "" : "; ", hint));
+    }
   }
 
   static void show_deleted(Session& session, std::string_view title, const Json& ids) {
@@ -171,7 +194,8 @@ class ClusterBackupPolicy final : public Command {
       session.line(fmt::format("  {} of {} UTC", id, short_time(time_of_backup(id))));
   }
 
-  std::string every_, at_, keep_, to_, keep_copies_;
+  std::string every_, at_, keep_, to_, keep_copies_, max_pause_;
+  bool volumes_ = false, no_volumes_ = false;
   S3Options s3_;
   bool controller_ = false, no_controller_ = false, same_disk_ = false;
   std::vector<std::string> recipients_;
@@ -186,6 +210,10 @@ CommandPtr make_cluster_backup(const JobKind& kind) {
 
 std::string after_cluster_backup(Session& session, const Json& job,
                                  const std::vector<std::string>&) {
+  for (const Json& stage : field(job, "stages")) {
+    if (text(stage, "name") == "backup-volumes")
+      return "clusterctl cluster backups ls --volumes lists the backups of the volumes";
+  }
   std::string id = "latest";
   for (const Json& backup : session.get_all("/v1/backups", {}, "backups").value_or(Json::array())) {
     if (text(backup, "job") == text(job, "id")) id = text(backup, "id");

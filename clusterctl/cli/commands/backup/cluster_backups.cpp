@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
+#include "base/byte_size.h"
 #include "base/files.h"
 #include "base/strings.h"
 #include "base/text_file.h"
@@ -22,11 +22,7 @@ std::string backup_route(const std::string& ref) {
 }
 
 TableCell backup_size_cell(int64_t bytes) {
-  constexpr std::array kUnits{"KiB", "MiB", "GiB", "TiB"};
-  double size = static_cast<double>(bytes) / 1024;
-  size_t unit = 0;
-  for (; size >= 1000 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
-  return {std::to_string(bytes), fmt::format("{:.{}f} {}", size, size < 10 ? 1 : 0, kUnits[unit])};
+  return {std::to_string(bytes), format_bytes(bytes)};
 }
 
 Table backup_table(const Json& backups, Time now) {
@@ -76,6 +72,7 @@ class ClusterBackups final : public Command {
         "policy's destination, and waits. retrieve gets a backup back from there.\n\n"
         "Examples:\n"
         "  clusterctl cluster backups\n"
+        "  clusterctl cluster backups ls --volumes shop_db\n"
         "  clusterctl cluster backups check latest --identity key.txt\n"
         "  clusterctl cluster backups fetch latest --to /mnt/offsite\n"
         "  clusterctl cluster backups fetch controller --to /srv/backups\n"
@@ -87,6 +84,7 @@ class ClusterBackups final : public Command {
                false)
         .choices = {"ls", "check", "fetch", "copy", "retrieve", "expire", "rm"};
     o.arguments("IDS", ids_, "for check, fetch, retrieve and rm: the backups");
+    o.flag("--volumes", volumes_, "for ls: the backups of volumes; a service's name may follow");
     o.value(
         "--to", "PATH", to_,
         "for fetch: a new file, a folder, or - for standard output; default: the current folder");
@@ -103,6 +101,7 @@ class ClusterBackups final : public Command {
   Result<int> run(Session& session) override {
     if (action_.empty()) action_ = "ls";
     if (auto ok = check_options(); !ok) return fail(ok.error());
+    if (volumes_) return list_volume_backups(session, ids_.empty() ? "" : ids_[0]);
     if (action_ == "ls") return list(session);
     if (action_ == "expire") return expire(session);
     if (action_ == "copy") return copy_backups_now(session, take_over_);
@@ -144,10 +143,12 @@ class ClusterBackups final : public Command {
          {Use{!to_.empty(), "--to", "fetch"}, Use{!identity_.empty(), "--identity", "check"},
           Use{!passphrase_.empty(), "--passphrase-file", "check"},
           Use{no_copy_, "--no-copy", "check"}, Use{take_over_, "--take-over", "copy"},
-          Use{keep_.has_value(), "--keep", "expire"}, Use{plan_, "--plan", "expire"}}) {
+          Use{keep_.has_value(), "--keep", "expire"}, Use{plan_, "--plan", "expire"},
+          Use{volumes_, "--volumes", "ls"}}) {
       if (use.given && action_ != use.action)
         return usage(fmt::format("{} belongs to {}", use.option, use.action));
     }
+    if (volumes_) return ids_.size() > 1 ? usage("--volumes takes one service") : Status();
     if (!ids_.empty() && (action_ == "ls" || action_ == "expire" || action_ == "copy"))
       return usage(action_ + " takes no ids");
     if (action_ != "fetch" && contains(ids_, "controller"))
@@ -272,7 +273,7 @@ class ClusterBackups final : public Command {
   std::string action_, to_, identity_, passphrase_;
   std::vector<std::string> ids_;
   std::optional<int64_t> keep_;
-  bool plan_ = false, yes_ = false, no_copy_ = false, take_over_ = false;
+  bool plan_ = false, yes_ = false, no_copy_ = false, take_over_ = false, volumes_ = false;
 };
 
 }  // namespace

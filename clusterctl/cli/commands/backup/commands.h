@@ -14,6 +14,12 @@ std::string after_cluster_backup(Session& session, const Json& job,
                                  const std::vector<std::string>& nodes);
 CommandPtr make_cluster_backups();
 CommandPtr make_cluster_backup_policy();
+CommandPtr make_workload_restore(const JobKind& kind);
+std::string after_workload_restore(Session& session, const Json& job,
+                                   const std::vector<std::string>& nodes);
+
+// Lists the backups of the volumes of this service, or of all if it is empty.
+Result<int> list_volume_backups(Session& session, const std::string& service);
 
 // Returns the time that the id of a backup holds, in RFC 3339.
 std::string time_of_backup(const std::string& id);

@@ -101,6 +101,7 @@ Change change_of_everything(const Stored& stored) {
   out.cluster = fleet.cluster;
   out.health = *state.health;
   out.backup_policy = fleet.backups->policy;
+  out.volume_catalog = fleet.backups->volumes;
   out.patch_policy = fleet.patch_policy;
   return out;
 }

@@ -1,0 +1,21 @@
+// Writes a number of bytes for people. Pure; any thread.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+namespace clusterctl {
+
+// Returns a text such as "1.2 GiB". The smallest unit is KiB.
+inline std::string format_bytes(int64_t bytes) {
+  constexpr std::array kUnits{"KiB", "MiB", "GiB", "TiB"};
+  double size = static_cast<double>(bytes) / 1024;
+  size_t unit = 0;
+  for (; size >= 1000 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
+  return fmt::format("{:.{}f} {}", size, size < 10 ? 1 : 0, kUnits[unit]);
+}
+
+}  // namespace clusterctl

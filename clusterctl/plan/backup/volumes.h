@@ -1,0 +1,20 @@
+// Plans the backup and the restore of the services' volumes. Pure; any thread.
+#pragma once
+
+#include "plan/context.h"
+
+namespace clusterctl::plan {
+
+// Builds the stage that backs up the volumes, whatever the policy says.
+Result<Stage> volume_backup_stage(const Context& context);
+// Appends that stage to a backup of everything if the policy wants it. It refuses no plan.
+bool add_volume_backup(const Context& context, Plan& plan);
+Result<Plan> plan_volume_backup(const Context& context);
+
+Result<Plan> plan_workload_restore(const Context& context);
+
+// Says how old the data of a restore is, and offers the backups of a dead node that is removed.
+void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request, Time now,
+                         Plan& plan);
+
+}  // namespace clusterctl::plan
