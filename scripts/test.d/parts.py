@@ -38,6 +38,8 @@ VENDORS = "roles/ucp/ roles/dtr/ tests/doubles/ddc/ tests/doubles/ucp tests/doub
 DATACENTER = VENDORS + " roles/volplugin/ examples/datacenter/"
 PACKAGE = "packaging/ scripts/package clusterctl/daemon/installation"
 ENGINES = "roles/swarm/ playbooks/plugins/module_utils/clusterctl_engine tests/unit-ansible/guard_runs tests/roles/debian_engines"
+VOLUMES = "*backup *restore *instant_copy playbooks/plugins/lib/clusterctl_volumes/"
+VOLUME_TESTS = "engines/test_volume_backups.py engines/test_sound_copies.py"
 TOUR = "clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py"
 
 PARTS = [
@@ -83,6 +85,8 @@ PARTS = [
     Part("roles-13", "roles", "role_nodes", 2, "Debian 13: an existing registry", "roles/test_lab_registry.py", covers="roles/registry/", release="trixie"),
     Part("roles-other", "roles", "role_nodes", 22, "engine, registry and the rest", "roles/",
          covers="roles/base/ roles/docker/ roles/registry roles/distribution/"),
+    Part("volumes-12", "storm", "storm", 10, "backups of real databases; their failures", VOLUME_TESTS, covers=VOLUMES, release="bookworm"),
+    Part("volumes-13", "storm", "storm", 10, "the same on Debian 13's engine", VOLUME_TESTS, covers=VOLUMES, release="trixie"),
     Part("storm-12", "storm", "storm", 80, "200 storms on Debian 12's engine", "engines/", covers=ENGINES, release="bookworm"),
     Part("storm-13", "storm", "storm", 80, "the same on Debian 13's engine", "engines/", covers=ENGINES, release="trixie"),
     Part("lab-product", "lab", "lab", 17, "the life of one cluster; the lab itself", "lab/test_product.py lab/test_lab.py",
@@ -105,7 +109,7 @@ PARTS = [
     Part("lab-patch-windows", "lab", "lab", 28, "the same in four windows of the patch policy", "lab/test_patch_windows.py", alone=True,
          covers="clusterctl/controller/patch/ *time_gate"),
     Part("lab-nfs", "lab", "lab", 10, "own kernels: a start-first PostgreSQL on NFS", "lab/test_shared_data.py", alone=True, covers="roles/swarm/"),
-    Part("lab-restic", "lab", "lab", 1, "a volume is backed up and restored", "lab/test_volume_backup.py", covers="docs/volume-backup.md"),
+    Part("lab-restic", "lab", "lab", 12, "volumes come back after a machine, then all, are lost", "lab/test_volume_backup.py", covers=VOLUMES, needs="weed"),
     Part("lab-move", "lab", "lab", 15, "data moves along, also through failures", "lab/test_move_data.py",
          covers="roles/swarm/ *move_data *kept_volumes *cleanup"),
     Part("lab-restore", "lab", "lab", 20, "all managers are lost, and a backup is restored", "lab/test_restore.py lab/test_restore_lived.py",

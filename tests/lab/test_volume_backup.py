@@ -1,28 +1,199 @@
-"""The commands of docs/volume-backup.md save and restore a real PostgreSQL."""
+"""A real PostgreSQL comes back from S3 after its machine is destroyed, and after the controller and all nodes are. Each test builds on the one before.
+
+node1 is the manager, node2 has the database, node3 replaces it, node4 is the fresh machine after the total loss, and node5 runs SeaweedFS.
+"""
+
+import os
+import shutil
+import subprocess
+import time
 
 import pytest
 
-import lived
 import postgres
 import product
 from page_blocks import blocks_of
+from real_cluster import give_image, tasks
+from site_server import Site, needs_s3
 
-pytestmark = pytest.mark.full
+pytestmark = [pytest.mark.full, needs_s3]
 
-lab = product.running_lab("volumebackup", nodes=1)
+NOTES = "/var/lib/docker/volumes/shop_notes/_data"
+# The last pass of the copy hangs, and so the pause lasts.
+HANGING_RSYNC = b'#!/bin/sh\ncase "$*" in *--size-only*) ;; *shop_data*) sleep 600;; esac\nexec /usr/bin/rsync "$@"\n'
+
+lab = product.running_lab("volumebackup", nodes=5)
+c = product.running_controller(imported=False)
 
 
-def test_a_restore_brings_back_a_table_that_was_dropped_after_the_backup(lab):
-    prepare, back_up, restore = blocks_of("volume-backup.md", "test_volume_backup.py")
-    export, = (line for line in prepare.splitlines(keepends=True) if line.startswith("export "))
-    lab.sh("node1", lived.ENGINE + "docker swarm init --advertise-addr " + lab.address("node1"))
-    lab.feed("node1", "docker import - " + postgres.IMAGE, postgres.image_archive())
-    lab.sh("node1", f"docker service create --name shop_db {postgres.OPTIONS} --mount source=shop_data,target=/data {postgres.IMAGE} /serve")
-    client = postgres.Client(lab, ["node1"])
-    client.make_table()
-    client.query("insert into orders select generate_series(1, 1000)")
-    lab.sh("node1", prepare + back_up)
-    client.query("drop table orders")
-    lab.sh("node1", export + restore)
-    assert client.query("select count(*) from orders") == [1000]
-    assert "shop_data" in lab.sh("node1", "docker volume ls -q").split()
+class Shop:
+    """Has what the operator keeps outside the cluster, and the client of the database."""
+
+    def __init__(self, lab, safe):
+        self.lab, self.safe, self.key, self.image = lab, safe, safe / "key.txt", postgres.image_archive()
+        self.s3 = Site(lab, "node5").serve_s3()
+        (safe / "secret").write_text(self.s3["secretkey"])
+        subprocess.run(["age-keygen", "-o", self.key], check=True, capture_output=True)
+        self.url = f"{self.s3['regionendpoint']}/{self.s3['bucket']}/site"
+        self.place = [self.url, "--access-key", self.s3["accesskey"], "--secret-key-file", safe / "secret"]
+
+    def give_images(self, node):
+        self.lab.feed(node, "docker import - " + postgres.IMAGE, self.image)
+        give_image(self.lab, node)
+
+    def query(self, node, statement="select count(*) from orders"):
+        return postgres.Client(self.lab, [node]).query(statement)
+
+
+@pytest.fixture(scope="module")
+def shop(lab, tmp_path_factory):
+    return Shop(lab, tmp_path_factory.mktemp("safe"))
+
+
+def shown(c, *words, code=0):
+    done = c.cli(*words, code=None)
+    print("$ clusterctl", *words, "\n" + done.stdout + done.stderr)
+    assert code in (None, done.returncode), c.explain(c.job())
+    return " ".join((done.stdout + done.stderr).split())
+
+
+def paused(lab, node):
+    return lab.sh(node, "docker ps -qf status=paused")
+
+
+def leftovers(lab, node):
+    return lab.sh(node, "find /run /var/lib/docker/tmp -maxdepth 1 -name '*clusterctl-backup-*'")
+
+
+def about_volumes(c):
+    return [check for check in c.rest("GET", "/v1/health")["checks"] if "Volume" in check["code"]]
+
+
+def test_the_plan_shows_the_volumes_and_a_backup_takes_them(lab, c, shop):
+    c.cli("node", "add", "node1", "--addr", lab.address("node1"), "--host-group", "service-master")
+    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--user", "ops")
+    c.do("commission", ["node1", "node2"])
+    shop.give_images("node2")
+    box = "docker service create -d --no-resolve-image --stop-grace-period 1s"
+    lab.sh("node1", f"set -e; docker node update --availability pause node1; "
+                    f"docker service create --name shop_db {postgres.OPTIONS} --no-resolve-image --constraint node.hostname==node2 "
+                    f"--mount src=shop_data,dst=/data {postgres.IMAGE} /serve; "
+                    f"{box} --name shop_notes --mount src=shop_notes,dst=/data box:1 /busybox sh -c 'echo start >>/data/starts; sleep 99999'; "
+                    f"{box} --name cache --label clusterctl.leave-data=true --mount src=cache,dst=/data box:1 /busybox sleep 99999")
+    shop.query("node2", "create table orders as select generate_series(1, 1000)::bigint as id")
+    c.until(lambda: tasks(lab, "shop_notes") == tasks(lab, "cache") == ["node2"], 120, "the services run")
+    lab.sh("node1", "docker node update --availability active node1")
+    public = subprocess.check_output(["age-keygen", "-y", shop.key], text=True).strip()
+    c.cli("cluster", "backup-policy", "--recipient", public, "--keep", "2", "--to", *shop.place)
+    plan = shown(c, "cluster", "backup-policy", "--volumes", "--plan")
+    assert "shop_db: volume shop_data (" in plan and "cache: it has the label clusterctl.leave-data=true" in plan
+    shown(c, "cluster", "backup-policy", "--volumes")
+    assert "shop_db" in str(c.until(lambda: about_volumes(c), 120, "health names the services"))
+    client = postgres.Client(lab, ["node2"])
+    with client:
+        c.until(lambda: client.acknowledged)
+        shown(c, "cluster", "backup")
+        client.assert_no_row_is_missing()
+    print(client.summary())
+    c.until(lambda: not about_volumes(c), 120, "health is content")
+    assert "shop_db" in shown(c, "cluster", "backups", "ls", "--volumes") and "2 of 2" in shown(c, "status", code=None)
+    assert not leftovers(lab, "node2") and not lab.sh("node2", "command -v restic", check=False)
+    c.assert_no_run_keeps(shop.s3["secretkey"])
+
+
+def test_plain_restic_restores_as_the_manual_says(lab, c, shop):
+    folder = c.rest("GET", "/v1/backups/policy")["folder"]
+    repository = c.rest("GET", "/v1/backups/volumes")["repositories"][0]
+    (shop.safe / "volumes-ID.key.age").write_bytes(lab.feed("node5", f"curl -fsS http://127.0.0.1:8888/buckets/images/site/{folder}/{repository}.key.age", b""))
+    block, = blocks_of("volume-backup.md", "test_volume_backup.py runs it")
+    subprocess.run(["sh", "-c", block.replace("/mnt/backups/NAME-ID/volumes-ID", f"s3:{shop.url}/{folder}/{repository}")], cwd=shop.safe, check=True,
+                   env={"PATH": os.environ["PATH"], "HOME": shop.safe, "AWS_ACCESS_KEY_ID": shop.s3["accesskey"], "AWS_SECRET_ACCESS_KEY": shop.s3["secretkey"]})
+    assert (shop.safe / "shop_data/pg/PG_VERSION").stat().st_uid == 999
+
+
+def begin_long_pause(lab, c):
+    lab.feed("node2", "cat >/usr/local/bin/rsync && chmod 755 /usr/local/bin/rsync", HANGING_RSYNC)
+    job = c.submit("backup", [], workloads=["shop_db"])
+    c.until(lambda: paused(lab, "node2"), 120, "the pause begins")
+    lab.sh("node2", "rm /usr/local/bin/rsync")
+    return job
+
+
+def test_the_node_ends_the_pause_when_the_controller_dies(lab, c, shop):
+    job = begin_long_pause(lab, c)
+    c.power_cut()
+    c.until(lambda: not paused(lab, "node2") and not leftovers(lab, "node2"), 60, "the node has tidied up")
+    assert shop.query("node2")[0] > 1000
+    c.start()
+    print(c.wait(job)["state"], c.job(job)["error"])
+
+
+def test_a_power_cut_during_the_pause_fails_the_backup_and_leaves_nothing(lab, c, shop):
+    job = begin_long_pause(lab, c)
+    lab.run("kill", "node2")
+    lab.up(5)
+    print(c.wait(job)["error"])
+    assert c.job(job)["state"] == "failed" and "shop_db" in c.job(job)["error"]
+    assert shop.query("node2")[0] > 1000 and not paused(lab, "node2") and not leftovers(lab, "node2")
+
+
+def test_a_destination_that_is_absent_pauses_nothing(lab, c):
+    lab.sh("node5", "iptables -I INPUT -p tcp --dport 8333 -j REJECT --reject-with tcp-reset")
+    shown(c, "cluster", "backup", "--volumes-of", "shop_db", code=1)
+    lab.sh("node5", "iptables -D INPUT 1")
+
+
+def test_a_drill_touches_no_service(lab, c):
+    before = lab.sh("node1", "docker service inspect shop_db")
+    assert "docker volume rm shop_data.restored-" in shown(c, "workload", "restore", "shop_db", "--to", "node1", "--drill", "--yes")
+    assert lab.sh("node1", "cat /var/lib/docker/volumes/shop_data.restored-*/_data/pg/PG_VERSION")
+    assert lab.sh("node1", "docker service inspect shop_db") == before
+
+
+def test_the_database_comes_back_on_the_replacement_of_its_destroyed_machine(lab, c, shop):
+    rows = shop.query("node2")
+    c.until(lambda: tasks(lab, "shop_notes") == ["node2"], 120, "shop_notes runs")
+    c.cli("cluster", "backup")
+    starts = lab.sh("node2", f"cat {NOTES}/starts").split()
+    lab.run("kill", "node2")
+    began = time.monotonic()
+    c.cli("node", "add", "node3", "--addr", lab.address("node3"))
+    c.until(lambda: c.node("node2")["status"]["presence"] == "Disappeared", 180, "the loss is noticed")
+    assert "clusterctl workload restore shop_db" in shown(c, "node", "replace", "node2", "--with", "node3", "--force", "--i-have-powered-it-off", "--yes")
+    shop.give_images("node3")
+    replaced = time.monotonic()
+    shown(c, "workload", "restore", "shop_db", "--to", "node3", "--yes")
+    assert shop.query("node3") == rows
+    print(f"the database answers {time.monotonic() - began:.0f} s after the loss, and {time.monotonic() - replaced:.0f} s after the replacement")
+    shown(c, "workload", "restore", "shop_notes", "--to", "node3", "--yes")
+    c.until(lambda: lab.sh("node3", f"cat {NOTES}/starts").split() == starts + ["start"], 60, "shop_notes goes on")
+
+
+def test_the_application_comes_back_after_the_controller_and_all_nodes_are_lost(lab, c, shop):
+    shop.query("node3", "insert into orders values (-1)")
+    lab.sh("node1", "docker service update -d --constraint-rm 'node.hostname == node3' shop_notes")
+    rows = shop.query("node3")
+    c.cli("cluster", "backup")
+    c.until(lambda: not c.rest("GET", "/v1/backups/policy")["copy"]["pending"], 120, "the controller's backup is copied")
+    c.power_cut()
+    shutil.rmtree(c.state)
+    for name in ("node1", "node3"):
+        lab.run("kill", name)
+    c.directory = shop.safe / "fresh"
+    c.config, c.state = c.directory / "clusterctl.yml", c.directory / "state"
+
+    began = time.monotonic()
+    c.cli("restore", *shop.place, "--identity", shop.key, "--config", c.config, "--state-dir", c.state)
+    c.start()
+    c.cli("node", "add", "node4", "--addr", lab.address("node4"))
+    c.cli("manager", "ls", "--refresh", code=None)
+    shown(c, "cluster", "recover", "--from-backup", "latest", "node4", "--identity", shop.key, "--i-have-powered-it-off", "--yes", code=None)
+    shop.give_images("node4")
+    shown(c, "cluster", "backups", "ls", "--volumes")
+    shown(c, "workload", "restore", "shop_db", "--to", "node4", "--yes")
+    assert shop.query("node4") == rows
+    print(f"the database answers {time.monotonic() - began:.0f} s after the work on the new controller has begun")
+    assert not lab.sh("node4", f"cat {NOTES}/starts", check=False), "the service without a pin has not started empty"
+    shown(c, "workload", "restore", "shop_notes", "--to", "node4", "--yes")
+    assert len(lab.sh("node4", f"cat {NOTES}/starts").split()) > 2
+    shown(c, "health", code=None)

@@ -157,7 +157,7 @@ class Words:
         message = "%s stays down, because its volume %s on %s is gone, empty or new" % (name, loss.volume, node)
         empty = "to start it without its data, run clusterctl workload start-empty " + name
         if self.rule.seen(loss.node, "volume", loss.volume).get("empty", True):
-            return {"message": message, "first": "restore its data from a backup into a new volume, and mount that", "otherwise": empty}
+            return {"message": message, "first": "if it has a backup, run clusterctl workload restore %s --to %s" % (name, node), "otherwise": empty}
         return {"message": message, "first": "make sure that the volume has the right data", "command": self.pin(loss.service, loss.node)}
 
 
