@@ -9,6 +9,7 @@
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/causes.h"
+#include "job/hooks/backup.h"
 #include "job/hooks/end_check.h"
 #include "job/hooks/maintenance.h"
 #include "job/hooks/power.h"
@@ -143,7 +144,7 @@ class Finish {
     const bool open = n.state == OutcomeState::kPending || n.state == OutcomeState::kRunning;
     if (!open && !has_failed(n)) return;
     const std::string power = power_note(job_, n.node);
-    if (open && job_.reason.empty()) {
+    if (open && (job_.reason.empty() || job_.reason == kVolumesFailed)) {
       n.state = was_not_needed(n) ? OutcomeState::kUntouched : OutcomeState::kSucceeded;
     } else if (open) {
       n.state = !n.touched && power.empty()  ? OutcomeState::kUntouched

@@ -22,7 +22,6 @@ constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"out_of_time", WarningKind::kNote},
     {"rebalanced", WarningKind::kNote},
     {"data_moved", WarningKind::kNote},
-    {"backed_up", WarningKind::kNote},
     {"restored", WarningKind::kNote},
     {"data_loss", WarningKind::kNote},
     {"data_unknown", WarningKind::kNote},

@@ -122,6 +122,7 @@ def test_health_names_a_failed_volume_until_it_has_a_good_backup(cluster: Any) -
     error = "the volumes of db are not backed up: w1 has no room for a copy"
     assert done.returncode != 0 and error in done.stdout + done.stderr and events(cluster, "backup.failed") == [error]
     assert cluster.get("/v1/backups").ok()["backups"] and [one["services"] for one in listed(cluster)] == [["wiki"]]
+    assert outcomes(cluster.job("last")) == {"m2": "succeeded"} and cluster.get("/v1/status").ok()["failed_jobs"]
     row, = health(cluster)["checks"]
     assert (row["workloads"], row["detail"]) == (["db"], "db has no backup: w1 has no room for a copy")
     assert "1 of 2 services backed up, oldest" in run(cluster, 0, "status") and "no room for a copy" in run(cluster, 0, *LIST)
@@ -132,6 +133,7 @@ def test_health_names_a_failed_volume_until_it_has_a_good_backup(cluster: Any) -
     cluster.double.orders(workloads=SEEN, backup_volumes=DATA)
     run(cluster, 0, *row["remedies"][0]["command"].split()[1:])
     assert stages_run(cluster.job("last")) == ["backup-volumes"] and not health(cluster)["checks"]
+    assert not cluster.get("/v1/status").ok()["failed_jobs"]
     cluster.send("POST", "/v1/jobs", {"kind": "backup", "workloads": ["typo"]}).problem(404, "no_such_workload")
 
 

@@ -37,6 +37,7 @@ ELSEWHERE = {
     **{code: (WARNING, '"%s"' % code) for code in ("secrets_in_clear", "sealing_unfinished", "sealing_key_gone")},
     "no_sealing_key": ("422", '"no_sealing_key"'), "no_tls": ("422", '"no_tls"'), "in_group": ("409", '"in_group"'), "no_standby": ("409", '"no_standby"'), "not_last": ("409", '"not_last"'),
     **{code: (WARNING, '"%s"' % code) for code in ("audit_altered", "audit_missing", "audit_anchor")},
+    "volumes_failed": (REASON, '"volumes_failed"'),
     "destination_failed": ("409", "backup::destination_failed("),
     # Roles report these.
     "not_pruned": (WARNING, '"would_free"'),

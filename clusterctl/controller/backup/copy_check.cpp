@@ -21,7 +21,7 @@ class CopyChecker {
     if (auto ok = folder_.list(policy_.copy); !ok) return {"unread", ok.error().line(), set.id};
     folder_.update(policy_.copy);
     out_ = {"ok", "", set.id};
-    if (auto ok = check_may_write(policy_); !ok) out_.problem = ok.error().message;
+    if (auto ok = check_may_copy(policy_); !ok) out_.problem = ok.error().message;
     for (const SetFile& file : archives_of_set(core_, set)) check_file(file);
     store(set);
     return out_;
@@ -37,7 +37,7 @@ class CopyChecker {
     auto intact = folder_.is_intact(file);
     if (intact && !*intact) {
       events_.push_back(describe_bad_copy(file.name, policy_.to));
-      if (check_may_write(policy_) && is_intact_here(file) && folder_.put(file))
+      if (check_may_copy(policy_) && is_intact_here(file) && folder_.put(file))
         intact = folder_.is_intact(file);
       if (out_.state == "ok") out_ = {"replaced", events_.back(), out_.set};
       if (intact && !*intact) out_ = {"damaged", events_.back(), out_.set};

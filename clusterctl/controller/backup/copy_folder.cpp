@@ -4,6 +4,8 @@
 
 #include "backup/cluster_archive.h"
 #include "base/digest.h"
+#include "base/ids.h"
+#include "base/time.h"
 #include "controller/backup/copies.h"
 #include "fleet/backup/sets.h"
 
@@ -22,6 +24,13 @@ std::vector<SetFile> archives_of_set(const Core& core, const fleet::BackupSet& s
 
 bool is_intact_here(const SetFile& file) {
   return backup::sha256_of_file(file.local) == file.sha256;
+}
+
+Status check_may_copy(const fleet::BackupPolicy& policy) {
+  Status out = fleet::check_may_write(policy);
+  if (const auto time = ulid_time(policy.copy.foreign); time && !out)
+    out.error().message += ", from " + format_time(*time).substr(0, 16) + "Z";
+  return out;
 }
 
 Status CopyFolder::list(const fleet::CopyProgress& copy) {

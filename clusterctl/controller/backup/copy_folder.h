@@ -25,6 +25,9 @@ struct SetFile {
 std::vector<SetFile> archives_of_set(const Core& core, const fleet::BackupSet& set);
 bool is_intact_here(const SetFile& file);
 
+// Works like fleet::check_may_write, and says when the other controller has written.
+Status check_may_copy(const fleet::BackupPolicy& policy);
+
 class CopyFolder {
  public:
   CopyFolder(const Core& core, backup::Destination& there, fleet::BackupDestination to)

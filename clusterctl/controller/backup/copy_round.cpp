@@ -38,15 +38,6 @@ backup::ClusterArchive archive_of(const fleet::Backup& saved) {
   return out;
 }
 
-Result<backup::AgeLock> lock_of_policy(const State& state) {
-  const auto keys = backup_keys(state, Json::object());
-  if (!keys) return fail(keys.error());
-  backup::AgeLock out{fleet::backups_of(*state.fleet).policy.recipients, ""};
-  if (out.empty()) out.passphrase = keys->passphrase;
-  if (out.empty()) return no_key_for_copies();
-  return out;
-}
-
 // Returns the digest of the file.
 Result<std::string> write_encrypted(const fs::path& path, const std::string& text,
                                     const backup::AgeLock& lock) {
@@ -92,7 +83,7 @@ class CopyRound {
       if (copy.writer.empty()) copy.writer = random_base32(12);
       there_->update(copy);
     });
-    return stored ? check_may_write(fleet::backups_of(*core_.fleet()).policy) : stored;
+    return stored ? check_may_copy(fleet::backups_of(*core_.fleet()).policy) : stored;
   }
 
   Result<backup::SaveRequest> request_for(const fleet::BackupSet& set, const State& state) const {

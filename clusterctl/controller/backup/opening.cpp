@@ -4,6 +4,7 @@
 
 #include "backup/cluster_archive.h"
 #include "base/strings.h"
+#include "controller/backup/copies.h"
 #include "controller/backup/folder.h"
 
 namespace clusterctl::controller {
@@ -44,6 +45,15 @@ Result<backup::AgeKeys> backup_keys(const State& state, const Json& vars) {
     return plain_text(resolved->vars.value(name, Json("")));
   };
   return backup::AgeKeys{text(fleet::kBackupIdentity), text(fleet::kBackupPassphrase)};
+}
+
+Result<backup::AgeLock> lock_of_policy(const State& state) {
+  const auto keys = backup_keys(state, Json::object());
+  if (!keys) return fail(keys.error());
+  backup::AgeLock out{fleet::backups_of(*state.fleet).policy.recipients, ""};
+  if (out.empty()) out.passphrase = keys->passphrase;
+  if (out.empty()) return no_key_for_copies();
+  return out;
 }
 
 Result<std::string> check_backup_file(const Core& core, const fleet::Backup& backup) {

@@ -11,6 +11,9 @@ namespace clusterctl::controller {
 // Returns the keys in `vars`, which may be references to secrets, or else those in the globals.
 Result<backup::AgeKeys> backup_keys(const State& state, const Json& vars);
 
+// Returns what copies are encrypted with, and fails if there is no key.
+Result<backup::AgeLock> lock_of_policy(const State& state);
+
 // Compares the file with the digest in its record, if it has one, and returns the file's digest.
 Result<std::string> check_backup_file(const Core& core, const fleet::Backup& backup);
 

@@ -146,7 +146,7 @@ Result<fleet::BackupPolicy> with_sets_there(const Core& core, const WantedPolicy
   CopyFolder folder(core, **there, policy.to);
   if (auto ok = folder.list(policy.copy); !ok) return fail(ok.error());
   folder.update(policy.copy);
-  if (auto ok = check_may_write(policy); !ok) policy.copy.trouble = ok.error().line();
+  if (auto ok = check_may_copy(policy); !ok) policy.copy.trouble = ok.error().line();
   return policy;
 }
 

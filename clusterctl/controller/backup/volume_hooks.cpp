@@ -22,7 +22,7 @@ fs::path volume_folder(const Core& core, const job::Job& job) {
 }
 
 tl::unexpected<Error> volumes_failed(std::string message, std::string hint) {
-  return fail(Code::kUnavailable, "volumes_failed", std::move(message), std::move(hint));
+  return fail(Code::kUnavailable, job::kVolumesFailed, std::move(message), std::move(hint));
 }
 
 Result<std::unique_ptr<backup::Destination>> open_for_volumes(const Core& core,
@@ -56,7 +56,9 @@ Result<Json> write_volume_store(const Core& core, const State& state, const job:
   fs::remove_all(folder, ignored);
   Status done = make_dirs(folder, 0700);
   if (done) done = create_file(folder / kVolumeStoreFile, dump_json(store), 0600);
-  if (!done) return volumes_failed(done.error().message, "check the disk of the state directory");
+  if (!done)
+    return fail(Code::kUnavailable, "backup_failed", done.error().message,
+                "check the disk of the state directory");
   return Json{{"clusterctl_volume_dir", folder.string()}};
 }
 

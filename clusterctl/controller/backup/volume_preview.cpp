@@ -14,7 +14,7 @@ constexpr std::chrono::seconds kVolumePreviewLimit{55};  // Clients wait 60 s fo
 constexpr size_t kLongestPreviewLine = 1000;
 
 tl::unexpected<Error> no_volume_preview(std::string why) {
-  return fail(Code::kUnavailable, "unavailable", std::move(why));
+  return fail(Code::kUnavailable, "backup_failed", std::move(why));
 }
 
 Result<Json> report_of_volume_preview(Core& core, const plan::Request& request) {

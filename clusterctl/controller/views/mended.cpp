@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "fleet/backup/volumes.h"
 #include "fleet/conditions.h"
 #include "fleet/power/bmcs.h"
+#include "job/hooks/backup.h"
 #include "job/hooks/power.h"
 #include "job/locks.h"
 #include "plan/kinds.h"
@@ -45,6 +47,12 @@ bool Mended::is_mended(const job::Job& failed, const job::NodeOutcome& outcome) 
 }
 
 bool Mended::covers(const job::Job& failed) {
+  if (job::has_failed_only_in_volumes(failed)) {
+    const fleet::VolumeCatalog& catalog = fleet::volumes_of(*state_.fleet);
+    const auto is_open = [&](const auto& entry) { return entry.second.job == failed.id; };
+    return !fleet::backups_of(*state_.fleet).policy.volumes ||
+           (catalog.job >= failed.id && std::ranges::none_of(catalog.services, is_open));
+  }
   if (!failed.stages.empty() && job::is_scan(failed.stages[0].def)) {
     const Json names = failed.stages[0].def.vars.own.value(plan::kScannedBmcs, Json::array());
     return std::all_of(names.begin(), names.end(), [&](const Json& name) {

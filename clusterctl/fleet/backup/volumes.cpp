@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/digest.h"
-#include "base/ids.h"
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "base/time.h"
@@ -78,12 +77,12 @@ std::string volume_repository_name(const std::string& password) {
 }
 
 Status check_may_write(const BackupPolicy& policy) {
-  if (const auto time = ulid_time(policy.copy.foreign)) {
+  if (!policy.copy.foreign.empty()) {
     return fail(
         Code::kConflict, "destination_failed",
         fmt::format("nothing is copied to {}, because this controller does not know the newest "
-                    "backup there, from {}Z",
-                    policy.to.url, format_time(*time).substr(0, 16)),
+                    "backup there",
+                    policy.to.url),
         "if this is the controller to keep, run `clusterctl cluster backups copy --take-over`");
   }
   if (!policy.copy.restored) return {};

@@ -9,6 +9,9 @@
 
 namespace clusterctl::job {
 
+// A job with this reason has failed to back up volumes, for which none of its nodes is to blame.
+inline constexpr const char* kVolumesFailed = "volumes_failed";
+
 // Returns true if the job has a backup in its plan and has not made it.
 bool owes_backup(const Job& job);
 

@@ -112,7 +112,7 @@ void offer_restores(const fleet::Snapshot& snapshot, const Request& request, con
          fmt::format(
              "after this job, `{}` brings it back",
              restore_command(snapshot, service, *backup, successor ? successor->name : "NODE")),
-         dead.name});
+         ""});
   }
 }
 
