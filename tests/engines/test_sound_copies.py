@@ -170,6 +170,7 @@ class Load:
         self.thread.start()
         stack.callback(self.thread.join)
         stack.callback(self.ended.set)
+        until(lambda: self.acknowledged, "the first write is acknowledged")
 
     def write(self):
         for number in itertools.takewhile(lambda _number: not self.ended.wait(0.02), itertools.count(1)):

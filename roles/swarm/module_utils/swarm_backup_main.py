@@ -99,7 +99,7 @@ def watch(folder: CopyFolder) -> None:
         time.sleep(0.05)
     if low:
         folder.write("stopped", {"message": "the disk of %s has too little room left" % os.path.dirname(low), "code": "no_room"})
-    if group and folder.path.exists():  # Otherwise the worker ends by itself.
+    if group:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(group, signal.SIGKILL)
     delete(scratch)

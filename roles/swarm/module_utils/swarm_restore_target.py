@@ -21,6 +21,7 @@ from ansible.module_utils.swarm_move_volumes import (ENDED, OLD_COPY_LABEL, Item
 from ansible.module_utils.swarm_storage import file_systems
 
 RESTORED_LABEL = "clusterctl.restored"
+ARRIVED = ".arrived"  # A volume exists a moment before it has its data, so a file with this ending stands beside complete data.
 
 
 def host_path(place: Item) -> str:
@@ -59,7 +60,7 @@ class RestoreTarget:
 
     def has_arrived(self, place: Item) -> bool:
         path = self.new_path(place)
-        return has_content(path) or (place["files"] == 1 and not place["is_file"] and os.path.isdir(path))
+        return os.path.lexists(path) and (os.path.isabs(self.new_name(place)) or os.path.exists(path + ARRIVED))
 
     def require_replaceable(self, place: Item) -> None:
         volume, path = find_volume(self.engine, place["source"]) if place["kind"] == "volume" else {}, host_path(place)
@@ -101,6 +102,7 @@ class RestoreTarget:
             else:
                 top = os.path.dirname(place["copy"]) if place["is_file"] else place["copy"]
                 move_folder(top, create_volume(self.engine, name, {RESTORED_LABEL: self.backup["id"]}, {}))
+                os.close(os.open(self.new_path(place) + ARRIVED, os.O_CREAT))
             self.changes.append("restored the %s as %s" % (title_of(place), name))
         self.require_arrived()
         return {"names": [self.new_name(place) for place in self.backup["volumes"]]}
@@ -138,6 +140,7 @@ class RestoreTarget:
         with concurrent.futures.ThreadPoolExecutor(max(len(running), 1)) as threads:
             list(threads.map(self.stop, running.values()))
         for place in (one for one in places if not host_path(one)):
+            os.unlink(self.new_path(place) + ARRIVED)
             os.mkdir(self.new_path(place))  # The engine does not remove a volume without it.
             remove_volume(self.engine, self.new_name(place))
         return {"stopped": [one["Labels"].get("com.docker.swarm.task.id", "") for one in running.values()],

@@ -61,7 +61,8 @@ def backups_in(snapshots: Iterable[Item], repository: str) -> List[Item]:
 
 
 def newest_first(backups: Iterable[Item]) -> List[Item]:
-    return sorted(backups, key=lambda one: (one["id"], one["node"], one["services"]), reverse=True)
+    """A job that has repeated its run has several backups of a service, of which a good one comes first."""
+    return sorted(backups, key=lambda one: (one["id"], one["read_back"], one["time"], one["node"], one["services"]), reverse=True)
 
 
 def expired(backups: List[Item], keep: int) -> List[Item]:
@@ -85,11 +86,13 @@ def expired(backups: List[Item], keep: int) -> List[Item]:
 
 def listed(backups: List[Item], most: int) -> List[Item]:
     """Returns what the daemon keeps of them. The newest good backup of each data is always among them."""
-    found, seen = [], set()
+    found, seen, names = [], set(), set()
     for backup in newest_first(one for one in backups if one["whole"]):
         data = {(one["source"], one["data"]) for one in backup["volumes"]} if backup["read_back"] else set()
-        if len(found) < most or data - seen:
+        own = {(backup["id"], backup["node"], service) for service in backup["services"]}
+        if (len(found) < most or data - seen) and not own & names:
             found.append({**{key: backup[key] for key in ("id", "time", "node", "services", "repository", "read_back", "bytes", "paused_ms")},
                           "volumes": [{key: one[key] for key in ("kind", "source", "bytes", "data")} for one in backup["volumes"]]})
         seen |= data
+        names |= own
     return found

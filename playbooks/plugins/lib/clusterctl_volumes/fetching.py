@@ -18,7 +18,7 @@ class Fetching:
     def find(self, service: str) -> Item:
         self.repository.check()
         backups = catalog.backups_in(self.repository.snapshots("--tag", "backup=" + self.wanted["id"]), self.repository.name)
-        for backup in (one for one in backups if one["whole"] and one["node"] == self.wanted["node"] and service in one["services"]):
+        for backup in (one for one in catalog.newest_first(backups) if one["whole"] and one["node"] == self.wanted["node"] and service in one["services"]):
             return {"backup": dict(backup, drill=bool(self.wanted["drill"]), ending=self.store.settings["id"][-8:])}
         raise Failure("%s no longer has the backup %s of %s; choose another with --backup" % (self.repository.place, self.wanted["id"], service),
                       "backup_damaged")

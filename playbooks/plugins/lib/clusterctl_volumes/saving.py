@@ -1,6 +1,7 @@
 """A backup of volumes: it opens the repository, saves and reads back one group after another, and then lets old backups expire."""
 
 import fcntl
+import os
 import re
 import time
 
@@ -82,7 +83,7 @@ class Saving:
         with work_on(node, "begin_backup", groups=[group], max_pause=self.settings["max_pause"]) as work:
             places = [dict(theirs, **ours) for theirs, ours in zip(work.begun["places"], group["places"])]
             paused_ms = work.copy(lambda: self.say("%s: copying %s on %s" % (title, size_of(sum(one["bytes"] for one in places)), node.name)))
-            saved = self.send(work, repository, dict(group, id=self.settings["id"], group=len(self.state["groups"]), parts=len(group["places"]),
+            saved = self.send(work, repository, dict(group, id=self.settings["id"], group=os.urandom(4).hex(), parts=len(group["places"]),
                                                      places=places, paused_ms=paused_ms, user_mapping=work.begun["user_mapping"]))
             work.begun["done"] = True
         if not self.is_sound(repository, title, saved):
@@ -144,8 +145,8 @@ class Saving:
             return has_lock
 
     def expire(self, repositories: Dict[str, Repository], backups: List[Item]) -> List[Item]:
-        """Returns the backups that stay."""
-        gone = catalog.expired(backups, self.settings["keep"])
+        """Returns the backups that stay. The new ones do so even if the clock was set back."""
+        gone = [one for one in catalog.expired(backups, self.settings["keep"]) if not (one["read_back"] and one["id"] == self.settings["id"])]
         for name, repository in repositories.items():
             own = [one for one in gone if one["repository"] == name]
             try:
