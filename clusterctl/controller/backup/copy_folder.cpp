@@ -1,7 +1,5 @@
 #include "controller/backup/copy_folder.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "backup/cluster_archive.h"
@@ -28,18 +26,11 @@ bool is_intact_here(const SetFile& file) {
   return backup::sha256_of_file(file.local) == file.sha256;
 }
 
-Status check_may_write(const fleet::BackupPolicy& policy) {
-  if (const auto time = ulid_time(policy.copy.foreign)) {
-    return backup::destination_failed(
-        fmt::format("nothing is copied to {}, because this controller does not know the newest "
-                    "backup there, from {}Z",
-                    policy.to.url, format_time(*time).substr(0, 16)),
-        "if this is the controller to keep, run `clusterctl cluster backups copy --take-over`");
-  }
-  if (!policy.copy.restored) return {};
-  return backup::destination_failed(
-      fmt::format("nothing is copied to {}, because this controller was restored", policy.to.url),
-      "unless that was a drill, run `clusterctl cluster backups copy`");
+Status check_may_copy(const fleet::BackupPolicy& policy) {
+  Status out = fleet::check_may_write(policy);
+  if (const auto time = ulid_time(policy.copy.foreign); time && !out)
+    out.error().message += ", from " + format_time(*time).substr(0, 16) + "Z";
+  return out;
 }
 
 Status CopyFolder::list(const fleet::CopyProgress& copy) {

@@ -9,7 +9,7 @@
 #include "backup/destination.h"
 #include "backup/set_index.h"
 #include "controller/state/core.h"
-#include "fleet/backup/backups.h"
+#include "fleet/backup/volumes.h"
 
 namespace clusterctl::controller {
 
@@ -25,8 +25,8 @@ struct SetFile {
 std::vector<SetFile> archives_of_set(const Core& core, const fleet::BackupSet& set);
 bool is_intact_here(const SetFile& file);
 
-// Fails if the progress forbids writing to the destination.
-Status check_may_write(const fleet::BackupPolicy& policy);
+// Works like fleet::check_may_write, and says when the other controller has written.
+Status check_may_copy(const fleet::BackupPolicy& policy);
 
 class CopyFolder {
  public:
