@@ -137,3 +137,21 @@ def test_a_start_first_deploy_while_the_node_is_away_leaves_one_writer(life, abs
         node.await_engine()
     life.await_start("db", 2)
     assert len(life.wanted_tasks("db")) == 1 and not life.swarm.reports.faults()
+
+
+def test_leading_a_task_does_not_spread_the_failed_update_of_a_global_service(life):
+    """At each change of an active node, swarm replaces its outdated global tasks, even if their update is paused."""
+    life.owner.start(definition("proxy", mode={"Global": {}}))
+    life.owner.files["proxy"]["TaskTemplate"]["ContainerSpec"]["Command"] = ["/missing"]
+    life.owner.files["proxy"]["TaskTemplate"]["RestartPolicy"]["Condition"] = "none"
+    life.owner.deploy("proxy")
+    until(lambda: life.owner.service("proxy").get("UpdateStatus", {}).get("State") == "paused", "the update is paused")
+    serving = life.swarm.places("proxy")
+    with life.keeper.lock:
+        life.crowd("node2")
+        life.owner.remove("db")
+        life.owner.create(life.owner.files["db"])
+        until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
+        life.keeper.run()
+    assert life.await_start("db", 2).node == "node2"
+    assert life.swarm.places("proxy") == serving != []

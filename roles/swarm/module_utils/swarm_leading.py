@@ -169,7 +169,7 @@ class Leader:
                   if key != home and at(node, "Spec.Availability") == "active" and at(node, "Status.State") != "down"
                   and any(is_allowed_on(lead.service, node) for lead in leads)}
         try:
-            self.changes.nodes.pause(others)
+            self.changes.nodes.pause_if_harmless(others)
             self.changes.nodes.unpause({home})
             constrained = [lead.service.id for lead in leads if lead.action == RESTART and self.restart(lead)]
             comes_true(lambda: all(map(self.is_placed, leads)), PLACING_SECONDS)

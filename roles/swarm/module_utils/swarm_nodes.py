@@ -10,7 +10,7 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_placement import amounts, at, listing
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_tasks import is_live
-from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL, Item, is_job
+from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL, Item, is_job, services_of
 
 TRIES = 20
 FORGETS_FINISHED_JOBS = (29, 6)  # the first engine that does not count their reservations
@@ -87,6 +87,14 @@ def overbooked_nodes(engine: Any) -> Dict[str, List[str]]:
     return {node: sorted(names) for node, names in finished.items() if node in reserving and -free[node]}
 
 
+def nodes_before_an_update(engine: Any) -> Set[str]:
+    """Returns the nodes that the update of a global service has not reached. At any change of one, swarm replaces that task at once."""
+    listed = [one for one in engine.get("/services", timeout=60) if "Global" in (at(one, "Spec.Mode") or {})
+              and (at(one, "UpdateStatus.State") or "completed") not in ("completed", "rollback_completed")]
+    tasks = engine.get("/tasks", {"filters": json.dumps({"desired-state": ["running"]})}, timeout=60) if listed else []
+    return {task["NodeID"] for service in services_of(listed, tasks, set()) for task in service.outdated(service.healthy)}
+
+
 class Nodes:
     """Lasts for one call of a module."""
 
@@ -120,6 +128,11 @@ class Nodes:
         for node_id in sorted(node_ids):
             if node_id not in self.overbooked():
                 self.edit(node_id, {label: "true"}, {"active": "pause"})
+
+    def pause_if_harmless(self, node_ids: Iterable[str]) -> None:
+        """Leaves out the nodes to which that would bring an update that may have failed elsewhere."""
+        wanted = set(node_ids)
+        self.pause(wanted - nodes_before_an_update(self.engine) if wanted else ())
 
     def unpause(self, only: Optional[Set[str]] = None, label: str = PAUSED_LABEL) -> None:
         for node in self.engine.get("/nodes", timeout=20):

@@ -104,7 +104,7 @@ class RestorePin:
     def close_node(self) -> Item:
         """No task may reach the node between the removal of a guard and the arrival of the data."""
         found = self.plan()
-        self.waits.nodes.pause({self.target})
+        self.waits.nodes.pause_if_harmless({self.target})
         return found
 
     def note_home(self) -> Item:

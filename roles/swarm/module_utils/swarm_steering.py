@@ -35,7 +35,7 @@ class Steering:
             due = self.due_nodes() if services else set()
             if not nodes_to_avoid(self.rule, services, self.leaving, due, ports):
                 return
-            self.mover.changer.nodes.pause(nodes_to_avoid(self.rule, self.moving, self.leaving, due, ports))
+            self.mover.changer.nodes.pause_if_harmless(nodes_to_avoid(self.rule, self.moving, self.leaving, due, ports))
         state.setdefault("steered", {}).update({service.id: [task["ID"] for task in service.tasks] for service in services})
 
 
