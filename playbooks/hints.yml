@@ -22,6 +22,9 @@ causes:
     text: "clusterctl has unfinished work in the swarm"
     hint: "activate drained nodes, repeat a move that broke off, and run `clusterctl workload rebalance`; --force leaves the swarm as it is"
   # These quote the error of another node, which must not pass for that of the target.
+  - code: destination_failed
+    text: ["/volumes-* cannot be used: ", "is missing; is its disk mounted?"]
+    hint: it is the controller that uses this destination; check it from there, then repeat the command
   - code: move_refused
     text: ["cannot be moved"]
     hint: >-

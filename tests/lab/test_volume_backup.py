@@ -4,6 +4,7 @@ node1 is the manager, node2 has the database, node3 replaces it, node4 is the fr
 """
 
 import os
+import pathlib
 import shutil
 import subprocess
 import time
@@ -71,7 +72,7 @@ def about_volumes(c):
 
 def test_the_plan_shows_the_volumes_and_a_backup_takes_them(lab, c, shop):
     c.cli("node", "add", "node1", "--addr", lab.address("node1"), "--host-group", "service-master")
-    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--user", "ops")
+    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--ssh-user", "root")
     c.do("commission", ["node1", "node2"])
     shop.give_images("node2")
     box = "docker service create -d --no-resolve-image --stop-grace-period 1s"
@@ -86,7 +87,7 @@ def test_the_plan_shows_the_volumes_and_a_backup_takes_them(lab, c, shop):
     public = subprocess.check_output(["age-keygen", "-y", shop.key], text=True).strip()
     c.cli("cluster", "backup-policy", "--recipient", public, "--keep", "2", "--to", *shop.place)
     plan = shown(c, "cluster", "backup-policy", "--volumes", "--plan")
-    assert "shop_db: volume shop_data (" in plan and "cache: it has the label clusterctl.leave-data=true" in plan
+    assert "shop_db: volume shop_data (" in plan and "cache has data that is left out: it has the label clusterctl.leave-data=true" in plan
     shown(c, "cluster", "backup-policy", "--volumes")
     assert "shop_db" in str(c.until(lambda: about_volumes(c), 120, "health names the services"))
     client = postgres.Client(lab, ["node2"])
@@ -102,8 +103,8 @@ def test_the_plan_shows_the_volumes_and_a_backup_takes_them(lab, c, shop):
 
 
 def test_plain_restic_restores_as_the_manual_says(lab, c, shop):
-    folder = c.rest("GET", "/v1/backups/policy")["folder"]
-    repository = c.rest("GET", "/v1/backups/volumes")["repositories"][0]
+    folder = c.rest("GET", "/v1/backups/policy")["copy"]["folder"]
+    repository = c.rest("GET", "/v1/backups/volumes")["backups"][0]["repository"]
     (shop.safe / "volumes-ID.key.age").write_bytes(lab.feed("node5", f"curl -fsS http://127.0.0.1:8888/buckets/images/site/{folder}/{repository}.key.age", b""))
     block, = blocks_of("volume-backup.md", "test_volume_backup.py runs it")
     subprocess.run(["sh", "-c", block.replace("/mnt/backups/NAME-ID/volumes-ID", f"s3:{shop.url}/{folder}/{repository}")], cwd=shop.safe, check=True,
@@ -113,7 +114,7 @@ def test_plain_restic_restores_as_the_manual_says(lab, c, shop):
 
 def begin_long_pause(lab, c):
     lab.feed("node2", "cat >/usr/local/bin/rsync && chmod 755 /usr/local/bin/rsync", HANGING_RSYNC)
-    job = c.submit("backup", [], workloads=["shop_db"])
+    job = c.rest("POST", "/v1/jobs", {"kind": "backup", "workloads": ["shop_db"]}, status=202)["id"]
     c.until(lambda: paused(lab, "node2"), 120, "the pause begins")
     lab.sh("node2", "rm /usr/local/bin/rsync")
     return job
@@ -128,9 +129,19 @@ def test_the_node_ends_the_pause_when_the_controller_dies(lab, c, shop):
     print(c.wait(job)["state"], c.job(job)["error"])
 
 
+def cut_power_while_paused(lab, node):
+    """With cgroup v1, a paused process dies only when it is thawed."""
+    container = paused(lab, node)
+    lab.run("kill", node, check=False)
+    for state in pathlib.Path("/sys/fs/cgroup/freezer").glob(f"**/{container}*/freezer.state"):
+        state.write_text("THAWED")
+    product.Product.until(lambda: lab.sh(node, "echo on", check=False) != "on", 60, node + " is off")
+
+
 def test_a_power_cut_during_the_pause_fails_the_backup_and_leaves_nothing(lab, c, shop):
     job = begin_long_pause(lab, c)
-    lab.run("kill", "node2")
+    cut_power_while_paused(lab, "node2")
+    time.sleep(5)
     lab.up(5)
     print(c.wait(job)["error"])
     assert c.job(job)["state"] == "failed" and "shop_db" in c.job(job)["error"]

@@ -12,7 +12,7 @@ def swarm_hosts_by_id(hostvars: Item, hosts: List[str], result: str) -> Dict[str
 def swarm_backup_preview(hostvars: Item, hosts: List[str], choice: Item) -> List[Item]:
     sizes = [notice for host in hosts for notice in (hostvars[host].get("swarm_previewed") or {}).get("notices") or []]
     problems = [dict(problem, message="%s cannot be backed up: %s" % (name, problem["message"])) for name, problem in sorted(choice["problems"].items())]
-    omissions = [{"code": "left_out", "message": "%s: %s" % pair, "hint": ""} for pair in sorted(choice["left_out"].items())]
+    omissions = [{"code": "left_out", "message": "%s has data that is left out: %s" % pair, "hint": ""} for pair in sorted(choice["left_out"].items())]
     return sorted(sizes, key=lambda one: str(one["message"])) + omissions + problems
 
 

@@ -168,8 +168,7 @@ class Outlook:
 
     def of_removed_data(self, service: Service, group: Group, node: str, where: str) -> Verdict:
         if group.dead:
-            cure = "restore its volume on another node and run clusterctl workload pin %s --to NODE, or run clusterctl workload start-empty %s" % (
-                service.name, service.name)
+            cure = "if it has a backup, run clusterctl workload restore {0} --to NODE; or else run clusterctl workload start-empty {0}".format(service.name)
             self.add_finding(node, "data_lost", "%s stays down, because %s" % (service.name, where), cure)
             return Verdict(LOSES_DATA, where + ", which is dead; it stays down", cure)
         obstacle = why_not_moved(self.rule, service, node, self.options.copy_binds)

@@ -18,7 +18,7 @@ class Node(NamedTuple):
 
 
 def size_of(count: float) -> str:
-    return "%.1f GiB" % (count / 2 ** 30) if count >= 1000 << 20 else "%d MiB" % (count // 2 ** 20)
+    return "%.1f GiB" % (count / 2 ** 30) if count >= 1000 << 20 else "%d MiB" % -(-count // 2 ** 20)
 
 
 class Work:
