@@ -162,7 +162,8 @@ class Load:
         spec = definition("db", "rows")
         container = spec["TaskTemplate"]["ContainerSpec"]
         container.update(Command=program.command("/data", "/sockets"), Env=["PATH=/usr/bin"])
-        container["Mounts"] += [{"Type": "bind", "Source": path, "Target": path, "ReadOnly": True} for path in ("/usr", "/bin", "/lib", "/lib64", "/etc/passwd", "/etc/group")]
+        container["Mounts"] += [{"Type": "bind", "Source": path, "Target": path, "ReadOnly": True}
+                                for path in ("/usr", "/bin", "/lib", "/lib64", "/etc/passwd", "/etc/group")]
         container["Mounts"] += [{"Type": "bind", "Source": str(self.sockets), "Target": "/sockets"}]
         Owner(swarm).create(spec)
         program.begin(self.sockets, stack)

@@ -21,7 +21,9 @@ def snapshot(number, read_back=True, parts=1, group="g", node="node1", **place):
 def test_odd_names_and_labels_survive_the_tags_and_foreign_snapshots_are_left_out():
     odd = {"kind": "bind", "source": "/srv/a, b=%41\n", "labels": {"x,y": "1=2,3"}}
     own = snapshot(1, **odd)
-    backup, = catalog.backups_in([own, {"id": "x", "time": own["time"], "hostname": "laptop", "tags": None}], "volumes-0a")
+    backups = catalog.backups_in([own, {"id": "x", "time": own["time"], "hostname": "laptop", "tags": None}], "volumes-0a")
+    backup = backups.pop()
+    assert not backups
     assert not any("," in tag for tag in own["tags"]) and odd.items() <= backup["volumes"][0].items()
     assert (backup["time"], backup["read_back"], catalog.file_of(odd)) == (1798768800, True, "srv-a-b-41.tar")
 
@@ -42,8 +44,8 @@ def test_backups_expire_when_two_stay(snapshots, gone):
 
 def test_a_repeated_run_is_listed_once_and_its_instants_are_not_mixed():
     snapshots = [snapshot(1, False, 2, "first"), *(snapshot(1, True, 2, "second", source=name) for name in ("rows", "log")), snapshot(1, False, 1, "third")]
-    entry, = catalog.listed(catalog.backups_in(snapshots, "volumes-0a"), 10)
-    assert entry["read_back"] and [one["source"] for one in entry["volumes"]] == ["rows", "log"]
+    entries = catalog.listed(catalog.backups_in(snapshots, "volumes-0a"), 10)
+    assert [(entry["read_back"], [one["source"] for one in entry["volumes"]]) for entry in entries] == [(True, ["rows", "log"])]
 
 
 def test_a_short_list_still_has_the_newest_backup_of_former_data():

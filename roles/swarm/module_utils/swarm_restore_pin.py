@@ -99,7 +99,8 @@ class RestorePin:
             slots = own if service is named else self.replaced_slots(service) if not homes or homes & nodes else {}
             if slots and set(slots.values()) <= nodes:
                 orders[service.name] = self.order_for(service, slots)
-        return {"orders": orders, "services": sorted({name, *orders, *(one.name for one in everything if one.runs_everywhere and one.name in self.backup["services"])})}
+        everywhere = {one.name for one in everything if one.runs_everywhere and one.name in self.backup["services"]}
+        return {"orders": orders, "services": sorted({name, *orders, *everywhere})}
 
     def close_node(self) -> Item:
         """No task may reach the node between the removal of a guard and the arrival of the data."""
@@ -111,10 +112,11 @@ class RestorePin:
         """The former copies are given up, so the guards rename them as soon as their nodes answer."""
         orders: Dict[str, Item] = {name: order for order in self.params["orders"].values() for name in order["volumes"]}
         if not any(one.name == self.params["service"] for one in self.rule.services + self.rule.jobs):
-            orders.update({one["source"]: {"left": [], "stay": []} for one in self.backup["volumes"] if one["kind"] == "volume" and one["source"] not in orders})
+            orders = {**{one["source"]: {"left": [], "stay": []} for one in self.backup["volumes"] if one["kind"] == "volume"}, **orders}
 
         def noted(old: Volume, order: Item) -> Volume:
-            homes = {**{node: old.homes.get(node) or Home(self.rule.name_of(node)) for node in order["stay"]}, self.target: Home(self.rule.name_of(self.target))}
+            homes = {node: old.homes.get(node) or Home(self.rule.name_of(node)) for node in order["stay"]}
+            homes[self.target] = Home(self.rule.name_of(self.target))
             new = with_homes(old, homes, True)
             return new._replace(former=sorted({*new.former, *order["left"]} - set(homes)), users=sorted({*old.users, *self.params["orders"]}), led=0)
 

@@ -6,7 +6,7 @@ import datetime
 import re
 import urllib.parse
 
-from typing import Dict, Iterable, List, Tuple
+from typing import Dict, Iterable, List, Set, Tuple
 
 from clusterctl_volumes.processes import Item
 
@@ -86,7 +86,9 @@ def expired(backups: List[Item], keep: int) -> List[Item]:
 
 def listed(backups: List[Item], most: int) -> List[Item]:
     """Returns what the daemon keeps of them. The newest good backup of each data is always among them."""
-    found, seen, names = [], set(), set()
+    found: List[Item] = []
+    seen: Set[Tuple[str, str]] = set()
+    names: Set[Tuple[str, str, str]] = set()
     for backup in newest_first(one for one in backups if one["whole"]):
         data = {(one["source"], one["data"]) for one in backup["volumes"]} if backup["read_back"] else set()
         own = {(backup["id"], backup["node"], service) for service in backup["services"]}

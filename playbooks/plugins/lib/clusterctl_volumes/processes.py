@@ -33,7 +33,7 @@ class Process(contextlib.AbstractContextManager):  # type: ignore[type-arg]
         self.errors = tempfile.TemporaryFile()
         self.popen: Any = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "--", *words], env=environment, bufsize=0,
                                            stdin=subprocess.PIPE, stdout=output, stderr=self.errors)
-        for pipe in filter(None, (self.popen.stdin, self.popen.stdout)):
+        for pipe in (one for one in (self.popen.stdin, self.popen.stdout) if one):
             with contextlib.suppress(OSError):
                 fcntl.fcntl(pipe, F_SETPIPE_SZ, PIECE)
 

@@ -183,8 +183,9 @@ class Saving:
             backups = self.expire(repositories, self.read_catalog(repositories))
         groups = self.state["groups"]
         problems = {**{name: group["problem"] for group in groups if "problem" in group for name in group["services"]}, **problems}
-        services = {**{name: {"left_out": why} for name, why in left_out.items()}, **{name: {"saved": True} for group in groups for name in group["services"]},
-                    **{name: {"problem": problem} for name, problem in problems.items()}}
+        services: Item = {name: {"left_out": why} for name, why in left_out.items()}
+        services.update({name: {"saved": True} for group in groups for name in group["services"]})
+        services.update({name: {"problem": problem} for name, problem in problems.items()})
         in_use = {self.state["repositories"][-1], *(one["repository"] for one in backups), *self.state.get("unread", [])}
         self.store.write("catalog", {"v": 1, "repositories": [name for name in repositories if name in in_use],
                                      "backups": catalog.listed(backups, MOST_LISTED), "services": services})
