@@ -28,7 +28,7 @@
         backup: "{{ swarm_backup }}"
         services: "{{ swarm_restore_plan.services | default([]) }}"
         host: "{{ clusterctl_move_to[0] }}"
-      delegate_to: "{{ clusterctl_move_to[0] }}"
+      delegate_to: "{{ clusterctl_move_to[0] or inventory_hostname }}"
       register: swarm_examined
 
     - name: Install tar
@@ -36,7 +36,7 @@
         names: "{{ swarm_examined.lacks.names }}"
         family: "{{ swarm_examined.lacks.family }}"
         lock_wait: "{{ base_lock_wait | default(omit) }}"
-      delegate_to: "{{ clusterctl_move_to[0] }}"
+      delegate_to: "{{ clusterctl_move_to[0] or inventory_hostname }}"
       when: swarm_examined.lacks | length > 0
 
     - name: Restore into new volumes
@@ -44,7 +44,7 @@
         op: fetch
         store: "{{ clusterctl_volume_dir }}"
         backup: "{{ swarm_backup }}"
-      delegate_to: "{{ clusterctl_move_to[0] }}"
+      delegate_to: "{{ clusterctl_move_to[0] or inventory_hostname }}"
       register: swarm_fetched
 
     - name: Name the volumes of a drill

@@ -35,7 +35,7 @@
             services: "{{ swarm_restore_plan.services }}"
             host: "{{ clusterctl_move_to[0] }}"
             wait: "{{ swarm_drain_wait }}"
-          delegate_to: "{{ clusterctl_move_to[0] }}"
+          delegate_to: "{{ clusterctl_move_to[0] or inventory_hostname }}"
           register: swarm_installed
 
         - name: Note the new place of the data
