@@ -123,6 +123,8 @@ class Storm:
         others = (one.time for one in self.swarm.reports.starts(start.service) if one.data == start.data and one.task != start.task)
         before = max((when for when in others if when <= start.time), default=start.time)
         updates = [when for when, name in self.owner.updates if name == start.service and before < when < start.time]
+        if any(name == start.service and before - 10 < when < before for when, name in self.owner.removals):
+            return True  # The other task may be that of the removed service, which was just starting.
         is_global = "Global" in self.owner.files[start.service]["Mode"]  # A change of its node overtakes its update too.
         return len(updates) + is_global > 1 or any(before < when < start.time for when in self.swarm.registrations(self.swarm.nodes[start.node]))
 

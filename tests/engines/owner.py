@@ -36,6 +36,7 @@ class Owner:
         self.swarm = swarm
         self.files: dict[str, Item] = {}
         self.updates: list[tuple[float, str]] = []  # when the owner has changed which service
+        self.removals: list[tuple[float, str]] = []
 
     def service(self, name: str) -> Item:
         return self.swarm.manager.get("/services/" + name)
@@ -92,6 +93,7 @@ class Owner:
 
     def remove(self, name: str) -> None:
         """Returns when its containers have stopped on the nodes that answer."""
+        self.removals.append((now(), name))
         self.swarm.manager.delete("/services/" + name)
         until(lambda: not any(node.containers(name) for node in self.swarm.nodes.values() if node.answers), f"the containers of {name} stop")
 
