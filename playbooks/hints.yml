@@ -378,7 +378,7 @@ causes:
     hint: "move the data first with `clusterctl workload move SERVICE --to NODE`, or pass --leave-data SERVICE if it may start empty"
   - code: backup_damaged
     text: ["the backup of * is damaged"]
-    hint: "run the command again without --backup, which takes the newest good backup; `clusterctl cluster backups ls --volumes` lists them"
+    hint: "it is now marked so, and the next restore takes the newest other one; `clusterctl cluster backups ls --volumes` lists them"
   - code: mount_missing
     text: ["is not mounted, so * would start on an empty folder"]
     hint: "{target} stays drained, or its tasks would find an empty folder: mount it there, then activate the node or end its maintenance"

@@ -93,12 +93,13 @@ void find_unsaved_volumes(const Facts& facts, Findings& out) {
     if (verdicts.size() <= kMostInCommand) command += " --volumes-of " + one.service;
   }
   for (const fleet::VolumeVerdict& one : verdicts) {
-    out.push_back({.code = code::kVolumesNotBackedUp,
-                   .message = one.problem.empty() ? one.lack : one.lack + ": " + one.problem,
-                   .item = one.service,
-                   .advice = one.hint,
-                   .by_hand = !one.hint.empty(),
-                   .command = command});
+    out.push_back(
+        {.code = code::kVolumesNotBackedUp,
+         .message = one.problem.empty() ? one.lack : one.lack + "; the last try: " + one.problem,
+         .item = one.service,
+         .advice = one.hint,
+         .by_hand = !one.hint.empty(),
+         .command = command});
   }
 }
 

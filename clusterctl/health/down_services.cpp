@@ -130,8 +130,9 @@ std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& se
                              const std::string& node) {
   const fleet::VolumeBackup* backup = fleet::last_backup_from(fleet, service, node);
   if (!backup) return "";
+  // One command restores all services that share the volumes.
   return fmt::format("to restore the backup of {}, run {}", minute_of(*backup),
-                     restore_command(fleet, service, *backup, "NODE"));
+                     restore_command(fleet, backup->services.front(), *backup, "NODE"));
 }
 
 std::string other_choices(const std::vector<DownService>& down) {
@@ -139,7 +140,8 @@ std::string other_choices(const std::vector<DownService>& down) {
   std::vector<std::string> parts;
   for (const DownService& one : down) {
     if (one.can_start_empty) names.insert(one.name);
-    if (!one.restore.empty() && parts.size() < kNamedGroups) parts.push_back(one.restore);
+    if (!one.restore.empty() && parts.size() < kNamedGroups && !contains(parts, one.restore))
+      parts.push_back(one.restore);
   }
   if (names.empty()) return "";
   const bool is_one = names.size() == 1;

@@ -124,7 +124,7 @@ def test_health_names_a_failed_volume_until_it_has_a_good_backup(cluster: Any) -
     assert cluster.get("/v1/backups").ok()["backups"] and [one["services"] for one in listed(cluster)] == [["wiki"]]
     assert outcomes(cluster.job("last")) == {"m2": "succeeded"} and cluster.get("/v1/status").ok()["failed_jobs"]
     row, = health(cluster)["checks"]
-    assert (row["workloads"], row["detail"]) == (["db"], "db has no backup: w1 has no room for a copy")
+    assert (row["workloads"], row["detail"]) == (["db"], "db has no backup; the last try: w1 has no room for a copy")
     assert "1 of 2 services backed up, oldest" in run(cluster, 0, "status") and "no room for a copy" in run(cluster, 0, *LIST)
 
     cluster.double.orders(workloads=SEEN, backup_volumes="fail-host:m1:swarm:the repository does not open")

@@ -88,7 +88,8 @@ def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_nei
     dead.cut_power()
     swarm.await_state(dead, "down")
     notices = backups.restore("db", "node3")
-    assert [one["message"] for one in notices] == ["db is pinned to node3", "dump is pinned to node3"]
+    assert [one["message"] for one in notices] == ["db is pinned to node3", "dump is pinned to node3",
+                                                   "the copy of rows on node2 is renamed to NAME.old-DATE when that node answers"]
     assert owner.await_service("db") == owner.await_service("dump") == ["node3"] and world.last_start("db") == ("node3", 1)
 
     with Keeper(swarm) as keeper:
@@ -189,7 +190,7 @@ def test_a_changed_bit_fails_the_restore_and_sends_new_backups_to_a_new_reposito
     content = bytearray(pack.read_bytes())
     content[len(content) // 2] ^= 1
     pack.write_bytes(content)
-    with pytest.raises(Failure, match="^the backup job00002 of rows is damaged in .*; choose an older one with --backup$"):
+    with pytest.raises(Failure, match="^the backup of rows is damaged: job00002 cannot be read from "):
         backups.drill("db", "node1")
     assert list(alone.swarm.nodes["node1"].volumes()) == ["rows"] and not alone.leftovers()
     assert backups.back_up() == {"db": SAVED} and backups.notices[0]["message"].endswith("volumes-0a is damaged; new backups go to volumes-0a-2")

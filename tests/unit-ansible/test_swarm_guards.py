@@ -11,7 +11,7 @@ from swarm_world import definition
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_leading import END_SURPLUS, RESTART, due_leads
 from ansible.module_utils.swarm_service import LEAVE_LABEL
-from ansible.module_utils.swarm_volume_map import LABEL, NAME, read_map
+from ansible.module_utils.swarm_volume_map import LABEL, NAME, change_map, read_map
 from ansible.module_utils.swarm_waits import Waits
 
 SLOTS = volume("data{{.Task.Slot}}")
@@ -146,6 +146,14 @@ def test_a_task_that_swarm_has_made_after_a_scale_to_0_is_ended(swarm, db, secon
     swarm.clock.now += seconds
     swarm.services["db"].update(Spec=changed(db, replicas=0), UpdatedAt=swarm.clock.stamp())
     assert [lead.action for lead in due_leads(Waits(swarm, []).read(), swarm.clock.now)] == actions
+
+
+def test_a_report_from_before_the_old_copy_was_renamed_raises_no_alarm(swarm, db):
+    stale = {node: dict(seen, changed=1) for node, seen in swarm.storage().items()}
+    stale["a"]["volumes"]["data"] = dict(PLAIN, born=int(swarm.clock.now) - 3600, filled=True)
+    assert [one["kind"] for one in swarm.look(storage=stale)["risks"]] == ["strayed"]
+    change_map(swarm, lambda old: old._replace(nodes={**old.nodes, "a": 2}))
+    assert not swarm.look(storage=stale)["risks"]
 
 
 def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_try(swarm, db, monkeypatch):

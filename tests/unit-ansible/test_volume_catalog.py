@@ -8,7 +8,7 @@ import pytest
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"))
 from clusterctl_volumes import catalog
 
-GIB = 1 << 30
+GIB, LATER = 1 << 30, 2 * 10 ** 9
 PLACE = {"kind": "volume", "source": "rows", "data": "a", "bytes": GIB, "files": 3, "is_file": False, "labels": {}, "options": {}}
 
 
@@ -38,8 +38,20 @@ def test_odd_names_and_labels_survive_the_tags_and_foreign_snapshots_are_left_ou
 ])
 def test_backups_expire_when_two_stay(snapshots, gone):
     backups = catalog.backups_in(snapshots, "volumes-0a")
-    assert [one["id"] for one in catalog.expired(backups, 2)] == gone
-    assert all(not one["read_back"] for one in catalog.expired(backups, 0))
+    assert [one["id"] for one in catalog.expired(backups, 2, "volumes-0a", LATER)] == gone
+    assert all(not one["read_back"] for one in catalog.expired(backups, 0, "volumes-0a", LATER))
+
+
+def test_the_backup_of_a_job_that_is_still_at_work_stays():
+    backups = catalog.backups_in([snapshot(1, False), snapshot(1, False, 2, "other"), snapshot(2)], "volumes-0a")
+    assert not catalog.expired(backups, 1, "volumes-0a", backups[-1]["time"] + 60)
+
+
+def test_backups_in_a_damaged_repository_stay_until_the_new_one_has_enough():
+    old = catalog.backups_in([snapshot(1), snapshot(2)], "volumes-0a")
+    for count, gone in ((1, []), (2, ["job2", "job1"])):
+        new = catalog.backups_in([snapshot(3), snapshot(4)][:count], "volumes-0a-2")
+        assert [one["id"] for one in catalog.expired(old + new, 2, "volumes-0a-2", LATER)] == gone
 
 
 def test_a_repeated_run_is_listed_once_and_its_instants_are_not_mixed():

@@ -40,7 +40,8 @@ bool is_dead_or_gone(const Snapshot& snapshot, const std::string& name) {
 }
 
 std::string volume_list_hint(const std::string& service) {
-  return fmt::format("`clusterctl cluster backups ls --volumes {}` lists them", service);
+  return fmt::format("`clusterctl cluster backups ls --volumes{}` lists them",
+                     service.empty() ? "" : " " + service);
 }
 
 // Each node of a service has data of its own, and only the loss of one says which is meant.
@@ -183,7 +184,7 @@ Result<const VolumeBackup*> find_volume_backup(const Snapshot& snapshot, const s
                 fmt::format("{} has no {}{}", service,
                             ref.empty() ? "good backup of its volumes" : "backup " + shown(ref),
                             from.empty() ? "" : " from " + shown(from)),
-                volume_list_hint(service));
+                volume_list_hint(fitting.empty() && ref.empty() ? "" : service));
   };
   const auto newest = std::ranges::find_if(fitting, will_do);
   if (newest == fitting.end()) return none(node);

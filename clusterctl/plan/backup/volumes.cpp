@@ -83,10 +83,11 @@ std::vector<std::string> restore_notes(const Request& request, const VolumeBacku
   std::vector<std::string> out, others = backup.services;
   std::erase(others, service);
   if (!others.empty())
-    out.push_back("Its volumes are shared, so these go along: " + join(others, ", ") + ".");
+    out.push_back("Its volumes are shared, so all this holds for " + join(others, ", ") + " too.");
   out.emplace_back("Nothing is overwritten: a present copy is kept as NAME.old-DATE.");
   out.push_back(
-      fmt::format("{} restarts on {} with that data, and is pinned there.", service, to.name));
+      fmt::format("{} restarts on {} without what it has written since, and is pinned there.",
+                  service, to.name));
   return out;
 }
 

@@ -147,6 +147,10 @@ class RestorePin:
         self.waits.lead()
         notices += [notice for name, pin in pins.items() for notice in pin.await_tasks(set(homes[name].values()))]
         self.changes += [change for pin in pins.values() for change in pin.changes]
+        away = {node for order in self.params["orders"].values() for node in order["left"] if node in self.rule.nodes and node not in self.rule.storage}
+        notices += [{"code": "old_copy", "hint": "it has what was written after the backup; a decommission of that node deletes it",
+                     "message": "the copy of %s on %s is renamed to NAME.old-DATE when that node answers" % (listing(sorted(self.sources)), name)}
+                    for name in sorted(map(self.rule.name_of, away))]
         if not any(one.name == self.params["service"] for one in self.rule.services + self.rule.jobs):
             notices.append({"code": "not_pinned", "message": "the swarm has no service %s, so only its data is back" % self.params["service"],
                             "hint": "deploy it with the constraint " + constraint_for(self.rule, self.target)})

@@ -44,8 +44,10 @@ def unused_copies(rule: Rule) -> Dict[str, Set[str]]:
     found: Dict[str, Set[str]] = {}
     for node in set(rule.storage) & set(rule.nodes):
         used |= {(node, name) for container in rule.storage[node].get("containers", []) for name in container["writes"]}
+        is_outdated = 0 < rule.storage[node].get("changed", 0) < rule.volumes.nodes.get(node, 0)  # The copy may have been renamed since.
         for name, seen in rule.storage[node].get("volumes", {}).items():
-            is_given_up = name in rule.volumes.volumes and node in rule.volumes.volumes[name].former
+            volume = rule.volumes.volumes.get(name)
+            is_given_up = volume and (node in volume.former or (is_outdated and node not in volume.homes and not volume.lacks_guard(node)))
             if seen["data"] and not (seen["empty"] or seen["share"] or seen["path"] or (node, name) in used or is_given_up):
                 found.setdefault(name, set()).add(node)
     return found

@@ -133,7 +133,7 @@ class Look:
         elif has_no_node(slot[-1]):
             why = "its task is pending (%s)" % reason_of(slot[-1])
         elif has_no_place(slot):
-            why = "its task hits guards, and does not reach the node with its data"
+            why = "its task hits guards, and has yet to reach the node with its data"
         elif NO_IMAGE.search(last_error(slot)):
             why, cure = "its image is missing on %s (%s)" % (node, last_error(slot)), "build or load the image there, or push it to a registry"
         elif last_error(slot) or service.ends_at_once(slot):

@@ -11,6 +11,7 @@ from typing import Dict, Iterable, List, Set, Tuple
 from clusterctl_volumes.processes import Item
 
 READ_BACK = "read-back"
+LONGEST_JOB = 2 * 86400
 SHRUNK_BYTES = 1 << 20  # Smaller data may halve by chance.
 
 
@@ -65,20 +66,23 @@ def newest_first(backups: Iterable[Item]) -> List[Item]:
     return sorted(backups, key=lambda one: (one["id"], one["read_back"], one["time"], one["node"], one["services"]), reverse=True)
 
 
-def expired(backups: List[Item], keep: int) -> List[Item]:
-    """Only good backups of the same data displace one, so those from before an empty start stay. So does the last before the data halved."""
-    kept_ids: Dict[Tuple[str, str], List[str]] = collections.defaultdict(list)
+def expired(backups: List[Item], keep: int, repository: str, now: float) -> List[Item]:
+    """Only good backups of the same data displace one, so those from before an empty start stay. So does the last before the data halved.
+
+    Those in a former repository may be damaged, and count for nothing. One that has not been read back may belong to a job that is still at work.
+    """
+    kept_ids: Dict[Tuple[str, str], Set[str]] = collections.defaultdict(set)
     sizes: Dict[Tuple[str, str], int] = {}
     gone = []
     for backup in newest_first(backups):
         volumes = {(one["source"], one["data"]): one["bytes"] for one in backup["volumes"]}
         if not backup["read_back"]:
-            is_kept = backup["whole"] and not all(kept_ids[key] for key in volumes)
+            is_kept = now < backup["time"] + LONGEST_JOB or (backup["whole"] and not all(kept_ids[key] for key in volumes))
         else:
             is_kept = any(not keep or len(kept_ids[key]) < keep or backup["id"] in kept_ids[key] or size > max(2 * sizes[key], SHRUNK_BYTES)
                           for key, size in volumes.items())
             for key, size in volumes.items() if is_kept else ():
-                kept_ids[key] += [] if backup["id"] in kept_ids[key] else [backup["id"]]
+                kept_ids[key] |= {backup["id"]} if backup["repository"] == repository else set()
                 sizes[key] = size
         gone += [] if is_kept else [backup]
     return gone

@@ -20,8 +20,7 @@ class Fetching:
         backups = catalog.backups_in(self.repository.snapshots("--tag", "backup=" + self.wanted["id"]), self.repository.name)
         for backup in (one for one in catalog.newest_first(backups) if one["whole"] and one["node"] == self.wanted["node"] and service in one["services"]):
             return {"backup": dict(backup, drill=bool(self.wanted["drill"]), ending=self.store.settings["id"][-8:])}
-        raise Failure("%s no longer has the backup %s of %s; choose another with --backup" % (self.repository.place, self.wanted["id"], service),
-                      "backup_damaged")
+        raise Failure("the backup of %s is damaged or gone: %s lacks %s" % (service, self.repository.place, self.wanted["id"]), "backup_damaged")
 
     def send(self, work: Work, number: int, place: Item) -> None:
         def tick() -> None:
@@ -47,8 +46,8 @@ class Fetching:
             if self.repository.size_read(place["snapshot"], catalog.file_of(place), lambda _done: self.say("checking the backup")) >= 0:
                 raise Failure("%s has failed for a moment; repeat the restore" % self.repository.place, "destination_failed") from None
             self.repository.check()
-            raise Failure("the backup %s of %s is damaged in %s; choose an older one with --backup"
-                          % (self.wanted["id"], place["source"], self.repository.place), "backup_damaged") from None
+            raise Failure("the backup of %s is damaged: %s cannot be read from %s" % (place["source"], self.wanted["id"], self.repository.place),
+                          "backup_damaged") from None
 
     def fetch(self, node: Node, backup: Item) -> Item:
         """Returns the new `names` of the volumes. The node only says which of them it still lacks."""

@@ -96,7 +96,7 @@ class Saving:
         self.store.repository(name).open()
         self.state["repositories"].append(name)
         self.state["notices"].append({"code": "backup_damaged", "message": "%s; new backups go to %s" % (str(failure).partition(", so ")[0], name),
-                                      "hint": "check the destination's disk; older backups stay, but some cannot be restored"})
+                                      "hint": "check the destination's disk; older backups expire as usual, and some cannot be restored"})
 
     def save_or_explain(self, node: Node, group: Item) -> Item:
         try:
@@ -146,7 +146,8 @@ class Saving:
 
     def expire(self, repositories: Dict[str, Repository], backups: List[Item]) -> List[Item]:
         """Returns the backups that stay. The new ones do so even if the clock was set back."""
-        gone = [one for one in catalog.expired(backups, self.settings["keep"]) if not (one["read_back"] and one["id"] == self.settings["id"])]
+        gone = [one for one in catalog.expired(backups, self.settings["keep"], self.state["repositories"][-1], time.time())
+                if not (one["read_back"] and one["id"] == self.settings["id"])]
         for name, repository in repositories.items():
             own = [one for one in gone if one["repository"] == name]
             try:
