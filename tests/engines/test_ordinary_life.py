@@ -5,6 +5,7 @@ import time
 import pytest
 from ansible.module_utils.swarm_service import hit_guard
 
+import guard_runs
 from jobs import Jobs
 from keeper import Keeper
 from owner import Owner, definition
@@ -155,3 +156,19 @@ def test_leading_a_task_does_not_spread_the_failed_update_of_a_global_service(li
         life.keeper.run()
     assert life.await_start("db", 2).node == "node2"
     assert life.swarm.places("proxy") == serving != []
+
+
+def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life):
+    swarm, node = life.swarm, life.swarm.nodes["node2"]
+    node.cut_power()
+    swarm.await_state(node, "down")
+    with life.keeper.lock:
+        guard_runs.pin(swarm.manager, swarm.reachable(), "db", empty=True)
+    node.power_on()
+    node.await_engine()
+    until(lambda: "node2" in life.guarded("rows"), "the copy is renamed, and a guard takes its place")
+    with life.keeper.lock:
+        notices = guard_runs.pin(swarm.manager, swarm.reachable(), "db", node.id)
+    start = life.await_start("db", 3)
+    assert (start.node, start.generation) == ("node2", 1) and list(node.volumes()) == ["rows"]
+    assert [one["code"] for one in notices] == ["old_copy", "pinned", "old_copy"]

@@ -162,6 +162,15 @@ def test_a_drill_touches_no_service(lab, c):
     assert lab.sh("node1", "docker service inspect shop_db") == before
 
 
+def test_a_pin_undoes_a_restore_to_another_node(lab, c):
+    give_image(lab, "node1")
+    c.until(lambda: tasks(lab, "shop_notes") == ["node2"], 120, "shop_notes runs")
+    lab.sh("node2", f"touch {NOTES}/later")
+    assert "stays on node2 as shop_notes.old-" in shown(c, "workload", "restore", "shop_notes", "--to", "node1", "--yes")
+    assert "is the volume shop_notes again" in shown(c, "workload", "pin", "shop_notes", "--to", "node2", "--yes")
+    assert tasks(lab, "shop_notes") == ["node2"] and lab.sh("node2", f"ls {NOTES}").split() == ["later", "starts"]
+
+
 def test_the_database_comes_back_on_the_replacement_of_its_destroyed_machine(lab, c, shop):
     rows = shop.query("node2")
     c.until(lambda: tasks(lab, "shop_notes") == ["node2"], 120, "shop_notes runs")

@@ -10,7 +10,7 @@ import json
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.swarm_data_watch import DataWatch
 from ansible.module_utils.swarm_guarding import Guarding
-from ansible.module_utils.swarm_guards import carry_out
+from ansible.module_utils.swarm_guards import carry_out, take_back
 from ansible.module_utils.swarm_holders import hold, release_holders
 from ansible.module_utils.swarm_needs import read_needs
 from ansible.module_utils.swarm_pin import Pin
@@ -87,6 +87,8 @@ def pin(manager, nodes, service, to="", empty=False, mode="on"):
     """`to` is a member id. Returns the notices."""
     params = {"service": service, "to": [{"name": to, "ids": [to]}] if to else [], "empty": empty, "wait": 90}
     notices = renew(manager, nodes, mode)
+    copies = Pin(manager, dict(params, storage=surveys(nodes))).find_given_up()["copies"] if to and not empty else {}
+    notices += take_back(nodes[to], copies, to)["notices"] if copies else []
     homes = Pin(manager, dict(params, storage=surveys(nodes))).choose()["homes"]
     notices += renew(manager, nodes, mode)
     notices += Pin(manager, dict(params, storage=surveys(nodes), homes=homes)).pin()["notices"]

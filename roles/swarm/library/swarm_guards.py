@@ -10,8 +10,13 @@ description:
   - On a manager, C(ask) says whether any guard is C(needed), C(plan) renews the map of volumes and returns C(orders) by member id, C(lead) leads
     tasks to their data, and C(end) removes the map.
   - On a manager, C(choose) notes which copy of O(service) counts and returns C(homes), and C(pin) then pins it there.
+  - Before that, C(find_given_up) on a manager returns the renamed O(copies) of the chosen node, and C(take_back) gives them their names back there.
 options:
-  op: {description: The step., type: str, required: true, choices: [survey, carry_out, release, lift_all, ask, plan, lead, end, choose, pin]}
+  op:
+    description: The step.
+    type: str
+    required: true
+    choices: [survey, carry_out, take_back, release, lift_all, ask, plan, lead, end, find_given_up, choose, pin]
   mode: {description: "Guards stand always (C(on)), for a C(job), only while a service waits (C(off)), or as the map says.", type: str, default: keep}
   lead: {description: The step may pause nodes., type: bool, default: true}
   storage: {description: "What the nodes have said about their volumes, by member id.", type: dict, default: {}}
@@ -22,6 +27,7 @@ options:
   service: {description: The service to pin., type: str, default: ""}
   to: {description: "The node to pin it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
   empty: {description: The service gives up the data that it cannot reach., type: bool, default: false}
+  copies: {description: The result of C(find_given_up)., type: dict, default: {}}
   homes: {description: The result of C(choose)., type: dict, default: {}}
   wait: {description: Seconds for the service to start., type: int, default: 90}
 author: [clusterctl]
@@ -35,18 +41,18 @@ from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm_guarding import Guarding
-from ansible.module_utils.swarm_guards import carry_out, lift_all
+from ansible.module_utils.swarm_guards import carry_out, lift_all, take_back
 from ansible.module_utils.swarm_holders import release_holders
 from ansible.module_utils.swarm_pin import Pin
 from ansible.module_utils.swarm_storage import survey
 
-ON_A_MANAGER: Dict[str, Any] = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "choose": Pin, "pin": Pin}
+ON_A_MANAGER: Dict[str, Any] = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "find_given_up": Pin, "choose": Pin, "pin": Pin}
 TEXT, NAMES, MAP = {"type": "str", "default": ""}, {"type": "list", "elements": "str", "default": []}, {"type": "dict", "default": {}}
 ARGUMENTS = {
-    "op": {"type": "str", "required": True, "choices": ["survey", "carry_out", "release", "lift_all", *ON_A_MANAGER]},
+    "op": {"type": "str", "required": True, "choices": ["survey", "carry_out", "take_back", "release", "lift_all", *ON_A_MANAGER]},
     "mode": {"type": "str", "default": "keep", "choices": ["on", "job", "off", "keep"]},
     "lead": {"type": "bool", "default": True}, "empty": {"type": "bool", "default": False},
-    "storage": MAP, "order": MAP, "homes": MAP, "managed": NAMES, "leave_data": NAMES, "host": TEXT, "service": TEXT,
+    "storage": MAP, "order": MAP, "homes": MAP, "copies": MAP, "managed": NAMES, "leave_data": NAMES, "host": TEXT, "service": TEXT,
     "to": {"type": "list", "elements": "dict", "default": []},
     "wait": {"type": "int", "default": 90},
 }
@@ -63,7 +69,10 @@ def answer(module: Any) -> Dict[str, Any]:
         return {"changes": ["removed the containers that kept volumes in use"] if release_holders(engine) else []}
     if params["op"] == "lift_all":
         return {"changes": ["lifted the guard " + name for name in lift_all(engine)]}
-    found = {"storage": survey(engine), "changes": []} if params["op"] == "survey" else carry_out(engine, params["order"], params["host"])
+    if params["op"] == "take_back":
+        found = take_back(engine, params["copies"], params["host"])
+    else:
+        found = {"storage": survey(engine), "changes": []} if params["op"] == "survey" else carry_out(engine, params["order"], params["host"])
     return dict(found, node_id=at(engine.info(), "Swarm.NodeID") or "")
 
 

@@ -8,6 +8,7 @@ from typing import Any, List
 
 from ansible.module_utils.clusterctl_engine import EngineError, is_probe
 from ansible.module_utils.clusterctl_notes import sync_paths
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm_holders import release_holders
 from ansible.module_utils.swarm_move_volumes import (ENDED, OLD_COPY_LABEL, create_volume, find_volume, remove_volume,
                                                      service_of)
@@ -88,6 +89,21 @@ def set_aside(engine: Any, name: str) -> str:
     os.mkdir(volume["Mountpoint"])
     sync_paths(os.path.dirname(volume["Mountpoint"]), os.path.dirname(folder))
     return aside
+
+
+def take_back(engine: Any, copies: Item, host: str) -> Item:
+    """Undoes set_aside. `copies` has the present name of each volume's copy."""
+    for name, aside in copies.items():
+        folder = find_volume(engine, aside).get("Mountpoint")
+        if not folder or not lift_guard(engine, name):
+            raise Problem("the copy %s on %s cannot get its name back; repeat the command" % (aside, host))
+        target = create_volume(engine, name, {}, {})
+        os.rename(folder, target)
+        os.mkdir(folder)
+        sync_paths(os.path.dirname(folder), os.path.dirname(target))
+        remove_volume(engine, aside)
+    notices = [{"code": "old_copy", "hint": "", "message": "the copy %s on %s is the volume %s again" % (aside, host, name)} for name, aside in copies.items()]
+    return {"changes": [one["message"] for one in notices], "notices": notices, "storage": survey(engine)}
 
 
 def carry_out(engine: Any, order: Item, host: str) -> Item:

@@ -2,6 +2,7 @@
 
 import collections
 import copy
+import re
 import time
 
 from typing import Any, Dict, List, Sequence, Set
@@ -21,6 +22,15 @@ from ansible.module_utils.swarm_wait_rules import Homes, marked_nodes
 from ansible.module_utils.swarm_waits import Waits
 
 PIN_LABEL = "data."  # With the name of a service, it marks the nodes to which several replicas are pinned.
+TAKEN_BACK_DAYS = 7  # Whoever names a node with an older copy has more likely mistaken the pin for a move.
+
+
+def given_up_copy(rule: Rule, node: str, volume: str) -> str:
+    """Returns the name under which the guards have last set this volume aside there, or "". A move names its old copy differently."""
+    names = [name for name, seen in (rule.storage.get(node, {}).get("volumes") or {}).items()
+             if re.fullmatch(re.escape(volume) + r"\.old-\d{8}-\d{6}", name) and not seen["empty"]]
+    oldest = volume + time.strftime(".old-%Y%m%d-%H%M%S", time.gmtime(time.time() - TAKEN_BACK_DAYS * 86400))
+    return max((name for name in names if name >= oldest), default="")
 
 
 def has_copy(rule: Rule, service: Service, node: str, slot: int) -> bool:
@@ -102,6 +112,17 @@ class Pin:
                 if not names_one_node(one) and PIN_LABEL + self.name not in one and not satisfies(self.rule.nodes[node], one):
                     raise Problem("%s does not meet the constraint %s of %s; change that first"
                                   % (self.rule.name_of(node), one, self.name))
+
+    def find_given_up(self) -> Item:
+        """Returns the `copies` that the chosen node has to take back, by the name of each volume that is only a guard there."""
+        service = self.read()
+        node = "" if service.runs_everywhere or service.id in moving_services(self.engine) else self.chosen_node(service)
+        names = [use.volume for use in self.rule.uses(service, ()) if node and "guard" in self.rule.seen(node, "volume", use.volume)]
+        copies = {name: given_up_copy(self.rule, node, name) for name in names}
+        if not copies or not all(copies.values()):
+            return {"copies": {}}
+        self.require_allowed(service, {node})
+        return {"copies": copies}
 
     def choose(self) -> Item:
         """Refuses, or notes in the map which copies count. Returns the `homes` to which the service is to be pinned."""
@@ -231,6 +252,9 @@ class Pin:
         away = sorted(self.rule.name_of(node) for node in homes if not is_open(self.rule.nodes.get(node)))
         if self.params["empty"] and lasting_mounts(service.spec["TaskTemplate"]):
             nodes = listing(sorted({self.rule.name_of(task["NodeID"]) for task in self.read().healthy}))
+            names = {use.volume for use in self.rule.uses(self.read(), ())}
+            others = [one.name for one in self.rule.services if one.name != self.name and names & {use.volume for use in self.rule.uses(one, ())}]
             return [{"code": "started_empty", "hint": "its former copy is renamed when that node answers, and is never deleted",
-                     "message": "%s %s without its former data" % (self.name, "runs on " + nodes if nodes else "will start")}]
+                     "message": "%s %s without its former data%s" % (self.name, "runs on " + nodes if nodes else "will start",
+                                                                      ", which it shared with " + listing(others) if others else "")}]
         return [{"code": "data_stays", "message": "%s is down until %s returns" % (self.name, listing(away)), "hint": ""}] if away else []

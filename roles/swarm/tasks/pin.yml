@@ -11,13 +11,33 @@
     - name: Find out where the data is
       ansible.builtin.include_tasks: guard.yml
 
+    - name: Look for copies that the chosen node has renamed
+      swarm_guards:
+        op: find_given_up
+        service: "{{ clusterctl_workloads[0] }}"
+        to: "{{ hostvars | swarm_all_scheduled(clusterctl_move_to) }}"
+        storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
+      delegate_to: "{{ swarm_guard_asked }}"
+      register: swarm_given_up
+      when: swarm_acts and clusterctl_move_to | default([]) | length > 0 and not clusterctl_start_empty | default(false)
+
+    - name: Give them their names back
+      swarm_guards:
+        op: take_back
+        copies: "{{ swarm_given_up.copies }}"
+        host: "{{ clusterctl_move_to[0] }}"
+      delegate_to: "{{ clusterctl_move_to | default([]) | first | default('') or inventory_hostname }}"
+      register: swarm_taken_back
+      when: swarm_given_up.copies | default({}) | length > 0
+
     - name: Choose the copy that counts
       swarm_guards:
         op: choose
         service: "{{ clusterctl_workloads[0] }}"
         to: "{{ hostvars | swarm_all_scheduled(clusterctl_move_to | default([])) }}"
         empty: "{{ clusterctl_start_empty | default(false) }}"
-        storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
+        storage: >-
+          {{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) | combine(hostvars | swarm_volumes([inventory_hostname], ['swarm_taken_back'])) }}
       delegate_to: "{{ swarm_guard_asked }}"
       register: swarm_chosen
       when: swarm_acts
@@ -44,5 +64,7 @@
 
     - name: Report
       ansible.builtin.set_fact:
-        clusterctl_report: {v: 1, warnings: "{{ swarm_pinned.notices + hostvars | swarm_guard_notices(ansible_play_hosts_all) }}"}
+        clusterctl_report:
+          v: 1
+          warnings: "{{ swarm_taken_back.notices | default([]) + swarm_pinned.notices + hostvars | swarm_guard_notices(ansible_play_hosts_all) }}"
       when: swarm_acts
