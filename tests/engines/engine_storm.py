@@ -137,8 +137,10 @@ class Storm:
         return [name for name in self.owner.files if name not in self.unprotected and not self.owner.works(name) and not self.has_ended_by_its_rules(name)]
 
     def has_ended_by_its_rules(self, name: str) -> bool:
-        """Swarm may give a task up after failures in which no guard had a part."""
+        """Swarm may give a task up after failures in which no guard had a part, and keep one too many after a failed start-first."""
         policy, tasks = self.owner.files[name]["TaskTemplate"]["RestartPolicy"], self.swarm.tasks(name)
+        if name in UNGUARDED and len(self.swarm.running(name)) > self.owner.service(name)["Spec"]["Mode"]["Replicated"]["Replicas"]:
+            return True
         if not tasks or any(task["DesiredState"] in ("ready", "running") for task in tasks):
             return False
         if policy["Condition"] == "none":
