@@ -1,5 +1,7 @@
 """What a move does with guards, jobs and the labels of a replacement, on real engines."""
 
+import time
+
 import pytest
 
 from ansible.module_utils.swarm_storage import guard_text
@@ -59,6 +61,9 @@ def test_a_job_that_a_label_pins_gets_its_volume_and_that_label_on_a_replacement
     jobs.move("dump", "node2", "node3")
     jobs.ask("swarm_move", "hand_over", members=members(old))
     assert [swarm.entry(node)["Spec"]["Labels"] for node in (old, new)] == [{"rack": "7"}, {"dumps": "true", "rack": "7"}]
+    time.sleep(2)  # Swarm now rejects the finished task, whose node has lost the label.
+    jobs.keeper.run()
+    time.sleep(1)
     assert len(swarm.tasks("dump")) == 1
     owner.deploy("dump")
     owner.await_service("dump")

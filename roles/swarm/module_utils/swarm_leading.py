@@ -34,8 +34,11 @@ def tasks_by_slot(service: Service) -> Dict[int, List[Item]]:
 
 
 def was_turned_away(task: Item, homes: Set[str]) -> bool:
-    """A node that lacks the image or a path rejects a task before it reaches the guard."""
-    return hit_guard(task) or (state_of(task) == "rejected" and task.get("NodeID") not in homes)
+    """A node that lacks the image or a path rejects a task before it reaches the guard.
+
+    Swarm also calls a task rejected that has long ended, if its node loses a label. That one has had a container.
+    """
+    return hit_guard(task) or (state_of(task) == "rejected" and task.get("NodeID") not in homes and not at(task, "Status.ContainerStatus.ContainerID"))
 
 
 def died_with_node(rule: Rule, service: Service, task: Item) -> bool:
