@@ -88,7 +88,7 @@ class Postgres:
 
     def write(self, number):
         self.cursor.execute("insert into writes values (%s)", [number])
-        if number % 50 == 0:
+        if number % 3 == 0:
             self.cursor.execute("checkpoint")
 
     def last_write(self, data, sockets):
