@@ -107,9 +107,10 @@ def test_plain_restic_restores_as_the_manual_says(lab, c, shop):
     repository = c.rest("GET", "/v1/backups/volumes")["backups"][0]["repository"]
     key_file = lab.feed("node5", f"curl -fsS http://127.0.0.1:8888/buckets/images/site/{folder}/{repository}.key.age", b"")
     (shop.safe / "volumes-ID.key.age").write_bytes(key_file)
+    login = {"AWS_ACCESS_KEY_ID": shop.s3["accesskey"], "AWS_SECRET_ACCESS_KEY": shop.s3["secretkey"]}
     block, = blocks_of("volume-backup.md", "test_volume_backup.py runs it")
     subprocess.run(["sh", "-c", block.replace("/mnt/backups/NAME-ID/volumes-ID", f"s3:{shop.url}/{folder}/{repository}")], cwd=shop.safe, check=True,
-                   env={"PATH": os.environ["PATH"], "HOME": shop.safe, "AWS_ACCESS_KEY_ID": shop.s3["accesskey"], "AWS_SECRET_ACCESS_KEY": shop.s3["secretkey"]})
+                   env={"PATH": os.environ["PATH"], "HOME": shop.safe, **login})
     assert (shop.safe / "shop_data/pg/PG_VERSION").stat().st_uid == 999
 
 
