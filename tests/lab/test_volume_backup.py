@@ -150,7 +150,7 @@ def test_a_power_cut_during_the_pause_fails_the_backup_and_leaves_nothing(lab, c
     assert shop.query("node2")[0] > 1000 and not paused(lab, "node2") and not leftovers(lab, "node2")
 
 
-def test_a_destination_that_is_absent_pauses_nothing(lab, c):
+def test_a_destination_that_is_absent_fails_the_backup(lab, c):
     lab.sh("node5", "iptables -I INPUT -p tcp --dport 8333 -j REJECT --reject-with tcp-reset")
     shown(c, "cluster", "backup", "--volumes-of", "shop_db", code=1)
     lab.sh("node5", "iptables -D INPUT 1")
