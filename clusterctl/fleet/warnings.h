@@ -21,6 +21,14 @@ inline constexpr std::string_view kSecurityUpdatesWarning = "security_updates";
 inline constexpr std::string_view kServiceUpdatesWarning = "service_updates";
 // Installed updates take effect only after a reboot.
 inline constexpr std::string_view kRebootDueWarning = "reboot_due";
+// The package manager refuses one of its sources, and uses the others.
+inline constexpr std::string_view kSourceRefusedWarning = "source_refused";
+// The machine has booted an older kernel than the one that is installed.
+inline constexpr std::string_view kKernelNotRunningWarning = "kernel_not_running";
+// /boot has room for at most one more kernel.
+inline constexpr std::string_view kBootNearlyFullWarning = "boot_nearly_full";
+// unattended-upgrades would reboot the machine without a drain.
+inline constexpr std::string_view kUnattendedRebootsWarning = "unattended_reboots";
 // The controller has no key of the service's authority, so an update renews no certificate.
 inline constexpr std::string_view kAuthorityLostWarning = "authority_lost";
 // A rotation of the service's authority has begun and not ended.

@@ -145,6 +145,7 @@ class ServiceJudge {
 
 struct WarningCheck {
   std::string_view warning, check;
+  bool advises = false;  // The warning's hint says better than the check what to do.
 };
 constexpr WarningCheck kChecksOfWarnings[] = {
     {fleet::kDiskSpaceWarning, code::kDiskLow},
@@ -154,7 +155,11 @@ constexpr WarningCheck kChecksOfWarnings[] = {
     {fleet::kRebootDueWarning, code::kRebootDue},
     {fleet::kServiceUpdatesWarning, code::kServiceUpdates},
     {"security_kept_back", code::kUpdatesKeptBack},
-    {"packages_unfinished", code::kPackagesUnfinished}};
+    {"packages_unfinished", code::kPackagesUnfinished},
+    {fleet::kSourceRefusedWarning, code::kSourceRefused, true},
+    {fleet::kKernelNotRunningWarning, code::kKernelNotRunning, true},
+    {fleet::kBootNearlyFullWarning, code::kBootNearlyFull},
+    {fleet::kUnattendedRebootsWarning, code::kUnattendedReboots, true}};
 
 // A warning that an earlier release has stored names its remedy only in the hint.
 bool is_cured_by(const fleet::Warning& warning, const std::string& kind) {
@@ -177,6 +182,16 @@ void offer_upgrade(Finding& finding) {
       return;
     }
   }
+}
+
+void add_cure_of_warning(const fleet::Warning& w, Finding& finding) {
+  const auto* row = std::ranges::find(kChecksOfWarnings, w.code, &WarningCheck::warning);
+  if (w.fault) finding.subject = w.code;
+  if (w.fault || (row != std::end(kChecksOfWarnings) && row->advises)) finding.advice = w.hint;
+  if (finding.code == code::kDiskLow && is_cured_by(w, "prune")) offer_prune(finding);
+  if (finding.code == code::kServiceUpdates && !is_cured_by(w, "patch")) offer_upgrade(finding);
+  if (finding.code == code::kUnattendedReboots && is_cured_by(w, "update"))
+    finding.request = {{"kind", "update"}};
 }
 
 }  // namespace
@@ -310,12 +325,7 @@ void find_warnings(const Facts& facts, Findings& out) {
       const std::string_view check = check_of_warning(w);
       if (check.empty() || (check == fleet::condition::kDrifted && drift_is_told)) continue;
       Finding finding{check, &node, w.service + ": " + w.message, "", w.service};
-      if (w.fault) {
-        finding.subject = w.code;
-        finding.advice = w.hint;
-      }
-      if (check == code::kDiskLow && is_cured_by(w, "prune")) offer_prune(finding);
-      if (check == code::kServiceUpdates && !is_cured_by(w, "patch")) offer_upgrade(finding);
+      add_cure_of_warning(w, finding);
       out.push_back(std::move(finding));
     }
   }

@@ -23,8 +23,8 @@ void find_patch_trouble(const Facts& facts, Findings& out) {
                    fmt::format("the job of the window {} has not ended", policy.run->window.text)});
   }
   const fleet::PatchReport* last = policy.reports.empty() ? nullptr : &policy.reports.back();
-  const bool was_idle = last && (last->result == fleet::PatchResult::kRefused ||
-                                 last->result == fleet::PatchResult::kMissed);
+  const bool was_idle = last && last->result != fleet::PatchResult::kDone &&
+                        last->result != fleet::PatchResult::kPartlyDone;
   const bool is_news = was_idle && !last->hint.empty() && !policy.acknowledged && !policy.run;
   if (!policy.is_on() || !(policy.hold || is_news)) return;
   out.push_back({.code = code::kPatchingStopped,

@@ -196,8 +196,10 @@ class Evaluation {
   // A host that failed afterwards may have reported what it had done until then.
   void read_report(const std::string& id, const std::string& name) {
     const Json* fact = result_.fact(name, "clusterctl_report");
-    if (fact && fact->is_object() && dump_json(*fact).size() <= kMaxReportBytes)
-      out_.reports[id] = *fact;
+    if (!fact || !fact->is_object()) return;
+    Json report = *fact;
+    if (type_of(stage_.def).lists_packages) report.erase("packages");  // record_patch keeps them.
+    if (dump_json(report).size() <= kMaxReportBytes) out_.reports[id] = std::move(report);
   }
 
   void read_labels(const std::string& name, NodeChange& change) {

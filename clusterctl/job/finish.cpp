@@ -39,7 +39,7 @@ bool is_rolling(const Job& job) {
 // Returns the message for nodes that the job has not finished. It does not repeat another's cause.
 std::string reason_for_others(const Job& job) {
   if (job.reason != "node_failed" && job.reason != "check_failed") return job.error;
-  const auto failed = std::ranges::find_if(job.nodes, has_failed);
+  const auto failed = std::ranges::find_if(job.nodes, counts_as_failure);
   if (failed == job.nodes.end()) return job.error;
   return fmt::format("the job stopped because {} failed", failed->name);
 }
@@ -245,7 +245,10 @@ class Finish {
       change.event = n.touched ? kind.events->failure : kind.events->untouched;
     const bool clean = !n.touched || n.cleanup == "cleaned" || kind.only_records;
     // A node has not failed if the job never got to it, or cleaned it after a cancel.
-    if ((n.state == OutcomeState::kFailed && !was_refused(n)) || !clean)
+    // The mark of a failed commission says why the node is not in service.
+    const bool blameless =
+        was_refused(n) || (kind.leaves && is_as_before(job_, n, fleet_.nodes.at(n.node)));
+    if ((n.state == OutcomeState::kFailed && !blameless) || !clean)
       change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (!clean) change.set_condition(kind.events->mark, mark_reason(n), job_.id, now_);
     if (job_.reason == "interrupted" && (!is_rolling(job_) || n.begun))
@@ -264,7 +267,8 @@ class Finish {
     const bool broken = n.touched && n.cleanup != kRolledBack;
     if (n.begun) change.event = broken || n.was_out ? kind.events->failure : kind.events->untouched;
     const plan::StageType& failed_in = plan::stage_type(n.stage);
-    const bool blameless = was_refused(n) || failed_in.copies_data || failed_in.downloads;
+    const bool blameless = was_refused(n) || failed_in.copies_data || failed_in.downloads ||
+                           is_as_before(job_, n, fleet_.nodes.at(n.node));
     const bool bad = (n.state == OutcomeState::kFailed && !blameless) || n.touched;
     if (bad) change.set_condition(fleet::condition::kFailed, n.message, job_.id, now_);
     if (bad && job_.reason == "interrupted")
@@ -342,11 +346,12 @@ class Finish {
 
   void conclude(int bad) {
     job_.ended = now_;
-    if (auto stop = bad == 0 && job_.reason.empty() ? stop_for_end_check(job_) : std::nullopt) {
+    const bool ran_through = bad == std::ranges::count_if(job_.nodes, &NodeOutcome::tolerated);
+    if (auto stop = ran_through && job_.reason.empty() ? stop_for_end_check(job_) : std::nullopt) {
       job_.reason = std::move(stop->reason);
       job_.error = std::move(stop->error);
       job_.hint = std::move(stop->hint);
-    } else if (auto of_site = bad == 0 ? stop_for_site_steps(job_) : std::nullopt) {
+    } else if (auto of_site = ran_through ? stop_for_site_steps(job_) : std::nullopt) {
       job_.reason = std::move(of_site->reason);
       job_.error = std::move(of_site->error);
     }

@@ -78,6 +78,27 @@ struct Comparison {
   std::string variables = {};           // a digest of those with which the node was compared
 };
 
+// `from` is empty for a new package, and `to` for a removed one.
+struct PackageChange {
+  std::string name, from, to;
+  bool operator==(const PackageChange&) const = default;
+};
+
+// Names consecutive entries of Job::packages.
+struct PackageRange {
+  size_t first = 0, count = 0;
+};
+
+// What a patch or a reboot has reported about one node (job/hooks/patch.h).
+struct PatchOutcome {
+  std::vector<PackageRange> packages;
+  size_t unlisted = 0;  // Job::packages had no room for so many changes.
+  std::string reboot_reason;
+  std::vector<std::string> restarted;        // services of the host
+  std::vector<std::string> failed_packages;  // Their installation scripts have failed.
+  std::vector<Problem> warnings;
+};
+
 // The result of the job for one node.
 struct NodeOutcome {
   std::string node;  // id
@@ -100,6 +121,9 @@ struct NodeOutcome {
   bool settled = false;
   // The roles have reported all that was down during its batch (job/hooks/downtimes.h).
   bool watched = false;
+  // The node has failed in a way that does not count towards max_failures.
+  bool tolerated = false;
+  std::optional<PatchOutcome> patch = std::nullopt;
 };
 // Returns true if the node has succeeded without being worked on.
 inline bool is_up_to_date(const NodeOutcome& n) {
@@ -223,6 +247,9 @@ struct Job {
   std::vector<Problem> warnings;
   std::vector<Problem> freed;  // what a prune has deleted, per node and service
   SharedValue<std::vector<Downtime>> downtimes;
+  // Each change is stored once, however many nodes have had it.
+  SharedValue<std::vector<PackageChange>> packages;
+  std::set<std::string> failed_packages;  // Later nodes leave these out.
   Time created{};
   std::optional<Time> started, ended;
   uint64_t resource_version = 1;

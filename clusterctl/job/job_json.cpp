@@ -4,6 +4,7 @@
 #include "base/time_json.h"
 #include "job/causes.h"
 #include "job/continue.h"
+#include "job/hooks/patch.h"
 #include "job/summary.h"
 
 namespace clusterctl::job {
@@ -89,7 +90,7 @@ Json to_json(const Job& job, const fleet::Snapshot& fleet, const std::optional<C
            {"ended", time_or_null(job.ended)},
            {"resource_version", job.resource_version},
            {"problems", problems_json(job.problems)},
-           {"warnings", problems_json(job.warnings)}};
+           {"warnings", problems_json(all_warnings(job))}};
   out["summary"] = to_json(summarize(job));
   out["stages"] = Json::array();
   for (const StageStatus& stage : job.stages)

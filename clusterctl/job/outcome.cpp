@@ -11,6 +11,8 @@
 #include "job/hooks/power.h"
 #include "job/hooks/service_data.h"
 #include "job/rolling/rollback.h"
+#include "job/rolling/rolling.h"
+#include "plan/drift/installed_version.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/site_steps.h"
 #include "plan/power/power.h"
@@ -54,6 +56,12 @@ void mark_failed(NodeOutcome& n, const StageStatus& stage, const Failure& failur
   n.message = failure.message;
   n.hint = failure.hint;
   n.code = failure.code;
+}
+
+// The role advises on the version's variable, which an upgrade takes from its request.
+bool lacks_wanted_version(const Job& job, const Failure& failure) {
+  return failure.code == "no_such_package" && !job.request.version.empty() &&
+         failure.service == job.request.services[0];
 }
 
 StageStatus as_undo_stage(plan::Stage def) {
@@ -107,6 +115,7 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
       n->cleanup = "failed: " + failure.message;
     } else if (n && !has_failed(*n)) {
       mark_failed(*n, stage, failure, cancelled);
+      if (lacks_wanted_version(job, failure)) n->hint = plan::kOtherVersionHint;
       if (type_of(stage.def).cuts_power) n->hint = plan::with_way_around_bmc(job.request, n->hint);
     } else if (!n) {  // A delegate failed, so its work for the job's nodes was not done.
       const auto& about = stage.def.about;
@@ -143,7 +152,7 @@ bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) 
   }
   if (type_of(stage.def).vital && !stage.undoes() && !stage.def.optional &&
       outcome.state == StageState::kFailed) {
-    const auto failed = std::ranges::find_if(job.nodes, has_failed);
+    const auto failed = std::ranges::find_if(job.nodes, counts_as_failure);
     const bool by_node = failed != job.nodes.end();
     job.hint = by_node ? failed->hint : outcome.hint;
     return stop("node_failed", by_node ? cause_line(*failed) : outcome.error);

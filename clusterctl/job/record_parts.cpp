@@ -75,6 +75,23 @@ static void convert(JsonFields& f, Downtime& downtime) {
   f.unless_empty("at_most", downtime.at_most);
 }
 
+static void convert(JsonFields& f, PackageChange& change) {
+  f.row(change.name, change.from, change.to);
+}
+
+static void convert(JsonFields& f, PackageRange& range) {
+  f.row(range.first, range.count);
+}
+
+static void convert(JsonFields& f, PatchOutcome& patch) {
+  f.unless_empty("packages", patch.packages);
+  f.unless_empty("unlisted", patch.unlisted);
+  f.unless_empty("reboot_reason", patch.reboot_reason);
+  f.unless_empty("restarted", patch.restarted);
+  f.unless_empty("failed_packages", patch.failed_packages);
+  f.member("warnings").must_exist().each(patch.warnings, problem_row);
+}
+
 void convert(JsonFields& f, StageStatus& stage) {
   f.use_numbers_for_times();
   f.required("def", stage.def);
@@ -108,6 +125,8 @@ void convert(JsonFields& f, NodeOutcome& node) {
   f.unless_empty("settled", node.settled);
   f.unless_empty("watched", node.watched);
   f.unless_empty("comparison", node.comparison);
+  f.unless_empty("tolerated", node.tolerated);
+  f.unless_empty("patch", node.patch);
 }
 
 void convert(JsonFields& f, UndoEntry& entry) {
@@ -196,14 +215,19 @@ void finding_fields(JsonFields& f, Job& job) {
   f.member_if(!job.not_back.empty(), "not_back").each(job.not_back, problem_row);
 }
 
+void package_fields(JsonFields& f, Job& job) {
+  f.unless_empty("packages", shared_content(f, job.packages));
+  f.unless_empty("failed_packages", job.failed_packages);
+}
+
 void add_worker_roles(Job& job) {
   for (const NodeOutcome& n : job.nodes)
     job.work.roles.edit().emplace(n.node, fleet::Role::kWorker);
 }
 
 static void convert(JsonFields& f, Job& job) {
-  for (const auto part :
-       {head_fields, request_fields, work_fields, later_fields, basis_fields, finding_fields})
+  for (const auto part : {head_fields, request_fields, work_fields, later_fields, basis_fields,
+                          finding_fields, package_fields})
     part(f, job);
   shared_entries(f.member("stages").must_exist(), job.stages);
   shared_entries(f.member("nodes").must_exist(), job.nodes);

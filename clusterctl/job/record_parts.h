@@ -13,6 +13,7 @@ void work_fields(JsonFields& f, Job& job);
 void later_fields(JsonFields& f, Job& job);
 void basis_fields(JsonFields& f, Job& job);
 void finding_fields(JsonFields& f, Job& job);
+void package_fields(JsonFields& f, Job& job);
 
 // These are defined in job.cpp, beside their words.
 void convert(JsonFields& f, State& state);

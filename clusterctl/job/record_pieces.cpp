@@ -19,6 +19,7 @@ struct Section {
   const char* name;
   void (*fields)(JsonFields&, Job&);
   bool (*same)(const Job&, const Job&);
+  bool optional = false;  // It has no piece until it has content.
 };
 
 bool same_work(const Job& a, const Job& b) {
@@ -42,6 +43,11 @@ constexpr std::array kSections{
     Section{"basis", basis_fields,
             [](const Job& a, const Job& b) { return a.work.basis == b.work.basis; }},
     Section{"findings", finding_fields, same_findings},
+    Section{"packages", package_fields,
+            [](const Job& a, const Job& b) {
+              return a.packages == b.packages && a.failed_packages == b.failed_packages;
+            },
+            true},
 };
 
 struct ListCut {
@@ -113,12 +119,12 @@ bool is_stored_in_pieces(const Job& job) {
 
 Pieces to_pieces(const Job& job, const Job* stored) {
   Pieces out{section_record(head_fields, job), {}};
-  for (const Section& section : kSections) {
-    if (stored && section.same(job, *stored)) continue;
-    out.changed[section.name] = section_record(section.fields, job);
-  }
   const Job none;
   const Job& before = stored ? *stored : none;
+  for (const Section& section : kSections) {
+    if ((stored || section.optional) && section.same(job, before)) continue;
+    out.changed[section.name] = section_record(section.fields, job);
+  }
   put_list(kStageCut, job.stages, before.stages, out);
   put_list(kNodeCut, job.nodes, before.nodes, out);
   put_list(kLedgerCut, job.undo_steps, before.undo_steps, out);
@@ -135,6 +141,7 @@ Result<Job> from_pieces(const std::string& key, const Json& head,
   Status read = read_record(head, [&](JsonFields& f) { head_fields(f, job); });
   if (!read) return damaged_record(key, read.error());
   for (const Section& section : kSections) {
+    if (section.optional && !pieces.contains(section.name)) continue;
     const auto list = [&](JsonFields& f) { section.fields(f, job); };
     if (read) read = read_piece(key, pieces, section.name, list);
   }

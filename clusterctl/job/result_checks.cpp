@@ -11,6 +11,7 @@
 #include "job/hooks/moved_tasks.h"
 #include "job/hooks/node_warnings.h"
 #include "job/hooks/own_host.h"
+#include "job/hooks/patch.h"
 #include "job/hooks/release.h"
 #include "job/hooks/shutdown.h"
 #include "job/hooks/site_steps.h"
@@ -75,6 +76,8 @@ constexpr std::array kResultSteps{
                }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_moves(r.job, r.stage, r.run.result); }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { record_patch(r.job, r.stage, r.run.result); }},
     ResultStep{Moment::kBeforeCommit, [](const TakenResult& r) { record_end_check(r.job, r.run); }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_what_works(r.job, r.stage, r.run.result); }},

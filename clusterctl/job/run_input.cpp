@@ -10,6 +10,7 @@
 #include "job/early_verify.h"
 #include "job/gate.h"
 #include "job/hooks/moved_tasks.h"
+#include "job/hooks/patch.h"
 #include "job/hooks/service_data.h"
 #include "job/rolling/services_gate.h"
 #include "job/run_hosts.h"
@@ -124,6 +125,7 @@ class InputBuilder {
     in.stage_vars.update(variables_of_moves(context_.environment, job_, stage_));
     in.stage_vars.update(variables_of_data(job_, stage_));
     in.stage_vars.update(variables_of_gate(job_, stage_));
+    in.stage_vars.update(variables_of_patch(context_.environment, job_, stage_));
     in.stage_vars.update(stage_.def.vars.own);
     if (Json reports = earlier_reports(job_, stage_, *fleet_); !reports.empty())
       in.stage_vars["clusterctl_reports"] = std::move(reports);

@@ -7,6 +7,7 @@
 #include "job/hooks/adopt.h"
 #include "job/hooks/backup.h"
 #include "job/hooks/node_warnings.h"
+#include "job/hooks/patch.h"
 #include "job/hooks/power.h"
 #include "job/rolling/first_cause.h"
 #include "job/rolling/shutdown_gate.h"
@@ -80,6 +81,7 @@ void Stepper::finish() {
   keep_first_cause(job_);
   explain_failed_backup(job_);
   warn_of_machines_left_off(job_);
+  conclude_patch(job_);
   add_node_warnings(job_, *c_.environment.fleet());
   auto changes = finish_job(job_, *c_.environment.fleet(), c_.catalog, c_.clock.now());
   offer_guards(job_, *c_.environment.fleet());

@@ -4,8 +4,10 @@
 #include <array>
 
 #include "base/strings.h"
+#include "fleet/warnings.h"
 #include "job/hooks/downtimes.h"
 #include "job/hooks/end_check.h"
+#include "job/hooks/patch.h"
 #include "job/warning_kinds.h"
 #include "plan/kinds.h"
 
@@ -17,6 +19,8 @@ struct NodeEffects {
   size_t packages = 0;
   size_t at_reboot = 0;  // These packages are installed only with the reboot.
   bool rebooted = false, watched = true;
+  std::string reboot_reason;
+  std::set<std::string> restarted;
 };
 using EffectsByName = std::map<std::string, NodeEffects>;
 
@@ -61,8 +65,29 @@ void add_node_effects(const Job& job, EffectsByName& effects) {
   }
 }
 
+void add_patch_effects(const Job& job, EffectsByName& effects) {
+  for (const NodeOutcome& n : job.nodes) {
+    const auto node = effects.find(n.name);
+    if (!n.patch || node == effects.end()) continue;
+    if (!n.patch->reboot_reason.empty()) node->second.reboot_reason = n.patch->reboot_reason;
+    node->second.restarted.insert(n.patch->restarted.begin(), n.patch->restarted.end());
+  }
+}
+
+void fold_reboot_reason(const std::string& name, const NodeEffects& node,
+                        std::vector<RebootReason>& list) {
+  if (node.reboot_reason.empty()) return;
+  auto same = std::ranges::find_if(list, [&](const RebootReason& known) {
+    return known.reason == node.reboot_reason && known.rebooted == node.rebooted;
+  });
+  if (same == list.end()) same = list.insert(same, {node.reboot_reason, node.rebooted, {}});
+  same->nodes.push_back(name);
+}
+
 void list_node_effects(const EffectsByName& effects, Summary& out) {
   for (const auto& [name, node] : effects) {
+    fold_reboot_reason(name, node, out.reboot_reasons);
+    for (const std::string& service : node.restarted) out.restarted[service].push_back(name);
     (node.watched ? out.watched : out.unwatched).push_back(name);
     if (node.rebooted) out.rebooted.push_back(name);
     const size_t packages = node.packages + (node.rebooted ? node.at_reboot : 0);
@@ -81,13 +106,46 @@ void fold_warning(const Problem& warning, std::vector<FoldedWarning>& list) {
     same->nodes.push_back(warning.node);
 }
 
+void add_left_out_updates(const NodeOutcome& n, Summary& out) {
+  if (!n.patch || n.patch->warnings.empty()) return;
+  bool lacks = false;
+  for (const Problem& warning : n.patch->warnings) {
+    const std::string& code = warning.code;
+    out.trouble = out.trouble || leaves_node_behind(code);
+    lacks = lacks || (leaves_node_behind(code) && code != fleet::kKernelNotRunningWarning) ||
+            code == fleet::kServiceUpdatesWarning || code == "security_kept_back";
+    if (code == "updates_held" || code == "updates_excluded") fold_warning(warning, out.withheld);
+  }
+  if (lacks) out.lacking.push_back(n.name);
+}
+
+// A node that could not fetch is named here, unless it is the error that the reader gets anyway.
+void add_left_out(const Job& job, bool is_last, Summary& out) {
+  const bool is_the_error = is_last && has_failed_only_in_fetch(job);
+  const bool patches = out.packages.has_value();
+  for (const NodeOutcome& n : job.nodes) {
+    if (!is_last && job.continuation.taken.contains(n.node)) continue;
+    add_left_out_updates(n, out);
+    if (!patches || !has_failed_in_fetch(n)) continue;
+    out.lacking.push_back(n.name);
+    out.trouble = true;
+    if (!is_the_error || job.error.find(n.message) == std::string::npos)
+      fold_warning({kFetchFailed, n.message, n.hint, n.name}, out.attention);
+  }
+}
+
+bool is_error_of(const Job& job, const Problem& warning) {
+  if (warning.code == kPackageFailed) return job.error.find(warning.message) != std::string::npos;
+  return !sentence_of_end_check(warning.code).empty() && job.error.starts_with(warning.message);
+}
+
 void sort_warnings(const Job& job, bool is_last, Summary& out) {
   // Such a job leaves its nodes to the next one, which tells how they end.
   const bool continued = !is_last && job.state != State::kSucceeded;
   const bool ended = is_final(job.state);
   const bool returns = std::ranges::any_of(
       job.stages, [](const StageStatus& s) { return s.def.restores && s.def.batch > 0; });
-  for (const Problem& warning : job.warnings) {
+  for (const Problem& warning : all_warnings(job)) {
     const WarningKind kind = kind_of_warning(warning.code);
     const bool is_over = (kind == WarningKind::kForecast && ended) ||
                          (kind == WarningKind::kWhileOut && ended && returns) ||
@@ -96,7 +154,7 @@ void sort_warnings(const Job& job, bool is_last, Summary& out) {
     if (is_over) continue;
     const std::string lost(sentence_of_end_check(warning.code));
     if (!lost.empty() && !contains(out.lost_data, lost)) out.lost_data.push_back(lost);
-    const bool is_the_error = !lost.empty() && is_last && job.error.starts_with(warning.message);
+    const bool is_the_error = is_last && is_error_of(job, warning);
     if (!is_the_error)
       fold_warning(warning, kind <= WarningKind::kAttention ? out.attention : out.notes);
     out.trouble = out.trouble || kind < WarningKind::kAttention;
@@ -112,14 +170,19 @@ Summary summarize(std::span<const Job* const> jobs) {
   out.ended = is_final(last.state);
   out.succeeded = last.state == State::kSucceeded;
   out.trouble = last.state == State::kFailed || last.state == State::kInterrupted;
+  if (std::ranges::any_of(last.stages, [](const StageStatus& s) { return type_of(s.def).patches; }))
+    out.packages = 0;
   EffectsByName effects;
+  std::set<std::string_view> package_names;
   for (const Job* job : jobs) {
     add_node_effects(*job, effects);
+    add_patch_effects(*job, effects);
+    for (const PackageChange& change : job->packages) package_names.insert(change.name);
+    add_left_out(*job, job == &last, out);
     for (const Downtime& downtime : job->downtimes) add_downtime(out.downtimes, downtime);
     sort_warnings(*job, job == &last, out);
   }
-  if (std::ranges::any_of(last.stages, [](const StageStatus& s) { return type_of(s.def).patches; }))
-    out.packages = 0;
+  out.package_names.assign(package_names.begin(), package_names.end());
   list_node_effects(effects, out);
   std::ranges::stable_sort(out.attention, {},
                            [](const FoldedWarning& w) { return kind_of_warning(w.problem.code); });

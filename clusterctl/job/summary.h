@@ -14,10 +14,22 @@ struct FoldedWarning {
   std::vector<std::string> nodes;
 };
 
+// The nodes that have had the same reason for a reboot.
+struct RebootReason {
+  std::string reason;
+  bool rebooted = false;  // Otherwise the reboot is still due.
+  std::vector<std::string> nodes;
+};
+
 struct Summary {
   std::optional<size_t> packages;  // the sum over all nodes; empty unless the job patches
   std::vector<std::string> patched, rebooted;  // names
   std::vector<std::string> left;               // The job has ended without working on these.
+  std::vector<std::string> package_names;
+  std::vector<RebootReason> reboot_reasons;
+  std::map<std::string, std::vector<std::string>> restarted;  // service of the host -> nodes
+  std::vector<std::string> lacking;     // Updates that these nodes should have were left out.
+  std::vector<FoldedWarning> withheld;  // what was left out because the owner wants it so
   std::vector<Downtime> downtimes;
   std::vector<std::string> lost_data;  // what the end check has found, in sentences
   // The job has worked on these nodes. Of the second it is not known what was down meanwhile.
@@ -36,5 +48,8 @@ Summary summarize(const Job& job);
 std::vector<std::string> summary_lines(const Summary& summary);
 
 Json to_json(const Summary& summary);
+
+// Returns the members of the summary that only a request for this one job gets.
+Json summary_details(const Job& job);
 
 }  // namespace clusterctl::job

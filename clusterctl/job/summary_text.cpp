@@ -7,12 +7,14 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/time_json.h"
+#include "fleet/warnings.h"
 #include "job/summary.h"
 
 namespace clusterctl::job {
 namespace {
 
 constexpr size_t kToldDowntimes = 5, kToldNamesWidth = 200;
+constexpr size_t kToldPackages = 5, kToldReasons = 3;
 
 // All downtimes of one service or container.
 struct DowntimeSum {
@@ -66,6 +68,60 @@ void add_downtime_lines(const std::vector<Downtime>& downtimes, std::vector<std:
                             brief_names(names, kToldNamesWidth)));
 }
 
+std::string first_names(std::vector<std::string> names) {
+  if (names.size() <= kToldPackages + 1) return join(names, ", ");
+  const size_t more = names.size() - kToldPackages;
+  names.resize(kToldPackages);
+  return fmt::format("{} and {} more", join(names, ", "), more);
+}
+
+void add_package_lines(const Summary& s, std::vector<std::string>& out) {
+  if (!s.patched.empty()) {
+    out.push_back(fmt::format("Installed {} package update{} on {}.", *s.packages,
+                              s.packages == 1U ? "" : "s", brief_names(s.patched)));
+  } else if (s.packages && s.succeeded) {
+    out.emplace_back("No package was updated.");
+  }
+  if (!s.package_names.empty())
+    out.push_back(fmt::format("Packages: {}.", first_names(s.package_names)));
+  if (!s.lacking.empty())
+    out.push_back(fmt::format("Updates were left out on {}.", brief_names(s.lacking)));
+  for (size_t i = 0; i < std::min(s.withheld.size(), kToldReasons); ++i) {
+    const auto& [problem, nodes] = s.withheld[i];
+    out.push_back(fmt::format("On {}, {}.", brief_names(nodes), problem.message));
+  }
+  if (s.restarted.empty()) return;
+  std::vector<std::string> services;
+  std::set<std::string> nodes;
+  for (const auto& [service, names] : s.restarted) {
+    services.push_back(service);
+    nodes.insert(names.begin(), names.end());
+  }
+  out.push_back(fmt::format("The updates restarted {} on {}.", first_names(services),
+                            brief_names({nodes.begin(), nodes.end()})));
+}
+
+void add_reboot_lines(const Summary& s, std::vector<std::string>& out) {
+  if (!s.rebooted.empty()) {
+    out.push_back(fmt::format("Rebooted {}.", brief_names(s.rebooted)));
+  } else if (!s.patched.empty() && s.succeeded) {
+    out.emplace_back("No node was rebooted.");
+  }
+  for (size_t i = 0; i < std::min(s.reboot_reasons.size(), kToldReasons); ++i) {
+    const RebootReason& one = s.reboot_reasons[i];
+    out.push_back(fmt::format("{} {}: {}.",
+                              one.rebooted ? "Reason for the reboot of" : "A reboot is due on",
+                              brief_names(one.nodes), one.reason));
+  }
+  std::set<std::string> behind;
+  for (const auto& [problem, nodes] : s.attention) {
+    if (problem.code == fleet::kKernelNotRunningWarning) behind.insert(nodes.begin(), nodes.end());
+  }
+  if (behind.empty() || s.rebooted.empty()) return;
+  out.push_back(fmt::format("The newest kernel does not run on {}.",
+                            brief_names({behind.begin(), behind.end()})));
+}
+
 // After trouble, such as a port that stays closed, an empty list would promise too much.
 bool knows_all_downtimes(const Summary& s) {
   return s.ended && !s.trouble && !s.watched.empty() && s.unwatched.empty();
@@ -87,17 +143,8 @@ Json folded_warnings_json(const std::vector<FoldedWarning>& warnings) {
 
 std::vector<std::string> summary_lines(const Summary& s) {
   std::vector<std::string> out;
-  if (!s.patched.empty()) {
-    out.push_back(fmt::format("Installed {} package update{} on {}.", *s.packages,
-                              s.packages == 1U ? "" : "s", brief_names(s.patched)));
-  } else if (s.packages && s.succeeded) {
-    out.emplace_back("No package was updated.");
-  }
-  if (!s.rebooted.empty()) {
-    out.push_back(fmt::format("Rebooted {}.", brief_names(s.rebooted)));
-  } else if (!s.patched.empty() && s.succeeded) {
-    out.emplace_back("No node was rebooted.");
-  }
+  add_package_lines(s, out);
+  add_reboot_lines(s, out);
   const bool has_effects = !out.empty();
   out.insert(out.end(), s.lost_data.begin(), s.lost_data.end());
   add_downtime_lines(s.downtimes, out);

@@ -229,9 +229,10 @@ constexpr std::array kTable{
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kPatch,
          .make = plan_patch,
-         .takes = kOutOfService | kTimed |
-                  Fields{&R::vars, &R::unasked, &R::max_failures, &R::no_reboot, &R::canary,
-                         &R::skip_dead, &R::with_services, &R::skip_boot_check},
+         .takes =
+             kOutOfService | kTimed |
+             Fields{&R::vars, &R::unasked, &R::max_failures, &R::no_reboot, &R::canary,
+                    &R::skip_dead, &R::with_services, &R::skip_boot_check, &R::remove_old_kernels},
          .events = kMaintained,
          .recheck = recheck_patch,
          .in_maintenance = true,

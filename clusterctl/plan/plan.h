@@ -85,6 +85,7 @@ struct Request {
   std::string swarm_id;               // adopt: the swarm that the findings describe
   bool skip_backup = false;           // service-upgrade: no backup is made first
   bool no_reboot = false;             // patch: a reboot that is due is only reported
+  bool remove_old_kernels = false;    // patch: the kernels that nothing needs are removed first
   bool skip_boot_check = false;       // a machine restarts although it may not boot
   bool unasked = false;               // update, patch: the daemon has started it by itself
   std::string from;                   // recover: the survivor; workload-move: the source

@@ -351,6 +351,7 @@ constexpr RequestField kRequestFields[] = {
     {.name = "batch_time", .member = &Request::batch_time, .read = read_duration},
     {.name = "backup", .member = &Request::volume_backup},
     {.name = "drill", .member = &Request::drill},
+    {.name = "remove_old_kernels", .member = &Request::remove_old_kernels},
 };
 // clang-format on
 

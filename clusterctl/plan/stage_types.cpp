@@ -211,6 +211,7 @@ constexpr std::array kStageTypes{
     StageType{.name = "reboot",
               .playbook = "reboot.yml",
               .falls_silent = true,
+              .lists_packages = true,
               .guards = Guards::kWanted,
               .seconds = 240},
     StageType{.name = "labels",
@@ -230,6 +231,7 @@ constexpr std::array kStageTypes{
               .playbook = "patch.yml",
               .proof = Proof::kReport,
               .patches = true,
+              .lists_packages = true,
               .ends_logins = true,
               .guards = Guards::kRequired,
               .seconds = 60},
@@ -343,6 +345,7 @@ constexpr std::array kStageTypes{
     StageType{.name = stage_name::kBoot,
               .playbook = "boot.yml",
               .falls_silent = true,
+              .lists_packages = true,
               .revives = true,
               .seconds = 240},
 };

@@ -99,6 +99,8 @@ struct StageType {
   bool sends_labels = false;
   // The run installs the operating system's updates.
   bool patches = false;
+  // The report of the run lists the packages that it has changed (job/hooks/patch.h).
+  bool lists_packages = false;
   // The run fails on a machine that may not boot, and a plan asks the same by a survey.
   bool checks_boot = false;
   // The run gives this action to the BMCs of its targets, and contacts no node (job/hooks/power.h).

@@ -23,7 +23,11 @@ def report_of(daemon, window):
 
 
 def tour_of_patch_policy(daemon):
-    daemon.double.orders(fetch=["gate:window", "fail-host:m1:base:the mirror is gone"], survey="pinned:m1:db.1:firm")
+    updates = ["lists", "updates:m1:linux-image", "restarts:m1:cron"]
+    daemon.double.orders(fetch=updates, patch=updates)
+    daemon.wait(daemon.submit("patch", nodes=["m1"], no_reboot=True, remove_old_kernels=True)["id"], "succeeded")
+    daemon.double.orders(fetch=["gate:window", "updates:m1:curl"], patch=["updates:m1:curl", "lists", "bad-script:curl"],
+                         survey=["pinned:m1:db.1:firm", "foreseen:m1:foreign_address:keepalived holds an address"])
     window = open_window(daemon, allow_outage=True, force=True)
     daemon.double.wait_gate("window")
     daemon.get(PATH).ok()

@@ -20,6 +20,7 @@ read -r id; for try in $(seq 30); do etcdctl member remove "$id" && exit; sleep 
 ADD_NODE = "node add n1 --addr 192.0.2.50 --host-group service-worker"
 NO_SPACE = {"site": "fail-host:n1:docker:no space left on device"}
 PUBLISHED = {"services": [{"name": "web", "mode": "replicated", "running": 1, "wanted": 1, "balanced": True, "published": True}]}
+HOST_CHECKS = "api/test_patch_outcome.py::test_health_names_what_hinders_patches_and_each_cure_works_when_typed"
 WORKING = {}  # These orders make the stand-ins work again.
 
 
@@ -227,6 +228,10 @@ TABLE = [
     Elsewhere("ServiceUpdates", "a source offers a newer runc", "api/test_long_jobs.py::test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure"),
     Untested("UpdatesKeptBack", "an update needs the removal of a package", "the operator decides on that removal, and runs apt by hand"),
     Row("PackagesUnfinished", "dpkg was interrupted", STAND_IN, warned("packages_unfinished", "exim4"), "exim4", "cure: clusterctl node patch w1"),
+    Elsewhere("SourceRefused", "its key has expired", HOST_CHECKS),
+    Untested("KernelNotRunning", "GRUB has a saved entry", "the operator changes the boot loader's choice, which the lab's nodes do not have"),
+    Elsewhere("BootNearlyFull", "old kernels fill it", HOST_CHECKS),
+    Elsewhere("UnattendedReboots", "Automatic-Reboot is set", HOST_CHECKS),
     Elsewhere("DataLeftBehind", "a stack is deployed during maintenance",
               "lab/test_usual_stacks.py::test_a_deploy_during_a_wait_without_guards_raises_the_alarm_and_a_pin_returns_the_service"),
     Elsewhere("DataLeftBehind", "its node loses power while guards are off",

@@ -13,13 +13,14 @@ from authority_double import authority
 from data_double import drain_findings, keep_data, move_data, pin, preview_moves
 from gate_double import Gates
 from guards_double import guards
+from offers_double import survey_offers
 from power_double import boot, power, scan
 from restore_double import reconnect, redirect, reinstall, repair, restore
 from recover_double import assess, recover
 from rotation_double import rotate_keys, rotate_ssh
 from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, stop_tasks
-from site_double import check_release, release_node, site_steps
-from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, rollback, send_labels, survey_upkeep
+from site_double import check_release, load_site_steps, release_node, site_steps
+from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, report_reboots, rollback, send_labels, survey_upkeep
 from volume_double import backup_volumes, restore_volumes
 from working_double import end_check, report_working
 
@@ -213,7 +214,7 @@ class Playbook(AdoptionMixin):
             fact["snapshot_bytes"] = int(self.orders.about("snapshot")[(host, service)])
         if (host, service) in self.orders.about("certificate"):
             fact["certificate_ends"] = self.orders.about("certificate")[(host, service)]
-        fact["warnings"] = [dict(warning, remedy="none") if warning["code"] == "disk_space" else warning
+        fact["warnings"] = [dict(warning, remedy={"disk_space": "none", "unattended_reboots": "update"}.get(warning["code"], ""))
                             for warning in self.warnings("warning", host) if warning["service"] == service]
         if service == "base" and self.orders.has("offered"):
             fact["offered"] = {words[0]: words[1:] for words in self.orders.all("offered")}
@@ -347,6 +348,7 @@ class Playbook(AdoptionMixin):
                 self.events.result(host, "unreachable", changed=True,
                                    msg="did not come back within 15 minutes of its reboot: ssh: connect to host port 22: Connection timed out")
                 self.failed.add(host)
+        report_reboots(self)
 
     def findings(self, host):
         """What a drain of the host would do, as in the fact clusterctl_drain_findings."""
@@ -358,6 +360,8 @@ class Playbook(AdoptionMixin):
 
     def survey(self):
         self.events.play("Survey", self.targets)
+        for gate in (words[0] for words in self.orders.all("gate") if words[1:] == ["survey"]):
+            self.wait_at_gate(gate)
         for host in self.begin(self.targets):
             containers, volumes = ([words[1] for words in self.orders.all(kind) if words[0] == host] for kind in ("container", "volume"))
             self.events.fact(host, "clusterctl_contents", {"v": 1, "containers": containers, "volumes": volumes})
@@ -371,6 +375,7 @@ class Playbook(AdoptionMixin):
             survey_upkeep(self, host)
             preview(self, host)
             preview_moves(self, host)
+            survey_offers(self, host)
             if host == self.given.vars.get("clusterctl_peer"):
                 self.events.fact(host, "clusterctl_drain_findings", drain_findings(self))
             if self.orders.has("autolock") and self.var(host, "clusterctl_role") == "manager" and not self.var(host, "swarm_unlock_key"):
@@ -548,6 +553,8 @@ def main():
     if "--version" in sys.argv:
         print("ansible-playbook [core %s]\n  config file = None\n  python version = 3.11.2" % VERSION)
         return 0
+    if "--syntax-check" in sys.argv:
+        return load_site_steps()
     for word in sys.argv:
         if word == os.path.join(os.environ.get("CLUSTERCTL_RUN_DIR", ""), "turn"):  # It was started ahead of its run.
             with open(word, "rb") as turn:

@@ -36,7 +36,14 @@ def updates_of(playbook, host):
             "on_hold": [words[0] for words in words_of(playbook, "held", host)]}
 
 
+def findings_of(playbook, order, host):
+    """The order is ORDER:HOST:CODE:TEXT."""
+    return [{"code": words[0], "message": ":".join(words[1:]), "hint": "mend " + words[0]} for words in words_of(playbook, order, host)]
+
+
 def survey_upkeep(playbook, host):
+    if findings_of(playbook, "foreseen", host):
+        playbook.events.fact(host, "clusterctl_foreseen", findings_of(playbook, "foreseen", host))
     for words in words_of(playbook, "image", host):
         playbook.events.fact(host, "clusterctl_warnings", [{"code": "stored_images", "message": "1 image of the registry (%s)" % words[0]}])
     if host in playbook.given.vars.get("clusterctl_patched", []):
@@ -81,7 +88,34 @@ def fetch(playbook):
     service = (playbook.given.vars.get("clusterctl_only_services") or [""])[0]
     for host in playbook.alive(hosts):
         report = {"former": playbook.cluster.fact(host, service, [], {})["version"]} if service else {"work": updates_of(playbook, host)["count"] > 0}
+        if findings_of(playbook, "finding", host):
+            report["warnings"] = findings_of(playbook, "finding", host)
         playbook.events.fact(host, "clusterctl_report", {"v": 1, **report})
+
+
+def report_of_patch(playbook, host):
+    """Without the order `lists`, it reports as older playbooks do."""
+    updates = updates_of(playbook, host)
+    if not playbook.orders.has("lists"):
+        return {key: updates[key] for key in ("v", "count", "needs_reboot")}
+    skipped = [name for name in updates["packages"] if name in playbook.given.vars["clusterctl_failed_packages"]]
+    names = [name for name in updates["packages"] if name not in skipped]
+    failed = [name for name in names if [name] in playbook.orders.all("bad-script")]
+    names += ["lib%d" % number for words in words_of(playbook, "many", host) for number in range(int(words[0]))]
+    kernels = [name for name in names if name.startswith("linux") and not failed]
+    warnings = findings_of(playbook, "finding", host)
+    warnings += [{"code": "package_left_out", "message": name + " is left out", "hint": ""} for name in skipped]
+    warnings += [{"code": "package_failed", "message": "the script of %s has failed" % name, "hint": "mend " + name} for name in failed]
+    return {"v": 1, "count": len(names), "needs_reboot": bool(kernels), "failed_packages": failed, "warnings": warnings,
+            "packages": [[name, "" if name in kernels else "1.0-1+deb12u1", "1.1-1+deb12u2"] for name in names],
+            "reboot_reason": "an update of %s needs a reboot" % kernels[0] if kernels else "",
+            "restarted": [words[0] for words in words_of(playbook, "restarts", host)]}
+
+
+def report_reboots(playbook):
+    for host in playbook.alive(playbook.targets) if playbook.orders.has("lists") else []:
+        packages = [["runc", "1.1.5", "1.1.6"]] if playbook.given.vars.get("clusterctl_with_services") else []
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "packages": packages, "warnings": findings_of(playbook, "finding", host)})
 
 
 def patch(playbook):
@@ -90,7 +124,7 @@ def patch(playbook):
     report_working(playbook, True, not any(updates_of(playbook, host)["needs_reboot"] for host in hosts))
     playbook.service_task(playbook.alive(hosts), "base", "patch", lambda host: True)
     for host in playbook.alive(hosts):
-        playbook.events.fact(host, "clusterctl_report", {key: updates_of(playbook, host)[key] for key in ("v", "count", "needs_reboot")})
+        playbook.events.fact(host, "clusterctl_report", report_of_patch(playbook, host))
 
 
 def rollback(playbook):

@@ -48,6 +48,15 @@ def test_states_are_plain_words_and_nothing_stays_healthy_without_the_daemon(pag
     assert "healthy" not in page.texts(".how")
 
 
+def test_the_page_of_a_patch_lists_its_packages_with_both_versions(page, cluster):
+    cluster.double.orders(**{"*": ["lists", "updates:w1:linux-image", "updates:w1:curl", "restarts:w1:nginx"]})
+    job = cluster.wait(cluster.submit("patch", nodes=["w1"])["id"], "succeeded")
+    page.open(cluster, "/jobs/" + job["id"]).lists(".changes tbody :is(th, td)", [
+        "curl", "1.0-1+deb12u1", "1.1-1+deb12u2", "linux-image", "new", "1.1-1+deb12u2"])
+    page.shows("w1: an update of linux-image needs a reboot", ".outcome")
+    page.shows("nginx on w1", ".outcome")
+
+
 def test_a_night_is_summed_up_and_its_job_shows_when_services_were_down(page, watched):
     report_stacks(watched, **{"*": [*UPDATES, "gap:w1:chat_db:43", "gap:w1:<b>x</b>:5"]})
     job = report_of(watched, open_window(watched))["job"]

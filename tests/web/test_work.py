@@ -232,7 +232,7 @@ LINKS = {
     "add": "name=x&addr=192.0.2.77&ssh_port=2222&labels=a=b", "label": "nodes=w1,w2&labels=a=b+unit-", "allocate": "nodes=spare&allocation=retired",
     "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
     "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
-    "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "rebalance": "workloads=web",
+    "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "patch-kernels": "nodes=w1", "rebalance": "workloads=web",
     "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1", "release": "nodes=w1",
     "guards-on": "", "guards-off": "",
     "workload-pin": "workload=db&destination=w1", "workload-start-empty": "workload=db", "workload-restore": "workload=db&destination=w1&drill=true",

@@ -19,6 +19,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "job/job_json.h"
+#include "job/summary.h"
 #include "plan/consents.h"
 #include "plan/kinds.h"
 
@@ -36,7 +37,9 @@ std::optional<job::Conflict> waiting_of(const job::Job& job,
 
 Json job_document(const job::Job& job, const Controller& c) {
   const auto now = c.core().state();
-  return Resumable(*now).view(job, waiting_of(job, c.jobs().waiting(*now)));
+  Json out = Resumable(*now).view(job, waiting_of(job, c.jobs().waiting(*now)));
+  out["summary"].update(job::summary_details(job));
+  return out;
 }
 
 Response answer(const job::Job& job, const Controller& c, int status = 200) {

@@ -112,7 +112,8 @@ void head(const Json& job, const Json& timeline, FittedText& out) {
   rows.add("Title", plain_sentence(text(job, "title"), rows.is_plain()));
   rows.add("State", text(job, "state") + asked);
   add_job_summary(out, job, ended ? "Outcome:   " : "So far:    ");
-  rows.add_detail("Asked by", text(job, "initiator"));
+  const std::string caller = text(job, "initiator");
+  rows.add_detail("Asked by", rows.is_plain() && caller == "uid:0" ? "root (uid:0)" : caller);
   rows.add("Why", text(field(job, "request"), "reason"));
   rows.add_detail("Created", short_time(field(job, "created")));
   rows.add("Started", short_time(field(job, "started")));
@@ -273,6 +274,7 @@ std::string job_details(const Json& job, const Json& timeline, const Viewport& v
   add_stage_table(out, job, timeline);
   out.add_lines({""});
   add_result(out, job);
+  add_package_changes(out, job);
   add_undo_table(out, job);
   add_node_timeline(out, timeline);
   add_warnings(out, viewport.verbose ? field(job, "warnings") : current_warnings(job));

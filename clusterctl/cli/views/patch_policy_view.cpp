@@ -28,6 +28,7 @@ class PatchPolicyText {
       out_ += "\nIf all nodes need a reboot:\n" + outlook_text(services, viewport_);
     add_obstacles("A window would be refused now:", field(policy_, "refusals"));
     add_obstacles("The job may stop at a node that needs a reboot:", field(policy_, "stops"));
+    add_obstacles("This does not stop a window, but needs attention:", field(policy_, "warnings"));
     return std::move(out_);
   }
 
@@ -58,9 +59,9 @@ class PatchPolicyText {
     row("Window:", text(policy_, "window") + " " + text(policy_, "time_zone"));
     const std::string choice = options_of({"host_group", "selector"});
     row("Nodes:", choice.empty() ? "all" : choice);
-    row("Options:",
-        options_of({"accept_downtime", "allow_outage", "force", "change_services", "with_services",
-                    "no_reboot", "max_unavailable", "batch_wait", "batch_time"}));
+    row("Options:", options_of({"accept_downtime", "allow_outage", "force", "change_services",
+                                "with_services", "remove_old_kernels", "no_reboot",
+                                "max_unavailable", "batch_wait", "batch_time"}));
     std::string_view name = "Next:";
     for (const Json& window : field(policy_, "next"))
       row(std::exchange(name, ""), text(window, "text"));

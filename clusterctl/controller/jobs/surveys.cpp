@@ -2,22 +2,27 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "controller/jobs/side_runs.h"
 #include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
+#include "fleet/problems.h"
 #include "fleet/words.h"
 #include "job/hooks/survey.h"
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/rebalance.h"
+#include "plan/maintenance/site_steps.h"
 #include "plan/rules/data_stages.h"
+#include "plan/rules/offered_versions.h"
 
 namespace clusterctl::controller {
 namespace {
 
-// Clients wait 60 s for an answer. The nodes of a patch may have to download package lists.
+// Clients wait 60 s for an answer. The nodes of a patch or upgrade may have to download package
+// lists.
 constexpr std::chrono::seconds kSurveyLimit{25}, kPatchSurveyLimit{55};
 
 Json member_of(const fleet::Node& node) {
@@ -102,6 +107,13 @@ Json move_variables(const fleet::Snapshot& fleet, const plan::Stage& move) {
   return out;
 }
 
+Json upgrade_variable(const fleet::Snapshot& fleet, const plan::Questions& questions,
+                      const plan::Request& request) {
+  Json out{{"service", request.services[0]}, {"version", request.version}};
+  for (const std::string& id : questions.upgraded) out["nodes"].push_back(fleet.nodes.at(id).name);
+  return out;
+}
+
 Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::StageStatus& stage,
                                        const plan::Questions& questions,
                                        const plan::Request& request) {
@@ -130,6 +142,7 @@ Result<ansible::RunInput> survey_input(Core& core, const State& now, const job::
     input->stage_vars["clusterctl_relabelled"] = relabelled_variable(*now.fleet, questions);
   if (plan::accepts_no_place(request)) input->stage_vars["clusterctl_accept_no_place"] = true;
   if (questions.with_services) input->stage_vars["clusterctl_with_services"] = true;
+  if (questions.remove_old_kernels) input->stage_vars["clusterctl_remove_old_kernels"] = true;
   if (questions.previewed) {
     input->stage_vars.update(questions.previewed->vars.own);
     input->stage_vars["clusterctl_previewing"] = true;
@@ -167,11 +180,14 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions,
   stage.def = plan::survey_stage(*now->fleet, core.catalog(), questions);
   stage.nodes = stage.def.nodes;
   if (stage.nodes.empty()) return failed_survey("the node did not answer the last probe");
-  const auto input = survey_input(core, *now, stage, questions, request);
+  auto input = survey_input(core, *now, stage, questions, request);
   if (!input) return failed_survey(input.error().message);
+  if (!questions.upgraded.empty())
+    input->stage_vars["clusterctl_upgrade"] = upgrade_variable(*now->fleet, questions, request);
   if (!core.survey_slots().try_acquire())
     return failed_survey("too many other plans are looking at nodes");
-  const auto limit = questions.patched.empty() && !questions.previewed && !questions.moved
+  const auto limit = questions.patched.empty() && questions.upgraded.empty() &&
+                             !questions.previewed && !questions.moved
                          ? kSurveyLimit
                          : kPatchSurveyLimit;
   const auto result = side_run(core, *input, stage.def, limit);
@@ -197,11 +213,53 @@ std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request)
   plan::add_questions(*fleet, core.catalog(), request, *plan, questions);
   if (request.dry_run) plan::add_newcomers(*plan, questions);
   plan::add_moved_data(request, *plan, questions);
+  plan::add_upgraded_nodes(*fleet, request, *plan, questions);
   if (questions.empty()) return plan::Survey{};
   plan::Survey out = take_survey(core, questions, request);
   out.asked_newcomers = !questions.newcomers.empty();
   out.asked_moves = questions.moved.has_value();
   return out;
+}
+
+void add_last_look(const Core& core, const fleet::Looked& looked, plan::Survey& survey) {
+  survey.last_look = looked.workloads;
+  if (!looked.workloads) return;
+  survey.last_look_age = std::chrono::floor<std::chrono::seconds>(
+      std::max(core.clock().now(), looked.workloads->observed) - looked.workloads->observed);
+}
+
+Status check_version_offered(Core& core, const plan::Request& request) {
+  const auto fleet = core.fleet();
+  const auto plan = plan::make_plan(*fleet, core.catalog(), request);
+  plan::Questions questions;
+  if (plan) plan::add_upgraded_nodes(*fleet, request, *plan, questions);
+  if (questions.empty()) return {};
+  const plan::Survey survey = take_survey(core, questions, request);
+  const plan::TaskVerdict verdict = plan::judge_offers(*fleet, request, &survey, *plan);
+  if (verdict.refusals.empty()) return {};
+  fleet::Problems problems;
+  for (const Problem& refusal : verdict.refusals) problems.add(Code::kConflict, refusal);
+  return problems.refuse("nothing is upgraded");
+}
+
+std::vector<Problem> unloadable_site_steps(const Core& core, const plan::Plan& plan) {
+  std::vector<Problem> out;
+  const auto& check = core.settings().check_site_steps;
+  if (!check || std::ranges::none_of(plan.stages, plan::runs_site_steps)) return out;
+  // Before a node leaves, the steps of its return are loaded too.
+  if (auto problem = check(plan::stage_name::kAfterReturn)) out.push_back(std::move(*problem));
+  if (std::ranges::count(plan.stages, plan::stage_name::kBeforeLeave, &plan::Stage::name) == 0)
+    return out;
+  if (auto problem = check(plan::stage_name::kBeforeLeave)) out.insert(out.begin(), *problem);
+  return out;
+}
+
+std::vector<Problem> unloadable_site_steps(const Core& core, const plan::Request& request) {
+  const auto& has = core.settings().own_host.has_site_steps;
+  if (!has || !(has(plan::stage_name::kBeforeLeave) || has(plan::stage_name::kAfterReturn)))
+    return {};
+  const auto plan = plan::make_plan(*core.fleet(), core.catalog(), request);
+  return plan ? unloadable_site_steps(core, *plan) : std::vector<Problem>();
 }
 
 Status foresee_steps(Core& core, bool look, plan::Difference& difference) {
@@ -220,6 +278,8 @@ Status foresee_steps(Core& core, bool look, plan::Difference& difference) {
                           survey ? &*survey : nullptr, step.plan, more_room);
         !ok)
       return ok;
+    for (Problem& warning : look ? unloadable_site_steps(core, step.plan) : std::vector<Problem>())
+      step.plan.warnings.push_back(std::move(warning));
     const plan::Kind& kind = plan::kind_of(step.plan.kind);
     more_room = more_room || kind.joins || kind.makes || kind.sets == fleet::Availability::kActive;
   }

@@ -104,7 +104,7 @@ const Json& unset_patch_work() {
       {"selector", ""},           {"host_group", ""},       {"max_unavailable", ""},
       {"accept_downtime", false}, {"allow_outage", false},  {"force", false},
       {"change_services", false}, {"with_services", false}, {"no_reboot", false},
-      {"batch_wait", nullptr},    {"batch_time", nullptr}};
+      {"batch_wait", nullptr},    {"batch_time", nullptr},  {"remove_old_kernels", false}};
   return kUnset;
 }
 

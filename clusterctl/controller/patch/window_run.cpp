@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <set>
 
+#include "base/name_lists.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/patch/reports.h"
 #include "controller/patch/window_work.h"
 #include "fleet/name_index.h"
 #include "fleet/words.h"
 #include "job/hooks/backup.h"
+#include "job/hooks/patch.h"
 #include "job/locks.h"
 #include "job/rolling/time_gate.h"
 #include "plan/kinds.h"
@@ -28,6 +30,18 @@ fleet::PatchObstacle unfinished_job_obstacle(const job::Job& job) {
           "let that job end, or cancel it, before the next window"};
 }
 
+// A drain touches no node, and leaves an entry to undo.
+bool may_have_changed_nodes(const job::Job& job) {
+  return !job.undo_steps.empty() || std::ranges::any_of(job.nodes, &job::NodeOutcome::touched);
+}
+
+fleet::PatchObstacle failed_fetch_obstacle(const std::vector<std::string>& names) {
+  return {
+      job::kFetchFailed, fmt::format("the updates of {} could not be fetched", brief_names(names)),
+      fmt::format("after the repair, wait for the next window or run `clusterctl node patch {}`",
+                  names_for_shell(names))};
+}
+
 class WindowRun {
  public:
   WindowRun(Edit& edit, fleet::PatchPolicy& policy)
@@ -43,7 +57,7 @@ class WindowRun {
     looked_ = health ? health->looked : nullptr;
     // A volume that always fails must not keep the nodes from their updates.
     if (latest_ && latest_->state != job::State::kSucceeded &&
-        !job::has_failed_only_in_volumes(*latest_))
+        !job::has_failed_only_in_volumes(*latest_) && !job::has_failed_only_in_fetch(*latest_))
       return end_after_bad_job();
     if (run_.stopped) return end({"policy_changed", "the policy was changed meanwhile", ""});
     if (latest_ && job::ran_out_of_time(*latest_)) return end(lack_of_time());
@@ -73,7 +87,8 @@ class WindowRun {
         outcomes_[n.node] = &n;
         has_begun_ = has_begun_ || n.begun;
       }
-      if (job->state == job::State::kSucceeded)
+      has_changed_ = has_changed_ || may_have_changed_nodes(*job);
+      if (job->state == job::State::kSucceeded || job::has_failed_only_in_fetch(*job))
         slowest = std::max(slowest, job::measured_batch_time(*job).value_or(slowest));
     }
     // A batch of a day is the work of a clock that has jumped.
@@ -140,6 +155,10 @@ class WindowRun {
       return end({"backup_failed", "its backup has failed: " + job.error,
                   fmt::format("see `clusterctl job inspect {}`", job.id)});
     }
+    if (!has_changed_) {
+      return close(fleet::PatchResult::kFailed,
+                   {job.reason, job.error, "nothing was changed, so the next window tries again"});
+    }
     const std::string hint =
         fmt::format("after the repair, {}run `{}`",
                     job::continuable(job) ? fmt::format("resume job {}, or ", job.id) : "",
@@ -154,14 +173,39 @@ class WindowRun {
 
   void end_complete(std::vector<std::string> absent) {
     std::erase_if(absent, [&](const std::string& name) { return outcomes_.contains(id_of(name)); });
+    std::vector<std::string> unfetched;
+    bool has_succeeded = false;
     for (const auto& [id, outcome] : outcomes_) {
       const auto node = state_->fleet->nodes.find(id);
-      if (outcome->state != job::OutcomeState::kSucceeded && node != state_->fleet->nodes.end() &&
-          fleet::is_commissioned(node->second))
-        absent.push_back(node->second.name);
+      if (outcome->state == job::OutcomeState::kSucceeded) {
+        has_succeeded = true;
+      } else if (node != state_->fleet->nodes.end() && fleet::is_commissioned(node->second)) {
+        (job::has_failed_in_fetch(*outcome) ? unfetched : absent).push_back(node->second.name);
+      }
     }
-    if (absent.empty()) return close(fleet::PatchResult::kDone, {});
-    close(fleet::PatchResult::kPartlyDone, absence_of_nodes(absent));
+    if (!unfetched.empty()) {
+      fleet::PatchObstacle why = failed_fetch_obstacle(unfetched);
+      if (!absent.empty()) why.message += ", and " + absence_of_nodes(absent).message;
+      return close(has_succeeded ? fleet::PatchResult::kPartlyDone : fleet::PatchResult::kFailed,
+                   std::move(why));
+    }
+    const auto why = absent.empty() ? lack_of_updates() : absence_of_nodes(absent);
+    close(why.code.empty() ? fleet::PatchResult::kDone : fleet::PatchResult::kPartlyDone, why);
+  }
+
+  // Has no code if all nodes are up to date. The jobs' warnings name the updates and the fixes.
+  fleet::PatchObstacle lack_of_updates() const {
+    std::vector<std::string> names;
+    for (const auto& [id, outcome] : outcomes_) {
+      if (outcome->patch &&
+          std::ranges::any_of(outcome->patch->warnings, job::leaves_node_behind, &Problem::code))
+        names.push_back(outcome->name);
+    }
+    if (names.empty()) return {};
+    return {
+        "not_up_to_date",
+        fmt::format("{} {} not up to date", brief_names(names), names.size() == 1 ? "is" : "are"),
+        "follow the hints of the job's warnings; the next window tries again"};
   }
 
   void end_unfinished(const WindowWork& work) {
@@ -195,7 +239,7 @@ class WindowRun {
   std::map<std::string, const job::NodeOutcome*> outcomes_;  // the latest of each node, by id
   std::vector<std::string> unreached_;                       // ids of nodes that got no job
   std::shared_ptr<const fleet::Looked> looked_;
-  bool has_begun_ = false;
+  bool has_begun_ = false, has_changed_ = false;
 };
 
 }  // namespace

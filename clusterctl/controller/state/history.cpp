@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "controller/state/change.h"
 #include "fleet/conditions.h"
+#include "job/hooks/patch.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -43,6 +44,8 @@ std::string outcome_line(const job::Job& job, const job::NodeOutcome& n) {
   std::string where = n.service.empty() ? n.stage : n.service;
   if (!where.empty() && !n.message.empty()) out += fmt::format(" ({})", where);
   if (!n.message.empty()) out += ": " + n.message;
+  if (const size_t count = job::count_changed_packages(n); count > 0)
+    out += fmt::format("; {} package{} changed", count, count == 1 ? "" : "s");
   if (!n.cleanup.empty()) out += fmt::format("; cleanup: {}", n.cleanup);
   return out;
 }

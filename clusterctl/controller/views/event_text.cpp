@@ -13,6 +13,7 @@
 #include "job/hooks/backup.h"
 #include "job/rolling/time_gate.h"
 #include "job/summary.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -149,8 +150,10 @@ void add_report_lines(const State& state, const Event& event, std::vector<std::s
     if (!need.hint.empty()) lines.push_back(told_sentence("  What to do: " + need.hint));
   }
   lines.emplace_back();
-  for (const job::Job* one : jobs)
-    lines.push_back(fmt::format("`clusterctl job inspect {}` shows the details.", one->id));
+  for (const job::Job* one : jobs) {
+    lines.push_back(fmt::format("`clusterctl job inspect {}` shows the details{}.", one->id,
+                                one->packages.empty() ? "" : ", and each package's versions"));
+  }
 }
 
 // An incident that is over has no details any more, so a late message names no outdated command.
@@ -224,6 +227,11 @@ bool is_routine(const State& state, const Event& event) {
   if (wording.reports != Reports::kJob || !job || job::has_failed_only_in_volumes(*job))
     return false;
   if (job->initiator == fleet::kPatchPolicyInitiator || !resumed_by(state, *job).empty())
+    return true;
+  // Whoever has asked for the versions on offer reads them at once.
+  if (job->state == job::State::kSucceeded &&
+      job->request.vars.contains("base_refresh_package_lists") &&
+      plan::kind_of(job->kind).read_only)
     return true;
   const bool unasked = job->request.unasked || job->initiator == kBackupScheduleInitiator;
   return unasked && !is_trouble(state, event);

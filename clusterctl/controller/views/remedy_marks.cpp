@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 10> kShowingVerbs{
 std::string kind_of_remedy(const Json& remedy) {
   if (remedy.contains("request")) return get_string(remedy["request"], "kind").value_or("");
   const std::string action = get_string(remedy, "action").value_or("");
-  return action == "patch-services" ? "patch" : action;
+  return action == "patch-services" || action == "patch-kernels" ? "patch" : action;
 }
 
 }  // namespace

@@ -58,6 +58,15 @@ std::vector<Problem> notices_in(const Json* warnings, const std::string& host) {
   return out;
 }
 
+std::vector<Problem> foreseen_in(const Json* findings, const std::string& host) {
+  std::vector<Problem> out;
+  if (!findings || !findings->is_array()) return out;
+  for (const plan::DrainFinding& one : findings_in(*findings)) {
+    if (!one.message.empty()) out.push_back({one.code, one.message, one.hint, host});
+  }
+  return out;
+}
+
 const Json* object_fact(const ansible::RunResult& result, const std::string& host,
                         const std::string& name) {
   const Json* fact = result.fact(host, name);
@@ -102,6 +111,14 @@ plan::Updates updates_in(const Json& fact) {
           packages("remarks")};
 }
 
+std::optional<std::vector<std::string>> other_versions_in(const Json& offers) {
+  constexpr size_t kMaxVersionBytes = 100;
+  if (!get_bool(offers, "lacks").value_or(false)) return std::nullopt;
+  auto versions = get_strings(offers, "versions").value_or(std::vector<std::string>());
+  for (std::string& one : versions) one = truncate_utf8(one_line(one), kMaxVersionBytes);
+  return versions;
+}
+
 // Takes the volumes that services still use out of what the cleanups delete.
 void spare_kept_volumes(const Json& by_node, plan::Survey& survey) {
   if (!by_node.is_object()) return;
@@ -140,8 +157,11 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
     }
     if (const Json* fact = object_fact(result, host, "clusterctl_move_findings"))
       out.data_moves[host] = findings_in(fact->value("findings", Json::array()));
+    if (const Json* fact = object_fact(result, host, "clusterctl_offers"))
+      out.other_versions[host] = other_versions_in(*fact);
     if (const Json* fact = object_fact(result, host, "clusterctl_updates"))
       out.updates[host] = updates_in(*fact);
+    out.foreseen[host] = foreseen_in(result.fact(host, "clusterctl_foreseen"), host);
     for (const auto& [name, problems] :
          {std::pair{"clusterctl_restart_problem", &out.restart_problems},
           {"clusterctl_boot_problem", &out.boot_problems}}) {

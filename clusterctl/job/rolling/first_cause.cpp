@@ -26,7 +26,7 @@ bool advises_options(const NodeOutcome& node) {
 void keep_first_cause(Job& job) {
   constexpr std::array<std::string_view, 3> kLaterChecks{"quorum_lost", "observe_failed",
                                                          "cluster_unhealthy"};
-  const auto first = std::ranges::find_if(job.nodes, has_failed);
+  const auto first = std::ranges::find_if(job.nodes, counts_as_failure);
   if (first == job.nodes.end() || std::ranges::count(kLaterChecks, job.reason) == 0) return;
   if (!first->begun) {  // The job has not taken it out of service, so the check stands too.
     job.error = cause_line(*first) + "; " + job.error;
@@ -52,7 +52,7 @@ bool needs_downtime(const Job& job, const NodeOutcome& node) {
 }
 
 void hint_at_resume(Job& job) {
-  const auto first = std::ranges::find_if(job.nodes, has_failed);
+  const auto first = std::ranges::find_if(job.nodes, counts_as_failure);
   if (job.reason != "node_failed" || first == job.nodes.end() || !could_not_take_out(job, *first))
     return;
   const std::string_view rest = needs_downtime(job, *first) ? " --accept-downtime` finishes the job"

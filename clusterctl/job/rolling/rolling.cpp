@@ -109,10 +109,14 @@ std::vector<NodeChange> remove_before_joining(const Job& job, const StageStatus&
 
 }  // namespace
 
+bool counts_as_failure(const NodeOutcome& node) {
+  return has_failed(node) && !node.tolerated;
+}
+
 std::optional<Stop> too_many_failures(const Job& job) {
-  const auto failed = std::count_if(job.nodes.begin(), job.nodes.end(), has_failed);
+  const auto failed = std::count_if(job.nodes.begin(), job.nodes.end(), counts_as_failure);
   if (failed == 0 || failed < job.request.max_failures) return std::nullopt;
-  const auto first = std::find_if(job.nodes.begin(), job.nodes.end(), has_failed);
+  const auto first = std::find_if(job.nodes.begin(), job.nodes.end(), counts_as_failure);
   const bool changed = std::any_of(job.nodes.begin(), job.nodes.end(),
                                    [](const NodeOutcome& n) { return n.touched; });
   const bool in_check = plan::stage_type(first->stage).proof == plan::Proof::kFindings;
@@ -168,7 +172,7 @@ std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, FleetCache& ca
   }
   const int room = budget.room();
   if (room < 1) {
-    const auto failed = std::find_if(job.nodes.begin(), job.nodes.end(), has_failed);
+    const auto failed = std::find_if(job.nodes.begin(), job.nodes.end(), counts_as_failure);
     const std::string why = plan::budget_used_up(budget, fleet).message;
     return Stop{"budget", failed == job.nodes.end() ? why : cause_line(*failed) + "; " + why,
                 fmt::format("run `clusterctl job retry {} --untouched` once more workers are "

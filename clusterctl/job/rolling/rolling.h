@@ -27,6 +27,8 @@ struct Stop {
 };
 // Stops the job if `max_failures` nodes have failed.
 std::optional<Stop> too_many_failures(const Job& job);
+// Returns true if the node counts towards those failures.
+bool counts_as_failure(const NodeOutcome& node);
 // Stops the job if too many nodes have failed or the budget is used up. If only part of the batch
 // fits, this splits it in `job.stages`. `waiting` comes from JobEnvironment::waiting_drains().
 std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, FleetCache& cache,

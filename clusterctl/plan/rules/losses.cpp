@@ -11,6 +11,7 @@
 #include "plan/rules/adopted.h"
 #include "plan/rules/data_notes.h"
 #include "plan/rules/data_stages.h"
+#include "plan/rules/offered_versions.h"
 #include "plan/rules/task_findings.h"
 #include "plan/rules/update_notes.h"
 
@@ -130,8 +131,10 @@ class Foresight {
     if (survey_) note_way_out(request_, plan_);
     if (survey_ && request_.dry_run) note_previews(snapshot_, *survey_, plan_);
     if (auto ok = survey_ ? note_moves(*survey_, plan_) : Status(); !ok) return ok;
+    take(judge_offers(snapshot_, request_, survey_, plan_));
     if (survey_) note_tasks(more_room || !plan_.work.parts.empty());
     if (survey_) note_data();
+    note_foreseen();
     note_kept_volumes();
     if (warnings_ > kMostWarnings) {
       plan_.warnings.push_back(
@@ -228,6 +231,15 @@ class Foresight {
           "`clusterctl node check` names the ports", ""});
   }
 
+  void note_foreseen() {
+    if (!survey_) return;
+    for (const std::string& id : plan_.targets) {
+      const auto found = survey_->foreseen.find(name(id));
+      if (found == survey_->foreseen.end()) continue;
+      for (const Problem& finding : found->second) warn(finding);
+    }
+  }
+
   void note_restart(Restart restart, const std::string& node) {
     if (restart == Restart::kNo || !survey_ || !survey_->restart_problems.count(node)) return;
     const Problem& problem = survey_->restart_problems.at(node);
@@ -311,6 +323,7 @@ void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   }
   if (kind_of(plan.kind).only_moves_tasks) questions.rebalance = request;
   questions.with_services = request.with_services;
+  questions.remove_old_kernels = request.remove_old_kernels;
   add_options_of_drains(request, plan, questions);
   questions.new_roles.merge(new_roles_of(snapshot, catalog, plan));
   for (AbsentNodes& group : absences_of(plan)) {
@@ -346,7 +359,8 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
   const Context context(snapshot, catalog, none);
   std::set<std::string> ids = questions.cleaned;
   ids.merge(nodes_asked_for_mounts(snapshot, questions));
-  for (auto some : {questions.wiped, questions.restarted, questions.patched, questions.booted})
+  for (auto some : {questions.wiped, questions.restarted, questions.patched, questions.booted,
+                    questions.upgraded})
     ids.merge(some);
   for (const auto& [id, newcomer] : questions.newcomers) ids.insert(id);
   for (const std::optional<Stage>* stage : {&questions.previewed, &questions.moved}) {
@@ -395,17 +409,23 @@ void warn_of_last_worker(const fleet::Snapshot& snapshot, const catalog::Catalog
   if (groups.empty()) return;
   NodeList active;
   size_t commissioned = 0;
+  std::set<std::string> others;  // the active managers
   for (const auto& [id, node] : snapshot.nodes) {
     commissioned += is_commissioned(node);
-    if (serves(node) && role_of(catalog, node) == fleet::Role::kWorker &&
-        node.status.presence != fleet::Presence::kDisappeared &&
-        last_availability(node) == fleet::Availability::kActive)
+    if (!serves(node) || node.status.presence == fleet::Presence::kDisappeared ||
+        last_availability(node) != fleet::Availability::kActive)
+      continue;
+    if (role_of(catalog, node) == fleet::Role::kWorker) {
       active.push_back(&node);
+    } else {
+      others.insert(id);
+    }
   }
   if (active.empty() || (kind.leaves && plan.targets.size() >= commissioned)) return;
   const auto takes_all = [&](const std::vector<std::string>& group) {
     const std::set<std::string> ids(group.begin(), group.end());
-    return std::ranges::all_of(active, [&](const Node* node) { return ids.count(node->id) != 0; });
+    return (kind.leaves || std::ranges::includes(ids, others)) &&
+           std::ranges::all_of(active, [&](const Node* node) { return ids.count(node->id) != 0; });
   };
   if (std::ranges::none_of(groups, takes_all)) return;
   sort_by_name(active);

@@ -35,17 +35,20 @@ struct Questions {
   std::map<std::string, fleet::Role> new_roles;  // so may a new role
   std::set<std::string> patched;                 // they get the operating system's updates
   std::set<std::string> booted;                  // Can they boot?
+  std::set<std::string> upgraded;                // Do their repositories have the version?
   std::optional<Request> rebalance;              // What would this rebalance move?
   std::optional<Stage> previewed;                // What would this stage do?
   std::optional<Stage> moved;                    // Can this stage move the data, and how much?
   bool abrupt = false, change_services = false;  // the options of the drains
-  bool with_services = false;                    // the option of the patch
+  bool with_services = false;                    // the options of the patch
+  bool remove_old_kernels = false;
   bool accept_downtime = false, move_data = false, copy_binds = false;
   std::set<std::string> leave_data;  // names of services
   bool empty() const {
     return cleaned.empty() && wiped.empty() && restarted.empty() && drains.empty() &&
            gone.empty() && newcomers.empty() && labelled.empty() && new_roles.empty() &&
-           patched.empty() && booted.empty() && !rebalance && !previewed && !moved;
+           patched.empty() && booted.empty() && upgraded.empty() && !rebalance && !previewed &&
+           !moved;
   }
 };
 void add_questions(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
@@ -90,9 +93,13 @@ struct Survey {
   std::optional<std::vector<DrainFinding>> labels;  // absent if no manager could tell
   std::optional<std::vector<DrainFinding>> moves;   // of a rebalance; absent likewise
   std::map<std::string, Updates> updates;
+  std::map<std::string, std::vector<Problem>> foreseen;  // what a patch, reboot or drain will meet
   std::map<std::string, std::vector<Problem>> previews;  // the notices of each node that answered
   std::map<std::string, std::vector<DrainFinding>> data_moves;  // has every source that answered
   std::shared_ptr<const fleet::Workloads> last_look;  // It also knows what a dead node had.
+  std::chrono::seconds last_look_age{0};
+  // The versions on offer to each node that lacks the one of an upgrade. Others have no value.
+  std::map<std::string, std::optional<std::vector<std::string>>> other_versions;
   bool asked_newcomers = false, asked_moves = false;
   std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered
   std::map<std::string, std::string> failures;            // why a node gave no answer
@@ -111,7 +118,8 @@ Problem drain_warning(const DrainFinding& finding);
 // Returns true if the request accepts the downtime of tasks when no other node is active.
 bool accepts_no_place(const Request& request);
 
-// Warns if the plan drains or removes the last active worker.
+// Warns if the plan removes the last active worker, or drains it while no manager is active. With
+// an active manager, the drain itself names the tasks that find no room.
 void warn_of_last_worker(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                          Plan& plan);
 

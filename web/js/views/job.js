@@ -7,7 +7,7 @@ import { actionLink } from "../work/links.js";
 import { maySteer } from "../work/rights.js";
 import { jobFacts, jobMark, progress, stateMark } from "./job_list.js";
 import { jobLog } from "./job_log.js";
-import { jobNotes, jobOutcome } from "./job_outcome.js";
+import { jobNotes, jobOutcome, jobPackages } from "./job_outcome.js";
 import { timelineChart } from "./job_timeline.js";
 import { failure, headline, link, placeholder, section, sign, table } from "./parts.js";
 
@@ -128,6 +128,7 @@ export function jobView() {
     jobOutcome(job),
     job.freed?.map(one => h("p.note", `${one.node}: ${one.message}`)),
     timeline && job.started ? timelineChart(job, timeline, log) : progress(job),
+    jobPackages(job),
     jobNotes(job),
     jobLog(job, log, output),
     results(job),

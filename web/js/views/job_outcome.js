@@ -2,7 +2,7 @@
 import { groupBy, naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
 import { count, dotted, duration, number, someNames } from "../text.js";
-import { card, section, warnings, withCode, withNode } from "./parts.js";
+import { card, section, table, warnings, withCode, withNode } from "./parts.js";
 
 /** @param {Downtime} downtime */
 const nameOfDown = ({ service, container, node }) =>
@@ -58,6 +58,7 @@ export function briefOutcome(jobs) {
 /** @param {Job} job */
 function outcomeCards(job) {
   const { packages, patched, rebooted, left, unwatched } = job.summary;
+  const { reboot_reasons: reasons = [], restarted = [] } = job.summary;
   const [down, detail] = downtimeWords([job]);
   const unknown = unwatched.length > 0 && `not measured for ${someNames(unwatched)}`;
   const cards = [
@@ -74,6 +75,16 @@ function outcomeCards(job) {
         null,
         rebooted.length ? count(rebooted.length, "node") : "No node",
         someNames(rebooted),
+        ...reasons.map(
+          one => `${one.rebooted ? "" : "due on "}${someNames(one.nodes)}: ${one.reason}`,
+        ),
+      ),
+    restarted.length > 0 &&
+      card(
+        "Restarted",
+        null,
+        count(restarted.length, "host service"),
+        ...restarted.map(one => `${one.service} on ${someNames(one.nodes)}`),
       ),
     (down || unknown) && card("Downtime", null, down ?? "Not known", detail, unknown),
     left.length > 0 && card("Left to do", null, count(left.length, "node"), someNames(left)),
@@ -86,6 +97,24 @@ const named = list => list.map(one => ({ ...one, node: someNames(one.nodes) }));
 
 /** @param {Job} job */
 export const jobOutcome = job => [outcomeCards(job), warnings(named(job.summary.attention))];
+
+/** A longer list of packages is closed at first. */
+const OPEN_PACKAGES = 20;
+
+/** @param {Job} job */
+export function jobPackages({ summary: { changes = [], unlisted_changes: unlisted } }) {
+  const total = changes.reduce((sum, group) => sum + group.packages.length, 0);
+  const groups = changes.map(({ nodes, packages }) => {
+    const title = `${count(packages.length, "package")} on ${someNames(nodes)}`;
+    const rows = packages.map(({ name, from, to }) => [name, from || "new", to || "removed"]);
+    const list = table("changes", ["Package", "Before", "After"], rows);
+    return total > OPEN_PACKAGES
+      ? h("details", h("summary", title), list)
+      : h("div", h("h3", title), list);
+  });
+  const rest = !!unlisted && h("p.note", `The job had no room to list ${number(unlisted)} more.`);
+  return groups.length > 0 && section("Packages", null, groups, rest);
+}
 
 /** @param {Job} job */
 export function jobNotes({ summary }) {

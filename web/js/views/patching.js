@@ -22,6 +22,7 @@ const settings = policy =>
     Updates: policy.with_services
       ? "the system, with Docker, runc and etcd"
       : "the system, without Docker, runc and etcd",
+    "Old kernels": policy.remove_old_kernels ? "removed when unused" : "kept",
     Reboots: policy.no_reboot ? "never" : "when an update needs one",
     Downtime: dotted(
       policy.accept_downtime
@@ -39,9 +40,9 @@ const settings = policy =>
 
 /** @param {Receiver[]} receivers */
 function receiverSection(receivers) {
-  const rows = receivers.map(({ name, kind, only }) => [
+  const rows = receivers.map(({ name, kind, only, to = [] }) => [
     name,
-    kind,
+    to.length > 0 ? `mail to ${to.join(", ")}` : kind,
     only === "trouble" ? "only trouble" : "all results",
   ]);
   return section(

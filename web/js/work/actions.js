@@ -14,6 +14,7 @@ const MOVING = ["deadline", "accept_downtime", "abrupt", "change_services", "lea
 const DRAINING = ["max_unavailable", ...MOVING];
 const PACE = ["until", "batch_wait"];
 const ROLLING = [...PACE, ...DRAINING, "max_failures", "drain", ...USUAL];
+const PATCHING = ["no_reboot", "with_services", "remove_old_kernels"];
 const BOOTING = [...DRAINING, "skip_boot_check"];
 const IN_USE = ["keep_existing", "wipe"];
 const LEAVING = [...MOVING, "copy_binds", "no_drain", "force", "powered_off", "cut_power"];
@@ -76,14 +77,21 @@ export const ACTIONS = {
   patch: {
     label: "Patch",
     fields: PACE,
-    more: ["no_reboot", "with_services", "canary", "owner", ...BOOTING, "max_failures"],
+    more: [...PATCHING, "canary", "owner", ...BOOTING, "max_failures"],
     offered: offers.changeable,
   },
   "patch-services": {
     label: "Patch",
     title: "Patch %s with the cluster's services",
     command: "node patch --with-services",
-    method: methods.patchWithServices,
+    method: methods.patchWith({ with_services: true }),
+    more: ["canary", ...PACE, ...DRAINING],
+  },
+  "patch-kernels": {
+    label: "Patch",
+    title: "Patch %s and remove old kernels",
+    command: "node patch --remove-old-kernels",
+    method: methods.patchWith({ remove_old_kernels: true }),
     more: ["canary", ...PACE, ...DRAINING],
   },
   rebalance: {

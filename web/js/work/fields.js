@@ -82,7 +82,7 @@ export const FIELDS = {
     private: true,
     words: () => ["--passphrase-file", "FILE"],
   },
-  days: { label: "Days", hint: "sun, second tue, or 15" },
+  days: { label: "Days", hint: "sun, mon-fri, second tue, or 15" },
   window: { label: "Window", hint: "02:00-05:00" },
   time_zone: { label: "Time zone", hint: "Europe/Berlin" },
   until: {
@@ -153,6 +153,7 @@ export const FIELDS = {
   leave_data: { label: "Services that may start without their data", type: "list", private: true },
   move_data: { label: "Move the services' volumes to other nodes", type: "flag" },
   copy_binds: { label: "Copy bind mounts too", type: "flag" },
+  remove_old_kernels: { label: "Remove the kernels that are no longer used", type: "flag" },
   with_services: { label: "Also install the fixes of Docker, runc and etcd", type: "flag" },
   no_drain: { label: "Do not drain first", type: "flag" },
   force: { label: "Force it", type: "flag" },

@@ -15,17 +15,12 @@ export const job = {
     send("POST", "jobs", jobRequest(kind, values), form.idempotencyKey),
 };
 
-/** @type {Method} */
-export const patchWithServices = {
-  preview: (_, values) => job.preview("patch", { ...values, with_services: true }),
+/** @param {Values} fixed the option that the action stands for @returns {Method} */
+export const patchWith = fixed => ({
+  preview: (_, values) => job.preview("patch", { ...values, ...fixed }),
   start: (_, values, form) =>
-    send(
-      "POST",
-      "jobs",
-      jobRequest("patch", { ...values, with_services: true }),
-      form.idempotencyKey,
-    ),
-};
+    send("POST", "jobs", jobRequest("patch", { ...values, ...fixed }), form.idempotencyKey),
+});
 
 /** @type {Method} */
 export const continuation = {

@@ -15,6 +15,7 @@ const TAKING_BACK = {
   max_unavailable: "--max-unavailable=off",
   batch_wait: "--batch-wait=off",
   with_services: "--without-services",
+  remove_old_kernels: "--keep-old-kernels",
   accept_downtime: "--no-downtime",
   no_reboot: "--reboot",
   change_services: "--no-change-services",
@@ -23,6 +24,34 @@ const TAKING_BACK = {
 };
 const CALENDAR = ["days", "window", "time_zone"];
 const OPTIONAL = Object.keys(TAKING_BACK);
+// Chromium gives these former names, which newer systems have only in the package tzdata-legacy.
+const RENAMED_ZONES = new Map(
+  Object.entries({
+    "Africa/Asmera": "Africa/Asmara",
+    "America/Buenos_Aires": "America/Argentina/Buenos_Aires",
+    "America/Catamarca": "America/Argentina/Catamarca",
+    "America/Cordoba": "America/Argentina/Cordoba",
+    "America/Godthab": "America/Nuuk",
+    "America/Indianapolis": "America/Indiana/Indianapolis",
+    "America/Jujuy": "America/Argentina/Jujuy",
+    "America/Louisville": "America/Kentucky/Louisville",
+    "America/Mendoza": "America/Argentina/Mendoza",
+    "Asia/Calcutta": "Asia/Kolkata",
+    "Asia/Katmandu": "Asia/Kathmandu",
+    "Asia/Rangoon": "Asia/Yangon",
+    "Asia/Saigon": "Asia/Ho_Chi_Minh",
+    "Atlantic/Faeroe": "Atlantic/Faroe",
+    "Europe/Kiev": "Europe/Kyiv",
+    "Pacific/Enderbury": "Pacific/Kanton",
+    "Pacific/Ponape": "Pacific/Pohnpei",
+    "Pacific/Truk": "Pacific/Chuuk",
+  }),
+);
+
+function ownTimeZone() {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return RENAMED_ZONES.get(zone) ?? zone;
+}
 
 /** @returns {Values} */
 const stored = () => state.fleet?.patchPolicy ?? {};
@@ -31,7 +60,7 @@ function presets() {
   const policy = stored();
   const given = [...CALENDAR, ...OPTIONAL].filter(key => policy[key]);
   return {
-    time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    time_zone: ownTimeZone(),
     ...Object.fromEntries(given.map(key => [key, String(policy[key])])),
     ...(policy.batch_wait && { batch_wait: `${policy.batch_wait}s` }),
   };

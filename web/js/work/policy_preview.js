@@ -15,6 +15,7 @@ export function policyPreview(policy) {
     part("The next windows", windowList(policy)),
     part("A window would be refused now", warnings(refusals)),
     part("This may stop a patch that needs a reboot", warnings(stops)),
+    part("This does not stop a window, but needs attention", warnings(policy.warnings ?? [])),
     part("What reboots do to your services", outlookTable(services)),
   ];
 }

@@ -41,7 +41,7 @@ export function mayDo(kind, names) {
   const { me, nodes } = state.fleet;
   const right = ACTION_RIGHTS.find(([pattern]) => pattern.test(kind))?.[1];
   if (!inScope(names)) return false;
-  const jobKind = kind === "patch-services" ? "patch" : kind;
+  const jobKind = ["patch-services", "patch-kernels"].includes(kind) ? "patch" : kind;
   if (!right) return me.job_kinds.includes(jobKind) && (!me.scope || names.length > 0);
   if (me.scope && has("run-jobs") && CHOOSES_MACHINE.includes(kind)) return false;
   const isMember = (/** @type {string} */ name) =>

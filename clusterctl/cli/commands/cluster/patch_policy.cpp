@@ -28,6 +28,8 @@ constexpr std::array kPolicyFlags{
                "move tasks even if docker service rollback loses its target"},
     PolicyFlag{"with_services", "--with-services", "--without-services",
                "also install the fixes of Docker, containerd, runc and etcd"},
+    PolicyFlag{"remove_old_kernels", "--remove-old-kernels", "--keep-old-kernels",
+               "remove the kernels that the package manager calls unused"},
     PolicyFlag{"no_reboot", "--no-reboot", "--reboot", "never drain or reboot"}};
 
 class ClusterPatchPolicy final : public Command {
@@ -39,7 +41,8 @@ class ClusterPatchPolicy final : public Command {
         "again, and off also unsets an optional value.\n\n"
         "In each window the daemon runs clusterctl node patch, if the cluster is healthy, and\n"
         "after a backup if those have a schedule. It begins no node that is unlikely to finish\n"
-        "in time, and goes on in the next window. After a failure it waits for you.\n\n"
+        "in time, and goes on in the next window. After a failure it waits for you, unless\n"
+        "nothing was changed or only downloads have failed.\n\n"
         "Examples:\n"
         "  clusterctl cluster patch-policy --days sun --window 02:00-05:00 --time-zone "
         "Europe/Berlin\n"
@@ -49,7 +52,8 @@ class ClusterPatchPolicy final : public Command {
 
   void options(Options& o) override {
     o.value("--days", "DAYS", values_["days"],
-            "each week: sun or sat,sun; each month: \"second tue\", \"last sun\" or 15; daily; "
+            "each week: sun, sat,sun or mon-fri; each month: \"second tue\", \"last sun\" or 15; "
+            "daily; "
             "or off");
     o.value("--window", "FROM-TO", values_["window"], "the hours, e.g. 02:00-05:00 or 22:00-04:00");
     o.value("--time-zone,--timezone", "ZONE", values_["time_zone"], "e.g. Europe/Berlin or UTC");

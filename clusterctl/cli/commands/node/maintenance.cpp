@@ -128,6 +128,8 @@ class Patch final : public OutOfService {
     selection(o, "patch every commissioned node that answers");
     flag(o, "with_services", "--with-services",
          "also install the fixes of Docker, containerd, runc and etcd, with a drain and a reboot");
+    flag(o, "remove_old_kernels", "--remove-old-kernels",
+         "remove the kernels that the package manager calls unused, to make room in /boot");
     flag(o, "no_reboot", "--no-reboot",
          "never drain or reboot; a reboot that is due becomes a health check");
     flag(o, "skip_boot_check", "--skip-boot-check", "reboot a machine although it may not boot");

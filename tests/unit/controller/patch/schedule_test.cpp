@@ -219,6 +219,27 @@ TEST_F(PatchScheduleTest, AFailureRefusesLaterWindowsUntilItsJobIsFinished) {
   EXPECT_EQ(news_at("01-17T02:00"), kAllPatched);
 }
 
+TEST_F(PatchScheduleTest, ANodeThatCannotFetchKeepsNoOtherFromItsPatchInAnyWindow) {
+  runs_.scripts["fetch"].failing["m3"] = "base: no source can be read";
+  EXPECT_EQ(news_at("01-03T02:00"), "patch.partly_done fetch_failed m2 m1 w1");
+  EXPECT_EQ(news_at("01-10T02:00"), "patch.partly_done fetch_failed m2 m1 w1");
+  EXPECT_FALSE(fails("Failed"));
+  runs_.scripts["fetch"] = {};
+  EXPECT_EQ(news_at("01-17T02:00"), "patch.done m3 m2 m1 w1");
+}
+
+TEST_F(PatchScheduleTest, AWindowThatHasChangedNothingIsTriedAgain) {
+  for (const char* name : {"m1", "m2", "m3", "w1"})
+    runs_.scripts["fetch"].failing[name] = "base: no source can be read";
+  EXPECT_EQ(news_at("01-03T02:00"), "patch.failed fetch_failed");
+  EXPECT_TRUE(fails("PatchingStopped"));
+  runs_.scripts["fetch"] = {};
+  runs_.scripts["fetch"].interrupted = true;
+  EXPECT_EQ(news_at("01-10T02:00"), "patch.failed interrupted");
+  runs_.scripts["fetch"] = {};
+  EXPECT_EQ(news_at("01-17T02:00"), kAllPatched);
+}
+
 TEST_F(PatchScheduleTest, AJobByHandWaitsBetweenBatchesAndIsResumedAfterItsEndTime) {
   const std::string id = submit({{"kind", "reboot"},
                                  {"all", true},

@@ -85,6 +85,13 @@ TEST_F(AdoptionTest, UnattendedUpgradesAreLaterWorkUnlessAVariableAllowsThem) {
   for (const Problem& warning : adoption.warnings) EXPECT_NE(warning.code, "unattended_upgrades");
 }
 
+TEST_F(AdoptionTest, AnyOtherRemarkOfAMachineIsAWarningAboutItsNode) {
+  member("m1", "a", "10.1.0.1")["remarks"] =
+      Json::array({{{"code", "unattended_reboots"}, {"message", "text"}, {"hint", "hint"}}});
+  const Problem remark{"unattended_reboots", "text", "hint", "a"};
+  EXPECT_EQ(std::ranges::count(propose().warnings, remark), 1);
+}
+
 TEST_F(AdoptionTest, AMachineCountsForTheMemberAsWhichItAnswers) {
   member("m1", "m1", "10.1.0.1");
   members_[0]["addr"] = "0.0.0.0";
