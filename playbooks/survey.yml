@@ -58,6 +58,10 @@
       loop: "{{ clusterctl_services | clusterctl_schedulers if inventory_hostname in clusterctl_move_from | default([]) else [] }}"
       loop_control: {loop_var: clusterctl_service}
 
+    - name: Look for the version of an upgrade
+      ansible.builtin.include_tasks: tasks/offers.yml
+      when: inventory_hostname in clusterctl_upgrade.nodes | default([])
+
     - name: Preview a prune
       ansible.builtin.include_tasks: tasks/prune.yml
       when: clusterctl_pruned is defined

@@ -60,12 +60,18 @@ TableCell state_cell(const std::string& state) {
   return {state, state, tone_of_state(state)};
 }
 
+TableCell caller_cell(const std::string& caller) {
+  return {caller, caller == "uid:0" ? "root" : caller};
+}
+
 TableCell event_message_cell(const Json& event) {
   const std::string message = text(event, "message");
   if (text(event, "type") == "job.stage") {
     const std::string stage = message.substr(0, message.find(' '));
     return {message, plain_stage(stage) + message.substr(stage.size())};
   }
+  if (message == "Disappeared → Discovered") return {message, "answers again"};
+  if (message == "Drifted cleared") return {message, "no longer drifted"};
   // The message of this event is only the node's address.
   return {message,
           text(event, "type") == "node.added" ? "added at " + message : plain_sentence(message)};

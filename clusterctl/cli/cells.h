@@ -22,6 +22,8 @@ std::string ranges_or_node_count(const std::vector<std::string>& names, int room
 TableCell time_cell(const Json& time, Time now);
 TableCell job_id_cell(const std::string& id);
 TableCell state_cell(const std::string& state);
+// For a caller, which the daemon names by its user id.
+TableCell caller_cell(const std::string& caller);
 // For an entry of the events or of a node's history.
 TableCell event_message_cell(const Json& event);
 

@@ -21,6 +21,7 @@
 #include "controller/state/ssh_keys.h"
 #include "daemon/installation.h"
 #include "daemon/own_report.h"
+#include "daemon/site_check.h"
 #include "fleet/placement/host.h"
 #include "lead/own_disk.h"
 #include "store/timed_store.h"
@@ -53,12 +54,6 @@ Result<ansible::Hints> read_hints(const DaemonConfig& config) {
 }
 
 // A broken link or an unreadable folder counts too, so that the steps fail and are not skipped.
-bool has_steps_in(const fs::path& site, std::string_view stage) {
-  std::error_code ec;
-  return !site.empty() && fs::symlink_status(site / (std::string(stage) + ".yml"), ec).type() !=
-                              fs::file_type::not_found;
-}
-
 // A controller that has joined again under a former name has no files, so the member's id counts.
 GroupSealing sealing_in(lead::Group* group) {
   if (!group) return {};
@@ -222,6 +217,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.keep_audit = std::chrono::days(config_.audit_keep_days);
   out.site_dir = backup::site_dir_beside(config_.file);
   out.own_host.has_site_steps = std::bind_front(has_steps_in, out.site_dir);
+  out.check_site_steps = make_site_check(config_);
   out.own_host.machine_id = this_machine_id();
   for (const std::string& name : this_host_names())
     out.own_host.addresses.insert(canonical_addr(name));

@@ -15,6 +15,8 @@
 #include "daemon/daemon.h"
 #include "daemon/installation.h"
 #include "daemon/serve_arguments.h"
+#include "daemon/site_check.h"
+#include "plan/stage_types.h"
 
 namespace clusterctl::daemon {
 namespace {
@@ -25,6 +27,16 @@ int print_error(const Error& error, const fs::path& file = {}) {
   const std::string hint = error.hint.empty() ? "" : "hint: " + one_line(error.hint) + "\n";
   cli::make_system_terminal()->err("error: " + one_line(message) + "\n" + hint);
   return exit_code(error.code);
+}
+
+void print_config_warnings(const DaemonConfig& config) {
+  std::vector<std::string> warnings = ansible_warnings(config, ansible_version(config));
+  const SiteCheck check = make_site_check(config);
+  for (const char* stage : {plan::stage_name::kBeforeLeave, plan::stage_name::kAfterReturn}) {
+    if (const auto problem = check(stage)) warnings.push_back(problem->message);
+  }
+  for (const std::string& warning : warnings)
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
 }
 
 }  // namespace
@@ -45,9 +57,7 @@ int serve(int argc, char** argv) {
   if (arguments->check) {
     if (auto right = DaemonSetup(*config).check(); !right)
       return print_error(right.error(), config->file);
-    for (const auto& warning : ansible_warnings(*config, ansible_version(*config))) {
-      std::fprintf(stderr, "warning: %s\n", warning.c_str());
-    }
+    print_config_warnings(*config);
     std::printf("%s is valid\n", arguments->config.c_str());
     return kExitOk;
   }

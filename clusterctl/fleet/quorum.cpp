@@ -56,6 +56,12 @@ std::string lost_majority_hint(const StepCase& c) {
 std::string repair(const StepCase& c) {
   // Without a majority, no dead member can be removed.
   if (c.count.reachable < majority(c.count.total)) return lost_majority_hint(c);
+  // Such a member can neither leave its maintenance nor be updated.
+  for (const std::string& name : c.half_removed) {
+    if (name != c.node && (contains(c.in_maintenance, name) || contains(c.stopped, name)))
+      return with_decommission_loss(
+          fmt::format("finish the removal of {0} first: `clusterctl node decommission {0}`", name));
+  }
   if (!c.in_maintenance.empty())
     return fmt::format("`clusterctl node maintenance exit {}` first",
                        name_arguments(c.in_maintenance));

@@ -106,6 +106,7 @@ struct StepCase {
   // Names of other reachable members that may stop at any moment: those in maintenance, and those
   // that this request stops too. A step must be safe without them.
   std::vector<std::string> in_maintenance, along;
+  std::vector<std::string> half_removed;  // names of members whose decommission has not finished
   int sure() const {
     return count.reachable - static_cast<int>(in_maintenance.size() + along.size());
   }

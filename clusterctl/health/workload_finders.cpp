@@ -56,7 +56,7 @@ struct PlannedAbsence {
 
 std::optional<PlannedAbsence> planned_absence(const Facts& facts, const fleet::Node& node) {
   const auto& stay = node.status.maintenance;
-  if (stay && !plan::is_for_reboot(*stay)) {
+  if (stay && !plan::is_for_reboot(*stay) && plan::serves(node)) {
     return PlannedAbsence{fmt::format("{}, in maintenance ({}{}{})", node.name, stay->reason,
                                       stay->reason.empty() ? "" : ", ", stay->owner),
                           "clusterctl node maintenance exit " + node.name};

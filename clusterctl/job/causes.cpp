@@ -53,6 +53,15 @@ std::string key_of(const NodeOutcome& n, const fleet::Snapshot* fleet) {
 
 }  // namespace
 
+bool is_as_before(const Job& job, const NodeOutcome& outcome, const fleet::Node& node) {
+  const bool changed = outcome.touched || job.reason == "interrupted" ||
+                       std::any_of(job.undo_steps.begin(), job.undo_steps.end(),
+                                   [&](const UndoEntry& e) { return e.node == outcome.node; });
+  return !changed && plan::stage_type(outcome.stage).proof != plan::Proof::kHealth &&
+         node.status.presence != fleet::Presence::kDisappeared &&
+         !answers_and_refuses(outcome.code);
+}
+
 bool answers_and_refuses(std::string_view code) {
   constexpr std::array<std::string_view, 8> kCodes{
       "host_key_changed",        "host_key_unknown", "ssh_auth_refused", "ssh_too_many_keys",

@@ -21,6 +21,10 @@ struct CauseGroup {
 // Such a node has not disappeared.
 bool answers_and_refuses(std::string_view code);
 
+// Returns true if the job has failed on the node before it changed anything there, and has found
+// it neither unhealthy nor out of reach.
+bool is_as_before(const Job& job, const NodeOutcome& outcome, const fleet::Node& node);
+
 // Returns "node: service: message", without a part that the message begins with anyway.
 std::string cause_line(const NodeOutcome& node);
 

@@ -42,6 +42,7 @@ constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"unit_restarted", WarningKind::kNote},
     {"updates_held", WarningKind::kNote},
     {"updates_excluded", WarningKind::kNote},
+    {"exclude_unmatched", WarningKind::kNote},
     {"interrupted", WarningKind::kDowntime},
     {"cannot_move", WarningKind::kWhileOut},
     {"no_place", WarningKind::kWhileOut},
@@ -55,7 +56,6 @@ constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"tasks_unknown", WarningKind::kForecast},
     {"site_steps_invalid", WarningKind::kForecast},
     {"firewall_unknown", WarningKind::kForecast},
-    {"firewall_flush", WarningKind::kForecast},
     {"preview_failed", WarningKind::kForecast},
     {"not_seen", WarningKind::kForecast},
 };

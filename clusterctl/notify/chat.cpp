@@ -29,6 +29,14 @@ Json teams_body(const std::string& text) {
   return {{"type", "message"}, {"attachments", Json::array({attachment})}};
 }
 
+// Gotify needs `message`. The priority is that of the token's application.
+Json gotify_body(const std::string& text) {
+  const size_t end = std::min(text.find('\n'), text.size());
+  const std::string rest = trim(text.substr(end));
+  if (rest.empty()) return {{"message", text}};
+  return {{"title", text.substr(0, end)}, {"message", rest}};
+}
+
 struct ChatFormat {
   std::string_view name;
   Json (*body)(const std::string&);
@@ -39,6 +47,7 @@ struct ChatFormat {
 constexpr std::array kChatFormats{
     ChatFormat{"text", text_body, 4000, ""},
     ChatFormat{"discord", discord_body, 2000, "discord.com discordapp.com"},
+    ChatFormat{"gotify", gotify_body, 8000, ""},
     ChatFormat{"teams", teams_body, 8000, "logic.azure.com powerplatform.com webhook.office.com"}};
 
 bool is_in_domains(const ChatFormat& format, std::string_view url) {

@@ -9,13 +9,18 @@
 
 #include "base/curl_handles.h"
 #include "base/strings.h"
+#include "notify/answer_text.h"
 #include "notify/smtp_session.h"
 #include "notify/transport.h"
 
 namespace clusterctl::notify {
 namespace {
 
-size_t ignore_body(char*, size_t, size_t size, void*) {
+constexpr size_t kLongestAnswer = 8192;
+
+size_t keep_answer(char* data, size_t, size_t size, void* answer) {
+  auto& kept = *static_cast<std::string*>(answer);
+  if (kept.size() <= kLongestAnswer) kept.append(data, size);
   return size;
 }
 
@@ -23,6 +28,7 @@ struct Transfer {
   Post post;  // libcurl reads the body from here
   std::unique_ptr<SmtpSession> smtp;
   CurlList headers;
+  std::string answer;
   char error[CURL_ERROR_SIZE] = {};
   CurlEasy easy;
   std::jthread thread;  // A mail has its own, because libcurl blocks on the server's last replies.
@@ -64,6 +70,9 @@ Outcome outcome_of(const Transfer& t, CURLcode code) {
   if (moved) {
     out.error = fmt::format("redirects are not followed, so set its url to {}",
                             truncate_utf8(shown_redirect(t.post.url, moved), 200));
+  } else if (!t.smtp && !out.delivered() && t.answer.size() <= kLongestAnswer) {
+    const std::string reason = reason_in_answer(t.answer, t.post.url);
+    if (!reason.empty()) out.error = fmt::format("it says \"{}\"", reason);
   }
   // A 2xx status counts as delivered even if the body was cut off.
   if (!t.smtp && (code == CURLE_OK || out.delivered())) return out;
@@ -148,7 +157,8 @@ class CurlTransport final : public Transport {
                      static_cast<long>(options_.connect_timeout.count()));
     curl_easy_setopt(h, CURLOPT_TIMEOUT_MS, static_cast<long>(options_.timeout.count()));
     curl_easy_setopt(h, CURLOPT_USERAGENT, options_.user_agent.c_str());
-    curl_easy_setopt(h, CURLOPT_WRITEFUNCTION, ignore_body);
+    curl_easy_setopt(h, CURLOPT_WRITEFUNCTION, keep_answer);
+    curl_easy_setopt(h, CURLOPT_WRITEDATA, &t.answer);
     curl_easy_setopt(h, CURLOPT_OPENSOCKETFUNCTION, open_private_socket);
     curl_easy_setopt(h, CURLOPT_ERRORBUFFER, t.error);
   }

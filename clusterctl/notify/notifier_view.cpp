@@ -16,6 +16,7 @@ Json Notifier::view_of(const Lane& lane) const {
   const char* state = lane.ticket ? "sending" : lane.waiting.empty() ? "idle" : "waiting";
   return {{"name", lane.to.name},
           {"url", origin_of(lane.to.url)},
+          {"to", lane.to.mail.to},
           {"kind", to_word(lane.to.kind)},
           {"only", lane.to.only_trouble ? "trouble" : "all"},
           {"events", lane.to.events},

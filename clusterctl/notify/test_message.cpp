@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "notify/chat.h"
 
 namespace clusterctl::notify {
 namespace {
@@ -14,7 +15,9 @@ Json test_result(const Receiver& to, const Outcome& outcome) {
           {"kind", to_word(to.kind)},
           {"delivered", delivered},
           {"error", delivered ? "" : one_line(outcome.why())},
-          {"hint", chat_refuses ? "check the URL in url_file, and the format" : outcome.hint}};
+          {"hint", chat_refuses ? "check the URL in url_file, and the format, which is one of: " +
+                                      join(chat_formats(), ", ")
+                                : outcome.hint}};
 }
 
 }  // namespace

@@ -109,7 +109,7 @@ def test_one_service_is_compared_alone_unless_the_node_had_failed(cluster):
 @pytest.mark.parametrize("how", ["resume", "retry"])
 def test_a_failed_check_is_repeated(cluster, how):
     job = update(cluster, "problem:w1", state="failed")
-    assert job["reason"] == "check_failed" and conditions(cluster, "w1") == ["Failed"]
+    assert job["reason"] == "check_failed" and conditions(cluster, "w1") == []
     cluster.double.orders(check="compare")
     job = cluster.wait(cluster.send("POST", f"/v1/jobs/{job['id']}/{how}", {}).ok(202)["id"], "succeeded")
     assert stages(job) == ["check"] and targets(job, "check") == [["w1"]] and not conditions(cluster, "w1")

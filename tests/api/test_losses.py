@@ -38,7 +38,8 @@ def test_the_question_names_what_goes_within_the_width_of_the_terminal(cluster):
     terminal.press("n\n")
     assert terminal.end() == 65
     terminal.close()
-    assert " ".join(said.split()).endswith("Level state deletes 1 volume (pgdata) and 1 container (db); --level membership keeps them. Decommission w1? [y/N]")
+    assert " ".join(said.split()).endswith("The cleanup (level state) deletes 1 volume (pgdata) and 1 container (db); --level membership keeps them. "
+                                           "Decommission w1? [y/N]")
     assert max(map(len, said.splitlines())) <= 80
 
 
@@ -58,7 +59,7 @@ def test_a_continued_decommission_looks_again_and_asks(cluster, verb):
     failed = cluster.wait(cluster.submit("decommission", nodes=["w1"])["id"], "failed")
     cluster.double.orders(survey=CONTENTS)
     assert "1 volume (pgdata)" in cluster.cli("job", verb, "last", "--plan").stdout
-    assert "Level state deletes 1 volume (pgdata)" in declined(cluster, "job", verb, "last")
+    assert "The cleanup (level state) deletes 1 volume (pgdata)" in declined(cluster, "job", verb, "last")
     assert cluster.get("/v1/jobs/last").ok()["id"] == failed["id"]
     assert cluster.cli("job", verb, "last", "--yes").returncode == 0
 

@@ -152,3 +152,22 @@ def test_each_body_of_a_signed_webhook_has_a_sentence(stopped, chat):
     for one in chat.accepted():
         check_signature(one)
         assert one["json"]["text"].startswith("Cluster default: ") and one["json"]["text"].endswith(".")
+
+
+def test_gotify_gets_its_fields_and_a_refusal_is_quoted_without_the_url(stopped, chat, tmp_path):
+    stopped.config["notifications"] = [{"url_file": private_file(tmp_path / "url", chat.url + "/message?token=Planted.1"), "format": "gotify"}]
+    assert results_of_test(stopped.start())["chat"]["delivered"] and "this is a test message" in chat.accepted()[0]["json"]["message"]
+    for reply, quote in ((b"""{"error": "Bad Request", "errorDescription": "Field 'message' is required"}""", "Field 'message' is required"),
+                         (b"bad\x1b token:\nplanted.1 at %2Fhook%2Ftoken-in-path", "bad token: … at …"), (b"x" * 900, "x" * 200 + "…"), (b"<html>", "")):
+        chat.answers, chat.reply = [400], reply
+        assert results_of_test(stopped)["chat"]["error"] == "answered 400" + (f'; it says "{quote}"' if quote else "")
+
+
+def test_reading_the_package_lists_sends_no_mail(cluster, mail):
+    server = mail()
+    cluster.config["notifications"] = [server.receiver(to="ann@example.com")]
+    assert cluster.restart().get("/v1/notifications").ok()["receivers"][0]["to"] == ["ann@example.com"]
+    assert cluster.cli("service", "ls", "--refresh").returncode == 0
+    do(cluster, "pause", "w1")
+    wait_for(lambda: server.mails, "a mail")
+    assert "pause w1" in server.mails[0]["Subject"]

@@ -19,6 +19,7 @@ class Receiver:
 
     def __init__(self, *answers):
         self.answers, self.got, self.lock = list(answers), [], threading.Lock()
+        self.reply = b""  # the body of each refusal
         self.gate = threading.Event()
         self.gate.set()
         outer = self
@@ -36,8 +37,10 @@ class Receiver:
                     self.send_response(status)
                     if status == 302:
                         self.send_header("Location", "/elsewhere")
-                    self.send_header("Content-Length", "0")
+                    reply = outer.reply if status >= 400 else b""
+                    self.send_header("Content-Length", str(len(reply)))
                     self.end_headers()
+                    self.wfile.write(reply)
                 except OSError:
                     pass  # the daemon was killed meanwhile
 

@@ -164,9 +164,9 @@ def tour_of_work(daemon):
     daemon.wait(daemon.submit("patch", nodes=["w3"], no_reboot=True)["id"], "succeeded")
     daemon.double.orders(prune="garbage:w3:docker:2 images")
     daemon.wait(daemon.submit("prune", nodes=["w3"])["id"], "succeeded")
-    daemon.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
+    daemon.double.orders(verify=["offered:docker:24.0.7-1:20.10.24-4", "installed:docker:20.10.24-3"])
     daemon.wait(daemon.submit("verify")["id"], "succeeded")
-    assert daemon.get("/v1/services").ok()["services"][1]["offered"] and daemon.node("w3")["status"]["services"]["base"]["offered"]
+    assert daemon.get("/v1/services?nodes=w3").ok()["services"][1]["builds"] and daemon.node("w3")["status"]["services"]["base"]["offered"]
     machine = {"name": "w4", "addr": "192.0.2.201", "serial": daemon.node("w4")["status"]["identity"]["serial"]}
     daemon.send("POST", "/v1/monitor/event", {"name": "discovered", "nodes": [machine]}).ok()
     assert daemon.node("w4")["status"]["elsewhere"]

@@ -71,5 +71,5 @@ def test_exit_codes(daemon, tmp_path):
 
 def test_a_plan_says_order_quorum_and_where_there_is_no_way_back(daemon):
     text = daemon.cli("plan", "-f", write(daemon, FOUR)).stdout
-    for words in ("order: managers one after the other", "point of no return: stage", "QUORUM", "TOLERATES", "service_vip: - → 192.0.2.100"):
+    for words in ("order: managers one after the other", "first change: stage", "QUORUM", "TOLERATES", "service_vip: - → 192.0.2.100"):
         assert words in text, text

@@ -35,7 +35,7 @@ def test_the_warnings_that_the_table_covers_are_only_in_the_json_of_a_preview(cl
     assert [one["code"] for one in warnings if one.get("in_services")] == ["cannot_move", "will_interrupt"]
     assert "lone" not in said(cluster.cli("node", "drain", "w1", "--accept-downtime", "--plan"))
     job = cluster.wait(cluster.submit("drain", **request)["id"], "succeeded")
-    assert [one["code"] for one in job["warnings"]] == ["last_worker"] and "services" not in job
+    assert job["warnings"] == [] and "services" not in job
 
 
 def test_a_refusal_shows_the_whole_plan_and_then_what_it_needs(cluster):
@@ -84,5 +84,6 @@ def test_the_question_does_not_claim_to_delete_a_volume_that_moves(cluster):
     cluster.add("n1", "service-worker")
     cluster.double.orders(survey=["data:w1:db", "volume:w1:db_data", "volume:w1:scrap"])
     question = declined(cluster, "node", "replace", "w1", "--with", "n1")
-    assert "Level state deletes 1 volume (scrap)" in question and "Services use 1 volume (db_data), which the job moves or keeps." in question
+    assert "The cleanup (level state) deletes 1 volume (scrap)" in question
+    assert "Services use 1 volume (db_data), which the job moves or keeps." in question
     assert "deletes 2 volumes (db_data, scrap)" in declined(cluster, "node", "decommission", "w1", "--leave-data", "db")

@@ -1,5 +1,15 @@
 """The stand-in's playbooks for a site's steps and for a release."""
 
+import os
+import sys
+
+
+def load_site_steps():
+    """Every file loads, unless the stand-in's folder has the file real-syntax-check."""
+    if os.path.exists(os.path.join(os.environ.get("CLUSTERCTL_DOUBLE_DIR", ""), "real-syntax-check")):
+        os.execvp("ansible-playbook", ["ansible-playbook", *sys.argv[1:]])
+    return 0
+
 
 def site_steps(playbook):
     """Orders take the name of the step in place of a service."""

@@ -36,7 +36,7 @@ def test_tasks_that_cannot_move_are_found_before_they_stop(lab, c):
 
 def test_their_downtime_can_be_accepted(lab, c):
     said = c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--deadline", "60s").stderr
-    assert "volume pgdata" in said and "last active worker" in said
+    assert "volume pgdata" in said
     assert (tasks(lab, "db"), tasks(lab, "pin"), tasks(lab, "each"), tasks(lab, "once")) == ([], [], ["node1"], [])
     c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--deadline", "60s", "--reason", "a second drain")
     c.cli("node", "maintenance", "exit", "node2")

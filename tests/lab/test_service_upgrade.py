@@ -64,7 +64,8 @@ def test_the_engine_is_upgraded_and_nothing_else(lab, c):
 @pytest.mark.full
 def test_a_version_that_is_not_offered_changes_nothing(lab, c):
     before = {node: starts(lab, node) for node in NODES}
-    done = c.cli("service", "upgrade", "docker", "--version", "99.1", "--allow-outage", "--yes", code=1)
-    assert "no repository of the node has version 99.1 of docker.io" in done.stdout
+    done = c.cli("service", "upgrade", "docker", "--version", "99.1", "--allow-outage", "--yes", code=65)
+    assert "has docker 99.1; on offer: " in " ".join(done.stderr.split()) and "--version" in done.stderr
+    assert not any("Failed" in c.conditions(node) for node in NODES)
     assert {node: starts(lab, node) for node in NODES} == before
     assert all(c.node(node)["spec"]["versions"] == {} for node in NODES)

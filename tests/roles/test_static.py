@@ -100,6 +100,9 @@ def test_a_role_lists_no_platform_that_the_support_table_refuses(role):
 @pytest.mark.parametrize("name", PLAYBOOKS)
 def test_plays_follow_the_contract(name):
     for play in read(TOP / "playbooks" / (name + ".yml")):
+        if name == "load_site_steps":  # It is only parsed.
+            assert play["hosts"] == "!all"
+            continue
         if name in ("scan", "power"):  # They run on the control host, and must not reach a node.
             assert (play["hosts"], play["connection"], play["become"], play["gather_facts"]) == ("clusterctl_bmcs", "local", False, False)
             continue

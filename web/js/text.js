@@ -107,7 +107,8 @@ export const plainText = (text = "") =>
   text.replace(/(?<![^ ])(service-(master|worker)|(Una|A)llocated)(?![^ ,):])/g, plain);
 
 /** @param {string} initiator */
-export const person = initiator => initiator.replace(/^token:/, "");
+export const person = initiator =>
+  initiator === "uid:0" ? "root" : initiator.replace(/^token:/, "");
 
 /** @param {Record<string, string>} labels */
 export const pairs = labels => Object.entries(labels).map(pair => pair.join("="));

@@ -2,6 +2,7 @@
 #include "access/rights.h"
 #include "api/fields.h"
 #include "api/resources.h"
+#include "base/strings.h"
 #include "controller/cluster_settings.h"
 #include "controller/health/looks.h"
 #include "controller/state/core.h"
@@ -108,10 +109,12 @@ void add_cluster_routes(Router& router, Controller& c, const notify::Notifier* n
   router.get(
       "/v1/services", Right::kRead,
       [&c](const Request& r) {
-        return paged_answer(r, controller::services_view(*c.core().state(), c.core().catalog()),
+        const auto only = split(r.query_string("nodes"), ',', true);
+        return paged_answer(r,
+                            controller::services_view(*c.core().state(), c.core().catalog(), only),
                             "services", false);
       },
-      http::paged());
+      http::paged({"nodes"}));
   router.get("/v1/inventory", Right::kRead, [&c](const Request& r) -> Result<Response> {
     const auto state = c.core().state();
     if (!access::may(r.identity.grant, Right::kReadVariables))

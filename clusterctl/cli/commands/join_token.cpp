@@ -76,7 +76,7 @@ Result<int> list_join_tokens(Session& session) {
     table.add_cells({text(t, "id"), text(t, "state"),
                      fmt::format("{}/{}", text(t, "used"), text(t, "uses")),
                      time_cell(field(t, "expires"), session.today()),
-                     time_cell(field(t, "created"), session.today()), text(t, "by")});
+                     time_cell(field(t, "created"), session.today()), caller_cell(text(t, "by"))});
   }
   if (!session.names_only()) session.terminal.out(session.rendered(table));
   return kExitOk;

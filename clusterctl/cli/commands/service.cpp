@@ -14,7 +14,7 @@
 #include "cli/commands/job/command.h"
 #include "cli/commands/job/factories.h"
 #include "cli/commands/job/kinds.h"
-#include "cli/commands/job/request.h"
+#include "cli/commands/offers.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/node_row.h"
@@ -24,7 +24,7 @@ namespace {
 
 // "20.10.24", or "20.10.24 (3), 24.0.7 (1)" while nodes differ.
 std::string versions_of(const Json& service) {
-  const Json& versions = field(service, "versions");
+  const Json& versions = field(service, service.contains("builds") ? "builds" : "versions");
   if (!versions.is_object()) return "";
   std::vector<std::string> out;
   for (const auto& [version, nodes] : versions.items()) {
@@ -74,31 +74,6 @@ TableCell healthy_count(const Json& service, const Json& old_nodes) {
   return {shown, shown, unknown == 0 ? StateTone::kGood : StateTone::kWarning};
 }
 
-// A failed verify has still recorded what the nodes told, and the list shows what is unhealthy.
-Status refresh_offers(Session& session) {
-  const auto job = run_quietly(session, {{"kind", job_kind_of_command("node", "verify")->name},
-                                         {"vars", {{"base_refresh_package_lists", true}}}});
-  if (!job) return fail(job.error());
-  if (text(*job, "state") != "succeeded")
-    session.note(
-        fmt::format("job {} {}: {}", text(*job, "id"), text(*job, "state"), text(*job, "error")));
-  return {};
-}
-
-// Returns the versions to choose from, the best first, or null if the nodes have not told them.
-Result<Json> offers_of(Session& session, const std::string& name) {
-  const auto services = session.get_all("/v1/services", {}, "services");
-  if (!services) return fail(services.error());
-  for (const Json& service : *services) {
-    if (text(service, "name") != name) continue;
-    return service.contains("recommended") ? Json::array({service["recommended"]})
-                                           : field(service, "offered");
-  }
-  return fail(Code::kNotFound, "unknown_service",
-              fmt::format("no node has the service {}", clean(name)),
-              "clusterctl service ls lists the services");
-}
-
 class ServiceLs final : public Command {
  public:
   ServiceLs() : Command("ls", "List services with their versions and health") {
@@ -107,7 +82,8 @@ class ServiceLs final : public Command {
         "Lists the services on commissioned nodes. -o wide adds TOLERATES (how many more\n"
         "members may fail), LEADER, AT (the service's endpoints) and OBSERVED.\n\n"
         "Columns:\n"
-        "  VERSION  the last reported version, with node counts if versions differ\n"
+        "  VERSION  the last reported version, with node counts if versions differ;\n"
+        "           with the package's build if that is the only difference\n"
         "  HEALTHY  how many nodes report it healthy; those whose facts are old are unknown\n"
         "  MEMBERS  how many quorum members are reachable\n"
         "  OFFERED  the newest version in the package lists of all its nodes; -o wide has all";
@@ -117,7 +93,8 @@ class ServiceLs final : public Command {
   }
   Result<int> run(Session& session) override {
     if (refresh_) {
-      if (auto done = refresh_offers(session); !done) return fail(done.error());
+      if (auto done = refresh_offers(session, Json::object(), false); !done)
+        return fail(done.error());
     }
     auto services = session.get_all("/v1/services", {}, "services");
     if (!services) return fail(services.error());
@@ -256,13 +233,35 @@ class ServiceUpgrade final : public RollingCommand {
   }
 
   Result<int> run(Session& session) override {
-    if (given("version")) return RollingCommand::run(session);
+    auto done = given("version") ? RollingCommand::run(session) : upgrade_to_newest(session);
+    if (done || done.error().reason != "unknown_service" || !is_workload(session, name_))
+      return done;
+    return fail(done.error().code, "unknown_service",
+                fmt::format("{} is a workload of the swarm, and clusterctl does not upgrade those",
+                            clean(name_)),
+                fmt::format("update it with Docker: `docker service update --image IMAGE {}`",
+                            clean(name_)));
+  }
+
+ private:
+  // Returns the chosen nodes as the members of a job's request.
+  Json choice() const {
+    Json out = Json::object();
+    if (!nodes().empty()) out["nodes"] = nodes();
+    for (const char* key : {"selector", "host_group"}) {
+      if (given(key)) out[key] = given_value(key);
+    }
+    return out;
+  }
+
+  Result<int> upgrade_to_newest(Session& session) {
     if (auto can = check_can_ask(session); !can) return fail(can.error());
-    auto offered = offers_of(session, name_);
+    auto offered = offers_of(session, name_, choice());
     if (offered && offered->empty() && !only_plans()) {
       session.note("the nodes are reading their package lists");
-      if (auto done = refresh_offers(session); !done) return fail(done.error());
-      offered = offers_of(session, name_);
+      auto read = refresh_offers(session, choice(), session.view_width() > 0);
+      if (!read || *read != kExitOk) return read;
+      offered = offers_of(session, name_, choice());
     }
     if (!offered) return fail(offered.error());
     if (offered->is_null()) {
@@ -271,15 +270,14 @@ class ServiceUpgrade final : public RollingCommand {
                                 : "pass --version");
     }
     if (offered->empty()) {
-      session.note(
-          fmt::format("nothing to do: no newer version of {} is on offer to all its nodes", name_));
+      session.note(fmt::format("nothing to do: no newer version of {} is on offer to {}", name_,
+                               choice().empty() ? "all its nodes" : "these nodes"));
       return kExitOk;
     }
     newest_ = text(offered->front());
     return RollingCommand::run(session);
   }
 
- private:
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
     return fmt::format("Upgrade {}{} on {} ({})?", clean(name_),

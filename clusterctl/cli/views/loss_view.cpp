@@ -103,8 +103,8 @@ Lines deletion_lines(const Json& plan, const Viewport& viewport) {
   if (nodes.empty()) return {};
   const bool harmless = CleanedNodes(nodes).empty.size() == nodes.size();
   return viewport.paragraph(
-      "", fmt::format("Level {} deletes {}{}.", text(cleanup, "level"), all_that_is_deleted(nodes),
-                      harmless ? "" : level_advice(plan)));
+      "", fmt::format("The cleanup (level {}) deletes {}{}.", text(cleanup, "level"),
+                      all_that_is_deleted(nodes), harmless ? "" : level_advice(plan)));
 }
 
 bool deletes_data(const Json& plan) {

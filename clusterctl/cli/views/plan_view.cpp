@@ -58,7 +58,7 @@ void add_folded_stages(FittedText& out, const Json& plan) {
   for (const auto& [node, services] : planned_services(plan)) groups[services].push_back(node);
   for (const auto& group : groups) {
     out.add_detail(12, [&](const Brevity& brevity) {
-      return viewport.paragraph("services of ",
+      return viewport.paragraph("software on ",
                                 brief_names(group.second, brevity.names) + ": " + group.first);
     });
   }
@@ -106,7 +106,7 @@ void add_order(FittedText& out, const Json& plan) {
   }
   if (first.empty()) return out.add_lines({"nothing is changed on nodes"});
   Lines lines = viewport.paragraph("order: ", order_of_plan(plan));
-  append_lines(lines, viewport.paragraph("point of no return: ",
+  append_lines(lines, viewport.paragraph("first change: ",
                                          "stage " + first + "; nothing is changed before it"));
   out.add_detail(8, [&](const Brevity&) { return lines; });
 }
@@ -179,10 +179,12 @@ std::vector<std::string> plan_nodes(const Json& plan) {
   return out;
 }
 
-void add_plan(FittedText& out, const std::string& lead, const Json& plan, bool asks) {
+void add_plan(FittedText& out, const std::string& lead, const Json& plan, bool asks,
+              const Json& services) {
   out.add_lines(out.viewport().paragraph(
       lead,
       plain_sentence(text(plan, "title"), out.viewport().terminal && !out.viewport().verbose)));
+  add_outlook(out, services, asks);
   if (out.viewport().verbose) {
     add_every_stage(out, plan);
   } else {
@@ -197,8 +199,7 @@ void add_plan(FittedText& out, const std::string& lead, const Json& plan, bool a
 
 std::string plan_text(const Json& plan, const Viewport& viewport, bool asks) {
   FittedText out(viewport.for_nodes(plan_nodes(plan).size()));
-  add_plan(out, "plan: ", plan, asks);
-  add_outlook(out, field(plan, "services"), asks);
+  add_plan(out, "plan: ", plan, asks, field(plan, "services"));
   add_warnings(out, field(plan, "warnings"), asks);
   return out.str("--verbose", asks ? deletion_lines(plan, viewport) : Lines{});
 }

@@ -125,6 +125,7 @@ std::string lifecycle_counts(const Json& nodes) {
 std::string address_holders(const Json& vip, const FleetHealth& health) {
   if (!vip.is_object()) return "";
   const Lines holders = texts(field(vip, "holders"));
+  if (holders.empty() && text(vip, "observed").empty()) return "";  // No node reports on it.
   const bool old =
       std::ranges::all_of(holders, [&](const std::string& name) { return health.is_unseen(name); });
   return fmt::format(

@@ -74,6 +74,17 @@ class MoveHooks : public RequestHooks {
   }
 };
 
+class UpgradeHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Status gather(const plan::Request& request) override {
+    const bool asks = !request.look && !request.dry_run;
+    if (auto ok = asks ? check_version_offered(core(), request) : Status(); !ok) return ok;
+    return RequestHooks::gather(request);
+  }
+};
+
 class WorkloadHooks : public RequestHooks {
  public:
   using RequestHooks::RequestHooks;
@@ -127,6 +138,7 @@ constexpr std::array kRequestHooks{
     HooksOfKind{"backup", make_request_hooks<BackupHooks>},
     HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
     HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
+    HooksOfKind{"service-upgrade", make_request_hooks<UpgradeHooks>},
     HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
     HooksOfKind{"workload-pin", make_request_hooks<WorkloadHooks>},
     HooksOfKind{"workload-start-empty", make_request_hooks<WorkloadHooks>},
@@ -136,7 +148,8 @@ constexpr std::array kRequestHooks{
 
 Status RequestHooks::gather(const plan::Request& request) {
   survey_ = survey_for(core(), request);
-  if (survey_ && around_.looked) survey_->last_look = looked().workloads;
+  if (survey_ && around_.looked) add_last_look(core(), looked(), *survey_);
+  site_warnings_ = unloadable_site_steps(core(), request);
   return {};
 }
 
@@ -149,7 +162,10 @@ Result<plan::Request> RequestHooks::settle(const State&, const plan::Request& re
 }
 
 Result<plan::Plan> RequestHooks::make_plan(const State& now, const plan::Request& request) {
-  return plan_request(core(), now, request, survey_ ? &*survey_ : nullptr);
+  auto plan = plan_request(core(), now, request, survey_ ? &*survey_ : nullptr);
+  if (plan)
+    plan->warnings.insert(plan->warnings.begin(), site_warnings_.begin(), site_warnings_.end());
+  return plan;
 }
 
 std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind,

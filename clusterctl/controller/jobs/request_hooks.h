@@ -43,6 +43,7 @@ class RequestHooks {
  private:
   RequestSurroundings around_;
   std::optional<plan::Survey> survey_;
+  std::vector<Problem> site_warnings_;
 };
 
 std::unique_ptr<RequestHooks> request_hooks_of(std::string_view kind,

@@ -16,6 +16,16 @@ class Core;
 // Returns nullopt unless the request has `look` set and can be planned.
 std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request);
 
+// Adds what the daemon's last look has found, on which a plan falls back.
+void add_last_look(const Core& core, const fleet::Looked& looked, plan::Survey& survey);
+
+// Refuses an upgrade without `look` if nodes whose recorded lists lack the version confirm that.
+Status check_version_offered(Core& core, const plan::Request& request);
+
+// Returns a warning for each file of the site that the work needs and Ansible cannot load.
+std::vector<Problem> unloadable_site_steps(const Core& core, const plan::Plan& plan);
+std::vector<Problem> unloadable_site_steps(const Core& core, const plan::Request& request);
+
 // Applies plan::foresee to all steps, after one survey for all of them if `look` is set.
 Status foresee_steps(Core& core, bool look, plan::Difference& difference);
 

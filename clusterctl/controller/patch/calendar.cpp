@@ -56,17 +56,34 @@ std::optional<DayRule> read_day_rule(const std::string& text) {
   return rule.day >= 1 && rule.day <= 31 ? std::optional(rule) : std::nullopt;
 }
 
+// Reads one rule, or weekdays such as mon-fri or fri-mon. Returns nothing for any other text.
+std::vector<DayRule> read_day_range(const std::string& text) {
+  if (const auto rule = read_day_rule(text)) return {*rule};
+  const std::vector<std::string> ends = split(lower(text), '-');
+  if (ends.size() != 2) return {};
+  const int first = position_among(kWeekdays, trim(ends[0]));
+  const int last = position_among(kWeekdays, trim(ends[1]));
+  if (first == 0 || last == 0) return {};
+  std::vector<DayRule> out{DayRule{.weekday = first}};
+  while (out.back().weekday != last) out.push_back({.weekday = out.back().weekday % 7 + 1});
+  return out;
+}
+
 Result<std::vector<DayRule>> read_day_rules(const std::string& text) {
   constexpr size_t kMostRules = 31;
   const std::vector<std::string> parts = split(text, ',');
   std::vector<DayRule> out;
+  bool understood = !parts.empty();
   for (const std::string& part : parts) {
-    if (const auto rule = read_day_rule(part)) out.push_back(*rule);
+    const std::vector<DayRule> rules = read_day_range(part);
+    understood = understood && !rules.empty();
+    out.insert(out.end(), rules.begin(), rules.end());
   }
-  if (!out.empty() && out.size() == parts.size() && out.size() <= kMostRules) return out;
-  return bad_times(text, "a choice of days",
-                   "give --days sun or sat,sun for each week, or \"second tue\" or 15 for each "
-                   "month");
+  if (understood && out.size() <= kMostRules) return out;
+  return bad_times(
+      text, "a choice of days",
+      "give --days sun, sat,sun or mon-fri for each week, or \"second tue\" or 15 for each "
+      "month");
 }
 
 std::string day_rule_text(const DayRule& rule) {
@@ -116,9 +133,10 @@ Result<cctz::time_zone> read_time_zone(const std::string& name) {
   if (is_name && fs::is_regular_file("/usr/share/zoneinfo/" + name, ignored) &&
       cctz::load_time_zone(name, &zone))
     return zone;
-  return bad_times(name, "a time zone",
-                   "give a name from the controller's package tzdata, such as --time-zone "
-                   "Europe/Berlin or UTC");
+  return bad_times(
+      name, "a time zone",
+      "give a name from the controller's package tzdata or tzdata-legacy, such as --time-zone "
+      "Europe/Berlin or UTC");
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ void report_missed_window(Edit& edit, fleet::PatchPolicy& policy, const Calendar
   open_window(policy, window);
   close_window(
       edit, policy, fleet::PatchResult::kMissed,
-      {"window_missed", why, "wait for the next window, or run `clusterctl node patch` now"});
+      {"window_missed", why, "wait for the next window, or run `clusterctl node patch --all` now"});
 }
 
 // A new leader may lack the time zone, for example.

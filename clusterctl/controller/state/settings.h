@@ -44,6 +44,8 @@ struct Settings {
   fs::path backups_dir;              // the folder for backups of the cluster's data
   std::string run_path;              // the PATH of playbook runs
   fs::path site_dir;  // the folder of the site's own steps; empty if there is no configuration file
+  // Says why Ansible cannot load the site's file for a stage. It may take seconds.
+  std::function<std::optional<Problem>(std::string_view stage)> check_site_steps = {};
 };
 
 }  // namespace clusterctl::controller

@@ -73,14 +73,16 @@ std::optional<Time> last_observation(const fleet::Snapshot& fleet, const fleet::
 }
 
 struct ServiceSummary {
-  int64_t nodes = 0, healthy = 0;
+  int64_t nodes = 0, healthy = 0, with_build = 0;
   std::map<std::string, int64_t> versions;
   Json unhealthy = Json::array();
   std::set<std::string> endpoints;
   std::optional<Time> observed;
   // These are on offer to each node that has told what it is offered, the newest first.
   std::optional<std::vector<std::string>> offered;
-  std::set<std::string> packages;  // the installed versions; "" stands for an unknown one
+  // Counts the nodes by their installed package; "" stands for an unknown one.
+  std::map<std::string, int64_t> packages;
+  std::set<std::string> builds;  // the installed and offered packages of a running version
 };
 
 void keep_common_offers(ServiceSummary& summary, const fleet::Node& node,
@@ -88,6 +90,9 @@ void keep_common_offers(ServiceSummary& summary, const fleet::Node& node,
   for (const auto& [name, status] : node.status.services) {
     if (!status.offered || !status.offered->contains(service)) continue;
     const auto& here = status.offered->at(service);
+    for (const std::string& version : here) {
+      if (version_numbers(version) == version_numbers(running)) summary.builds.insert(version);
+    }
     if (!summary.offered) summary.offered = here;
     std::erase_if(*summary.offered, [&](const std::string& version) {
       return !contains(here, version) || is_older(version, running);
@@ -109,7 +114,13 @@ void count(ServiceSummary& summary, const fleet::Node& node, const std::string& 
   if (seen == node.status.services.end()) return;
   ++summary.versions[seen->second.version];
   keep_common_offers(summary, node, service, seen->second.version);
-  summary.packages.insert(fleet::installed_package(node, service));
+  std::string package = fleet::installed_package(node, service);
+  // The lists of packages may be older than the service's own report.
+  if (version_numbers(package) == version_numbers(seen->second.version)) {
+    summary.builds.insert(package);
+    ++summary.with_build;
+  }
+  ++summary.packages[std::move(package)];
   if (healthy && !seen->second.endpoint.empty()) summary.endpoints.insert(seen->second.endpoint);
   summary.observed = std::max(summary.observed.value_or(Time{}), seen->second.observed);
 }
@@ -145,10 +156,12 @@ Json managers_view(const State& state, const catalog::Catalog& catalog) {
           {"managers", std::move(managers)}};
 }
 
-Json services_view(const State& state, const catalog::Catalog& catalog) {
+Json services_view(const State& state, const catalog::Catalog& catalog,
+                   const std::vector<std::string>& only) {
   std::map<std::string, ServiceSummary> summaries;
   for (const fleet::Node* node : state.fleet->sorted()) {
     if (!node->status.applied || !fleet::is_commissioned(*node)) continue;
+    if (!only.empty() && !contains(only, node->name)) continue;
     for (const std::string& service : node->status.applied->services)
       count(summaries[service], *node, service);
   }
@@ -162,9 +175,11 @@ Json services_view(const State& state, const catalog::Catalog& catalog) {
              {"healthy", t.healthy},     {"versions", t.versions},
              {"unhealthy", t.unhealthy}, {"endpoints", t.endpoints},
              {"quorum", Json()},         {"observed", time_or_null(t.observed)}};
+    if (t.versions.size() == 1 && t.with_build == t.nodes && t.builds.size() > 1)
+      row["builds"] = t.packages;
     row["upgradable"] = !service.version_variable.empty();
     if (t.offered && t.packages.size() == 1)  // What all nodes have, or had before, is no offer.
-      t.offered->erase(std::ranges::find(*t.offered, *t.packages.begin()), t.offered->end());
+      t.offered->erase(std::ranges::find(*t.offered, t.packages.begin()->first), t.offered->end());
     if (t.offered) row["offered"] = *t.offered;
     if (t.offered && !t.offered->empty() && service.disrupts == "node")
       row["recommended"] = catalog::recommended_engine(catalog.engine_faults(), *t.offered);

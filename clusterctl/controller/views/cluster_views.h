@@ -12,6 +12,8 @@ namespace clusterctl::controller {
 Json managers_view(const State& state, const catalog::Catalog& catalog);
 
 // Returns {"services": [...]} with the node count, versions, health and endpoints of each service.
-Json services_view(const State& state, const catalog::Catalog& catalog);
+// With `only`, it counts just the nodes of these names.
+Json services_view(const State& state, const catalog::Catalog& catalog,
+                   const std::vector<std::string>& only);
 
 }  // namespace clusterctl::controller

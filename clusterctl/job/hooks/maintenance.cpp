@@ -6,6 +6,7 @@
 
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
+#include "job/causes.h"
 #include "job/hooks/service_data.h"
 #include "job/hooks/survey.h"
 #include "plan/kinds.h"
@@ -185,7 +186,8 @@ NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet:
   } else if (done) {
     returned(node, change);
   }
-  if (!done && !was_refused(n) && !plan::stage_type(n.stage).downloads)
+  if (!done && !was_refused(n) && !plan::stage_type(n.stage).downloads &&
+      !is_as_before(job, n, node))
     add_marks(job, n, change, now);
   return change;
 }

@@ -149,9 +149,9 @@ class ReleasePlanner {
           "The controller on {} keeps running until you remove its package.", node->name));
     }
     if (!idle.empty()) {
-      plan_.warnings.push_back({"stays_inactive",
-                                fmt::format("{} will stay drained or paused", some_names(idle)),
-                                "if that is not meant, run `clusterctl node activate` first", ""});
+      plan_.warnings.push_back(
+          {"stays_inactive", fmt::format("{} will stay drained or paused", some_names(idle)),
+           "if that is not meant, run `clusterctl node activate NAME` first", ""});
     }
     if (staying_.empty()) return;
     plan_.notes.emplace_back(

@@ -206,7 +206,9 @@ class Steps {
     if (node.status.maintenance && rank != kDecommission) {
       return warn(
           "left_out", node, "is in maintenance and left out",
-          fmt::format("`clusterctl node maintenance exit {}`, then apply again", node.name));
+          serves(node)
+              ? fmt::format("`clusterctl node maintenance exit {}`, then apply again", node.name)
+              : into_service_hint(node));
     }
     Group& group = groups_[{rank, dump_json(body) + (removes ? "-" : "")}];
     group.body = std::move(body);

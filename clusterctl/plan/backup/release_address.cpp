@@ -23,7 +23,7 @@ Result<Plan> plan_release_address(const Context& context) {
         Code::kConflict,
         Problem{"transition",
                 fmt::format("{} is no manager that a recovery has given up", node->name),
-                "`clusterctl node maintenance enter` moves the address away from a manager",
+                "`clusterctl node maintenance enter NAME` moves the address away from a manager",
                 node->name});
   }
   if (problems.empty() && targets.empty()) {

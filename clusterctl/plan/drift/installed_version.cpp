@@ -8,16 +8,13 @@
 #include "plan/drift/drift.h"
 
 namespace clusterctl::plan {
-namespace {
 
-// 20.10 is met by 20.10 and 20.10.24, but not by 20.100. The role `base` has the same rule.
 bool meets_version(std::string_view installed, std::string_view wanted) {
+  wanted.remove_prefix(wanted.find(':') + 1);
   return installed.starts_with(wanted) &&
          (installed.size() == wanted.size() ||
           std::isalnum(static_cast<unsigned char>(installed[wanted.size()])) == 0);
 }
-
-}  // namespace
 
 bool has_wanted_version(const Request& request, const fleet::Node& node) {
   // The planner has added the version's variable to those of the request.

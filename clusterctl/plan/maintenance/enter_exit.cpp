@@ -75,12 +75,14 @@ namespace {
 void check_returning(const NodeList& targets, fleet::Problems& problems) {
   for (const Node* node : targets) {
     if (node->status.lifecycle != Lifecycle::kMaintenance) {
-      problems.add(
-          Code::kConflict,
-          Problem{"transition",
-                  fmt::format("{} is {} and not in maintenance", node->name,
-                              fleet::word(node->status.lifecycle)),
-                  "`clusterctl node ls` shows which nodes are in maintenance", node->name});
+      problems.add(Code::kConflict,
+                   Problem{"transition",
+                           fmt::format("{} is {} and not in maintenance", node->name,
+                                       fleet::word(node->status.lifecycle)),
+                           node->status.lifecycle == Lifecycle::kCancelled
+                               ? into_service_hint(*node)
+                               : "`clusterctl node ls` shows which nodes are in maintenance",
+                           node->name});
     } else if (!node->status.applied) {
       problems.add(Code::kConflict, nothing_verified(*node));
     } else if (const auto* dirty = find_condition(node->status, fleet::condition::kDirty)) {

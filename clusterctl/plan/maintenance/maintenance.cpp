@@ -41,7 +41,9 @@ std::vector<Problem> check_maintenance(const Context& context, const Plan& plan)
                    fmt::format("{} has been in maintenance since {} for {}{}{}", node.name,
                                format_time(stay->since), stay->owner,
                                stay->reason.empty() ? "" : ": ", stay->reason),
-                   fmt::format("`clusterctl node maintenance exit {}` first", node.name),
+                   serves(node)
+                       ? fmt::format("`clusterctl node maintenance exit {}` first", node.name)
+                       : into_service_hint(node),
                    node.name});
   }
   return out;

@@ -93,7 +93,7 @@ bool skips_dead(const Request& request) {
 Problem left_out_as_dead(const Request& request, const Node& node) {
   return {kLeftOut, fmt::format("{} does not answer and is left out", node.name),
           fmt::format("`clusterctl node check {0}`, then `clusterctl node {1} {0}`", node.name,
-                      request.version.empty() ? request.kind : kind_name::kUpdate),
+                      request.version.empty() ? command_words(request.kind) : kind_name::kUpdate),
           node.name};
 }
 

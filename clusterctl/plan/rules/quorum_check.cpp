@@ -30,6 +30,8 @@ class QuorumSimulation {
     for (const auto& [id, node] : context.snapshot().nodes) {
       const fleet::SeenMember* member = view.of(id);
       if (member && member->reachable && node.status.maintenance) in_maintenance_.insert(node.name);
+      if (member && node.status.lifecycle == fleet::Lifecycle::kCancelled)
+        half_removed_.push_back(node.name);
     }
   }
 
@@ -85,6 +87,7 @@ class QuorumSimulation {
     c.others_stay = others_stay_;
     c.missing = missing_;
     c.slow = slow_members_;
+    c.half_removed = half_removed_;
     if (std::ranges::find_first_of(missing_, stopped_members_) != missing_.end())
       c.stopped = stopped_members_;
     for (const std::string& name : in_maintenance_) {
@@ -145,7 +148,7 @@ class QuorumSimulation {
   const fleet::View& view_;
   Count count_;
   int lowest_margin_ = count_.margin();
-  std::vector<std::string> missing_, stopped_members_, slow_members_;
+  std::vector<std::string> missing_, stopped_members_, slow_members_, half_removed_;
   std::set<std::string> in_maintenance_, along_;  // names
   bool others_stay_ = true;
   bool stopped_ = false;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/time.h"
 #include "plan/kinds.h"
 #include "plan/rules/data_stages.h"
 
@@ -19,6 +20,7 @@ class TaskJudge {
             Plan& plan)
       : request_(request), survey_(survey), plan_(plan) {
     for (const AbsentNodes& group : absences_of(plan)) {
+      is_like_reboot_ = is_like_reboot_ && group.drained && group.absence != Absence::kRemoved;
       for (const std::string& id : group.ids)
         (group.drained ? drained_ : undrained_).insert(snapshot.nodes.at(id).name);
     }
@@ -34,6 +36,7 @@ class TaskJudge {
     if (drained_.empty() && undrained_.empty()) return std::move(out_);
     if (!survey_.drains) {
       warn_of_silence();
+      if (is_like_reboot_ && undrained_.empty() && survey_.last_look) show_last_table();
       return std::move(out_);
     }
     plan_.services = survey_.services;
@@ -64,6 +67,19 @@ class TaskJudge {
                                       : "whether all tasks can move",
                      survey_.trouble.empty() ? "no manager answered" : survey_.trouble),
          drained_.empty() ? "" : "the drain checks this before it stops anything", ""});
+  }
+
+  // These rows only inform. The job's drain decides from what it finds.
+  void show_last_table() {
+    for (fleet::ServiceOutlook row : survey_.last_look->reboot) {
+      std::erase_if(row.nodes, [&](const std::string& name) { return !drained_.contains(name); });
+      row.refused = false;
+      if (!row.nodes.empty()) plan_.services.push_back(std::move(row));
+    }
+    if (plan_.services.empty()) return;
+    out_.warnings.back().message += fmt::format(
+        "; the table of services is from {} ago, and assumes a reboot of each node in turn",
+        format_duration(survey_.last_look_age));
   }
 
   // The data of a dead node is gone whether or not the node is removed.
@@ -114,6 +130,7 @@ class TaskJudge {
   Plan& plan_;
   std::set<std::string> drained_, undrained_;  // names
   bool may_not_drain_ = false;
+  bool is_like_reboot_ = true;  // Each node is drained, and keeps its data.
   TaskVerdict out_;
 };
 

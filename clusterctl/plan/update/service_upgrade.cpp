@@ -142,13 +142,15 @@ void ServiceUpgrade::check_active() {
     const std::string state =
         away ? "is in maintenance"
              : fmt::format("has the availability {}", fleet::word(availability));
-    problems_.add(Code::kConflict,
-                  Problem{"not_active",
-                          fmt::format("{} {}, but {} can only upgrade active nodes", node->name,
-                                      state, name_),
-                          fmt::format("`clusterctl node {} {}` first",
-                                      away ? "maintenance exit" : "activate", node->name),
-                          node->name});
+    problems_.add(
+        Code::kConflict,
+        Problem{
+            "not_active",
+            fmt::format("{} {}, but {} can only upgrade active nodes", node->name, state, name_),
+            serves(*node) ? fmt::format("`clusterctl node {} {}` first",
+                                        away ? "maintenance exit" : "activate", node->name)
+                          : into_service_hint(*node),
+            node->name});
   }
 }
 

@@ -129,9 +129,9 @@ def run_key(host, task):
 def is_wanted_fact(name):
     return name.startswith("clusterctl_service_") or name in (
         "clusterctl_hardware", "clusterctl_problems", "clusterctl_warnings", "clusterctl_scheduling", "clusterctl_differences",
-        "clusterctl_contents", "clusterctl_drain_findings", "clusterctl_restart_problem", "clusterctl_unseen", "clusterctl_report",
+        "clusterctl_contents", "clusterctl_drain_findings", "clusterctl_restart_problem", "clusterctl_unseen", "clusterctl_report", "clusterctl_offers",
         "clusterctl_labelled", "clusterctl_label_findings", "clusterctl_rebalance_findings", "clusterctl_move_findings", "clusterctl_working",
-        "clusterctl_updates", "clusterctl_boot_problem", "clusterctl_machines", "clusterctl_power")
+        "clusterctl_updates", "clusterctl_foreseen", "clusterctl_boot_problem", "clusterctl_machines", "clusterctl_power")
 
 
 class CallbackModule(CallbackBase):

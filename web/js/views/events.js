@@ -31,13 +31,18 @@ function fold(events) {
   return lines.reverse();
 }
 
+const PLAIN_MESSAGES = new Map([
+  ["Disappeared → Discovered", "answers again"],
+  ["Drifted cleared", "no longer drifted"],
+]);
+
 /** @param {Line} line @param {Fleet} fleet */
 function wording({ type, nodes, message, job }, fleet) {
   const title = type === "job.ended" && fleet.lastJobs.find(one => one.id === job)?.title;
   const what = !SELF_EXPLANATORY.test(type) && type.replace("node.", "").replace(/[._]/g, " ");
   return [
     nodes.length > 0 && h("b", nameOrCount(nodes), " "),
-    plainText([title || what, message].filter(Boolean).join(": ")),
+    PLAIN_MESSAGES.get(message) ?? plainText([title || what, message].filter(Boolean).join(": ")),
   ];
 }
 

@@ -33,9 +33,11 @@ function mayFail(quorum, fleet) {
 
 /** @param {Service} service @param {Fleet} fleet */
 function serviceRow(service, fleet) {
-  const { name, versions, nodes, healthy, unhealthy, quorum, upgradable } = service;
-  const versionLines = Object.entries(versions).map(([version, n]) => {
-    const short = shortVersion(version);
+  const { name, versions, builds, nodes, healthy, unhealthy, quorum, upgradable } = service;
+  const shown = builds ? String : shortVersion;
+  const versionLines = Object.entries(builds ?? versions).map(([version, n]) => {
+    const short = shown(version);
+    if (builds && n < nodes) return h("div", `${short} on ${number(n)}`);
     return n === nodes
       ? short
       : h(
@@ -45,7 +47,7 @@ function serviceRow(service, fleet) {
   });
   const newer = (service.recommended ? [service.recommended] : service.offered)
     ?.slice(0, 1)
-    .find(offer => Object.keys(versions).some(one => shortVersion(one) !== shortVersion(offer)));
+    .find(offer => Object.keys(builds ?? versions).some(one => shown(one) !== shown(offer)));
   const href = nodesHref(unhealthy.map(node => node.name));
   const upgrade =
     upgradable &&
@@ -58,7 +60,7 @@ function serviceRow(service, fleet) {
     [name, h("small", PURPOSES[name])],
     [
       h("div.acts", h("div", versionLines), upgrade),
-      newer && h("small", `${shortVersion(newer)} is on offer`),
+      newer && h("small", `${shown(newer)} is on offer`),
     ],
     [number(nodes), healthy < nodes && h("a.ill", { href }, `${number(nodes - healthy)} faulty`)],
     mayFail(quorum, fleet),

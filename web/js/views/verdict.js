@@ -36,7 +36,7 @@ function ages({ enabled, managers_seen: managers, workers_seen: workers }) {
     seen ? `${duration(now() - Date.parse(seen))} for ${who}` : [],
   );
   return dotted(
-    parts.length && `Age of the facts: up to ${parts.join(", ")}`,
+    parts.length && `Time since the last look: up to ${parts.join(", ")}`,
     parts.length && !enabled && "looks are turned off",
   );
 }

@@ -361,8 +361,8 @@ class RevisionLs final : public Command {
                        field(nodes, "removed").size();
       if (session.names_only()) session.line(text(r, "revision"));
       table.add_cells({text(r, "revision"), time_cell(field(r, "time"), session.today()),
-                       text(r, "by"), std::to_string(n), std::to_string(field(r, "globals").size()),
-                       text(r, "what")});
+                       caller_cell(text(r, "by")), std::to_string(n),
+                       std::to_string(field(r, "globals").size()), text(r, "what")});
     }
     if (!session.names_only()) session.terminal.out(session.rendered(table));
     return kExitOk;

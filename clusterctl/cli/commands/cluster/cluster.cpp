@@ -210,6 +210,7 @@ class ClusterInfo final : public Command {
   static std::string vip(const Json& vip) {
     if (!vip.is_object()) return "";
     const auto holders = texts(field(vip, "holders"));
+    if (holders.empty() && text(vip, "observed").empty()) return text(vip, "address");
     return text(vip, "address") +
            (holders.empty() ? ", held by nobody" : ", held by " + join(holders, ", "));
   }

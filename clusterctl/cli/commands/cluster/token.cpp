@@ -154,7 +154,7 @@ class ClusterToken final : public Command {
       table.add_cells(
           {text(t, "id"), text(t, "name"), text(t, "kind"), access_of(t),
            field(t, "expires").is_null() ? "never" : time_cell(field(t, "expires"), now),
-           time_cell(field(t, "created"), now), text(t, "by")});
+           time_cell(field(t, "created"), now), caller_cell(text(t, "by"))});
     }
     if (!session.names_only()) session.terminal.out(session.rendered(table));
     return kExitOk;

@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <thread>
+
 #include "base/ids.h"
+#include "base/pause.h"
 #include "base/strings.h"
 #include "cli/commands/bulk.h"
 #include "cli/commands/change_preview.h"
@@ -16,6 +19,19 @@ namespace clusterctl::cli {
 namespace {
 
 constexpr int kTries = 5;
+
+// A request with `look` waits for a survey of the nodes. A terminal is told so while that is slow.
+Result<Json> send_job_request(Session& session, const Json& body,
+                              const std::map<std::string, std::string>& headers = {}) {
+  if (!body.contains("look") || session.quiet || session.terminal.error_width() == 0)
+    return session.call("POST", "/v1/jobs", body, headers);
+  const std::jthread teller([&session](const std::stop_token& answered) {
+    constexpr std::chrono::seconds kPatience{5};
+    if (pause_for(kPatience, answered))
+      session.note("waiting for the nodes to say what this work would do; up to a minute");
+  });
+  return session.call("POST", "/v1/jobs", body, headers);
+}
 
 Json label_patch(const Json& labels) {
   return {{"spec", {{"labels", labels}}}};
@@ -61,10 +77,10 @@ Result<Json> label_nodes_of(Session& session, Json body) {
 
 Result<Json> post_job(Session& session, const Json& body) {
   const std::map<std::string, std::string> headers{{"Idempotency-Key", random_hex(16)}};
-  auto job = session.call("POST", "/v1/jobs", body, headers);
+  auto job = send_job_request(session, body, headers);
   for (int i = 1; i < kTries && !job && job.error().reason == "connection_lost"; ++i) {
     session.timer.sleep(std::chrono::milliseconds{500});
-    job = session.call("POST", "/v1/jobs", body, headers);
+    job = send_job_request(session, body, headers);
   }
   return job;
 }
@@ -83,7 +99,7 @@ Result<Json> fetch_plan(Session& session, Json body) {
   const Json labels = field(body, "labels");
   body.erase("labels");
   body["dry_run"] = true;
-  auto answer = session.call("POST", "/v1/jobs", std::move(body));
+  auto answer = send_job_request(session, body);
   if (!answer) return answer;
   Json plan = field(*answer, "plan");
   if (labels.is_null()) return plan;

@@ -39,8 +39,9 @@ class NodeHistory final : public Command {
       const std::string job = text(e, "job"), reason = text(e, "reason");
       const bool repeats = !job.empty() && job == told;
       if (!reason.empty()) told = job;
-      table.add_cells({time_cell(field(e, "time"), now), event_message_cell(e), text(e, "by"),
-                       job_id_cell(job), TableCell(reason, repeats ? "" : reason)});
+      table.add_cells({time_cell(field(e, "time"), now), event_message_cell(e),
+                       caller_cell(text(e, "by")), job_id_cell(job),
+                       TableCell(reason, repeats ? "" : reason)});
     }
     session.terminal.out(session.rendered(table));
     return kExitOk;

@@ -261,10 +261,10 @@ TEST_F(CliTest, PlanIsPrintedAndNothingDone) {
   1. n1, n2, n3: check
   2. m0: observe
   3. n1, n2, n3: site
-services of n3: base
-services of n1, n2: base etcd
+software on n3: base
+software on n1, n2: base etcd
 order: managers one after the other, then the others in parallel
-point of no return: stage site; nothing is changed before it
+first change: stage site; nothing is changed before it
 QUORUM  BEFORE  AFTER  TOLERATES
 etcd    1       3      1
 warning: even

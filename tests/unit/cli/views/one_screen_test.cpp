@@ -108,10 +108,10 @@ TEST_F(OneScreen, BatchesThatRepeatAreOneEntry) {
   2. m1, m2, m3 in 3 batches of 1: check quorum, drain, set up, verify, end
       drain
   3. worker[1-1000] in 200 batches of 5: drain, set up, verify, end drain
-services of m[1-3], worker[1-1000]: base docker
+software on m[1-3], worker[1-1000]: base docker
 order: each batch is verified before the next begins; those for the last 515
     nodes are planned while the job runs
-point of no return: stage drain; nothing is changed before it
+first change: stage drain; nothing is changed before it
 )");
   EXPECT_THAT(plan_text(rolling_plan(), {.verbose = true}),
               HasSubstr("404. restore (5 nodes), batch 100\n     worker[481-485]: base docker\n"));

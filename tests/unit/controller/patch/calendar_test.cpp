@@ -25,6 +25,8 @@ TEST(CalendarTest, EachFormOfDaysSelectsItsDates) {
   for (const auto& [days, dates] :
        std::map<std::string, std::string>{{"sun", "01-02 01-09 01-16 01-23 "},
                                           {"Sat, SUNDAY", "01-01 01-02 01-08 01-09 "},
+                                          {"mon-wed", "01-03 01-04 01-05 01-10 "},
+                                          {"Fri - Mon", "01-01 01-02 01-03 01-07 "},
                                           {"second tue", "01-11 02-08 03-14 04-11 "},
                                           {"1st sat,3rd sat", "01-01 01-15 02-05 02-19 "},
                                           {"last monday", "01-31 02-28 03-27 04-24 "},
@@ -88,7 +90,8 @@ TEST(CalendarTest, EveryDayOfAYearHasOneWindowInZonesWithUnusualChanges) {
 }
 
 TEST(CalendarTest, BadDaysHoursAndZonesAreRefused) {
-  for (const char* days : {"", "0", "32", "-1", "s", "sun,", "fifth sun", "last", "sat sun"})
+  for (const char* days : {"", "0", "32", "-1", "s", "sun,", "fifth sun", "last", "sat sun", "mon-",
+                           "1-5", "mon-wed-fri"})
     EXPECT_FALSE(Calendar::read({days, "02:00-05:00", "UTC"})) << days;
   for (const char* hours : {"", "2-5", "02:00", "02:00-02:00", "24:00-01:00", "02:60-25:00"})
     EXPECT_FALSE(Calendar::read({"sun", hours, "UTC"})) << hours;

@@ -48,6 +48,11 @@ TEST_F(PlanTest, ManagersThatAreAllTargetsAreAskedThroughThoseThatAnswer) {
   EXPECT_EQ(p.stages[0].vars.managers, (Names{"m2", "m3"}));
 }
 
+TEST_F(PlanTest, ADrainOfTheOnlyWorkerHasNoWarningWhileManagersTakeItsTasks) {
+  three_managers_one_worker();
+  EXPECT_TRUE(accepted(drain({"w1"})).warnings.empty());
+}
+
 TEST_F(PlanTest, NobodyIsLeftToTakeTheWork) {
   three_managers_one_worker();
   const Plan p = accepted(drain({"m1", "m2", "m3", "w1"}));
