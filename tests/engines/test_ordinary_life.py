@@ -158,8 +158,10 @@ def test_leading_a_task_does_not_spread_the_failed_update_of_a_global_service(li
     assert life.swarm.places("proxy") == serving != []
 
 
-def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life):
-    swarm, node = life.swarm, life.swarm.nodes["node2"]
+def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life, monkeypatch):
+    swarm, node, during = life.swarm, life.swarm.nodes["node2"], []
+    take_back = guard_runs.take_back
+    monkeypatch.setattr(guard_runs, "take_back", lambda *given: during.append(swarm.entry(node)["Spec"]["Availability"]) or take_back(*given))
     node.cut_power()
     swarm.await_state(node, "down")
     with life.keeper.lock:
@@ -172,3 +174,4 @@ def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life):
     start = life.await_start("db", 3)
     assert (start.node, start.generation) == ("node2", 1) and list(node.volumes()) == ["rows"]
     assert [one["code"] for one in notices] == ["old_copy", "pinned", "old_copy"]
+    assert during + [swarm.entry(node)["Spec"]["Availability"]] == ["pause", "active"]

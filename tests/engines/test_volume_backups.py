@@ -153,6 +153,20 @@ def test_a_bind_mount_is_saved_on_request_and_a_restore_without_it_is_refused(ne
 
 
 @pytest.mark.full
+def test_a_restore_is_refused_where_a_stopped_service_has_its_own_volume_of_that_name(new_swarm, tmp_path):
+    world = World(new_swarm(2), tmp_path)
+    world.owner.start(definition("db", "rows", constraints=("node.hostname == node1",)))
+    world.backups.back_up()
+    world.owner.start(definition("other", "rows", constraints=("node.hostname == node2",)))
+    (world.folder("node2", "rows") / "its own").touch()
+    world.owner.scale("other", 0)
+    until(lambda: not world.swarm.nodes["node2"].containers("other"), "it has stopped")
+    with pytest.raises(StepFailed, match="other has data of its own on node2 under the name rows"):
+        world.backups.restore("db", "node2")
+    assert (world.folder("node2", "rows") / "its own").exists() and world.owner.await_service("db") == ["node1"]
+
+
+@pytest.mark.full
 def test_the_data_of_a_removed_stack_is_restored_for_its_next_deploy(new_swarm, tmp_path):
     world = World(new_swarm(2), tmp_path)
     world.owner.start_on(definition("db", "rows"), "node1")

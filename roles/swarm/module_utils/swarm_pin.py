@@ -114,7 +114,10 @@ class Pin:
                                   % (self.rule.name_of(node), one, self.name))
 
     def find_given_up(self) -> Item:
-        """Returns the `copies` that the chosen node has to take back, by the name of each volume that is only a guard there."""
+        """Returns the `copies` that the chosen node has to take back, by the name of each volume that is only a guard there.
+
+        It pauses that node, so that no task starts there between the removal of a guard and the return of the copy.
+        """
         service = self.read()
         node = "" if service.runs_everywhere or service.id in moving_services(self.engine) else self.chosen_node(service)
         names = [use.volume for use in self.rule.uses(service, ()) if node and "guard" in self.rule.seen(node, "volume", use.volume)]
@@ -122,6 +125,7 @@ class Pin:
         if not copies or not all(copies.values()):
             return {"copies": {}}
         self.require_allowed(service, {node})
+        self.waits.nodes.pause_if_harmless({node})
         return {"copies": copies}
 
     def choose(self) -> Item:
@@ -194,6 +198,7 @@ class Pin:
     def pin(self) -> Item:
         """Writes the constraint for the `homes`, ends a wait, and waits until the tasks run wherever they can."""
         homes = {int(slot): node for slot, node in self.params["homes"].items()}
+        self.waits.nodes.unpause(set(homes.values()))
         return {"notices": self.place(homes) + self.await_tasks(set(homes.values()))}
 
     def place(self, homes: Homes) -> List[Item]:

@@ -97,6 +97,9 @@ class RestorePin:
         for service in (one for one in everything if not one.runs_everywhere):
             homes = set(self.rule.homes(service).values())
             slots = own if service is named else self.replaced_slots(service) if not homes or homes & nodes else {}
+            if slots and service is not named and service.name not in self.backup["services"] and self.target in set(slots.values()) - set(own.values()):
+                raise refused("%s has data of its own on %s under the name %s; restore to another node, or with --drill"
+                              % (service.name, self.rule.name_of(self.target), listing(sorted(self.sources))))
             if slots and set(slots.values()) <= nodes:
                 orders[service.name] = self.order_for(service, slots)
         everywhere = {one.name for one in everything if one.runs_everywhere and one.name in self.backup["services"]}

@@ -74,8 +74,8 @@ class RestoreTarget:
         containers = users(self.engine, dict(place, path=path))
         for one in (one for one in containers if service_of(one) not in self.params["services"] and one["State"] not in ENDED):
             raise Problem("the container %s uses the %s too" % (container_name(one), title_of(place)))
-        if path and has_content(path) and not any(service_of(one) in self.params["services"] for one in containers):
-            raise Problem("%s has content that may belong to something else" % path)
+        if (path or containers) and has_content(home) and not any(service_of(one) in self.params["services"] for one in containers):
+            raise Problem("%s has content that may belong to %s" % (home, "the container " + container_name(containers[0]) if containers else "something else"))
 
     def examine(self) -> Item:
         try:

@@ -21,26 +21,36 @@
       register: swarm_given_up
       when: swarm_acts and clusterctl_move_to | default([]) | length > 0 and not clusterctl_start_empty | default(false)
 
-    - name: Give them their names back
-      swarm_guards:
-        op: take_back
-        copies: "{{ swarm_given_up.copies }}"
-        host: "{{ clusterctl_move_to[0] }}"
-      delegate_to: "{{ clusterctl_move_to | default([]) | first | default('') or inventory_hostname }}"
-      register: swarm_taken_back
-      when: swarm_given_up.copies | default({}) | length > 0
+    - name: Choose
+      block:
+        - name: Give them their names back
+          swarm_guards:
+            op: take_back
+            copies: "{{ swarm_given_up.copies }}"
+            host: "{{ clusterctl_move_to[0] }}"
+          delegate_to: "{{ clusterctl_move_to | default([]) | first | default('') or inventory_hostname }}"
+          register: swarm_taken_back
+          when: swarm_given_up.copies | default({}) | length > 0
 
-    - name: Choose the copy that counts
-      swarm_guards:
-        op: choose
-        service: "{{ clusterctl_workloads[0] }}"
-        to: "{{ hostvars | swarm_all_scheduled(clusterctl_move_to | default([])) }}"
-        empty: "{{ clusterctl_start_empty | default(false) }}"
-        storage: >-
-          {{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) | combine(hostvars | swarm_volumes([inventory_hostname], ['swarm_taken_back'])) }}
-      delegate_to: "{{ swarm_guard_asked }}"
-      register: swarm_chosen
-      when: swarm_acts
+        - name: Choose the copy that counts
+          swarm_guards:
+            op: choose
+            service: "{{ clusterctl_workloads[0] }}"
+            to: "{{ hostvars | swarm_all_scheduled(clusterctl_move_to | default([])) }}"
+            empty: "{{ clusterctl_start_empty | default(false) }}"
+            storage: >-
+              {{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded'])
+              | combine(hostvars | swarm_volumes([inventory_hostname], ['swarm_taken_back'])) }}
+          delegate_to: "{{ swarm_guard_asked }}"
+          register: swarm_chosen
+          when: swarm_acts
+      always:
+        - name: Let the node take tasks again after a failure
+          swarm_guards:
+            op: lead
+          delegate_to: "{{ swarm_guard_asked }}"
+          failed_when: false
+          when: swarm_given_up.copies | default({}) | length > 0 and swarm_chosen.homes is not defined
 
     - name: Open the way to that copy
       ansible.builtin.include_tasks: guard.yml
