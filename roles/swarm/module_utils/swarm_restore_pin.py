@@ -83,6 +83,15 @@ class RestorePin:
         pin.rule = self.rule
         return pin
 
+    def refuse_data_of_others(self, homes: Set[str]) -> None:
+        """A volume of the same name on the target may belong to a service that has never shared the data on the nodes `homes`."""
+        filled = sorted(name for name in self.sources if not self.rule.seen(self.target, "volume", name).get("empty", True))
+        for service in self.rule.services + self.rule.jobs if filled and self.target not in homes else []:
+            shares = service.name in (self.params["service"], *self.backup["services"]) or service.on(homes)
+            if not shares and self.mounts_backup(service, 1) and is_allowed_on(service, self.rule.nodes[self.target]):
+                raise refused("%s has data of its own on %s under the name %s; restore to another node, or with --drill"
+                              % (service.name, self.rule.name_of(self.target), listing(filled)))
+
     def plan(self) -> Item:
         """Refuses, or returns the `services` that use the data, and `orders` for those that are not global."""
         name, everything = self.params["service"], self.rule.services + self.rule.jobs
@@ -93,13 +102,11 @@ class RestorePin:
         is_deployed = named or any(one["Spec"]["Name"] == name for one in self.engine.get("/services", timeout=60))
         if is_deployed and not own and not (named and named.runs_everywhere and self.mounts_backup(named, 0)):
             raise refused("no task of %s mounts %s any more; --drill restores into new volumes" % (name, listing(sorted(self.sources))))
+        self.refuse_data_of_others(set(own.values()))
         nodes, orders = {"", self.target, *own.values()}, {}
         for service in (one for one in everything if not one.runs_everywhere):
             homes = set(self.rule.homes(service).values())
             slots = own if service is named else self.replaced_slots(service) if not homes or homes & nodes else {}
-            if slots and service is not named and service.name not in self.backup["services"] and self.target in set(slots.values()) - set(own.values()):
-                raise refused("%s has data of its own on %s under the name %s; restore to another node, or with --drill"
-                              % (service.name, self.rule.name_of(self.target), listing(sorted(self.sources))))
             if slots and set(slots.values()) <= nodes:
                 orders[service.name] = self.order_for(service, slots)
         everywhere = {one.name for one in everything if one.runs_everywhere and one.name in self.backup["services"]}
