@@ -108,6 +108,8 @@ PARTS = [
          covers="roles/swarm/ roles/ucarp/ *out_of_service *services_gate"),
     Part("lab-patch-windows", "lab", "lab", 28, "the same in four windows of the patch policy", "lab/test_patch_windows.py", alone=True,
          covers="clusterctl/controller/patch/ *time_gate"),
+    Part("lab-host-services", "lab", "lab", 20, "patches beside nginx, PostgreSQL and a compose project", "lab/test_host_services.py",
+         covers="roles/base/ *patch *services_gate"),
     Part("lab-nfs", "lab", "lab", 10, "own kernels: a start-first PostgreSQL on NFS", "lab/test_shared_data.py", alone=True, covers="roles/swarm/"),
     Part("lab-restic", "lab", "lab", 12, "volumes come back after a machine, then all, are lost", "lab/test_volume_backup.py", covers=VOLUMES, needs="weed"),
     Part("lab-move", "lab", "lab", 15, "data moves along, also through failures", "lab/test_move_data.py",

@@ -109,7 +109,7 @@ def test_a_window_that_leaves_a_node_behind_is_only_partly_done_and_holds_nothin
 
 def test_the_plan_foresees_what_the_job_will_meet_and_the_outcome_keeps_only_what_lasts(cluster):
     cluster.double.orders(survey=[f"foreseen:{name}:source_refused:the key of vendor has expired" for name in ("m2", "w1")] + [
-        "foreseen:w1:foreign_address:keepalived holds an address", "foreseen:w1:firewall_flush:nftables flushes all rules"])
+        "foreseen:w1:foreign_address:keepalived holds an address"])
     plan = plan_of(cluster, "patch", look=True)
     assert [one["node"] for one in plan["warnings"] if one["code"] == "source_refused"] == ["m2", "w1"]
     assert said(cluster.cli("node", "patch", "--all", "--plan")).count("the key of vendor has expired") == 1

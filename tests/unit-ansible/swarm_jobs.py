@@ -19,7 +19,7 @@ def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
     params = {"members": members(nodes), "state": {}, "wait": 600, "strict": False, "abrupt": False,
               "change_services": False, "accept_downtime": False, "returns": False, "stranded": [], "services": [], "to": [], "host": "a",
               "reported": None, "untuned": [], "tuning_failures": [], "worked": {}, "undrained": False, "patience": 90, "awaits": {}, **options}
-    mover = {"evacuate": Evacuation, "account": Aftermath, "note": Working, "compare": Working}.get(step, Rebalance)
+    mover = {"evacuate": Evacuation, "account": Aftermath, "await_rejected": Aftermath, "note": Working, "compare": Working}.get(step, Rebalance)
     for _call in range(100):
         result = json.loads(json.dumps(getattr(mover(swarm, params), step)()))
         if "stop" not in result:

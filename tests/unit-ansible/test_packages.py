@@ -93,6 +93,7 @@ def private_root(plugin, repository, tmp_path, monkeypatch):
     monkeypatch.setenv("DPKG_ROOT", str(tmp_path))
     monkeypatch.setattr(clusterctl_package_managers, "POLICY", str(tmp_path / "policy"))
     monkeypatch.setattr(clusterctl_unattended, "BLACKLIST", str(tmp_path / "etc/apt/apt.conf.d/52clusterctl"))
+    monkeypatch.setattr(clusterctl_unattended, "NO_REBOOTS", str(tmp_path / "etc/apt/apt.conf.d/zz-clusterctl"))
     for constant, name in (("LISTS", "var/lib/apt/lists"), ("SOURCES", "etc/apt/sources.list"), ("STAMP", "stamp")):
         monkeypatch.setattr(clusterctl_apt_lists, constant, str(tmp_path / name))
     node = Node(plugin("modules", "clusterctl_packages"), tmp_path)

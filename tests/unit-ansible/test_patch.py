@@ -9,7 +9,7 @@ import pytest
 from test_packages import APT_CONF
 from test_packages import Node as PackagesNode
 
-from ansible.module_utils import base_unfinished, base_updates, clusterctl_apt_lists, clusterctl_package_managers
+from ansible.module_utils import base_kernels, base_patch_outcome, base_sources, base_unfinished, base_updates, clusterctl_apt_lists, clusterctl_package_managers
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import Simulation
 
@@ -39,9 +39,9 @@ class Node:
     def has(self, package, relation="", script="", verb="--install"):
         PackagesNode.run_command(["dpkg", verb, str(self.build(package, relation, script))])
 
-    def offer(self, package, relation="", script=""):
+    def offer(self, package, relation="", script="", source="source"):
         """The security source gets the package."""
-        source, data = self.root / "source", self.build(package, relation, script).read_bytes()
+        source, data = self.root / source, self.build(package, relation, script).read_bytes()
         (source / (package + ".deb")).write_bytes(data)
         with open(source / "Packages", "a", encoding="ascii") as index:
             index.write((self.root / "built" / package / "DEBIAN/control").read_text().strip()
@@ -51,9 +51,9 @@ class Node:
 
     def run(self, step, **options):
         params = {"versioned": {"docker": ["engine"]}, "chosen": ["engine"], "services": [], "excluded": [], "refresh": True, "retries": 0, "lock_wait": 5,
-                  "max_age": 3600, **options}
+                  **options}
         module = types.SimpleNamespace(params=params, run_command=PackagesNode.run_command)
-        return getattr(self.steps, step)(base_updates.AptUpdates(module, {"engine", "runtime", *params["excluded"]}), params)
+        return getattr(self.steps, step)(base_updates.AptUpdates(module, {"engine", "runtime"}), params)
 
     def warnings(self, **options):
         return {one["code"]: one["message"] + "; " + one["hint"] for one in self.run("verify", **options)["found"]["warnings"]}
@@ -67,7 +67,6 @@ class Node:
         return PackagesNode.run_command(["dpkg-query", "-W", "-f", "${Package}_${Version}:${db:Status-Abbrev}\n"])[1].split()
 
 
-@pytest.fixture(name="node")
 def private_root(plugin, tmp_path, monkeypatch):
     for name in ("etc/apt/apt.conf.d", "etc/apt/preferences.d", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial", "var/lib/dpkg/updates",
                  "var/log/apt", "source", "bin", "boot"):
@@ -84,16 +83,18 @@ def private_root(plugin, tmp_path, monkeypatch):
     for module, constant, name in ((clusterctl_apt_lists, "LISTS", "var/lib/apt/lists"), (clusterctl_apt_lists, "SOURCES", "etc/apt/sources.list"),
                                    (clusterctl_apt_lists, "STAMP", "stamp"), (clusterctl_package_managers, "POLICY", "policy"),
                                    (base_updates, "REBOOT_REQUIRED", "reboot-required"), (base_unfinished, "JOURNAL", "var/lib/dpkg/updates"),
-                                   (base_unfinished, "BOOT", "boot")):
+                                   (base_kernels, "BOOT", "boot"), (base_kernels, "REBOOT_NOTE", "reboot.json"), (base_sources, "NOTE", "sources.json")):
         monkeypatch.setattr(module, constant, str(tmp_path / name))
     monkeypatch.setattr(base_unfinished, "LOCKS", (str(tmp_path / "var/lib/dpkg/lock"),))
-    monkeypatch.setattr(base_updates, "boot_time", lambda: float("inf"))
+    monkeypatch.setattr(base_patch_outcome, "has_docker_rules", lambda _module: not (tmp_path / "flushed").exists())
+    monkeypatch.setattr(base_kernels, "boot_time", lambda: float("inf"))
     monkeypatch.setattr(base_updates, "services_with_old_libraries", lambda: [])
     node = Node(plugin("modules", "base_patch"), tmp_path)
     node.offer("other_1")
     return node
 
 
+node_fixture = pytest.fixture(private_root, name="node")
 SERVICES = {"services": ["engine", "runtime"]}
 
 
@@ -199,26 +200,6 @@ def test_a_fix_that_apt_would_not_install_causes_no_reboot_and_is_named(node, re
     assert node.warnings()["security_kept_back"].startswith("apt keeps back the security updates of runtime;")
 
 
-def test_a_full_boot_is_named_by_the_plan_and_fails_the_patch_before_it_installs(node, monkeypatch):
-    for name, megabytes in (("vmlinuz-6.1.0-1", 8), ("initrd.img-6.1.0-1", 30), ("vmlinuz-6.1.0-2", 8), ("initrd.img-6.1.0-2", 40)):
-        with open(node.root / "boot" / name, "wb") as sparse:
-            sparse.truncate(megabytes << 20)
-    disk = types.SimpleNamespace(free=60 << 20)
-    monkeypatch.setattr(base_unfinished, "shutil", types.SimpleNamespace(disk_usage=lambda _path: disk))
-    monkeypatch.setattr(os, "uname", lambda: types.SimpleNamespace(release="6.1.0-2"))
-    node.has("linux-image-amd64_1")
-    node.offer("linux-image-6.1.0-3_1")
-    node.offer("linux-image-amd64_2", "Depends: linux-image-6.1.0-3")
-    words = "has 60 MB free, and the new kernel needs about 88 MB; remove kernels that do not run (6.1.0-1) with the package manager"
-    for step in ("fetch", "install"):
-        with pytest.raises(Problem) as refusal:
-            node.run(step)
-        assert str(refusal.value).endswith(words)
-    assert words in node.run("survey")["updates"]["remarks"][0] and node.packages() == ["linux-image-amd64_1:ii"]
-    disk.free = 90 << 20
-    assert node.patch()["needs_reboot"]
-
-
 def test_dnf_gets_the_fix_of_containerd_and_leaves_out_a_new_version_of_the_engine(plugin, monkeypatch):
     newest, commands = {"docker-ce": ["3:28.0.1-1.el9"], "containerd.io": ["1.7.27-1.el9"]}, []
 
@@ -231,9 +212,10 @@ def test_dnf_gets_the_fix_of_containerd_and_leaves_out_a_new_version_of_the_engi
 
     steps = plugin("modules", "base_patch")
     monkeypatch.setattr(steps, "ask_for_reboot", lambda _names: None)
+    monkeypatch.setattr(base_patch_outcome, "invocations", lambda _module: {})
     monkeypatch.setattr(base_updates, "simulate_dnf", simulate)
     monkeypatch.setattr(base_updates, "all_dnf_versions", lambda _module, _names: (newest, ""))
-    params = {"versioned": {"docker": ["docker-ce"]}, "chosen": [], "services": list(newest), "lock_wait": 0}
+    params = {"versioned": {"docker": ["docker-ce"]}, "chosen": [], "excluded": [], "services": list(newest), "lock_wait": 0}
     manager = base_updates.DnfUpdates(types.SimpleNamespace(params=params, run_command=run_command), set(newest))
     assert steps.install_services(manager, params)["msg"] == "updated containerd.io"
-    assert commands[-1][-2:] == ["upgrade", "--exclude=docker-ce"]
+    assert [words[4:6] for words in commands if words[0] == "dnf"] == [["upgrade", "--exclude=docker-ce"]]

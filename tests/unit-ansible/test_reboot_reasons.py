@@ -7,7 +7,7 @@ import types
 
 import pytest
 
-from ansible.module_utils import base_unfinished, base_updates
+from ansible.module_utils import base_kernels, base_unfinished, base_updates
 from ansible.module_utils.base_old_libraries import services_with_old_libraries
 
 OLD = "/usr/lib/x86_64-linux-gnu/libssl.so.3 (deleted)"
@@ -52,7 +52,7 @@ def test_a_process_with_another_root_folder_does_not_count(tmp_path, root):
 
 
 def test_old_libraries_make_a_reboot_due_and_the_warning_names_their_users(monkeypatch, tmp_path):
-    monkeypatch.setattr(base_updates, "boot_time", lambda: float("inf"))
+    monkeypatch.setattr(base_kernels, "boot_time", lambda: float("inf"))
     monkeypatch.setattr(base_updates, "REBOOT_REQUIRED", str(tmp_path / "none"))
     monkeypatch.setattr(base_updates, "services_with_old_libraries", lambda: ["etcd", "ssh"])
     assert [(one["code"], one["message"]) for one in base_updates.warnings([], [], 0)] == [

@@ -242,6 +242,17 @@ def test_a_drain_gives_up_early_if_the_other_nodes_reject_a_task(swarm, places):
     assert swarm.clock.now - began < 60
 
 
+def test_the_undo_of_a_drain_waits_until_the_rejected_task_runs_again(swarm):
+    swarm.create(definition(replicas=1), "a", "v0")
+    swarm.rejects["web"] = "b c"
+    with pytest.raises(Problem, match="the other nodes reject web"):
+        call(swarm, "evacuate", "a")
+        scheduler(swarm, "a", slots=["web.1"], wait=600).vacate()
+    scheduler(swarm, "a", availability="active").schedule()
+    assert not swarm.places("web")
+    assert call(swarm, "await_rejected", "a", wait=90) == {"back": True} and swarm.places("web") == "a"
+
+
 class Registry:
     def __init__(self, digests, status):
         self.digests, self.status = digests, status

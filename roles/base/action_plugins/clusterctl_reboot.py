@@ -64,7 +64,7 @@ class ActionModule(ActionBase):
             seen = self.look(task_vars, switched_on=not ordered)
             new = seen.get("boot_id") and (not ordered.get("ordered") or seen["boot_id"] != ordered["boot_id"])
             if new and seen.get("state", "").strip() not in STARTING:
-                result["boot_id"] = seen["boot_id"]
+                result.update(boot_id=seen["boot_id"], findings=seen.get("findings", []))
                 return result
             if new:
                 said = "its system is still %s" % (seen["state"] or "starting")

@@ -9,6 +9,7 @@ base_package_lists_max_age: 3600
 base_watch_updates: true
 base_refresh_package_lists: false
 base_patch_exclude: []
+base_unwatched_units: []
 base_lock_wait: 300
 base_min_free_mb: 2048
 base_max_clock_skew: 30

@@ -36,7 +36,7 @@ from ansible.module_utils.clusterctl_installed import RECORD
 from ansible.module_utils.clusterctl_machine import os_release, read_text
 from ansible.module_utils.clusterctl_node_note import claimed_note, leave_note
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_unattended import lacks_a_file
+from ansible.module_utils.clusterctl_unattended import lacks_a_file, unattended_reboots
 from ansible.module_utils.base_ownership import Ownership
 
 TEXT = {"type": "str", "default": ""}
@@ -80,6 +80,8 @@ def describe(module: Any) -> Dict[str, Any]:
             told.remark(finding["code"], finding["message"], finding["hint"])
     if lacks_a_file(module.params["node"]["family"]):
         told.remark("unattended_upgrades", "unattended upgrades may restart the cluster's services")
+    for finding in unattended_reboots(module):
+        told.remark(finding["code"], finding["message"], finding["hint"])
     if before.is_damaged:
         told.problem("record_damaged", DAMAGED % before.path, DAMAGED_HINT)
     if before.is_in_service():

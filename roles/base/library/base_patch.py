@@ -15,9 +15,14 @@ options:
   versioned: {description: The packages that give each service its version. They are held too., type: dict, default: {}}
   chosen: {description: "The packages of those services, as C(NAME=VERSION) where the operator has chosen one.", type: list, elements: str, default: []}
   services: {description: Held packages whose fixes this patch installs during a reboot., type: list, elements: str, default: []}
-  excluded: {description: Held packages that belong to no service., type: list, elements: str, default: []}
+  excluded: {description: "Packages that the operator keeps out of patches, as names or patterns.", type: list, elements: str, default: []}
+  failed:
+    description: Packages whose installation has failed in this job, and which are left out. If it is empty, C(install) goes on around the first failure.
+    type: list
+    elements: str
+  remove_old_kernels: {description: Remove the kernels that the package manager calls unused., type: bool, default: false}
   refresh: {description: Read the package lists anew before C(verify)., type: bool, default: false}
-  max_age: {description: Seconds after which C(survey) does not trust the package lists., type: int, default: 3600}
+  blocks_unattended: {description: An update of the node turns off the reboots of unattended-upgrades., type: bool, default: true}
   lock_wait: {description: Seconds to wait for another program that changes packages., type: int, default: 300}
   retries: {description: How often a failed download is tried again., type: int, default: 3}
 author: [clusterctl]
@@ -25,20 +30,38 @@ author: [clusterctl]
 
 RETURN = r"""
 updates: {description: the fact clusterctl_updates, type: dict, returned: by survey}
+findings: {description: entries of the fact clusterctl_foreseen, type: list, elements: dict, returned: by survey}
 found: {description: "C(warnings), C(offered) and C(installed) for the verify fact", type: dict, returned: by verify}
-report: {description: the fact clusterctl_report, type: dict, returned: by fetch and install}
+report: {description: the fact clusterctl_report, type: dict, returned: "by fetch, install and install_services, and by an install that has failed"}
 """
 
-from typing import Any, Dict, List
+import fnmatch
+import re
 
-from ansible.module_utils.base_unfinished import check_room_for_kernel
-from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, left_out_warnings, reboot_reason,
-                                               summary, upstream_version, warnings)
+from typing import Any, Callable, Dict, List
+
+from ansible.module_utils.base_kernels import KERNEL, KERNEL_PACKAGES, kernel_warnings, lack_of_room, room, room_warnings
+from ansible.module_utils.base_patch_outcome import Before
+from ansible.module_utils.base_sources import Findings, known_refusals, remember_refusals
+from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, held_warnings, left_out_warnings,
+                                               reboot_reason, summary, upstream_version, warnings)
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_offered import version_matches
 from ansible.module_utils.clusterctl_problem import Problem, in_words
+from ansible.module_utils.clusterctl_unattended import unattended_reboots
+
+PATTERN = re.compile(r"[\w.+*?\[\]!-]+")
+MOST_ROUNDS = 4  # Each round of an installation leaves out what has stopped the last one.
 
 Result = Dict[str, Any]
+
+
+class Unfinished(Problem):
+    """An installation has failed, perhaps after it has changed some packages."""
+
+    def __init__(self, message: object, report: Result) -> None:
+        super().__init__(message)
+        self.report = report
 
 
 def needs_upgrade(update: Update, installed: Dict[str, str], params: Result) -> bool:
@@ -59,81 +82,204 @@ def fixes_of_services(manager: Any, params: Result) -> List[Update]:
     return [update for update in fixes if update.name in possible]
 
 
-def left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> List[Dict[str, str]]:
-    known = {update.name for update in pending} | set(on_hold) | set(params["excluded"])
-    left = [update for update in manager.everything() if update.security and update.name not in known]
+def matching(names: List[str], patterns: List[str]) -> List[str]:
+    return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
+
+
+def exclude(manager: Any, params: Result) -> Findings:
+    """Leaves out what the operator has excluded, and what has failed on another node. Names the entries that match nothing."""
+    manager.left_out += [entry for entry in params["excluded"] + (params.get("failed") or []) if PATTERN.fullmatch(entry)]
+    installed = list(manager.installed()) if params["excluded"] else []
+    unmatched = [entry for entry in params["excluded"] if not matching(installed, [entry])]
+    finding = {"code": "exclude_unmatched", "message": "no installed package matches %s in base_patch_exclude" % first_of(unmatched),
+               "hint": "give a package's whole name, or a pattern such as nvidia-*"}
+    return [finding] if unmatched else []
+
+
+def old_kernels(manager: Any, params: Result) -> List[str]:
+    return list(manager.old_kernels()) if params.get("remove_old_kernels") else []
+
+
+def leave_out_kernel(manager: Any, params: Result, pending: List[Update], removed: List[str]) -> Findings:
+    """A kernel that does not fit into /boot is left out, and taken out of `pending`."""
+    kernels = [update.name for update in pending if KERNEL.fullmatch(update.name)]
+    free, needed = room(removed) if kernels else (0, 0)
+    if free >= needed:
+        return []
+    manager.left_out += KERNEL_PACKAGES
+    pending[:] = manager.pending()
+    lack = lack_of_room(free, needed, not params.get("remove_old_kernels"))
+    return [dict(lack, code="kernel_left_out", message="%s is left out: %s" % (first_of(kernels), lack["message"]))]
+
+
+def leave_out_not_fetched(manager: Any, problem: Problem) -> Findings:
+    names = [name for name in manager.not_fetched() if not manager.is_left_out(name)]
+    manager.left_out += names
+    finding = {"code": "package_not_fetched", "message": "%s cannot be downloaded and is left out: %s" % (first_of(names), str(problem)[:300]),
+               "hint": "the next patch tries again; if that fails too, check the package's source"}
+    return [finding] if names else []
+
+
+def left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> Findings:
+    known = {update.name for update in pending} | set(on_hold)
+    left = [update for update in manager.everything() if update.security and update.name not in known and not manager.is_left_out(update.name)]
     fixes, upgrades = [], []
     if any(update.name in manager.held for update in left):
-        installed, fixable = manager.installed(), fixes_of_services(manager, dict(params, services=manager.held - set(params["excluded"])))
+        installed, fixable = manager.installed(), fixes_of_services(manager, dict(params, services=manager.held))
         fixes = [update.name for update in left if update in fixable]
         upgrades = [update.name for update in left if needs_upgrade(update, installed, params)]
-    return left_out_warnings(fixes, upgrades, [update.name for update in left if update.name not in fixes + upgrades])
+    return list(left_out_warnings(fixes, upgrades, [update.name for update in left if update.name not in fixes + upgrades]))
+
+
+def all_left_out(manager: Any, params: Result, pending: List[Update]) -> Findings:
+    """Names each update that the patch does not install, unless another finding does."""
+    on_hold, offered = manager.on_hold(), [update.name for update in manager.everything()]
+    rows = [("updates_excluded", params["excluded"], "base_patch_exclude keeps back the updates of %s", ""),
+            ("package_left_out", params.get("failed") or [], "%s is left out, because its installation has failed on another node",
+             "patch again when it is mended, or add it to base_patch_exclude")]
+    found = [{"code": code, "message": message % first_of(matching(offered, patterns)), "hint": hint}
+             for code, patterns, message, hint in rows if matching(offered, patterns)]
+    return left_out(manager, params, pending, on_hold) + list(held_warnings(on_hold)) + found
 
 
 def survey(manager: Any, params: Result) -> Result:
-    with manager.newest_lists() as fresh:
+    findings = exclude(manager, params)
+    with manager.newest_lists() as refused:
+        pending, old = manager.pending(), old_kernels(manager, params)
+        findings += refused + leave_out_kernel(manager, params, pending, old)
         fixes, on_hold, unfinished = fixes_of_services(manager, params), manager.on_hold(), manager.unfinished()
-        pending = manager.pending() + fixes
+        pending += fixes
         remarks = ["the patch finishes the installation of %s." % first_of(unfinished)] if unfinished else []
-        removals = manager.removals([update.name for update in fixes])
+        removals = old + manager.removals([update.name for update in fixes])
         # The controller shortens a long remark.
         remarks += ["the patch removes %s." % ", ".join(removals[start:start + 8]) for start in range(0, len(removals), 8)]
         remarks += ["%s; %s." % (one["message"], one["hint"]) for one in left_out(manager, params, pending, on_hold)]
-    try:
-        check_room_for_kernel([update.name for update in pending])
-    except Problem as problem:
-        remarks.append("the patch will fail: %s." % problem)
     found = summary(pending)
-    return {"updates": dict(found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=fresh, remarks=remarks)}
+    return {"updates": dict(found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=True, remarks=remarks), "findings": findings}
+
+
+def refresh(manager: Any) -> Findings:
+    refused: Findings = manager.refresh()
+    remember_refusals(refused)
+    return refused
 
 
 def verify(manager: Any, params: Result) -> Result:
+    exclude(manager, params)
     if params["refresh"]:
-        manager.refresh()
+        refresh(manager)
     packages = {service: names[0] for service, names in params["versioned"].items()}
     known, present = (manager.offered(list(packages.values())), manager.installed()) if packages else ({}, {})
     offered = {service: [version.split(":")[-1] for version in known.get(name, [])] for service, name in packages.items()}
     installed = {service: present[name].split(":")[-1] for service, name in packages.items() if name in present}
     pending, on_hold = manager.pending(), manager.on_hold()
     found = warnings(pending, on_hold, manager.age_of_lists(), manager.unfinished()) + left_out(manager, params, pending, on_hold)
+    found += known_refusals() + kernel_warnings() + room_warnings() + unattended_reboots(manager.module)
     return {"found": {"warnings": found, "offered": offered, "installed": installed}}
 
 
 def fetch(manager: Any, params: Result) -> Result:
-    manager.refresh()
-    updates, fixes = manager.pending(), fixes_of_services(manager, params)
-    check_room_for_kernel([update.name for update in updates])
-    if updates:
-        manager.fetch()
+    findings = exclude(manager, params) + refresh(manager)
+    updates, old = manager.pending(), old_kernels(manager, params)
+    findings += leave_out_kernel(manager, params, updates, old)
+    try:
+        if updates:
+            manager.fetch()
+    except Problem as problem:
+        missing = leave_out_not_fetched(manager, problem)
+        findings, updates = findings + missing, manager.pending() if missing else []
+        if not updates:
+            raise
+    fixes = fixes_of_services(manager, params)
     if fixes:
         manager.fetch([update.name for update in fixes])
-    return {"report": {"v": 1, "count": len(updates + fixes), "work": bool(updates or fixes or manager.unfinished() or reboot_reason())}}
+    work = bool(updates or fixes or old or manager.unfinished() or reboot_reason())
+    # With work to do, the installation names what is left.
+    return {"report": {"v": 1, "count": len(updates + fixes), "work": work, "warnings": findings + ([] if work else all_left_out(manager, params, []))}}
 
 
-def outcome(updated: List[str], removed: List[str]) -> str:
+class Installation:
+    """Installs what can be installed, in rounds."""
+
+    def __init__(self, manager: Any, params: Result) -> None:
+        self.manager, self.params = manager, params
+        self.findings = exclude(manager, params) + known_refusals()
+        self.finished: List[str] = []
+        self.failed: List[str] = []
+
+    def finish(self) -> None:
+        self.finished = self.manager.finish()
+
+    def remove_old_kernels(self) -> None:
+        old = old_kernels(self.manager, self.params)
+        if old:
+            self.manager.remove(old)
+
+    def upgrade(self) -> None:
+        pending = self.manager.pending()
+        self.findings += leave_out_kernel(self.manager, self.params, pending, [])
+        names = [update.name for update in pending]
+        if any(NEEDS_REBOOT.fullmatch(name) for name in names):
+            self.manager.fetch()  # A package that cannot be downloaded needs no reboot.
+        # This comes first, so that the reboot is not forgotten if the run breaks off.
+        ask_for_reboot([name for name in names if NEEDS_REBOOT.fullmatch(name)])
+        self.manager.install(names)
+
+    def goes_on_after(self, step: Callable[[], None]) -> bool:
+        """Returns true if the step has met a package that is left out from now on. The second node of a job on which one fails stops the job."""
+        try:
+            step()
+            return False
+        except Problem as problem:
+            missing, failed = leave_out_not_fetched(self.manager, problem), self.manager.failed_packages()
+            if not missing and (not failed or self.params.get("failed") != []):
+                raise
+            new = [name for name in failed if name not in self.failed]
+            self.failed += new
+            self.manager.left_out += new
+            finding = {"code": "package_failed", "message": "the installation of %s has failed: %s" % (first_of(new), problem),
+                       "hint": "repair it on the node until `dpkg --configure -a` succeeds, and add it to base_patch_exclude if the other nodes must not get it"}
+            self.findings += missing + ([finding] if new else [])
+            return bool(missing or new)
+
+    def run(self) -> None:
+        self.goes_on_after(self.finish)
+        self.goes_on_after(self.remove_old_kernels)
+        for _round in range(MOST_ROUNDS):
+            if not self.goes_on_after(self.upgrade):
+                break
+        left = [update.name for update in self.manager.pending()] if self.failed else []
+        if left:
+            self.findings.append({"code": "package_left_out", "message": "%s is left out, because dpkg has stopped at %s" % (first_of(left), self.failed[0]),
+                                  "hint": "patch the node again after the repair"})
+
+
+def in_a_line(packages: List[List[str]], finished: List[str]) -> str:
+    updated, removed = sorted({name for name, _old, new in packages if new} | set(finished)), [name for name, _old, new in packages if not new]
     return "updated " + (", ".join(updated) or "nothing") + ("; removed " + ", ".join(removed) if removed else "")
 
 
 def install(manager: Any, params: Result) -> Result:
-    finished = manager.finish()
-    names = [update.name for update in manager.pending()]
-    check_room_for_kernel(names)
-    # This comes first, so that the reboot is not forgotten if the run breaks off.
-    ask_for_reboot([name for name in names if NEEDS_REBOOT.fullmatch(name)])
-    removals = manager.removals()
-    manager.install()
-    fixes = fixes_of_services(manager, params)
-    report = {"v": 1, "count": len(names), "at_reboot": len(fixes), "needs_reboot": bool(reboot_reason() or fixes)}
-    return {"changed": bool(finished or names), "msg": outcome(finished + names, removals), "report": report}
+    before, work = Before(manager), Installation(manager, params)
+    try:
+        work.run()
+    except Problem as problem:
+        raise Unfinished(problem, before.report()) from problem
+    report, fixes = before.report(), [] if work.failed else fixes_of_services(manager, params)
+    reason = before.reason_of_lost_rules() or reboot_reason() or ("the fixes of %s need a reboot" % first_of([one.name for one in fixes]) if fixes else "")
+    report.update(at_reboot=len(fixes), needs_reboot=bool(reason) and not work.failed, reboot_reason=reason, failed_packages=work.failed,
+                  warnings=work.findings + all_left_out(manager, params, fixes))
+    return {"changed": bool(work.finished or report["packages"]), "msg": in_a_line(report["packages"], work.finished), "report": report}
 
 
 def install_services(manager: Any, params: Result) -> Result:
-    names = [update.name for update in fixes_of_services(manager, params)]
+    exclude(manager, params)
+    before, names = Before(manager), [update.name for update in fixes_of_services(manager, params)]
     ask_for_reboot(names)
-    removals = manager.removals(names) if names else []
     if names:
-        manager.install(names)
-    return {"changed": bool(names), "msg": outcome(names, removals)}
+        manager.install(names, names)
+    packages = before.report()["packages"]
+    return {"changed": bool(names), "msg": in_a_line(packages, names), "report": {"v": 1, "packages": packages}}
 
 
 def main() -> None:
@@ -146,8 +292,10 @@ def main() -> None:
         "chosen": {"type": "list", "elements": "str", "default": []},
         "services": {"type": "list", "elements": "str", "default": []},
         "excluded": {"type": "list", "elements": "str", "default": []},
+        "failed": {"type": "list", "elements": "str"},
+        "blocks_unattended": {"type": "bool", "default": True},
+        "remove_old_kernels": {"type": "bool", "default": False},
         "refresh": {"type": "bool", "default": False},
-        "max_age": {"type": "int", "default": 3600},
         "lock_wait": {"type": "int", "default": 300},
         "retries": {"type": "int", "default": 3},
     })
@@ -156,6 +304,8 @@ def main() -> None:
     manager = (AptUpdates if params["family"] == "Debian" else DnfUpdates)(module, held)
     try:
         module.exit_json(**{"changed": False, **steps[params["op"]](manager, params)})
+    except Unfinished as error:
+        module.fail_json(msg=in_words(error), report=error.report, changed=bool(error.report["packages"]))
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error))
 

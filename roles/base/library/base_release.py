@@ -29,12 +29,12 @@ from ansible.module_utils.clusterctl_blocks import lines_of_block
 from ansible.module_utils.clusterctl_key_files import MEMBERSHIP, replace
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_unattended import BLACKLIST, NEEDRESTART
+from ansible.module_utils.clusterctl_unattended import BLACKLIST, NEEDRESTART, NO_REBOOTS
 
 ARGUMENTS = {"user": {"type": "str", "default": ""}, "own_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
              "controller": {"type": "str", "default": ""}, "previewing": {"type": "bool", "default": False}}
 ONLY_FOR_THE_CONTROLLER = [MEMBERSHIP, "/var/cache/clusterctl-former-packages", "/var/lib/apt/periodic/clusterctl-update", "/var/lib/clusterctl-gate",
-                           "/run/clusterctl-gate"]
+                           "/run/clusterctl-gate", FOLDER + "/host.json", FOLDER + "/sources.json"]
 # Each of these keeps the node from an address or a load balancer, also after a reboot.
 ASIDE = [FOLDER + "/*-aside", "/var/lib/clusterctl-*.aside"]
 # These show that clusterctl has set up something on an adopted machine, or keeps files of the operator.
@@ -72,7 +72,7 @@ class Release:
         self.access = access = Access(module, module.params["user"] or os.environ.get("SUDO_USER", "root"), module.params["own_keys"],
                                       module.params["controller"])
         self.key_files = access.files_without_own_keys()
-        self.blocks = [path for path in (BLACKLIST, NEEDRESTART) if os.path.exists(path)]
+        self.blocks = [path for path in (BLACKLIST, NO_REBOOTS, NEEDRESTART) if os.path.exists(path)]
         self.loses_sudo_rule = access.wrote_sudo_rule() and not (access.made_account() and access.has_other_login())
         self.loses_account = self.loses_sudo_rule and access.made_account() and not access.has_other_files()
         self.keeps_records = needs_records()

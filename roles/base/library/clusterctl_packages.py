@@ -116,7 +116,7 @@ from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_offered import not_offered, version_matches
 from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, Wanted
 from ansible.module_utils.clusterctl_problem import Problem, in_words
-from ansible.module_utils.clusterctl_unattended import exempt_from_needrestart, set_blacklist
+from ansible.module_utils.clusterctl_unattended import block_reboots, exempt_from_needrestart, set_blacklist
 
 Manager = Union[Apt, Dnf]
 
@@ -208,6 +208,8 @@ def present(module, manager):
     record = read_record(module.params["record"])
     installed, now, warnings = install(module, manager, record)
     changes = keep_blacklist(module, record)
+    if module.params["blacklist"] is not None:
+        changes += block_reboots(module, bool(module.params["blacklist"]))
     if module.params.get("exempt_units") is not None:
         changes += exempt_from_needrestart(module.params["exempt_units"], module.check_mode)
     result = {"changed": bool(installed or changes), "installed": installed, "changes": changes, "versions": {name: now.get(name, "") for name in named(module)}}

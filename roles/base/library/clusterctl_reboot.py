@@ -26,9 +26,11 @@ RETURN = r"""
 boot_id: {description: id of the present boot, type: str, returned: always}
 ordered: {description: a reboot was ordered, type: bool, returned: always}
 state: {description: what systemd says of the system as a whole, type: str, returned: with look}
+findings: {description: a warning if the node does not run the kernel for which it was rebooted, type: list, elements: dict, returned: with look}
 """
 
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
+from ansible.module_utils.base_kernels import kernel_warnings, wanted_kernel
 from ansible.module_utils.base_unfinished import await_package_manager
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
@@ -94,7 +96,7 @@ def main():
     if module.params["look"]:
         halts = module.params["switched_on"] and call_off_halt(module)
         _code, out, _error = module.run_command(["systemctl", "is-system-running"])
-        module.exit_json(changed=False, boot_id=now, ordered=False, state="stopping" if halts else out.strip())
+        module.exit_json(changed=False, boot_id=now, ordered=False, state="stopping" if halts else out.strip(), findings=kernel_warnings())
     if module.params["halt"]:
         order_halt(module)
         module.exit_json(changed=True, boot_id=now, ordered=True)
@@ -107,7 +109,7 @@ def main():
                              % (program, module.params["lock_wait"]))
     refuse_loss_of_engine(module)
     try:
-        write_note(NOTE, {"order": order, "boot_id": now}, durable=True)
+        write_note(NOTE, {"order": order, "boot_id": now, "kernel": wanted_kernel()}, durable=True)
     except (IOError, OSError) as error:
         module.fail_json(msg="the order to reboot cannot be written down: %s" % error)
     order_reboot(module, module.params["delay"])

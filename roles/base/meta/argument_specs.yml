@@ -24,7 +24,7 @@ argument_specs:
       base_block_unattended_upgrades:
         type: bool
         default: true
-        description: Keep Docker and etcd out of unattended upgrades and needrestart, which would restart them on all nodes at once.
+        description: Keep Docker and etcd out of unattended upgrades and needrestart, which would restart them on all nodes at once. It also turns off the reboots of unattended-upgrades.
       base_package_lists_max_age:
         type: int
         default: 3600
@@ -41,7 +41,12 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Packages that C(node patch) must not upgrade, besides those that it holds back itself.
+        description: Packages that C(node patch) must not upgrade or install, as names or patterns such as C(nvidia-*).
+      base_unwatched_units:
+        type: list
+        elements: str
+        default: []
+        description: Units of the host for which a rolling job does not wait or stop, as names or patterns.
       base_lock_wait:
         type: int
         default: 300

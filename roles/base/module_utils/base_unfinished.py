@@ -1,22 +1,18 @@
-"""What can make a reboot or a patch go wrong: a package manager at work, packages that it has not finished, and a full /boot."""
+"""What can make a reboot or a patch go wrong: a package manager at work, and packages that it has not finished."""
 
 import fcntl
 import glob
 import os
 import re
-import shutil
 import struct
 import time
 
-from typing import Any, List, Sequence
+from typing import Any, List
 
 from ansible.module_utils.clusterctl_machine import read_text
-from ansible.module_utils.clusterctl_problem import Problem
 
 LOCKS = ("/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock")
-KERNEL = re.compile(r"linux-image-\d.*|kernel(-core|-uek)?")
 JOURNAL = "/var/lib/dpkg/updates"
-BOOT = "/boot"
 FLOCK = "hhqqi"  # struct flock: type, whence, start, length and process
 
 
@@ -53,16 +49,3 @@ def unfinished_packages(module: Any) -> List[str]:
     journal = "\n".join(read_text(path) for path in glob.glob(JOURNAL + "/[0-9]*"))
     names = sorted(set(re.findall(r"^(\S+)\t(?:.[HUFWt]|..R)", out, re.M) or re.findall(r"^Package: (\S+)", journal, re.M)))
     return [] if names and program_at_work() else names
-
-
-def check_room_for_kernel(updates: Sequence[str]) -> None:
-    """A new kernel needs as much room as the largest one so far, and its initial file system is written twice."""
-    if not any(KERNEL.fullmatch(name) for name in updates):
-        return
-    releases = [path.partition("vmlinuz-")[2] for path in glob.glob(BOOT + "/vmlinuz-[0-9]*")]
-    sizes = [[os.path.getsize(path) for path in glob.glob("%s/*%s*" % (BOOT, glob.escape(release))) if os.path.isfile(path)] for release in releases]
-    needed, free = max((sum(one) + max(one) for one in sizes if one), default=0), shutil.disk_usage(BOOT).free
-    if free < needed:
-        old = ", ".join(sorted(set(releases) - {os.uname().release}))
-        cure = "remove kernels that do not run (%s) with the package manager" % old if old else "make room there"
-        raise Problem("%s has %d MB free, and the new kernel needs about %d MB; %s" % (BOOT, free >> 20, needed >> 20, cure))

@@ -1,19 +1,24 @@
 """The operating system's updates: which are pending, how they are installed, and whether the node needs a reboot."""
 
 import contextlib
+import fnmatch
 import glob
 import os
 import re
+import shutil
 import tempfile
 import time
 
 from typing import Any, Dict, Iterator, List, NamedTuple, Optional, Sequence, Set, Tuple
 
 from ansible.module_utils import clusterctl_apt_lists
+from ansible.module_utils.base_bootable import next_kernel
+from ansible.module_utils.base_kernels import new_kernel, releases
 from ansible.module_utils.base_old_libraries import services_with_old_libraries
+from ansible.module_utils.base_sources import MOST_SOURCES, Findings, apt_refusals, dnf_refusal
 from ansible.module_utils.base_unfinished import unfinished_packages
 from ansible.module_utils.clusterctl_machine import read_text
-from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, all_dnf_versions, all_versions, new_lists, rpm_order
+from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, all_dnf_versions, all_versions
 from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, dpkg_errors
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import APT_OPTIONS, apt_errors, simulate_dnf
@@ -25,6 +30,10 @@ OLD_LISTS_DAYS = 7
 UPGRADE = ("upgrade", "--with-new-pkgs")
 IGNORE_HOLDS = ("--ignore-hold", "--allow-change-held-packages")
 KEEP_SETTINGS = ("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold")
+# These units only load a firewall's rules. A restart would delete those of Docker, and the loaded ones work without it.
+RULE_LOADERS = ("nftables", "netfilter-persistent")
+KERNEL_PART = re.compile(r"linux-(image|headers|modules|modules-extra|tools)-(unsigned-)?\d.*")
+BAD_PACKAGE = re.compile(r"dpkg: error processing (?:package ([^\s:]+)|archive \S*/(?:\d+-)?([^/_\s]+)_)\S* \(--\w+\):\s+.*(?:script|trying to overwrite)")
 
 
 class Update(NamedTuple):
@@ -38,19 +47,9 @@ def upstream_version(version: str) -> str:
     return re.sub(r"^\d+:|[^\d.:].*$", "", version)
 
 
-def boot_time() -> float:
-    """Returns when process 1 started, which in a container is later than the kernel's boot."""
-    kernel = int(re.findall(r"^btime (\d+)", read_text("/proc/stat"), re.M)[0])
-    return kernel + int(read_text("/proc/1/stat").rpartition(") ")[2].split()[19]) / os.sysconf("SC_CLK_TCK")
-
-
 def reboot_reason() -> str:
-    """A newer kernel that was there at the boot was passed over on purpose, and another reboot would change nothing."""
-    running = os.uname().release
-    for path in sorted(glob.glob("/boot/vmlinuz-[0-9]*")):
-        release = path.partition("-")[2]
-        if "rescue" not in release and rpm_order(release) > rpm_order(running) and os.stat(path).st_ctime > boot_time():
-            return "the kernel %s is installed, and %s runs" % (release, running)
+    if new_kernel():
+        return "the kernel %s is installed, and %s runs" % (new_kernel(), os.uname().release)
     if not os.path.exists(REBOOT_REQUIRED):
         services = services_with_old_libraries()
         return "an update has replaced libraries that are still in use by " + first_of(services) if services else ""
@@ -66,19 +65,37 @@ def ask_for_reboot(names: Sequence[str]) -> None:
             handle.write(text)
 
 
-class AptUpdates:
+def needed_kernels() -> List[str]:
+    """Returns the releases that run, that the next boot will take, and the newest one."""
+    running, present = os.uname().release, releases()
+    return [running] + ([next_kernel(present, running), present[-1]] if present else [])
+
+
+class Updates:
+    def __init__(self, module: Any, held: Set[str]) -> None:
+        self.module, self.held = module, held
+        self.left_out: List[str] = []  # Packages with these names or patterns are neither upgraded nor newly installed.
+        self.all_updates: Optional[List[Update]] = None
+
+    def is_left_out(self, name: str) -> bool:
+        return any(fnmatch.fnmatchcase(name, pattern) for pattern in self.left_out)
+
+
+class AptUpdates(Updates):
     """It upgrades as `apt upgrade` does: it may add packages, and never removes one."""
 
     def __init__(self, module: Any, held: Set[str]) -> None:
-        self.module, self.held, self.apt = module, held, Apt(module)
+        super().__init__(module, held)
+        self.apt = Apt(module)
         self.lists: List[str] = []  # These options choose other package lists than the node's own.
-        self.all_updates: Optional[List[Update]] = None
 
     @contextlib.contextmanager
     def pinned(self, freed: Sequence[str] = ()) -> Iterator[List[str]]:
-        """Yields options that pin the held packages for one command, so that an interrupted run leaves no hold behind."""
+        """Yields options that pin the held packages for one command, so that an interrupted run leaves no hold behind. The first pin that fits counts."""
         held = self.held - set(freed)
-        pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.installed().items()) if pair[0] in held]
+        pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.installed().items())
+                if pair[0] in held or self.is_left_out(pair[0])]
+        pins += ["Package: %s\nPin: version *\nPin-Priority: -1\n\n" % pattern for pattern in self.left_out]
         with tempfile.NamedTemporaryFile("w", prefix="clusterctl-pins-") as preferences:
             preferences.write("".join(pins) + read_text("/etc/apt/preferences"))
             preferences.flush()
@@ -86,6 +103,9 @@ class AptUpdates:
 
     def installed(self) -> Dict[str, str]:
         return dict(self.apt.installed(unfinished=True))
+
+    def versions(self) -> Set[Tuple[str, str]]:
+        return set(self.installed().items())
 
     def unfinished(self) -> List[str]:
         return list(unfinished_packages(self.module))
@@ -120,19 +140,31 @@ class AptUpdates:
         return sorted(marked & {update.name for update in self.pending(options=IGNORE_HOLDS)}) if marked else []
 
     @contextlib.contextmanager
-    def newest_lists(self) -> Iterator[bool]:
-        """Uses the repositories' present lists without storing them. It yields whether they could be read."""
-        if clusterctl_apt_lists.are_recent(self.module.params["max_age"]):
-            yield True
-            return
-        with new_lists(self.module) as (options, error):
-            self.lists = [] if error else options
-            yield not error
+    def newest_lists(self) -> Iterator[Findings]:
+        """Updates a copy of the node's lists, so that apt judges the sources as it will in the patch. It yields those that apt refuses."""
+        with tempfile.TemporaryDirectory(prefix="clusterctl-lists-") as folder:
+            os.chmod(folder, 0o755)  # apt downloads as a user of its own.
+            for path in filter(os.path.isfile, glob.glob(clusterctl_apt_lists.LISTS + "/*_*")):
+                with contextlib.suppress(FileNotFoundError):
+                    shutil.copy2(path, folder)
+            self.lists = ["-o", "Dir::State::Lists=" + folder, "-o", "Dir::Cache::pkgcache=%s/cache.bin" % folder, "-o", "Dir::Cache::srcpkgcache="]
+            limits = ["-o", "Acquire::http::Timeout=10", "-o", "Acquire::https::Timeout=10", "-o", "Acquire::Retries=0"]
+            code, _out, error = self.module.run_command(["apt-get", "-qq", "-o", "APT::Update::Error-Mode=any", *limits, *self.lists, "update"])
+            yield apt_refusals(error) if code != 0 else []
 
-    def refresh(self) -> None:
-        """Fails if a source cannot be read, because it may be the one with the security updates."""
-        self.apt.apt("update", "-o", "APT::Update::Error-Mode=any")
+    def refresh(self) -> Findings:
+        """Returns the sources that apt refuses. It fails if none is left."""
+        refused = []
+        try:
+            self.apt.apt("update", "-o", "APT::Update::Error-Mode=any")
+        except Problem as problem:
+            refused = apt_refusals(self.apt.output)
+            if not refused:
+                raise
+            if len(refused) >= len(re.findall(r"/InRelease'", self.module.run_command(["apt-get", "--print-uris", "update"])[1])):
+                raise Problem("apt-get update: " + "; ".join("%(message)s; %(hint)s" % one for one in refused[:2])) from problem
         clusterctl_apt_lists.note_update()
+        return list(refused)
 
     @staticmethod
     def age_of_lists() -> float:
@@ -147,6 +179,32 @@ class AptUpdates:
         if not self.unfinished():
             with self.pinned(freed) as pins:
                 self.apt.apt(*UPGRADE, *pins, "--download-only")
+
+    def not_fetched(self) -> List[str]:
+        """Returns the packages that the last command could not download."""
+        if "Failed to fetch" not in self.apt.output:
+            return []
+        with self.pinned() as pins:
+            out = self.module.run_command(["apt-get", "-qq", "-y", "--print-uris", *UPGRADE, *pins, *APT_OPTIONS])[1]
+        return sorted(set(re.findall(r"^'\S+' ([^_\s]+)_", out, re.M)))
+
+    def failed_packages(self) -> List[str]:
+        """Returns the packages that have failed in the last command by a fault of their own."""
+        found = [] if "No space left" in self.apt.output else BAD_PACKAGE.findall(self.apt.output)
+        return sorted({configured or unpacked for configured, unpacked in found})
+
+    def old_kernels(self) -> List[str]:
+        """Returns the packages of the kernels that apt calls unused, unless their removal would take others along."""
+        def removed_by(*command: str) -> List[str]:
+            return re.findall(r"^(?:Remv|Purg) ([^\s:]+)", self.module.run_command(["apt-get", "-q", "--simulate", *command, *self.lists])[1], re.M)
+
+        needed = [re.sub(r"(-[a-z][a-z0-9]*)+$", "", release) + "-" for release in needed_kernels()]  # Headers have no flavour such as -amd64.
+        names = sorted(name for name in removed_by("autoremove")
+                       if KERNEL_PART.fullmatch(name) and not any("-" + release in name + "-" for release in needed) and not self.is_left_out(name))
+        return names if names and set(removed_by("remove", *names, *APT_OPTIONS)) <= set(names) else []
+
+    def remove(self, names: List[str]) -> None:
+        self.apt.apt("remove", *names)
 
     def finish(self) -> List[str]:
         """Finishes what an interrupted or failed installation has left, and returns those packages."""
@@ -164,6 +222,7 @@ class AptUpdates:
     def configure(self) -> None:
         command = ["sh", "-c", "dpkg --force-confdef --force-confold --configure --pending 2>&1"]
         code, out, _error = self.module.run_command(command, environ_update=self.apt.environment)
+        self.apt.output = out
         # A newer version may mend a script that fails, and apt fetches what a half-installed package lacks.
         if code != 0 and set(self.unfinished()) - {update.name for update in self.pending()} and "dependency problems" not in out:
             raise Problem("dpkg cannot finish the installation of %s: %s" % (first_of(self.unfinished()), dpkg_errors(out)))
@@ -171,32 +230,37 @@ class AptUpdates:
             with self.pinned() as pins:
                 self.apt.apt("install", "--fix-broken", "--no-remove", *pins, *KEEP_SETTINGS)
 
-    def install(self, freed: Sequence[str] = ()) -> None:
-        """The services of the `freed` packages are not restarted."""
-        with self.apt.services_held_back() if freed else contextlib.suppress(), self.pinned(freed) as pins:
+    def install(self, names: Sequence[str], freed: Sequence[str] = ()) -> None:
+        """`names` are the pending updates. The services of the `freed` packages are not restarted."""
+        spared = [] if freed else [name for name in RULE_LOADERS if name in names]
+        with self.apt.services_held_back(spared) if freed or spared else contextlib.suppress(), self.pinned(freed) as pins:
             self.apt.apt(*UPGRADE, *pins, *KEEP_SETTINGS)
         if self.unfinished():
             raise Problem("the installation of %s is not finished; dpkg --audit on the node says more" % first_of(self.unfinished()))
 
 
-class DnfUpdates:
+class DnfUpdates(Updates):
     def __init__(self, module: Any, held: Set[str]) -> None:
-        self.module, self.held, self.dnf = module, held, Dnf(module)
+        super().__init__(module, held)
+        self.dnf = Dnf(module)
         self.removed_by: Dict[Tuple[str, ...], List[str]] = {}  # for each command that was simulated
-        self.all_updates: Optional[List[Update]] = None
 
     def command(self, freed: Sequence[str] = ()) -> List[str]:
-        return ["upgrade", *["--exclude=" + name for name in sorted(self.held - set(freed))]]
+        return ["upgrade", *["--exclude=" + name for name in sorted(self.held - set(freed)) + self.left_out]]
 
     def installed(self) -> Dict[str, str]:
         return dict(self.dnf.installed())
 
+    def versions(self) -> Set[Tuple[str, str]]:
+        """Several kernels have the same name."""
+        return set(self.dnf.versions_installed())
+
     @staticmethod
     def unfinished() -> List[str]:
-        """rpm knows no such state."""
+        """rpm knows no such state, and dnf goes on after a script that fails."""
         return []
 
-    finish = unfinished
+    finish = not_fetched = failed_packages = unfinished
 
     def pending(self, freed: Sequence[str] = ()) -> List[Update]:
         return self.simulate(*self.command(freed))
@@ -204,7 +268,7 @@ class DnfUpdates:
     def everything(self) -> List[Update]:
         """Returns only the updates of held packages, because dnf keeps nothing else back."""
         if self.all_updates is None:
-            held = sorted(self.held & set(self.installed()))
+            held = sorted(name for name in self.installed() if name in self.held or self.is_left_out(name))
             found = [update for update in self.simulate("upgrade", *held) if update.name in held] if held else []
             newest = self.offered([update.name for update in found]) if found else {}
             self.all_updates = [update._replace(version=(newest.get(update.name) or [""])[0]) for update in found]
@@ -231,12 +295,22 @@ class DnfUpdates:
         return []
 
     @contextlib.contextmanager
-    def newest_lists(self) -> Iterator[bool]:
+    def newest_lists(self) -> Iterator[Findings]:
         """dnf reads its lists anew by itself when they have expired."""
-        yield True
+        yield self.refresh(())
 
-    def refresh(self) -> None:
-        self.dnf.dnf("makecache", "--refresh")
+    def refresh(self, options: Sequence[str] = ("--refresh",)) -> Findings:
+        """Returns the repositories that dnf refuses. It fails if none is left."""
+        refused: Dict[str, Dict[str, str]] = {}
+        while True:
+            try:
+                self.dnf.dnf("makecache", *options, "--setopt=*.skip_if_unavailable=False", *["--disablerepo=" + name for name in refused])
+                return list(refused.values())
+            except Problem as problem:
+                found = dnf_refusal(str(problem))
+                if set(found) <= set(refused) or len(refused) >= MOST_SOURCES:
+                    raise Problem("; ".join([one["message"] for one in refused.values()] + [str(problem)])) from problem
+                refused.update(found)
 
     @staticmethod
     def age_of_lists() -> float:
@@ -246,10 +320,22 @@ class DnfUpdates:
         return dict(all_dnf_versions(self.module, names)[0])
 
     def fetch(self, freed: Sequence[str] = ()) -> None:
-        self.dnf.dnf(*self.command(freed), "--downloadonly")
+        self.dnf.dnf(*self.command(freed), "--downloadonly", SKIP_BROKEN_SOURCES)
 
-    def install(self, freed: Sequence[str] = ()) -> None:
-        self.dnf.dnf(*self.command(freed))
+    def install(self, _names: Sequence[str], freed: Sequence[str] = ()) -> None:
+        self.dnf.dnf(*self.command(freed), SKIP_BROKEN_SOURCES)
+
+    def old_kernels(self) -> List[str]:
+        """Returns the packages of all kernels but the newest two, unless their removal would take others along."""
+        query = ["dnf", "-q", "--disablerepo=*", "repoquery", "--installonly", "--latest-limit=-2", "--qf", "%{name}-%{version}-%{release}.%{arch}\n"]
+        needed = tuple(needed_kernels())
+        names = sorted(name for name in self.module.run_command(query)[1].split()
+                       if name.startswith("kernel") and not name.endswith(needed) and not self.is_left_out(name.rsplit("-", 2)[0]))
+        removal = self.dnf.simulate_removal(names) if names else None
+        return names if removal and not removal.error and all(name.startswith("kernel") for name in removal.removes) else []
+
+    def remove(self, names: List[str]) -> None:
+        self.dnf.dnf("remove", "--noautoremove", "--disablerepo=*", *names)
 
 
 def summary(updates: List[Update]) -> Dict[str, Any]:
@@ -278,6 +364,12 @@ def left_out_warnings(fixes: List[str], upgrades: List[str], kept_back: List[str
     return found
 
 
+def held_warnings(on_hold: Sequence[str]) -> List[Dict[str, str]]:
+    finding = {"code": "updates_held", "message": "a hold keeps back the updates of " + first_of(on_hold),
+               "hint": "after apt-mark unhold on the node, clusterctl node patch installs them"}
+    return [finding] if on_hold else []
+
+
 def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float, unfinished: Sequence[str] = ()) -> List[Dict[str, str]]:
     found = []
     if unfinished:
@@ -287,9 +379,7 @@ def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float,
     if names:
         found.append({"code": "security_updates", "message": "there are security updates for " + first_of(names),
                       "hint": "clusterctl node patch installs them"})
-    if on_hold:
-        found.append({"code": "updates_held", "message": "a hold keeps back the updates of " + first_of(on_hold),
-                      "hint": "after apt-mark unhold on the node, clusterctl node patch installs them"})
+    found += held_warnings(on_hold)
     reason = reboot_reason()
     if reason:
         found.append({"code": "reboot_due", "message": reason, "hint": "clusterctl node reboot drains the node first"})

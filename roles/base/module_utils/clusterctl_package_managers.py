@@ -5,7 +5,7 @@ import os
 import re
 import shlex
 
-from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
+from typing import Any, Dict, Iterator, List, Optional, Sequence, Set, Tuple
 
 from ansible.module_utils import clusterctl_apt_lists
 from ansible.module_utils.clusterctl_locks import LOCKED, run_when_free
@@ -19,6 +19,10 @@ POLICY = "/usr/sbin/policy-rc.d"
 POLICY_HEAD = "#!/bin/sh\n# clusterctl: packages being installed do not start their services\n"
 # Another program may install packages while we wait for its lock. Its services start and restart as usual.
 POLICY_TEXT = POLICY_HEAD + '[ -z "$CLUSTERCTL_INSTALLING" ] || exit 101\n'
+# It spares only the named services. An action in parentheses is for a disabled service, which any other exit code would start.
+SPARING_POLICY_TEXT = POLICY_HEAD + """case "$*" in *'('*) exit 101 ;; esac
+for word; do case " $CLUSTERCTL_SPARED " in *" ${word%.service} "*) exit 101 ;; esac; done
+"""
 # Removing docker.io leaves this script in the engine's data, and a later purge runs it to delete them.
 DOCKER_PURGE_SCRIPT = "/var/lib/docker/nuke-graph-directory.sh"
 RPM_KEYS = "gpg-pubkey"  # rpm lists imported keys under this name, but dnf cannot remove them.
@@ -62,6 +66,7 @@ class Apt:
         self.module = module
         self.refreshed = False
         self.update_error = ""
+        self.output = ""  # of the last command
         self.environment = {"DEBIAN_FRONTEND": "noninteractive", "NEEDRESTART_SUSPEND": "1"}
 
     def in_states(self, states: str) -> Dict[str, str]:
@@ -110,6 +115,7 @@ class Apt:
         # apt has an option to wait for the lock of dpkg, and none for those of its lists and downloads.
         command = ["apt-get", quiet, "-y", "-o", "Acquire::Retries=%d" % self.module.params["retries"], *arguments, *APT_OPTIONS]
         code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"], environ_update=self.environment)
+        self.output = out + error
         if code != 0:
             of_dpkg = dpkg_errors(out + error) + "; " if "dpkg: error processing" in out + error else ""
             of_apt = apt_errors(re.sub(r"(?m)^dpkg: error processing.*", "", out + error))
@@ -204,28 +210,30 @@ class Apt:
             self.apt("install", *options, *[self.resolve(*pair) for pair in wanted])
 
     @contextlib.contextmanager
-    def services_held_back(self) -> Iterator[None]:
+    def services_held_back(self, only: Sequence[str] = ()) -> Iterator[None]:
         if os.path.exists(POLICY) and not self.policy_is_ours():
             yield
             return
         with open(POLICY, "w", encoding="ascii") as handle:
-            handle.write(POLICY_TEXT)
+            handle.write(SPARING_POLICY_TEXT if only else POLICY_TEXT)
         os.chmod(POLICY, 0o755)
         sync_paths(POLICY)  # After a power cut, an empty file would be taken for the operator's.
         # Each package would reload systemd, although none may start its service. One reload follows below.
-        self.environment.update(SYSTEMD_OFFLINE="1", CLUSTERCTL_INSTALLING="1")
+        added = {"CLUSTERCTL_SPARED": " ".join(only)} if only else {"SYSTEMD_OFFLINE": "1", "CLUSTERCTL_INSTALLING": "1"}
+        self.environment.update(added)
         try:
             yield
         finally:
             os.unlink(POLICY)
-            del self.environment["SYSTEMD_OFFLINE"], self.environment["CLUSTERCTL_INSTALLING"]
-            if os.path.isdir("/run/systemd/system"):
+            for name in added:
+                del self.environment[name]
+            if os.path.isdir("/run/systemd/system") and not only:
                 self.module.run_command(["systemctl", "daemon-reload"])
 
     @staticmethod
     def policy_is_ours() -> bool:
         with open(POLICY, encoding="utf-8", errors="replace") as handle:
-            return handle.read() in (POLICY_TEXT, POLICY_HEAD + "exit 101\n")  # An interrupted run of an older release leaves the second.
+            return handle.read() in (POLICY_TEXT, SPARING_POLICY_TEXT, POLICY_HEAD + "exit 101\n")  # An interrupted run of an older release leaves the last.
 
     def remove(self, names: List[str], purged: List[str]) -> None:
         # --auto-remove would also take what was unused before us.
@@ -248,11 +256,14 @@ class Dnf:
 
     def installed(self, unfinished: bool = False) -> Dict[str, str]:
         del unfinished  # rpm knows no such state.
+        return dict(self.versions_installed())
+
+    def versions_installed(self) -> List[Tuple[str, str]]:
         code, out, error = self.module.run_command(["rpm", "-qa", "--qf", "%{NAME}\t%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}\n"])
         if code != 0:
             raise Problem("rpm: %s" % error.strip())
         rows = (line.split("\t") for line in out.splitlines() if "\t" in line)
-        return {name: version for name, version in rows if name != RPM_KEYS}
+        return [(name, version) for name, version in rows if name != RPM_KEYS]
 
     def providers(self, names: List[str]) -> Dict[str, Set[str]]:
         """Returns the installed packages that provide each name, or that it names in the form NAME-VERSION-RELEASE."""

@@ -1,14 +1,17 @@
-"""Keeps unattended-upgrades and needrestart from restarting the cluster's services on all nodes in the same night."""
+"""Keeps unattended-upgrades and needrestart from restarting the cluster's services, or rebooting the nodes, all in the same night."""
 
 import os
 import re
 
-from typing import List
+from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_files import naming
 from ansible.module_utils.clusterctl_machine import read_text
 
 BLACKLIST = "/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades"
+NO_REBOOTS = "/etc/apt/apt.conf.d/zz-clusterctl-no-reboots"  # The last value counts, and operators' files begin with a number.
+PROGRAM = "/usr/bin/unattended-upgrade"
+DNF_AUTOMATIC = "/etc/dnf/automatic.conf"
 NEEDRESTART = "/etc/needrestart/conf.d/clusterctl.conf"
 HEAD = "Written by clusterctl. Set base_block_unattended_upgrades to false to remove this file."
 
@@ -37,6 +40,30 @@ def set_text(path: str, text: str, check_mode: bool) -> List[str]:
 
 def set_blacklist(names: List[str], check_mode: bool) -> List[str]:
     return set_text(BLACKLIST, blacklist_text(names), check_mode)
+
+
+def apt_reboots(module: Any) -> bool:
+    question = ["apt-config", "shell", "REBOOTS", "Unattended-Upgrade::Automatic-Reboot/b"]
+    return os.path.exists(PROGRAM) and "true" in module.run_command(question)[1]
+
+
+def block_reboots(module: Any, blocks: bool) -> List[str]:
+    """A node that does not reboot by itself needs no update for this file, and gets it with its next one."""
+    if module.check_mode and blocks and not apt_reboots(module):
+        return []
+    return set_text(NO_REBOOTS, '// %s\nUnattended-Upgrade::Automatic-Reboot "false";\n' % HEAD if blocks else "", module.check_mode)
+
+
+def unattended_reboots(module: Any) -> List[Dict[str, str]]:
+    message = "%s reboots the node without a drain when an update needs a reboot"
+    if re.search(r"^\s*reboot\s*=\s*when-", read_text(DNF_AUTOMATIC), re.M):
+        return [{"code": "unattended_reboots", "message": message % "dnf-automatic", "hint": "set reboot = never in " + DNF_AUTOMATIC}]
+    if not apt_reboots(module):
+        return []
+    found = {"code": "unattended_reboots", "message": message % "unattended-upgrades", "hint": "turn Automatic-Reboot off in /etc/apt on the node"}
+    if module.params.get("blocks_unattended", True) and not os.path.exists(NO_REBOOTS):
+        found.update(hint="clusterctl node update --service base turns that off", remedy="update")
+    return [found]
 
 
 def has_needrestart() -> bool:

@@ -27,14 +27,14 @@
 
 - name: Hand the services back to unattended-upgrades and needrestart
   clusterctl_unit:
-    absent: [/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades, /etc/needrestart/conf.d/clusterctl.conf]
+    absent: [/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades, /etc/apt/apt.conf.d/zz-clusterctl-no-reboots, /etc/needrestart/conf.d/clusterctl.conf]
 
 - name: Take our block out of the hosts file, and our records
   clusterctl_unit:
     blocks:
       - {path: /etc/hosts, name: hosts}
     absent: >-
-      {{ ['/var/lib/clusterctl-node/units', '/var/cache/clusterctl-former-packages']
+      {{ ['/var/lib/clusterctl-node/units', '/var/lib/clusterctl-node/host.json', '/var/lib/clusterctl-node/sources.json', '/var/cache/clusterctl-former-packages']
       + (base_unpackaged if clusterctl_cleanup_level in ['packages', 'images'] else []) }}
   when: clusterctl_cleanup_level != 'membership'
 

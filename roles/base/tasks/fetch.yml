@@ -7,7 +7,9 @@
     held: "{{ base_held_packages }}"
     versioned: "{{ base_versioned }}"
     chosen: "{{ base_chosen_packages }}"
+    excluded: "{{ base_patch_exclude }}"
     services: "{{ base_patched_services }}"
+    remove_old_kernels: "{{ clusterctl_remove_old_kernels | default(false) }}"
     lock_wait: "{{ base_lock_wait }}"
   register: base_updates_fetched
   when: clusterctl_only_services is not defined

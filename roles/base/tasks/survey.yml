@@ -40,8 +40,8 @@
     chosen: "{{ base_chosen_packages }}"
     excluded: "{{ base_patch_exclude }}"
     services: "{{ base_patched_services }}"
+    remove_old_kernels: "{{ clusterctl_remove_old_kernels | default(false) }}"
     lock_wait: "{{ base_lock_wait }}"
-    max_age: "{{ base_package_lists_max_age }}"
   register: base_surveyed
   when: inventory_hostname in clusterctl_patched | default([])
 
@@ -49,3 +49,16 @@
   ansible.builtin.set_fact:
     clusterctl_updates: "{{ base_surveyed.updates }}"
   when: base_surveyed is not skipped
+
+- name: Look at what else the host runs
+  base_host:
+    op: survey
+    drained: "{{ inventory_hostname in base_drained }}"
+    blocks_unattended: "{{ base_block_unattended_upgrades }}"
+  register: base_host_surveyed
+  when: inventory_hostname in base_drained + clusterctl_patched | default([]) + clusterctl_booted | default([])
+
+- name: Report what the job will meet
+  ansible.builtin.set_fact:
+    clusterctl_foreseen: "{{ base_surveyed.findings | default([]) + base_host_surveyed.findings }}"
+  when: base_host_surveyed is not skipped

@@ -18,6 +18,7 @@
     versioned: "{{ base_versioned }}"
     chosen: "{{ base_chosen_packages }}"
     excluded: "{{ base_patch_exclude }}"
+    blocks_unattended: "{{ base_block_unattended_upgrades }}"
     lock_wait: "{{ base_lock_wait }}"
     refresh: "{{ base_refresh_package_lists | bool and not clusterctl_looking | default(false) }}"
   register: base_updates_seen

@@ -57,13 +57,16 @@ base_firewall_obstacles: >-
   + hostvars | base_firewall_outsiders(ansible_play_hosts if clusterctl_role == 'manager' else [], base_openings) }}
 
 # A patch leaves these packages to an upgrade of their service.
-base_held_packages: "{{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten + base_patch_exclude }}"
-base_service_packages: "{{ (base_held_packages + base_versioned.values() | flatten) | difference(base_patch_exclude) }}"
+base_held_packages: "{{ clusterctl_services | select('in', base_restarting_packages) | map('extract', base_restarting_packages) | flatten }}"
+base_service_packages: "{{ (base_held_packages + base_versioned.values() | flatten) | unique }}"
 base_patched_services: "{{ base_service_packages if clusterctl_with_services | default(false) | bool else [] }}"
 base_versioned: "{{ clusterctl_services | base_versioned_packages(hostvars[inventory_hostname]) }}"
 base_chosen_packages: "{{ base_versioned | list | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) }}"
 # The search for updates takes about a second, so the verify stages of most jobs leave it out.
 base_seeks_updates: "{{ base_watch_updates | bool and (clusterctl_looking | default(false) or clusterctl_asks_for_updates | default(false)) }}"
-base_update_codes: [security_updates, reboot_due, updates_held, updates_unknown, service_updates, security_kept_back, packages_unfinished]
+base_update_codes: [security_updates, reboot_due, updates_held, updates_unknown, service_updates, security_kept_back, packages_unfinished,
+                    source_refused, kernel_not_running, boot_nearly_full, unattended_reboots]
+# A survey asks about these nodes, which a plan drains.
+base_drained: "{{ clusterctl_drains | default([]) | flatten | map(attribute='name') | list }}"
 # The controller needs these seconds to end the job that switches its own machine off.
 base_halt_delay: 30

@@ -40,24 +40,28 @@ def findings(result: Dict[str, Any], what: str) -> List[Dict[str, str]]:
     return list(result.get("not_back", [unknown])) if was_asked(result) else []
 
 
-def swarm_still_missing(results: List[Dict[str, Any]], hosts: List[str]) -> List[Dict[str, str]]:
-    """Returns the findings of a second look at the containers of these hosts. A host without a result is down."""
+def swarm_still_missing(results: List[Dict[str, Any]], hosts: List[str], what: str = "containers") -> List[Dict[str, str]]:
+    """Returns the findings of a second look at the containers or units of these hosts. A host without a result is down."""
     by_host = {one["swarm_earlier"]: one for one in results}
-    return [one for name in hosts for one in findings(by_host.get(name, {"unreachable": True}), "the containers of " + name)]
+    return [one for name in hosts for one in findings(by_host.get(name, {"unreachable": True}), "the %s of %s" % (what, name))]
 
 
-def swarm_unlisted(result: Dict[str, Any]) -> List[Dict[str, str]]:
+def swarm_unlisted(result: Dict[str, Any], what: str = "containers") -> List[Dict[str, str]]:
     """The restart of a node whose engine does not answer goes on, because it is the usual repair."""
-    notice = {"code": "not_compared", "hint": "see `docker ps --all` on the node",
-              "message": "the node does not list its containers, so their return is not checked: " + result.get("msg", "no answer")}
-    return [notice] if was_asked(result) and "containers" not in result else []
+    notice = {"code": "not_compared", "hint": "see `%s` on the node" % ("docker ps --all" if what == "containers" else "systemctl --failed"),
+              "message": "the node does not list its %s, so their return is not checked: %s" % (what, result.get("msg", "no answer"))}
+    return [notice] if was_asked(result) and what not in result else []
 
 
 def swarm_working(hostvars: Dict[str, Any], hosts: List[str], compared: Dict[str, Any], note: Dict[str, Any]) -> Dict[str, Any]:
     """Returns the fact clusterctl_working after a batch."""
     plain = {name: hostvars[name].get("swarm_plain_compared") or {} for name in hosts}
-    return {"v": 1, "worked": dict(compared.get("worked", note), containers={name: one["missing"] for name, one in plain.items() if one.get("missing")}),
-            "warnings": findings(compared, "the services") + [one for name in hosts for one in findings(plain[name], "the containers of " + name)]}
+    units = {name: findings(hostvars[name].get("swarm_host_compared") or {}, "the units of " + name) for name in hosts}
+    worked = dict(compared.get("worked", note), containers={name: one["missing"] for name, one in plain.items() if one.get("missing")})
+    worked.pop("units", None)
+    worked.update({"units": [name for name in hosts if units[name]]} if any(units.values()) else {})
+    return {"v": 1, "worked": worked,
+            "warnings": findings(compared, "the services") + [one for name in hosts for one in units[name] + findings(plain[name], "the containers of " + name)]}
 
 
 def swarm_downtimes(compared: Dict[str, Any], note: Dict[str, Any], listed: Dict[str, Any], plain: Dict[str, Any]) -> Dict[str, Any]:

@@ -22,6 +22,8 @@ node_id: {description: the id of this member, type: str, returned: with C(storag
 problem: {description: "why the node must take no tasks, or empty", type: str, returned: by check}
 """
 
+import os
+
 from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
@@ -34,6 +36,8 @@ from ansible.module_utils.swarm_mount_points import missing_mounts, remember
 from ansible.module_utils.swarm_needs import lacking, read_needs
 from ansible.module_utils.swarm_storage import survey
 
+HOST_NOTE = "/var/lib/clusterctl-node/host.json"  # The module base_host leaves it until the host's services are back.
+
 
 def read(module: Any, step: str) -> Dict[str, Any]:
     if show(module, "docker.service")[0].get("ActiveState") != "active":  # A connection would start it.
@@ -42,6 +46,8 @@ def read(module: Any, step: str) -> Dict[str, Any]:
     storage = survey(engine)
     if step in ("survey", "before_drain"):
         storage["needs"] = read_needs(engine)
+    if step in ("check", "read") and os.path.exists(HOST_NOTE):
+        storage["host_note"] = True
     if module.params["needs"]:
         storage["lacks"] = lacking(engine, module.params["needs"])
     if step in ("before_drain", "remember"):

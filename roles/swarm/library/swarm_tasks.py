@@ -8,10 +8,11 @@ description:
   - C(evacuate) empties and drains O(members), and C(rebalance) spreads replicas. Both return early with C(stop) if containers have to be stopped on
     their nodes, and are then called again with their C(state). Before the first stop of a task behind a load balancer, they also return C(tune).
   - C(account) tells what a drain has done to the services, and C(await_return) waits for the tasks that come back with a node.
+  - C(await_rejected) waits, after a drain that was undone, for the tasks that the other nodes have rejected.
   - C(note) returns which services work before a batch, and C(compare) waits until they work again.
   - C(predict) tells what C(rebalance) would move. C(undo) takes back all temporary changes of services.
 options:
-  op: {description: The step., type: str, required: true, choices: [evacuate, account, await_return, note, compare, rebalance, predict, undo]}
+  op: {description: The step., type: str, required: true, choices: [evacuate, account, await_return, await_rejected, note, compare, rebalance, predict, undo]}
   members: {description: "The nodes, as C({name, addr, ids}). A rebalance stops containers only on these.", type: list, elements: dict, default: []}
   state: {description: The state that the previous call has returned., type: dict, default: {}}
   untuned: {description: The hosts whose load balancers may need tuning., type: list, elements: str, default: []}
@@ -65,8 +66,8 @@ from ansible.module_utils.swarm_evacuation import Evacuation
 from ansible.module_utils.swarm_rebalance import Rebalance
 from ansible.module_utils.swarm_working import Working
 
-STEPS = {"evacuate": Evacuation, "account": Aftermath, "await_return": Aftermath, "rebalance": Rebalance, "predict": Rebalance, "undo": Rebalance,
-         "note": Working, "compare": Working}
+STEPS = {"evacuate": Evacuation, "account": Aftermath, "await_return": Aftermath, "await_rejected": Aftermath,
+         "rebalance": Rebalance, "predict": Rebalance, "undo": Rebalance, "note": Working, "compare": Working}
 FLAG = {"type": "bool", "default": False}
 NAMES = {"type": "list", "elements": "str", "default": []}
 ARGUMENTS = {

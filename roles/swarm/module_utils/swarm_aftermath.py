@@ -5,11 +5,11 @@ import time
 from typing import Dict, List, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_tasks import in_one_line
+from ansible.module_utils.clusterctl_tasks import WANTED, in_one_line, state_of
 from ansible.module_utils.swarm_downtime import downtime, running_since
 from ansible.module_utils.swarm_mover import PAUSE, Mover, lines_about_missing
-from ansible.module_utils.swarm_nodes import is_open
-from ansible.module_utils.swarm_service import Item, Service
+from ansible.module_utils.swarm_nodes import comes_true, is_open
+from ansible.module_utils.swarm_service import Item, Service, changed_at, hit_guard
 from ansible.module_utils.swarm_state import Watched
 
 SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node that is active again
@@ -65,6 +65,19 @@ class Aftermath(Mover):
         rule = self.changer.read()
         away = {one.id: sum(not is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values() if node not in own) for one in rule.services}
         return [one for one in short if not one.replicated or one.missing() > away.get(one.id, 0)]
+
+    def await_rejected(self) -> Item:
+        """After a drain was undone, swarm needs some tries to find the node again for a task that the others reject."""
+        def is_due(slot: List[Item]) -> bool:
+            rejected = [task for task in slot[-3:] if state_of(task) == "rejected" and not hit_guard(task) and time.time() - changed_at(task) < 60]
+            return bool(rejected) and slot[-1]["DesiredState"] in WANTED and state_of(slot[-1]) != "running"
+
+        def is_back() -> bool:
+            listed = self.engine.get("/services", timeout=60)
+            services = self.services(self.nodes(), {one["ID"] for one in listed})
+            return not any(is_due(slot) for service in services if service.replicated for slot in service.slots().values())
+
+        return {"back": self.check or comes_true(is_back, self.params["wait"], PAUSE)}
 
     def await_return(self) -> Item:
         """`awaits` has the services that could not move, each with the time at which it lost its last task, or 0."""

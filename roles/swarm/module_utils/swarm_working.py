@@ -11,6 +11,7 @@ places:     {service: {slot: member id}} of the services that have local data an
 partial:    true if `services` may lack some
 proven:     when all of that was seen working again
 containers: {host: the plain containers that have not come back}; the role adds it
+units:      the hosts on which a unit has not come back; the role adds it
 """
 
 import time

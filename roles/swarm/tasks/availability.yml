@@ -95,9 +95,17 @@
   register: swarm_accounted
   when: swarm_moved.state.services | default({}) | length > 0
 
+- name: Wait for the tasks that the other nodes have rejected
+  swarm_tasks:
+    op: await_rejected
+    wait: "{{ swarm_wait }}"
+  delegate_to: "{{ swarm_through }}"
+  failed_when: false
+  when: clusterctl_availability == 'active' and swarm_deadline | int == 0 and inventory_hostname == ansible_play_hosts[0]
+
 - name: Bring back what ran before the drain
   ansible.builtin.include_tasks: return.yml
-  when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and (swarm_departure | length > 0 or 'services' in swarm_note)
+  when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and swarm_returns
 
 - name: End the hold on the volumes
   ansible.builtin.include_tasks: release_holders.yml

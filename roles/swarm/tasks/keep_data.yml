@@ -37,7 +37,7 @@
 
 - name: Bring back what ran before the restart
   ansible.builtin.include_tasks: return.yml
-  when: clusterctl_data_step == 'release' and (swarm_departure | length > 0 or 'services' in swarm_note)
+  when: clusterctl_data_step == 'release' and swarm_returns
 
 - name: End the hold on the volumes
   ansible.builtin.include_tasks: release_holders.yml

@@ -15,7 +15,7 @@
 
 - name: Look at what had not come back
   ansible.builtin.include_tasks: note_missing.yml
-  when: clusterctl_worked.containers | default({}) | length > 0 or swarm_noted.not_back | default([]) | length > 0
+  when: clusterctl_worked.containers | default({}) | length > 0 or clusterctl_worked.units | default([]) | length > 0 or swarm_noted.not_back | default([]) | length > 0
 
 - name: Report what works
   ansible.builtin.set_fact:
@@ -26,6 +26,15 @@
   swarm_containers:
     op: list
   register: swarm_plain
+  failed_when: false
+  ignore_unreachable: true
+  when: inventory_hostname in clusterctl_coming_back | default(ansible_play_hosts)
+
+- name: Note the host's own services
+  base_host:
+    op: note
+    order: "{{ clusterctl_order | default('') }}"
+  register: swarm_host_noted
   failed_when: false
   ignore_unreachable: true
   when: inventory_hostname in clusterctl_coming_back | default(ansible_play_hosts)

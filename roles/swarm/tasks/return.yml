@@ -36,6 +36,27 @@
   register: swarm_compared
   when: "'services' in swarm_note"
 
+# Such a unit may need the swarm's services, and may start containers.
+- name: Wait until the host's own services work again
+  base_host:
+    op: compare
+    order: "{{ clusterctl_order | default('') }}"
+    host: "{{ inventory_hostname }}"
+    exempt: "{{ base_unwatched_units | default([]) }}"
+    drained: "{{ swarm_host_noted is not defined }}"
+    attended: "{{ clusterctl_worked is not defined }}"
+    wait: "{{ swarm_drain_wait }}"
+    patience: "{{ swarm_wait }}"
+  register: swarm_host_compared
+  failed_when: false
+  ignore_unreachable: true
+  when: inventory_hostname in swarm_answering
+
+- name: Add to the report of a patch
+  ansible.builtin.set_fact:
+    clusterctl_report: "{{ clusterctl_report | combine({'warnings': swarm_host_compared.notices}, list_merge='append') }}"
+  when: swarm_host_compared.notices | default([]) | length > 0 and clusterctl_report is defined
+
 - name: Wait until the containers work again
   swarm_containers:
     op: compare

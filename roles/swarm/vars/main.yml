@@ -8,8 +8,10 @@ swarm_leave_data: "{{ clusterctl_leave_data | default([]) }}"
 swarm_absence: "{{ 'returns' if clusterctl_job_returns | default(false) else 'removed' if clusterctl_job_removes | default(false) else 'open' }}"
 swarm_answering: "{{ clusterctl_task_hosts | default(groups['all']) }}"
 swarm_note: "{{ swarm_noted.worked | default(clusterctl_worked | default({})) }}"
+swarm_returns: "{{ swarm_departure | length > 0 or swarm_note | length > 0 or swarm_local.storage.host_note | default(false) }}"
 swarm_notices: >-
   {{ swarm_awaited.warnings_about_services | default([]) + swarm_resumed.findings | default([]) + swarm_plain | default({}) | swarm_unlisted
+  + swarm_host_noted | default({}) | swarm_unlisted('units') + swarm_host_compared.notices | default([])
   + (swarm_noted.unseen | default([]) + swarm_compared.notices | default([]) if inventory_hostname == ansible_play_hosts[0] else []) }}
 swarm_containers_before: "{{ swarm_departure.containers | default(swarm_plain.containers | default([])) }}"
 # The doors that keep the guards share these.
