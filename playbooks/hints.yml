@@ -137,7 +137,9 @@ causes:
     hint: "nothing was stopped on {target}: allow more time with --deadline, or give that job the label clusterctl.accept-downtime=true"
   - code: task_rejected
     text: "not drained, because the other nodes reject"
-    hint: "give the other nodes what that service needs, or pin it to {target} and accept its downtime"
+    hint: >-
+      give the other nodes what that service needs; for an image, push it to a registry, or renew an old login with `docker login` and
+      `docker service update --with-registry-auth SERVICE`; or pin it to {target} and accept its downtime
   - code: drain_blocked
     text: "not drained after * s:"
     hint: "move or stop these tasks of {target}, allow more time with --deadline, or pass --accept-downtime if they have no other place"

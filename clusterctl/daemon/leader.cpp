@@ -53,7 +53,6 @@ Result<ansible::Hints> read_hints(const DaemonConfig& config) {
   return usual;
 }
 
-// A broken link or an unreadable folder counts too, so that the steps fail and are not skipped.
 // A controller that has joined again under a former name has no files, so the member's id counts.
 GroupSealing sealing_in(lead::Group* group) {
   if (!group) return {};

@@ -40,8 +40,8 @@ class Host:
         self.now += seconds
 
     def module(self, **params):
-        given = {"order": "j1", "host": "node2", "exempt": [], "drained": False, "attended": False, "may_start": True, "wait": 600, "patience": 90, "socket": ""}
-        return types.SimpleNamespace(params={**given, **params}, run_command=self.run_command)
+        given = {"order": "j1", "host": "node2", "exempt": [], "drained": False, "attended": False, "may_start": True, "wait": 600, "patience": 90}
+        return types.SimpleNamespace(params={**given, "socket": "", **params}, run_command=self.run_command)
 
     def note(self, **params):
         base_host_return.note_what_works(self.module(**params))

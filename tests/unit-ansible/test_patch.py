@@ -9,7 +9,8 @@ import pytest
 from test_packages import APT_CONF
 from test_packages import Node as PackagesNode
 
-from ansible.module_utils import base_kernels, base_patch_outcome, base_sources, base_unfinished, base_updates, clusterctl_apt_lists, clusterctl_package_managers
+from ansible.module_utils import (base_kernels, base_patch_outcome, base_sources, base_unfinished, base_updates, clusterctl_apt_lists,
+                                  clusterctl_package_managers)
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import Simulation
 

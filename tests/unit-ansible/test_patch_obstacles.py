@@ -239,7 +239,8 @@ def test_the_reboots_of_unattended_upgrades_are_named_until_the_block_turns_them
 
 def test_dnf_goes_on_without_a_repository_that_it_cannot_read():
     def run_command(words):
-        return (0, "", "") if "--disablerepo=vendor" in words else (1, "", "Error: Failed to download metadata for repo 'vendor': repomd.xml GPG signature error")
+        error = "Error: Failed to download metadata for repo 'vendor': repomd.xml GPG signature error"
+        return (0, "", "") if "--disablerepo=vendor" in words else (1, "", error)
 
     manager = base_updates.DnfUpdates(types.SimpleNamespace(params={"lock_wait": 0}, run_command=run_command), set())
     assert [one["message"] for one in manager.refresh()] == ["dnf refuses the source vendor, so its updates are not known: repomd.xml GPG signature error"]

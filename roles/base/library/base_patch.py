@@ -238,7 +238,7 @@ class Installation:
             self.failed += new
             self.manager.left_out += new
             finding = {"code": "package_failed", "message": "the installation of %s has failed: %s" % (first_of(new), problem),
-                       "hint": "repair it on the node until `dpkg --configure -a` succeeds, and add it to base_patch_exclude if the other nodes must not get it"}
+                       "hint": "repair it on the node until `dpkg --configure -a` succeeds, and keep it from the other nodes with base_patch_exclude"}
             self.findings += missing + ([finding] if new else [])
             return bool(missing or new)
 

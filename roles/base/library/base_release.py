@@ -80,7 +80,7 @@ class Release:
     def check(self) -> None:
         if any(map(glob.glob, ASIDE)):
             raise Problem("the node would stay out of its load balancer or virtual address for good: "
-                          "run `clusterctl node activate`, or `clusterctl node maintenance enter` and `exit` if it is active")
+                          "run `clusterctl node activate NODE`, or `clusterctl node maintenance enter NODE` and `exit` if it is active")
         if (self.key_files or self.loses_sudo_rule) and not self.access.owner_can_become_root(self.loses_sudo_rule):
             raise Problem("nobody could become root after the release: give root, or an account with a sudo rule of its own, your SSH key or a password")
 

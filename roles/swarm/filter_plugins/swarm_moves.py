@@ -60,8 +60,8 @@ def swarm_working(hostvars: Dict[str, Any], hosts: List[str], compared: Dict[str
     worked = dict(compared.get("worked", note), containers={name: one["missing"] for name, one in plain.items() if one.get("missing")})
     worked.pop("units", None)
     worked.update({"units": [name for name in hosts if units[name]]} if any(units.values()) else {})
-    return {"v": 1, "worked": worked,
-            "warnings": findings(compared, "the services") + [one for name in hosts for one in units[name] + findings(plain[name], "the containers of " + name)]}
+    on_hosts = [one for name in hosts for one in units[name] + findings(plain[name], "the containers of " + name)]
+    return {"v": 1, "worked": worked, "warnings": findings(compared, "the services") + on_hosts}
 
 
 def swarm_downtimes(compared: Dict[str, Any], note: Dict[str, Any], listed: Dict[str, Any], plain: Dict[str, Any]) -> Dict[str, Any]:

@@ -76,7 +76,7 @@ def reconnect(survivor: Any) -> Dict[str, Any]:
     notices = []
     if still_wrong(lambda: "cut off" if is_cut_off(engine) else "", 2 * FIND_SECONDS + 10, 1):
         notices.append({"code": "overlay_apart", "message": "no other node has been seen on the overlay networks of the survivor",
-                        "hint": "if its tasks cannot reach those on other nodes, `clusterctl node reboot` of one worker connects them"})
+                        "hint": "if its tasks cannot reach those on other nodes, `clusterctl node reboot WORKER` for one worker connects them"})
     missing = absent("unknown", "down", "disconnected")
     if missing:
         notices.append({"code": "nodes_absent", "message": "these nodes have not found the survivor, so their tasks are replaced: " + missing,
