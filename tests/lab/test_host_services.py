@@ -92,7 +92,7 @@ def test_a_commission_makes_a_cluster_with_a_network_on_each_node(lab, c):
     give_image(lab, *NODES)
     lab.sh("node1", "docker network create -d overlay --attachable shared")
     create(lab, "web", "--replicas 2")
-    lab.sh("node1", "docker service create -d --no-resolve-image --name agent --mode global --network shared --stop-signal KILL box:1 /busybox sleep 1000000")
+    create(lab, "agent", "--mode global --network shared")
     c.until(lambda: tasks(lab, "agent") == NODES, 120, "the network is on each node")
 
 
@@ -115,6 +115,7 @@ def test_a_window_updates_the_hosts_own_services_without_a_stop(lab, c, site):
     job = quiet_window(lab, c)
     said = c.cli("job", "inspect", job["id"]).stdout
     assert job["summary"]["patched"] == WORKERS and all(name in said for name in ("nginx", postgresql(lab), "cron", "+lab1"))
+    assert f"The updates restarted cron, postgresql@{postgresql(lab).partition('-')[2]}-main on" in job["summary"]["text"]
 
 
 def test_a_window_with_reboots_starts_the_compose_project_again(lab, c, site):

@@ -32,7 +32,7 @@ class Before:
         """`count` includes the packages for which the list has no room."""
         changes = self.changes()
         sizes = itertools.accumulate(len("".join(change)) + 14 for change in changes)
-        restarted = [name.rpartition(".")[0] for name, now in invocations(self.module).items() if self.invocations.get(name, now) != now]
+        restarted = [name.rpartition(".")[0] for name, now in invocations(self.module).items() if now and self.invocations.get(name, now) != now]
         return {"v": 1, "count": sum(bool(new) for _name, _old, new in changes), "restarted": sorted(restarted)[:100],
                 "packages": [change for change, size in zip(changes, sizes) if size <= MOST_BYTES]}
 

@@ -82,9 +82,10 @@ def read_units(module: Any, names: Sequence[str] = ("*.service", "*.socket")) ->
 
 
 def invocations(module: Any) -> Dict[str, str]:
-    """Returns an id for each running service, which changes when it is restarted."""
+    """Returns an id for each running service, which changes when it is restarted. It is "" if systemd has done that by itself."""
     with contextlib.suppress(OSError):
-        return {name: unit["InvocationID"] for name, unit in read_units(module, ["*.service"]).items() if unit["SubState"] == "running"}
+        return {name: "" if unit.restarts() or ".timer" in unit["TriggeredBy"] else unit["InvocationID"]
+                for name, unit in read_units(module, ["*.service"]).items() if unit["SubState"] == "running"}
     return {}
 
 
