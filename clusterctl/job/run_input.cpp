@@ -203,6 +203,8 @@ class InputBuilder {
                    nodes_with_untuned_ipvs(context_.environment, job_, stage_), in);
     if (type_of(stage_.def).asks_task_hosts)
       add_hosts_as("clusterctl_task_hosts", task_hosts(job_, stage_, *fleet_), in);
+    if (const auto ids = nodes_to_ask_again(job_, stage_, *fleet_); !ids.empty())
+      add_hosts_as("clusterctl_asked_again", ids, in);
     if (type_of(stage_.def).effect == plan::Effect::kMovesWork) name_silent_managers(in);
   }
 

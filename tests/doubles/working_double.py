@@ -28,6 +28,8 @@ def report_working(playbook: Any, notes: bool, compares: bool) -> None:
 
     refusals = missing(worked) if notes and worked.get("hosts") != hosts else []
     note = {"hosts": hosts} if notes else worked
+    if compares and missing(note):
+        note = dict(note, units=hosts)
     if refusals:
         playbook.events.task("Refuse to begin", service="swarm", door="note", action="fail")
     for host in hosts:

@@ -53,9 +53,9 @@ def package_archive(lab):
     return site
 
 
-def offer_debians(lab, site, *names, build="lab1", broken=""):
+def offer_debians(lab, site, *names, build="lab1"):
     for name in names:
-        site.offer_newer(name, lab.sh("node2", "dpkg-query -W -f '${Version}' " + name).partition("+lab")[0] + "+" + build, broken)
+        site.offer_newer(name, lab.sh("node2", "dpkg-query -W -f '${Version}' " + name).partition("+lab")[0] + "+" + build)
 
 
 def postgresql(lab):
@@ -135,23 +135,20 @@ def test_a_window_that_replaces_a_library_and_the_firewall_ends_without_a_stop(l
 
 
 def test_a_proxy_that_its_update_breaks_stops_the_job_until_it_is_exempt(lab, c, site):
-    offer_debians(lab, site, "nginx", build="lab2", broken="/usr/sbin/nginx")
-    for node in WORKERS:  # Debian's script keeps a running nginx if the new one does not start, so the stand-in restarts it.
-        lab.sh(node, "echo 'DPkg::Post-Invoke {\"systemctl restart nginx || true\";};' >/etc/apt/apt.conf.d/99restart")
+    site.offer_own("lab-tool", "3", "echo nonsense >/etc/nginx/conf.d/new.conf; systemctl restart nginx || true")
     job = c.do("patch", WORKERS, state="failed")
-    assert (job["reason"], job["error"]) == ("not_back", "nginx.service has not come back on node2: it has failed (exit code 1)")
+    assert job["reason"] == "not_back" and job["error"].startswith("nginx.service has not come back on node2: it has failed")
     assert lab.sh("node3", "systemctl is-active nginx") == "active"
     assert "nginx.service has not come back on node2" in " ".join(c.cli("job", "resume", job["id"], code=None).stderr.split())
-    assert lab.sh("node3", "systemctl is-active nginx") == "active"
+    assert lab.sh("node3", "systemctl is-active nginx") == "active" and not c.conditions("node3")
     c.cli("global", "set", 'base_unwatched_units=["ngin*"]')
     c.cli("job", "resume", c.job()["id"])
-    assert lab.sh("node3", "systemctl is-active nginx; rm /etc/apt/apt.conf.d/99restart") == "failed"
-    lab.sh("node2", "rm /etc/apt/apt.conf.d/99restart")
+    assert lab.sh("node3", "systemctl is-active nginx", check=False) == "failed"
 
 
 def test_a_bad_source_and_a_failing_script_leave_the_other_node_patched(lab, c, site):
     lab.sh("node2", f"echo 'deb [trusted=yes] http://{site.address}:8000/gone ./' >/etc/apt/sources.list.d/gone.list")
-    site.offer_own("lab-tool", "3", "[ -e /root/licence ] || { echo the licence file is missing >&2; exit 1; }")
+    site.offer_own("lab-tool", "4", "[ -e /root/licence ] || { echo the licence file is missing >&2; exit 1; }")
     offer_debians(lab, site, "cron", build="lab2")
     plan = c.cli("node", "patch", *WORKERS, "--plan")
     assert "apt refuses the source" in " ".join((plan.stdout + plan.stderr).split())
@@ -159,7 +156,7 @@ def test_a_bad_source_and_a_failing_script_leave_the_other_node_patched(lab, c, 
     print(c.cli("job", "inspect", job["id"]).stdout)
     assert "the licence file is missing" in job["error"] and {"source_refused", "package_left_out"} <= codes(job)
     versions = [lab.sh(node, "dpkg-query -W -f '${Version} ' cron lab-tool").split() for node in WORKERS]
-    assert [(cron.endswith("+lab2"), tool) for cron, tool in versions] == [(True, "3"), (True, "2")]
+    assert [(cron.endswith("+lab2"), tool) for cron, tool in versions] == [(True, "4"), (True, "3")]
     for node in WORKERS:
         lab.sh(node, "touch /root/licence; rm -f /etc/apt/sources.list.d/gone.list")
     c.do("patch", WORKERS)
@@ -176,7 +173,7 @@ def test_the_plan_names_the_address_that_keepalived_holds(lab, c):
 
 def test_a_kernel_that_the_node_does_not_boot_is_named_and_causes_no_second_reboot(c, site):
     """A lab node boots the kernel of its host, whatever /boot holds."""
-    site.offer_own("lab-tool", "4", "echo kernel >/boot/vmlinuz-99.0.0-1-amd64")
+    site.offer_own("lab-tool", "5", "echo kernel >/boot/vmlinuz-99.0.0-1-amd64")
     job = c.do("patch", ["node3"])
     assert job["summary"]["rebooted"] == ["node3"] and "kernel_not_running" in codes(job)
     c.cli("node", "verify", "node3")

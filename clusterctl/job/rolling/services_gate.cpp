@@ -98,6 +98,7 @@ void stop_before_batch(Job& job, const StageStatus& stage) {
     NodeOutcome* n = job.outcome(id);
     if (!n || !has_failed(*n)) continue;
     n->state = OutcomeState::kRunning;
+    n->touched = n->touched && !type_of(stage.def).patches;  // It asks before it installs.
     n->stage = n->service = n->task = n->message = n->hint = n->code = "";
   }
   warn_of_the_others(job);
@@ -115,6 +116,27 @@ Json variables_of_gate(const Job& job, const StageStatus& stage) {
   if (reads_note(stage.def)) out["clusterctl_worked"] = job.worked.get();
   if (drains(stage.def) || stage.def.in_service == false)
     out["clusterctl_still_due"] = nodes_still_due(job, stage);
+  return out;
+}
+
+std::vector<std::string> nodes_to_ask_again(const Job& job, const StageStatus& stage,
+                                            const fleet::Snapshot& fleet) {
+  if (!is_gated(job, stage) || !reads_note(stage.def)) return {};
+  const auto& note = job.worked.get();
+  std::set<std::string> names;
+  if (const auto found = note.find("containers"); found != note.end()) {
+    for (const auto& entry : found->second.items()) names.insert(entry.key());
+  }
+  if (const auto found = note.find("units"); found != note.end()) {
+    for (const Json& name : found->second) {
+      if (name.is_string()) names.insert(name.get<std::string>());
+    }
+  }
+  std::vector<std::string> out;
+  for (const std::string& name : names) {
+    const fleet::Node* node = fleet.by_name(name);
+    if (node && node->status.presence != fleet::Presence::kDisappeared) out.push_back(node->id);
+  }
   return out;
 }
 

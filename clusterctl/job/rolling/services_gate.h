@@ -13,6 +13,10 @@ namespace clusterctl::job {
 // Returns the note for a run that reads it, and the nodes that later batches will take.
 Json variables_of_gate(const Job& job, const StageStatus& stage);
 
+// Returns the ids of the nodes on which a container or a unit had not come back, if they answer.
+std::vector<std::string> nodes_to_ask_again(const Job& job, const StageStatus& stage,
+                                            const fleet::Snapshot& fleet);
+
 // Keeps the note of an ended run, and what it has found missing. If the run has refused to begin
 // its batch for that, the job stops at once, and its nodes are not to blame.
 void record_what_works(Job& job, const StageStatus& stage, const ansible::RunResult& result);

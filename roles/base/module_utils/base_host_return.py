@@ -66,7 +66,10 @@ def note_what_works(module: Any) -> Item:
 
 
 def failure_of(unit: Unit) -> str:
-    return "exit code " + unit["ExecMainStatus"] if unit["Result"] == "exit-code" and unit["ExecMainStatus"] not in ("", "0") else unit["Result"]
+    """systemd names the exit code only of the main program."""
+    if unit["Result"] != "exit-code":
+        return "it has failed (%s)" % unit["Result"]
+    return "it has failed" + (" (exit code %s)" % unit["ExecMainStatus"] if unit["ExecMainStatus"] not in ("", "0") else "")
 
 
 def is_on_its_first_start(unit: Unit) -> bool:
@@ -101,7 +104,7 @@ class Host:
         if unit["LoadState"] == "not-found":
             return None
         if unit.state == "failed":
-            return Trouble("it has failed (%s)" % failure_of(unit))
+            return Trouble(failure_of(unit))
         if unit.state == "inactive" and not unit["Job"]:
             if not unit.when("InactiveExit"):
                 return Trouble("it was not started" if unit["LoadState"] == "loaded" else "systemd cannot load it")

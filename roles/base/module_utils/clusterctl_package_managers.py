@@ -53,7 +53,7 @@ def exact_version(name: str, version: str, offered: List[str]) -> str:
 
 def dpkg_errors(output: str) -> str:
     """Returns dpkg's first complaint about a package, after what the package's script has printed before it."""
-    lines = [line.strip() for line in output.replace("\r", "\n").splitlines() if line.strip()]
+    lines = [line.strip() for line in re.sub(r"\x1b\[[\d;]*m", "", output).replace("\r", "\n").splitlines() if line.strip()]
     error = next((index for index, line in enumerate(lines) if line.startswith("dpkg: error processing")), None)
     if error is None:
         return " ".join(lines[-2:])[:800]

@@ -5,7 +5,7 @@
     containers: "{{ clusterctl_worked.containers[swarm_earlier] }}"
     host: "{{ swarm_earlier }}"
     wait: "{{ swarm_wait }}"
-  loop: "{{ clusterctl_worked.containers | default({}) | list | intersect(swarm_answering) }}"
+  loop: "{{ clusterctl_worked.containers | default({}) | list | intersect(clusterctl_asked_again | default(swarm_answering)) }}"
   loop_control: {loop_var: swarm_earlier}
   delegate_to: "{{ swarm_earlier }}"
   register: swarm_rechecked
@@ -20,7 +20,7 @@
     exempt: "{{ hostvars[swarm_earlier].base_unwatched_units | default([]) }}"
     may_start: false
     patience: "{{ swarm_wait }}"
-  loop: "{{ clusterctl_worked.units | default([]) | intersect(swarm_answering) }}"
+  loop: "{{ clusterctl_worked.units | default([]) | intersect(clusterctl_asked_again | default(swarm_answering)) }}"
   loop_control: {loop_var: swarm_earlier}
   delegate_to: "{{ swarm_earlier }}"
   register: swarm_units_rechecked
