@@ -102,7 +102,9 @@ def test_a_service_that_is_no_longer_needed_is_removed(cluster):
 
 def test_one_service_is_compared_alone_unless_the_node_had_failed(cluster):
     assert stages(update(cluster, "differs:w1:base:x", services=["docker"])) == ["check"]
-    update(cluster, "problem:w1", state="failed")
+    cluster.double.orders(verify="unhealthy:w1:docker")
+    cluster.wait(cluster.submit("verify", nodes=["w1"])["id"], "failed")
+    cluster.double.orders(verify=[])
     assert targets(update(cluster, services=["docker"]), "verify") == [["w1"]]
 
 

@@ -34,10 +34,25 @@ fleet::MonitorName last_report(const fleet::Node& node) {
   return {label_of(node, serial), serial};
 }
 
+bool is_in_service(const fleet::Node& node) {
+  const Lifecycle now = node.status.lifecycle;
+  return (now == Lifecycle::kMaintenance || now == Lifecycle::kAllocated) &&
+         !node.status.maintenance;
+}
+
+// An update that has changed nothing marks no node, and a client must still see its failure.
+void note_failed_updates(const job::Job& job, Busy& out) {
+  for (const job::NodeOutcome& n : job.nodes) {
+    if (n.state == job::OutcomeState::kSucceeded) out.erase(n.node);
+    if (n.state == job::OutcomeState::kFailed && job.kind == plan::kind_name::kUpdate)
+      out[n.node] = fleet::word(Lifecycle::kUnallocated);
+  }
+}
+
 // contiv also shows the previous status, which is "Incomplete" if there was none.
 std::string_view previous_status(const fleet::Node& node, std::string_view now) {
   const std::string_view stored = fleet::word(node.status.lifecycle);
-  if (is_broken(node) && now == fleet::word(Lifecycle::kUnallocated))
+  if (is_in_service(node) && now == fleet::word(Lifecycle::kUnallocated))
     return fleet::word(Lifecycle::kMaintenance);
   if (stored != now) return stored;
   return node.status.previous ? fleet::word(*node.status.previous) : "Incomplete";
@@ -57,14 +72,18 @@ std::string as_text(const Json& value) {
 
 }  // namespace
 
-bool is_broken(const fleet::Node& node) {
-  const Lifecycle now = node.status.lifecycle;
-  return (now == Lifecycle::kMaintenance || now == Lifecycle::kAllocated) &&
-         !node.status.maintenance && fleet::has_condition(node.status, fleet::condition::kFailed);
+bool is_broken(const fleet::Node& node, const Busy& busy) {
+  const auto it = busy.find(node.id);
+  return is_in_service(node) &&
+         (fleet::has_condition(node.status, fleet::condition::kFailed) ||
+          (it != busy.end() && it->second == fleet::word(Lifecycle::kUnallocated)));
 }
 
 Busy busy_nodes(const std::map<std::string, std::shared_ptr<const job::Job>>& jobs) {
   Busy out;
+  for (const auto& [id, job] : jobs) {  // The oldest comes first.
+    if (job::is_final(job->state)) note_failed_updates(*job, out);
+  }
   for (const auto& [id, job] : jobs) {
     if (job::is_final(job->state)) continue;
     for (const job::NodeOutcome& n : job->nodes) {
@@ -78,8 +97,9 @@ Busy busy_nodes(const std::map<std::string, std::shared_ptr<const job::Job>>& jo
 }
 
 std::string_view status_word(const fleet::Node& node, const Busy& busy) {
-  if (const auto it = busy.find(node.id); it != busy.end()) return it->second;
-  return fleet::word(is_broken(node) ? Lifecycle::kUnallocated : node.status.lifecycle);
+  const auto it = busy.find(node.id);
+  if (it != busy.end() && it->second != fleet::word(Lifecycle::kUnallocated)) return it->second;
+  return fleet::word(is_broken(node, busy) ? Lifecycle::kUnallocated : node.status.lifecycle);
 }
 
 Json node_view(const fleet::Node& node, const Busy& busy) {

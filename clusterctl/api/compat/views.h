@@ -13,15 +13,16 @@
 
 namespace clusterctl::api::compat {
 
+// The status, by node id, of nodes that are pending or running in an unfinished job. contiv sets
+// this status before it answers the request, so clients expect it at once. It is "Unallocated" for
+// a node whose last update has failed.
+using Busy = std::map<std::string, std::string_view>;
+Busy busy_nodes(const std::map<std::string, std::shared_ptr<const job::Job>>& jobs);
+
 // Returns true if the last job on a commissioned node failed. Such a node is shown as "Unallocated"
 // even if it is still in service, so that a client waiting for an update sees the failure.
 // Commissioning it then runs an update.
-bool is_broken(const fleet::Node& node);
-
-// The status, by node id, of nodes that are pending or running in an unfinished job. contiv sets
-// this status before it answers the request, so clients expect it at once.
-using Busy = std::map<std::string, std::string_view>;
-Busy busy_nodes(const std::map<std::string, std::shared_ptr<const job::Job>>& jobs);
+bool is_broken(const fleet::Node& node, const Busy& busy);
 
 std::string_view status_word(const fleet::Node& node, const Busy& busy);
 

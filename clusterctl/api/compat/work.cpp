@@ -68,11 +68,11 @@ Status check_present(const Nodes& nodes) {
                                        "decommission NAME --force --i-have-powered-it-off"));
 }
 
-Status check_transitions(const Nodes& nodes, std::string_view kind) {
+Status check_transitions(const Nodes& nodes, std::string_view kind, const Busy& busy) {
   const auto transition = std::find_if(transitions().begin(), transitions().end(),
                                        [&](const Transition& w) { return w.kind == kind; });
   for (const fleet::Node* n : nodes) {
-    if (is_broken(*n)) continue;  // it may be updated or decommissioned; see job_request()
+    if (is_broken(*n, busy)) continue;  // it may be updated or decommissioned; see job_request()
     const std::string_view from = fleet::word(n->status.lifecycle);
     if (std::find(transition->from.begin(), transition->from.end(), from) != transition->from.end())
       continue;
@@ -143,9 +143,10 @@ Result<Json> job_request(const Controller& c, std::string kind, Body body) {
     if (auto ok = check_group(c.core().catalog(), body.host_group, kind == "commission"); !ok)
       return fail(ok.error());
   }
-  if (auto ok = check_transitions(*nodes, kind); !ok) return fail(ok.error());
+  const Busy busy = busy_nodes(c.core().state()->jobs);
+  if (auto ok = check_transitions(*nodes, kind, busy); !ok) return fail(ok.error());
   const auto broken = std::count_if(nodes->begin(), nodes->end(),
-                                    [](const fleet::Node* n) { return is_broken(*n); });
+                                    [&](const fleet::Node* n) { return is_broken(*n, busy); });
   if (kind == "commission" && broken > 0) {
     if (broken < static_cast<std::ptrdiff_t>(nodes->size()))
       return fail(Code::kConflict, "broken", "the last job on some of these nodes failed",
