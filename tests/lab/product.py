@@ -55,7 +55,7 @@ class Lab:
         """Runs a command as root. Tests do so all the time, and `scripts/lab exec` asks the engine three questions more."""
         env = dict(self.env, DOCKER_HOST=self.settings["DOCKER_HOST"])
         done = subprocess.run(["docker", "exec", f"clusterctl-{self.settings['LAB_NAME']}-{node}", "sh", "-c", command], env=env,
-                              check=False, text=True, capture_output=True, timeout=600)
+                              check=False, text=True, capture_output=True, timeout=1200)
         if check and done.returncode:
             print(done.stdout, done.stderr)  # The exception shows neither.
             done.check_returncode()
