@@ -84,6 +84,7 @@ def test_a_unit_that_worked_and_does_not_work_again_is_named(host, before, after
     pytest.param({"UnitFileState": "static"}, FAILED, id="not enabled"),
     pytest.param({"TriggeredBy": "app.timer"}, FAILED, id="run by a timer"),
     pytest.param({"TriggeredBy": "app.socket"}, NEVER_STARTED, id="waits for its socket"),
+    pytest.param({"BusName": "org.example.Disks"}, NEVER_STARTED, id="waits for D-Bus"),
     pytest.param({}, {**NEVER_STARTED, "Condition": NOW - 30}, id="condition not met"),
     pytest.param({}, {**STOPPED, "UnitFileState": "disabled"}, id="disabled by its owner"),
     pytest.param({}, {**DEAD, "LoadState": "not-found"}, id="renamed")])
@@ -92,6 +93,23 @@ def test_a_unit_that_is_meant_to_be_off_or_was_broken_stops_nothing(host, before
     host.note()
     host.unit.update(after)
     assert host.compare() == ([], []) and host.now <= NOW + 6 and not (host.folder / "host.json").exists()
+
+
+def test_a_controller_that_has_become_a_standby_needs_no_port(host):
+    host.name, host.ports = "clusterctl.service", ["9007/tcp"]
+    host.note()
+    host.ports = []
+    assert host.compare() == ([], [])
+
+
+def test_a_script_is_read_unless_it_lies_on_a_share(tmp_path, monkeypatch):
+    (tmp_path / "self").mkdir()
+    (tmp_path / "start").write_text("#!/bin/sh\ndocker compose up -d\n")
+    monkeypatch.setattr(base_units, "PROC", str(tmp_path))
+    unit = base_units.Unit({"ExecStart": f"{{ path={tmp_path}/start ; argv[]={tmp_path}/start }}"})
+    assert unit.needs_docker()
+    (tmp_path / "self/mounts").write_text(f"server:/export {tmp_path} nfs4 rw 0 0\n")
+    assert not unit.needs_docker()
 
 
 def test_a_running_unit_without_its_port_is_named_until_it_is_exempt(host):

@@ -109,7 +109,7 @@ def leave_out_kernel(manager: Any, params: Result, pending: List[Update], remove
     manager.left_out += KERNEL_PACKAGES
     pending[:] = manager.pending()
     lack = lack_of_room(free, needed, not params.get("remove_old_kernels"))
-    return [dict(lack, code="kernel_left_out", message="%s is left out: %s" % (first_of(kernels), lack["message"]))]
+    return [{"code": "kernel_left_out", "message": "%s is left out: %s" % (first_of(kernels), lack["message"]), "hint": lack["hint"]}]
 
 
 def leave_out_not_fetched(manager: Any, problem: Problem) -> Findings:

@@ -23,8 +23,9 @@ Item = Dict[str, Any]
 
 NOTE = "/var/lib/clusterctl-node/host.json"
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
-# The roles verify the cluster's own units. The others serve no application, and often fail at a boot without any effect.
-NEVER_WATCHED = ["docker", "containerd", "etcd", "clusterctl-*", "*-wait-online", "*-wait-online@*", "*-wait-sync", "chrony-wait", "*getty@*",
+# The roles verify the cluster's own units, and a controller closes its port when another one leads. The others serve no application, and
+# often fail at a boot without any effect.
+NEVER_WATCHED = ["docker", "containerd", "etcd", "clusterctl", "clusterctl-*", "*-wait-online", "*-wait-online@*", "*-wait-sync", "chrony-wait", "*getty@*",
                  "console-setup", "keyboard-setup", "cloud-init*", "cloud-config", "cloud-final"]
 WATCH_SECONDS = 5  # For so long a program has to run before it counts as back; three times as long if it has ended before.
 LASTING_SECONDS = 3600  # A program that has run for so long is not meant to end.
@@ -89,14 +90,14 @@ class Host:
         self.containers = plain_containers(self.params["socket"]) if any(one["containers"] for one in self.noted.values()) else []
 
     def is_excused(self, unit: Unit) -> bool:
-        """Its owner has disabled it, or it is meant to be off: it waits for its socket, or its condition is not met."""
+        """Its owner has disabled it, or it is meant to be off: it waits for its socket or for D-Bus, or its condition is not met."""
         before = self.noted[unit.name]
         if unit["LoadState"] == "masked" or (unit["LoadState"] == "loaded" and not unit.is_enabled() and (before["enabled"] or self.has_rebooted)):
             return True
         if self.params["attended"] and unit.state != "failed" and not unit.restarts() and (not self.has_rebooted or unit.was_stopped()):
             return True
         skipped = unit["ConditionResult"] == "no" and bool(unit.when("Condition"))
-        return unit.state == "inactive" and (skipped or bool(unit["TriggeredBy"]))
+        return unit.state == "inactive" and (skipped or bool(unit["TriggeredBy"]) or (bool(unit["BusName"]) and not unit.was_stopped()))
 
     def trouble_of_unit(self, unit: Unit) -> Optional[Trouble]:
         """One that a package has renamed is judged by its ports alone."""

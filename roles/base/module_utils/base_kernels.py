@@ -77,4 +77,4 @@ def room_warnings() -> List[Dict[str, str]]:
     """Warns one kernel ahead if old ones can go. A /boot that only holds a few is in order as long as the next one fits."""
     free, needed = room([])
     is_tight = free < needed * (2 if len(releases()) > 2 else 1)
-    return [dict(lack_of_room(free, needed, True), code="boot_nearly_full")] if is_tight else []
+    return [{"code": "boot_nearly_full", **lack_of_room(free, needed, True)}] if is_tight else []

@@ -15,7 +15,8 @@ PROC = "/proc"
 SYSTEMD = "/run/systemd/system"
 PROPERTIES = ("Id LoadState ActiveState SubState UnitFileState InvocationID Result NRestarts MainPID Job ConditionResult ConditionTimestampMonotonic "
               "InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic ActiveExitTimestampMonotonic ExecMainExitTimestampMonotonic ExecMainStatus "
-              "TriggeredBy WantedBy RequiredBy Requires BindsTo PartOf After Before DefaultDependencies WorkingDirectory ExecStartPre ExecStart ExecStartPost")
+              "TriggeredBy BusName WantedBy RequiredBy Requires BindsTo PartOf After Before DefaultDependencies "
+              "WorkingDirectory ExecStartPre ExecStart ExecStartPost")
 LISTENS = {"tcp": "0A", "udp": "07"}  # The kernel's tables have this state for a socket that waits for clients.
 RANDOM_UDP = range(600, 1024)  # RPC programs take another of these at each start.
 STARTUP_SECONDS = 120  # A process that a unit starts later is a piece of work, such as a build, and its ports end with it.
@@ -23,7 +24,7 @@ STARTUP_SECONDS = 120  # A process that a unit starts later is a piece of work, 
 
 class Unit:
     def __init__(self, properties: Dict[str, str]) -> None:
-        self.properties = properties
+        self.properties = dict(properties, Job=properties.get("Job", "").lstrip("0"))  # Older versions write 0 for none.
         self.name, self.state = self["Id"], self["ActiveState"]
 
     def __getitem__(self, key: str) -> str:
@@ -50,7 +51,8 @@ class Unit:
     def commands(self) -> str:
         """Returns its commands, its folder, and the scripts that the commands name."""
         text = " ".join(self[key] for key in ("ExecStartPre", "ExecStart", "ExecStartPost", "WorkingDirectory"))
-        return "\n".join([text] + [script_at(path) for path in sorted(set(re.findall(r"(?<![\w/])/(?!usr/s?bin/|s?bin/)[\w./-]+", text)))]) + "\n"
+        paths = set(re.findall(r"path=(/\S+)", text) + re.findall(r"(?<![\w/])/[\w./-]+\.sh\b", text))
+        return "\n".join([text] + [script_at(path) for path in sorted(paths) if not re.match(r"(/usr)?/s?bin/", path)]) + "\n"
 
     def needs_docker(self) -> bool:
         needs = " ".join(self[key] for key in ("Requires", "BindsTo", "PartOf", "After")).split()
@@ -58,6 +60,10 @@ class Unit:
 
 
 def script_at(path: str) -> str:
+    """A network file system might hang, so it is not entered."""
+    shares = re.findall(r"^\S+ (\S+) (?:nfs|cifs|smb|ceph|fuse|autofs|glusterfs)", read_text(PROC + "/self/mounts"), re.M)
+    if any(path.startswith(point + "/") for point in shares):
+        return ""
     with contextlib.suppress(OSError):
         if os.path.isfile(path) and os.path.getsize(path) < 65536:
             text = str(read_text(path))
