@@ -1,5 +1,7 @@
 """Which of the host's own units stop a rolling job, and which are started again. tests/lab/test_host_services.py asks the real systemd."""
 
+import pathlib
+import socket
 import types
 
 import pytest
@@ -67,7 +69,7 @@ def host_with_one_unit(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("before, after, why", [
-    ({}, FAILED, "it has failed (exit code 1)"), ({}, STOPPED, "it was stopped"), ({}, NEVER_STARTED, "it was not started"), ({}, LOOPING, "it keeps ending"),
+    ({}, FAILED, "it has failed (exit code 1)"), ({}, STOPPED, "it was stopped"), ({}, NEVER_STARTED, "it was stopped"), ({}, LOOPING, "it keeps ending"),
     ({"ActiveEnter": 1}, ENDED, "it has ended"), ({"UnitFileState": "enabled-runtime"}, FAILED, "it has failed (exit code 1)")])
 def test_a_unit_that_worked_and_does_not_work_again_is_named(host, before, after, why):
     host.unit.update(before)
@@ -86,13 +88,35 @@ def test_a_unit_that_worked_and_does_not_work_again_is_named(host, before, after
     pytest.param({"TriggeredBy": "app.socket"}, NEVER_STARTED, id="waits for its socket"),
     pytest.param({"BusName": "org.example.Disks"}, NEVER_STARTED, id="waits for D-Bus"),
     pytest.param({}, {**NEVER_STARTED, "Condition": NOW - 30}, id="condition not met"),
-    pytest.param({}, {**STOPPED, "UnitFileState": "disabled"}, id="disabled by its owner"),
     pytest.param({}, {**DEAD, "LoadState": "not-found"}, id="renamed")])
 def test_a_unit_that_is_meant_to_be_off_or_was_broken_stops_nothing(host, before, after):
     host.unit.update(before)
     host.note()
     host.unit.update(after)
     assert host.compare() == ([], []) and host.now <= NOW + 6 and not (host.folder / "host.json").exists()
+
+
+@pytest.mark.parametrize("before, after, found", [
+    ("8203/tcp", "8203/tcp on loopback", ["its port 8203/tcp is open only on loopback"]), ("8203/tcp on loopback", "8203/tcp", []),
+    ("22397/tcp", "24037/tcp", []), ("80/tcp", "24037/tcp", ["nothing listens on its port 80/tcp"])])
+def test_a_unit_may_widen_its_address_or_choose_another_high_port(host, before, after, found):
+    host.ports = [before]
+    host.note()
+    host.ports = [after]
+    assert host.compare() == (found, [])
+
+
+def test_the_kernels_table_tells_a_port_on_loopback_from_an_open_one():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = f":{server.getsockname()[1]:04X}"
+        rows = [line.split()[1] for line in pathlib.Path("/proc/net/tcp").read_text(encoding="ascii").splitlines() if line.split()[1].endswith(port)]
+    assert base_units.LOOPBACK.match(rows[0]) and not base_units.LOOPBACK.match("00000000" + port)
+
+
+def test_a_unit_that_was_disabled_during_the_work_is_only_named(host):
+    host.note()
+    host.unit.update(STOPPED, UnitFileState="disabled")
+    assert host.compare() == ([], ["units_stopped"])
 
 
 def test_a_controller_that_has_become_a_standby_needs_no_port(host):

@@ -88,6 +88,17 @@ def test_a_pattern_excludes_installed_and_new_packages_and_an_entry_without_a_ma
     assert "gpudriver-535" in by_code(report["warnings"])["updates_excluded"]
 
 
+def test_plan_and_patch_name_an_ordinary_update_that_needs_an_excluded_one(node):
+    with_updates(node, "driver")
+    vendor = add_vendor(node)
+    node.has("cuda_1")
+    node.offer("cuda_2", "Depends: driver (>= 2)", source="vendor")
+    (vendor / "Release").write_text((vendor / "Release").read_text().replace("Test-Security", "Vendor"))
+    assert node.run("survey", excluded=["driver"])["updates"]["remarks"] == [
+        "base_patch_exclude keeps back the updates of driver.", "apt keeps back the updates of cuda; they need a removal, or a package that is left out."]
+    assert by_code(node.patch(excluded=["driver"])["warnings"])["updates_held"].startswith("apt keeps back the updates of cuda;")
+
+
 @pytest.mark.parametrize("spoil, words", [
     pytest.param(sign_with_expired_key, "its key has expired; install the vendor's new key", id="expired key",
                  marks=pytest.mark.skipif(not shutil.which("gpg"), reason="this needs gpg")),
@@ -129,6 +140,8 @@ def test_a_package_that_cannot_be_downloaded_is_left_out_and_asks_for_no_reboot(
     assert by_code(report["warnings"])["package_not_fetched"].startswith("libc6 cannot be downloaded and is left out: ")
     with pytest.raises(Problem, match="Failed to fetch"):
         node.run("fetch")
+    (node.root / "reboot-required").touch()
+    assert node.patch()["needs_reboot"], "a reboot that is due goes ahead"
 
 
 def test_the_first_failing_script_of_a_job_is_reported_and_the_rest_is_installed_without_a_reboot(node):

@@ -14,6 +14,7 @@ options:
   host: {description: The name of this node (compare)., type: str, default: ""}
   exempt: {description: Names or patterns of units that are not compared., type: list, elements: str, default: []}
   drained: {description: "The node was drained (compare), or will be (survey).", type: bool, default: false}
+  patched: {description: The node will be patched or rebooted (survey)., type: bool, default: false}
   attended: {description: An operator has worked on the node and may have stopped units., type: bool, default: false}
   blocks_unattended: {description: An update of the node turns off the reboots of unattended-upgrades., type: bool, default: true}
   may_start: {description: Start units again (compare)., type: bool, default: true}
@@ -40,7 +41,8 @@ from ansible.module_utils.clusterctl_unattended import unattended_reboots
 
 
 def survey(module: Any) -> Dict[str, Any]:
-    return {"findings": unattended_reboots(module) + (held_addresses(module) if module.params["drained"] else [])}
+    reboots = unattended_reboots(module) if module.params["patched"] else []
+    return {"findings": reboots + (held_addresses(module) if module.params["drained"] else [])}
 
 
 def main() -> None:
@@ -51,6 +53,7 @@ def main() -> None:
         "host": {"type": "str", "default": ""},
         "exempt": {"type": "list", "elements": "str", "default": []},
         "drained": {"type": "bool", "default": False},
+        "patched": {"type": "bool", "default": False},
         "attended": {"type": "bool", "default": False},
         "blocks_unattended": {"type": "bool", "default": True},
         "may_start": {"type": "bool", "default": True},

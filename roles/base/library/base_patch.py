@@ -131,15 +131,21 @@ def left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[
     return list(left_out_warnings(fixes, upgrades, [update.name for update in left if update.name not in fixes + upgrades]))
 
 
+def others_left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> Findings:
+    """Names the excluded updates, and those without a security fix that apt keeps back."""
+    offered, known = [update.name for update in manager.everything()], {update.name for update in pending} | set(on_hold) | manager.held
+    kept = [update.name for update in manager.everything() if not update.security and update.name not in known and not manager.is_left_out(update.name)]
+    rows = [("updates_excluded", matching(offered, params["excluded"]), "base_patch_exclude keeps back the updates of %s", ""),
+            ("updates_held", kept, "apt keeps back the updates of %s", "they need a removal, or a package that is left out"),
+            ("package_left_out", matching(offered, params.get("failed") or []), "%s is left out, because its installation has failed on another node",
+             "patch again when it is mended, or add it to base_patch_exclude")]
+    return [{"code": code, "message": message % first_of(names), "hint": hint} for code, names, message, hint in rows if names]
+
+
 def all_left_out(manager: Any, params: Result, pending: List[Update]) -> Findings:
     """Names each update that the patch does not install, unless another finding does."""
-    on_hold, offered = manager.on_hold(), [update.name for update in manager.everything()]
-    rows = [("updates_excluded", params["excluded"], "base_patch_exclude keeps back the updates of %s", ""),
-            ("package_left_out", params.get("failed") or [], "%s is left out, because its installation has failed on another node",
-             "patch again when it is mended, or add it to base_patch_exclude")]
-    found = [{"code": code, "message": message % first_of(matching(offered, patterns)), "hint": hint}
-             for code, patterns, message, hint in rows if matching(offered, patterns)]
-    return left_out(manager, params, pending, on_hold) + list(held_warnings(on_hold)) + found
+    on_hold = manager.on_hold()
+    return left_out(manager, params, pending, on_hold) + list(held_warnings(on_hold)) + others_left_out(manager, params, pending, on_hold)
 
 
 def survey(manager: Any, params: Result) -> Result:
@@ -153,7 +159,8 @@ def survey(manager: Any, params: Result) -> Result:
         removals = old + manager.removals([update.name for update in fixes])
         # The controller shortens a long remark.
         remarks += ["the patch removes %s." % ", ".join(removals[start:start + 8]) for start in range(0, len(removals), 8)]
-        remarks += ["%s; %s." % (one["message"], one["hint"]) for one in left_out(manager, params, pending, on_hold)]
+        left = left_out(manager, params, pending, on_hold) + others_left_out(manager, params, pending, on_hold)
+        remarks += ["; ".join(filter(None, (one["message"], one["hint"]))) + "." for one in left]
     found = summary(pending)
     return {"updates": dict(found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=True, remarks=remarks), "findings": findings}
 
@@ -188,7 +195,7 @@ def fetch(manager: Any, params: Result) -> Result:
     except Problem as problem:
         missing = leave_out_not_fetched(manager, problem)
         findings, updates = findings + missing, manager.pending() if missing else []
-        if not updates:
+        if not missing or not (updates or old or reboot_reason()):
             raise
     fixes = fixes_of_services(manager, params)
     if fixes:

@@ -15,7 +15,7 @@ import time
 from typing import Any, Dict, List, NamedTuple, Optional, Set
 
 from ansible.module_utils.base_unit_containers import containers_of, plain_containers, state_of
-from ansible.module_utils.base_units import Unit, listening, ports_of, read_units
+from ansible.module_utils.base_units import ON_LOOPBACK, Unit, listening, ports_of, read_units
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
@@ -28,6 +28,7 @@ BOOT_ID = "/proc/sys/kernel/random/boot_id"
 NEVER_WATCHED = ["docker", "containerd", "etcd", "clusterctl", "clusterctl-*", "*-wait-online", "*-wait-online@*", "*-wait-sync", "chrony-wait", "*getty@*",
                  "console-setup", "keyboard-setup", "cloud-init*", "cloud-config", "cloud-final"]
 WATCH_SECONDS = 5  # For so long a program has to run before it counts as back; three times as long if it has ended before.
+HIGH_PORT = 10000  # A program that moves from one such port to another chooses them by itself.
 LASTING_SECONDS = 3600  # A program that has run for so long is not meant to end.
 
 
@@ -86,7 +87,7 @@ class Host:
         names = [name for name in sorted({*self.noted, *note.get("earlier", [])}) if is_watched(name, self.params["exempt"])]
         units = read_units(module, names)
         self.units = {name: units.get(name, Unit({"Id": name, "LoadState": "not-found"})) for name in names}
-        self.ports = set(listening().values())
+        self.ports = {form for port in listening().values() for form in (port, port + ON_LOOPBACK)}
         self.containers = plain_containers(self.params["socket"]) if any(one["containers"] for one in self.noted.values()) else []
 
     def is_excused(self, unit: Unit) -> bool:
@@ -108,7 +109,7 @@ class Host:
             return Trouble(failure_of(unit))
         if unit.state == "inactive" and not unit["Job"]:
             if not unit.when("InactiveExit"):
-                return Trouble("it was not started" if unit["LoadState"] == "loaded" else "systemd cannot load it")
+                return Trouble("systemd cannot load it" if unit["LoadState"] != "loaded" else "it was not started" if self.has_rebooted else "it was stopped")
             if unit.was_stopped():
                 return Trouble("it was stopped", time.monotonic() - unit.when("ActiveExit") < WATCH_SECONDS)
             return Trouble("it has ended") if before["age"] >= LASTING_SECONDS and unit["InvocationID"] != before["invocation"] else None
@@ -122,13 +123,27 @@ class Host:
         names = before["containers"] if before and unit["InvocationID"] != before["invocation"] else []
         return {name: state for name, state in ((name, state_of(name, self.containers)) for name in names) if state}
 
+    def closed_ports(self, unit: Unit) -> List[str]:
+        def high(ports: List[str]) -> List[str]:
+            return [port for port in ports if int(port.partition("/")[0]) >= HIGH_PORT]
+
+        before = self.noted[unit.name]["ports"]
+        closed = [port for port in before if port not in self.ports]
+        chosen = high([port for port in ports_of({unit.name: unit}).get(unit.name, []) if port not in before]) if high(closed) else []
+        return [port for port in closed if len(chosen) < len(high(closed)) or port not in high(closed)]
+
+    def why_closed(self, ports: List[str]) -> str:
+        if ports[0] + ON_LOOPBACK in self.ports:
+            return "its port %s is open only on loopback" % ports[0]
+        return "nothing listens on its port " + ", ".join(ports[:5])
+
     def trouble_of(self, unit: Unit) -> Optional[Trouble]:
         if unit.name not in self.noted or self.is_excused(unit):
             return None
         found = self.trouble_of_unit(unit)
-        closed = [port for port in self.noted[unit.name]["ports"] if port not in self.ports]
+        closed = self.closed_ports(unit)
         if not found and closed:
-            found = Trouble("nothing listens on its port " + ", ".join(closed[:5]), unit.state != "inactive")
+            found = Trouble(self.why_closed(closed), unit.state != "inactive")
         missing = [] if found else ["%s is %s" % entry for entry in sorted(self.missing_containers(unit).items())]
         return found or (Trouble("its container " + ", ".join(missing[:5]), True) if missing else None)
 
@@ -147,9 +162,14 @@ class Host:
             return bool(self.params["drained"] and {"gone", "created", "exited"} & set(self.missing_containers(unit).values()))
         return unit.state in ("failed", "inactive") and self.trouble_of(unit) is not None
 
-    def not_enabled(self) -> List[str]:
-        return [name for name, unit in self.units.items() if name in self.noted and not self.noted[name]["enabled"] and self.has_rebooted
-                and unit.state == "inactive" and not unit["TriggeredBy"] and set(self.noted[name]["ports"]) - self.ports]
+    def switched_off(self) -> List[str]:
+        """Returns the units that stop no job, because they are not enabled or no longer so. A package may have disabled them."""
+        def is_missed(unit: Unit, before: Item) -> bool:
+            if before["enabled"]:
+                return not self.params["attended"] and unit["LoadState"] in ("loaded", "masked") and not unit.is_enabled()
+            return self.has_rebooted and not unit["TriggeredBy"] and bool(set(before["ports"]) - self.ports)
+
+        return [name for name, unit in self.units.items() if name in self.noted and unit.state == "inactive" and is_missed(unit, self.noted[name])]
 
 
 def start_again(module: Any, host: Host, started: Set[str]) -> bool:
@@ -188,8 +208,8 @@ def compare_with_note(module: Any) -> Item:
     hint = "on {0}, see `journalctl -u {1}`, and repair or disable it; base_unwatched_units exempts a unit"
     found = [{"code": "units_stopped" if attended else "not_back", "message": "%s has not come back on %s: %s" % (name, node, trouble.why),
               "hint": hint.format(node, name)} for name, trouble in sorted(troubles.items())]
-    notices = [{"code": "units_stopped", "message": "%s ran before the reboot, but it is not enabled" % name,
-                "hint": "run `systemctl enable --now %s` on the node if you need it" % name} for name in host.not_enabled()]
+    notices = [{"code": "units_stopped", "message": "%s ran before the work, but is now stopped and not enabled" % name,
+                "hint": "run `systemctl enable --now %s` on the node if you need it" % name} for name in host.switched_off()]
     notices += [{"code": "unit_restarted", "message": "%s could not run during the work on its node, and was started again" % name, "hint": ""}
                 for name in sorted(started - set(troubles))]
     if not found or note["order"] != module.params["order"]:  # A resume asks again.

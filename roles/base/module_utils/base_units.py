@@ -18,6 +18,8 @@ PROPERTIES = ("Id LoadState ActiveState SubState UnitFileState InvocationID Resu
               "TriggeredBy BusName WantedBy RequiredBy Requires BindsTo PartOf After Before DefaultDependencies "
               "WorkingDirectory ExecStartPre ExecStart ExecStartPost")
 LISTENS = {"tcp": "0A", "udp": "07"}  # The kernel's tables have this state for a socket that waits for clients.
+LOOPBACK = re.compile(r"((0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000):")  # Each word of an address is in the processor's byte order.
+ON_LOOPBACK = " on loopback"
 RANDOM_UDP = range(600, 1024)  # RPC programs take another of these at each start.
 STARTUP_SECONDS = 120  # A process that a unit starts later is a piece of work, such as a build, and its ports end with it.
 
@@ -104,7 +106,7 @@ def listening() -> Dict[str, str]:
         for row in (line.split() for suffix in ("", "6") for line in read_text("%s/net/%s%s" % (PROC, protocol, suffix)).splitlines()[1:]):
             port = int(row[1].rpartition(":")[2], 16)
             if row[3] == state and port not in random and not (protocol == "udp" and (port in RANDOM_UDP or low <= port <= high)):
-                found[row[9]] = "%d/%s" % (port, protocol)
+                found[row[9]] = "%d/%s%s" % (port, protocol, ON_LOOPBACK if LOOPBACK.match(row[1]) else "")
     return found
 
 

@@ -62,7 +62,7 @@ def unattended_reboots(module: Any) -> List[Dict[str, str]]:
         return []
     found = {"code": "unattended_reboots", "message": message % "unattended-upgrades", "hint": "turn Automatic-Reboot off in /etc/apt on the node"}
     if module.params.get("blocks_unattended", True) and not os.path.exists(NO_REBOOTS):
-        found.update(hint="clusterctl node update --service base turns that off", remedy="update")
+        found.update(hint="clusterctl node update --service base turns that off; with one or two managers, add --allow-outage", remedy="update")
     return [found]
 
 

@@ -54,6 +54,7 @@
   base_host:
     op: survey
     drained: "{{ inventory_hostname in base_drained }}"
+    patched: "{{ inventory_hostname in clusterctl_patched | default([]) + clusterctl_booted | default([]) }}"
     blocks_unattended: "{{ base_block_unattended_upgrades }}"
   register: base_host_surveyed
   when: inventory_hostname in base_drained + clusterctl_patched | default([]) + clusterctl_booted | default([])

@@ -34,5 +34,5 @@
     base_updates_failure:
       warnings:
         - {code: updates_unknown, message: "pending updates are not known: {{ base_updates_seen.msg | default('') }}", hint: repair the node's package sources}
-    base_updates_left_out: {warnings: [], unseen: "{{ base_update_codes if base_watch_updates | bool else [] }}"}
+    base_updates_left_out: {warnings: [], unseen: "{{ base_update_codes | difference(base_mended_codes) if base_watch_updates | bool else [] }}"}
     base_updates_found: "{{ base_updates_seen.found | default(base_updates_failure) if base_seeks_updates | bool else base_updates_left_out }}"

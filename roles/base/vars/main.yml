@@ -66,6 +66,8 @@ base_chosen_packages: "{{ base_versioned | list | clusterctl_packages(clusterctl
 base_seeks_updates: "{{ base_watch_updates | bool and (clusterctl_looking | default(false) or clusterctl_asks_for_updates | default(false)) }}"
 base_update_codes: [security_updates, reboot_due, updates_held, updates_unknown, service_updates, security_kept_back, packages_unfinished,
                     source_refused, kernel_not_running, boot_nearly_full, unattended_reboots]
+# The update that has turned these reboots off also ends their warning.
+base_mended_codes: "{{ ['unattended_reboots'] if clusterctl_installed.changes | default([]) | select('search', 'no-reboots') | list else [] }}"
 # A survey asks about these nodes, which a plan drains.
 base_drained: "{{ clusterctl_drains | default([]) | flatten | map(attribute='name') | list }}"
 # The controller needs these seconds to end the job that switches its own machine off.
