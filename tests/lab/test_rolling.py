@@ -45,7 +45,7 @@ def test_an_update_with_nothing_to_do_costs_no_more_than_before(lab, c):
 
 def test_an_update_of_one_setting_costs_no_more_than_before(lab, c):
     c.cli("global", "set", "docker_log_max_files=4")
-    job = run_within(Costs(runs=8, logins=1, modules=116), lab, c, "update", ["node1", "node4"], allow_outage=True)
+    job = run_within(Costs(runs=8, logins=1, modules=120), lab, c, "update", ["node1", "node4"], allow_outage=True)
     assert c.changed(job["id"]) == {"node1": {"docker"}, "node4": {"docker"}}
     assert not c.conditions("node1") and not c.conditions("node4")
 

@@ -68,9 +68,12 @@ class Aftermath(Mover):
 
     def await_rejected(self) -> Item:
         """After a drain was undone, swarm needs some tries to find the node again for a task that the others reject."""
+        own = set(self.hosts(self.nodes()))
+
         def is_due(slot: List[Item]) -> bool:
             rejected = [task for task in slot[-3:] if state_of(task) == "rejected" and not hit_guard(task) and time.time() - changed_at(task) < 60]
-            return bool(rejected) and slot[-1]["DesiredState"] in WANTED and state_of(slot[-1]) != "running"
+            is_hopeless = any(task.get("NodeID") in own for task in rejected)
+            return bool(rejected) and not is_hopeless and slot[-1]["DesiredState"] in WANTED and state_of(slot[-1]) != "running"
 
         def is_back() -> bool:
             listed = self.engine.get("/services", timeout=60)

@@ -95,13 +95,15 @@
   register: swarm_accounted
   when: swarm_moved.state.services | default({}) | length > 0
 
+# A stage of a batch compares all services instead.
 - name: Wait for the tasks that the other nodes have rejected
   swarm_tasks:
     op: await_rejected
+    members: "{{ hostvars | swarm_all_scheduled(ansible_play_hosts) }}"
     wait: "{{ swarm_wait }}"
   delegate_to: "{{ swarm_through }}"
   failed_when: false
-  when: clusterctl_availability == 'active' and swarm_deadline | int == 0 and inventory_hostname == ansible_play_hosts[0]
+  when: clusterctl_availability == 'active' and swarm_deadline | int == 0 and clusterctl_worked is not defined and inventory_hostname == ansible_play_hosts[0]
 
 - name: Bring back what ran before the drain
   ansible.builtin.include_tasks: return.yml
