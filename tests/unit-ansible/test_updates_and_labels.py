@@ -5,7 +5,7 @@ import types
 
 import pytest
 
-from ansible.module_utils import base_updates
+from ansible.module_utils import base_kernels, base_updates
 from ansible.module_utils.clusterctl_swarm_labels import displaced, merged, taken_findings
 
 
@@ -60,9 +60,9 @@ def test_only_a_hold_that_keeps_back_an_update_is_reported():
 def test_a_reboot_is_due_for_a_newer_kernel_that_came_after_the_boot(monkeypatch, tmp_path, installed, since_boot, due):
     monkeypatch.chdir(tmp_path)
     (tmp_path / ("vmlinuz-" + installed)).touch()
-    monkeypatch.setattr(base_updates, "glob", types.SimpleNamespace(glob=lambda _pattern: ["vmlinuz-" + installed]))
+    monkeypatch.setattr(base_kernels, "BOOT", str(tmp_path))
     monkeypatch.setattr(base_updates, "REBOOT_REQUIRED", "none")
-    monkeypatch.setattr(base_updates, "boot_time", lambda: 0 if since_boot else float("inf"))
+    monkeypatch.setattr(base_kernels, "boot_time", lambda: 0 if since_boot else float("inf"))
     monkeypatch.setattr(os, "uname", lambda: types.SimpleNamespace(release="6.1.0-18-amd64"))
     assert bool(base_updates.reboot_reason()) is due
 
