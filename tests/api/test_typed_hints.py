@@ -20,7 +20,7 @@ def hinted_commands():
 
 def mistake_in(tree, quoted, words):
     """Outside backquotes, a word that is no command is taken for prose."""
-    entry, known = tree, {"--help"}
+    entry, known, word = tree, {"--help"}, ""
     for word in [*words, ""]:
         known |= {name for option in entry["options"] for name in option["names"].split(",")}
         below = next((one for one in entry["commands"] if word in (one["name"], *one["aliases"])), None)

@@ -24,7 +24,7 @@
 - name: Report the fixes and the kernel
   ansible.builtin.set_fact:
     clusterctl_report: {v: 1, packages: "{{ base_fixed.report.packages | default([]) }}", warnings: "{{ base_rebooted.findings | default([]) }}"}
-  when: base_fixed is changed or base_rebooted.findings | default([]) | length > 0
+  when: base_fixed.report.packages | default([]) | length > 0 or base_rebooted.findings | default([]) | length > 0
 
 - name: Finish the boot
   ansible.builtin.import_tasks: after_boot.yml
