@@ -12,6 +12,7 @@ from ansible.module_utils.swarm_copy_tree import entries
 from clusterctl_volumes.processes import Failure
 
 from backups import Backups
+from debian_engines import unpack_packages
 from keeper import Keeper
 from owner import Owner, definition
 from real_swarm import SECOND, until
@@ -164,6 +165,24 @@ def test_a_restore_is_refused_where_a_stopped_service_has_its_own_volume_of_that
     with pytest.raises(StepFailed, match="other has data of its own on node2 under the name rows"):
         world.backups.restore("db", "node2")
     assert (world.folder("node2", "rows") / "its own").exists() and world.owner.await_service("db") == ["node1"]
+
+
+@pytest.mark.full
+def test_the_restic_of_debian_12_and_that_of_13_take_turns_on_one_repository(alone, tmp_path, monkeypatch):
+    path, releases = os.environ["PATH"], ("trixie", "bookworm")
+    for release in releases:
+        unpack_packages(release, tmp_path / release, "restic")
+    assert len({subprocess.check_output([tmp_path / release / "usr/bin/restic", "version"]) for release in releases}) == 2
+    alone.backups.settings["keep"] = 1
+    for writer, reader in (releases, releases[::-1], releases):
+        (alone.folder("node1", "rows") / "writer").write_text(writer)
+        monkeypatch.setenv("PATH", f"{tmp_path / writer}/usr/bin:{path}")
+        assert alone.backups.back_up() == {"db": SAVED}
+        (alone.folder("node1", "rows") / "writer").unlink()
+        monkeypatch.setenv("PATH", f"{tmp_path / reader}/usr/bin:{path}")
+        alone.backups.restore("db", "node1")
+        assert (alone.folder("node1", "rows") / "writer").read_text() == writer
+    assert len(alone.backups.settings["repositories"]) == 1
 
 
 @pytest.mark.full
