@@ -31,7 +31,7 @@ class Host:
         self.unit, self.on_start, self.starts, self.ports, self.containers = dict(RUNNING), {}, 0, [], []
 
     def run_command(self, words):
-        if "restart" in words:
+        if {"start", "restart", "stop"} & set(words):
             self.starts += 1
             self.unit.update(self.on_start)
         times = ("InactiveExit", "ActiveEnter", "ActiveExit", "ExecMainExit", "Condition")
@@ -178,7 +178,7 @@ def test_a_container_has_to_return_if_its_unit_has_run_again(host, invocation, n
     host.note()
     host.unit.update(InvocationID=invocation)
     host.containers = now
-    assert host.compare(drained=True)[0] == found and host.starts == len(found)
+    assert host.compare(drained=True)[0] == found and not host.starts
 
 
 def test_a_server_that_is_not_enabled_is_only_named_after_a_reboot(host):

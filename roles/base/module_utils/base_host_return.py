@@ -150,7 +150,8 @@ class Host:
     def needs_another_start(self, unit: Unit) -> bool:
         """A drained node has no overlay networks, and a stop of Docker stops the units that require it.
 
-        The units of the network and the firewall are never started: a second start of one can cut the node off.
+        The units of the network and the firewall are never started: a second start of one can cut the node off. Nor is an active unit
+        restarted, because its stop may remove containers and volumes.
         """
         if not unit.is_enabled() or unit["DefaultDependencies"] != "yes" or "network" in unit["Before"] or unit["Job"]:
             return False
@@ -158,8 +159,6 @@ class Host:
             return True
         if unit.name not in self.noted or self.is_excused(unit) or not unit.needs_docker():
             return False
-        if unit["SubState"] == "exited":
-            return bool(self.params["drained"] and {"gone", "created", "exited"} & set(self.missing_containers(unit).values()))
         return unit.state in ("failed", "inactive") and self.trouble_of(unit) is not None
 
     def switched_off(self) -> List[str]:
@@ -177,7 +176,7 @@ def start_again(module: Any, host: Host, started: Set[str]) -> bool:
     names = [name for name, unit in host.units.items() if name not in started and host.needs_another_start(unit)] if module.params["may_start"] else []
     if names:
         module.run_command(["systemctl", "reset-failed", "--", *names])  # This also resets their limit of starts.
-        module.run_command(["systemctl", "--no-block", "restart", "--", *names])
+        module.run_command(["systemctl", "--no-block", "start", "--", *names])
     started.update(names)
     return bool(names)
 
