@@ -165,6 +165,13 @@ def test_a_package_that_has_failed_elsewhere_is_left_out_and_a_second_one_fails_
     assert failure.value.report["packages"] == [["editor", "2", "3"]]
 
 
+def test_a_patch_that_has_used_up_its_rounds_still_installs_the_rest(node, monkeypatch):
+    monkeypatch.setattr(node.steps, "MOST_ROUNDS", 1)
+    with_updates(node, "editor", "tool")
+    (node.root / "source/tool_2.deb").unlink()
+    assert node.patch()["packages"] == [["editor", "1", "2"]]
+
+
 def test_a_firewall_is_updated_without_a_restart_of_its_unit_and_other_services_restart(node):
     asks = 'for unit in "nftables.service try-restart" "nginx.service restart" "off (start)"; do "$DPKG_ROOT/policy" $unit; echo $?; done >"$DPKG_ROOT/answers"'
     node.has("nftables_1")
@@ -208,7 +215,7 @@ def small_boot(node, monkeypatch):
 
 @pytest.mark.usefixtures("disk")
 def test_a_kernel_that_does_not_fit_is_left_out_and_the_rest_is_patched(node):
-    words = "has 40 MB free, and a new kernel needs about 70 MB; clusterctl node patch --remove-old-kernels"
+    words = "has 40 MB free, and a new kernel needs about 70 MB; clusterctl node patch NODE --remove-old-kernels"
     planned, report = node.run("survey"), node.patch()
     assert planned["updates"]["packages"] == ["editor"] and (report["packages"], report["needs_reboot"]) == ([["editor", "1", "2"]], False)
     assert words in by_code(planned["findings"])["kernel_left_out"] and words in by_code(report["warnings"])["kernel_left_out"]

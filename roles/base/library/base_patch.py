@@ -255,6 +255,8 @@ class Installation:
         for _round in range(MOST_ROUNDS):
             if not self.goes_on_after(self.upgrade):
                 break
+        else:
+            self.upgrade()  # Nothing more is left out, so a further obstacle fails the patch.
         left = [update.name for update in self.manager.pending()] if self.failed else []
         if left:
             self.findings.append({"code": "package_left_out", "message": "%s is left out, because dpkg has stopped at %s" % (first_of(left), self.failed[0]),

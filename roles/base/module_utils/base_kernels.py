@@ -15,7 +15,7 @@ BOOT = "/boot"
 REBOOT_NOTE = "/var/lib/clusterctl-node/reboot.json"
 KERNEL = re.compile(r"linux-image-\d.*|kernel(-core|-uek)?")
 KERNEL_PACKAGES = ["linux-image-*", "linux-headers-*", "linux-modules-*", "kernel", "kernel-core", "kernel-modules*", "kernel-uek*"]
-REMOVAL = "clusterctl node patch --remove-old-kernels removes the unused kernels"
+REMOVAL = "clusterctl node patch NODE --remove-old-kernels removes the unused kernels"
 
 
 def boot_time() -> float:
