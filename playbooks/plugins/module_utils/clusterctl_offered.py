@@ -37,17 +37,23 @@ def first_match(versions: List[str], wanted: str) -> str:
 
 
 @contextlib.contextmanager
+def updated_copy(module: Any, files: List[str], *settings: str) -> Iterator[Tuple[List[str], str]]:
+    """Updates a private copy of these lists. Yields the options with which apt uses it, and apt's errors."""
+    with tempfile.TemporaryDirectory(prefix="clusterctl-lists-") as folder:
+        os.chmod(folder, 0o755)  # apt downloads as a user of its own
+        for path in files:
+            with contextlib.suppress(FileNotFoundError):
+                shutil.copy2(path, folder)
+        options = ["-o", "Dir::State::Lists=" + folder, "-o", "Dir::Cache::pkgcache=%s/cache.bin" % folder, "-o", "Dir::Cache::srcpkgcache="]
+        limits = [word for one in ("Acquire::http::Timeout=10", "Acquire::https::Timeout=10", *settings) for word in ("-o", one)]
+        yield options, module.run_command(["apt-get", "-qq"] + limits + options + ["update"])[2]
+
+
+@contextlib.contextmanager
 def new_lists(module: Any) -> Iterator[Tuple[List[str], str]]:
     """Options with which apt knows what the repositories have now, and what kept it from reading some of them. The node's own lists stay as they are."""
-    folder = tempfile.mkdtemp(prefix="clusterctl-lists-")
-    try:
-        os.chmod(folder, 0o755)  # apt downloads as a user of its own
-        options = ["-o", "Dir::State::Lists=" + folder, "-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache="]
-        limits = ["-o", "Acquire::http::Timeout=10", "-o", "Acquire::https::Timeout=10"]
-        _code, _out, error = module.run_command(["apt-get", "-qq"] + limits + options + ["update"])
+    with updated_copy(module, []) as (options, error):
         yield options, " ".join(error.split())[:300]
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
 
 
 def from_apt(module: Any, name: str, wanted: str, update: bool) -> str:

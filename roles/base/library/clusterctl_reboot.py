@@ -30,13 +30,12 @@ findings: {description: a warning if the node does not run the kernel for which 
 """
 
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
-from ansible.module_utils.base_kernels import kernel_warnings, wanted_kernel
+from ansible.module_utils.base_kernels import REBOOT_NOTE, kernel_warnings, wanted_kernel
 from ansible.module_utils.base_unfinished import await_package_manager
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
-NOTE = "/var/lib/clusterctl-node/reboot.json"
 HALT = "clusterctl-halt"
 
 
@@ -100,7 +99,7 @@ def main():
     if module.params["halt"]:
         order_halt(module)
         module.exit_json(changed=True, boot_id=now, ordered=True)
-    order, before = module.params["order"], read_note(NOTE)
+    order, before = module.params["order"], read_note(REBOOT_NOTE)
     if order and before.get("order") == order and before.get("boot_id") != now:
         module.exit_json(changed=False, boot_id=now, ordered=False)
     program = await_package_manager(module.params["lock_wait"])
@@ -109,7 +108,7 @@ def main():
                              % (program, module.params["lock_wait"]))
     refuse_loss_of_engine(module)
     try:
-        write_note(NOTE, {"order": order, "boot_id": now, "kernel": wanted_kernel()}, durable=True)
+        write_note(REBOOT_NOTE, {"order": order, "boot_id": now, "kernel": wanted_kernel()}, durable=True)
     except (IOError, OSError) as error:
         module.fail_json(msg="the order to reboot cannot be written down: %s" % error)
     order_reboot(module, module.params["delay"])

@@ -5,7 +5,6 @@ import fnmatch
 import glob
 import os
 import re
-import shutil
 import tempfile
 import time
 
@@ -18,7 +17,7 @@ from ansible.module_utils.base_old_libraries import services_with_old_libraries
 from ansible.module_utils.base_sources import MOST_SOURCES, Findings, apt_refusals, dnf_refusal
 from ansible.module_utils.base_unfinished import unfinished_packages
 from ansible.module_utils.clusterctl_machine import read_text
-from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, all_dnf_versions, all_versions
+from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, all_dnf_versions, all_versions, updated_copy
 from ansible.module_utils.clusterctl_package_managers import Apt, Dnf, dpkg_errors
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import APT_OPTIONS, apt_errors, simulate_dnf
@@ -142,15 +141,11 @@ class AptUpdates(Updates):
     @contextlib.contextmanager
     def newest_lists(self) -> Iterator[Findings]:
         """Updates a copy of the node's lists, so that apt judges the sources as it will in the patch. It yields those that apt refuses."""
-        with tempfile.TemporaryDirectory(prefix="clusterctl-lists-") as folder:
-            os.chmod(folder, 0o755)  # apt downloads as a user of its own.
-            for path in filter(os.path.isfile, glob.glob(clusterctl_apt_lists.LISTS + "/*_*")):
-                with contextlib.suppress(FileNotFoundError):
-                    shutil.copy2(path, folder)
-            self.lists = ["-o", "Dir::State::Lists=" + folder, "-o", "Dir::Cache::pkgcache=%s/cache.bin" % folder, "-o", "Dir::Cache::srcpkgcache="]
-            limits = ["-o", "Acquire::http::Timeout=10", "-o", "Acquire::https::Timeout=10", "-o", "Acquire::Retries=0"]
-            code, _out, error = self.module.run_command(["apt-get", "-qq", "-o", "APT::Update::Error-Mode=any", *limits, *self.lists, "update"])
-            yield apt_refusals(error) if code != 0 else []
+        files = list(filter(os.path.isfile, glob.glob(clusterctl_apt_lists.LISTS + "/*_*")))
+        with updated_copy(self.module, files, "APT::Update::Error-Mode=any", "Acquire::Retries=0") as (self.lists, error):
+            unnamed = {"code": "source_refused", "message": "apt cannot read its sources, so the updates are not known: " + apt_errors(error)[:200],
+                       "hint": "see `apt-get update` on the node"}
+            yield apt_refusals(error) or [unnamed] if re.search("^E: ", error, re.M) else []
 
     def refresh(self) -> Findings:
         """Returns the sources that apt refuses. It fails if none is left."""
