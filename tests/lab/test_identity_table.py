@@ -1,4 +1,4 @@
-"""Every row of the table of docs/identity.md on real nodes, with faked DMI and network cards and real host keys: the table as it is
+"""Every row of the table of likeness in docs/dev/rule-tables.md on real nodes, with faked DMI and network cards and real host keys: the table as it is
 printed is the expectation. Rows are tried on commissioned workers, several at a time; what a row leaves, a verification settles."""
 
 import itertools
@@ -17,7 +17,7 @@ NO_UUIDS = ["03000200-0400-0500-0006-000700080009", "ffffffff-ffff-ffff-ffff-fff
 
 def table():
     """[(number, (serial, UUID, MAC addresses, host key), it is, for example)]"""
-    text = (product.ROOT / "docs" / "identity.md").read_text()
+    text = (product.ROOT / "docs" / "dev" / "rule-tables.md").read_text()
     lines = text.split("<!-- table of likeness -->")[1].split("<!-- end of the table -->")[0].strip().splitlines()[2:]
     rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines]
     return [(int(row[0]), tuple(row[1:5]), row[5], row[6]) for row in rows]

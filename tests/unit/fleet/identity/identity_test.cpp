@@ -38,7 +38,7 @@ const char* told(Likeness likeness) {
   return "not known";
 }
 
-// The table of docs/identity.md between its two marks.
+// The table of docs/dev/rule-tables.md between its two marks.
 std::string rendered() {
   std::string out =
       "| | serial | UUID | MAC addresses | host key | it is | for example |\n"
@@ -52,7 +52,7 @@ std::string rendered() {
 }
 
 TEST(Identity, TheTableInTheDocumentsIsTheOneInTheCode) {
-  const std::string path = SOURCE_DIR "/docs/identity.md";
+  const std::string path = SOURCE_DIR "/docs/dev/rule-tables.md";
   std::ostringstream content;
   content << std::ifstream(path).rdbuf();
   const std::string text = content.str();

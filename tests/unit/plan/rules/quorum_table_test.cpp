@@ -1,4 +1,4 @@
-// The last table of docs/placement.md is written by this test: what the planner says for 1, 2, 3
+// This test writes the last table of docs/dev/rule-tables.md: what the planner says for 1, 2, 3
 // and 5 managers of which 0, 1 or 2 do not answer, every verb. It fails when the file differs;
 // CLUSTERCTL_GENERATE=1 plan_test --gtest_filter='QuorumTable.*' writes it anew. What is allowed is
 // reckoned here once more, from the rules as they are written down.
@@ -226,19 +226,19 @@ std::string table() {
 constexpr std::string_view kMark = "from the planner's answers. -->\n\n";
 
 TEST(QuorumTable, TheDocumentIsWhatThePlannerSays) {
-  const std::string file = SOURCE_DIR "/docs/placement.md";
+  const std::string file = SOURCE_DIR "/docs/dev/rule-tables.md";
   std::stringstream page;
   page << std::ifstream(file).rdbuf();
   const std::string there = page.str();
   const size_t mark = there.find(kMark);
-  ASSERT_NE(mark, std::string::npos) << "docs/placement.md lacks the comment before the table";
+  ASSERT_NE(mark, std::string::npos) << file << " lacks the comment before the table";
   const size_t start = mark + kMark.size();
   if (std::getenv("CLUSTERCTL_GENERATE")) {
     std::ofstream(file) << there.substr(0, start) << table();
     return;
   }
   EXPECT_EQ(there.substr(start), table())
-      << "CLUSTERCTL_GENERATE=1 plan_test --gtest_filter='QuorumTable.*' writes docs/placement.md";
+      << "CLUSTERCTL_GENERATE=1 plan_test --gtest_filter='QuorumTable.*' writes " << file;
 }
 
 TEST(QuorumTable, ThePlannerKeepsTheRules) {
