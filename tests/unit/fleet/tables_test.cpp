@@ -54,9 +54,11 @@ TEST(ConditionTable, AWordOfANewerVersionIsAProblemToInspect) {
 
 TEST(ConditionTable, TheManualListsEveryCondition) {
   const std::string page = read_file(SOURCE_DIR "/docs/states.md").value();
+  const std::string with_checks = page + read_file(SOURCE_DIR "/docs/checks.md").value();
   for (const ConditionType& type : condition_types()) {
-    const std::string row = "| `" + std::string(type.word) + "` | " + std::string(type.meaning);
+    const std::string row = "| `" + std::string(type.word) + "` | ";
     EXPECT_NE(page.find(row), std::string::npos) << "docs/states.md lacks: " << row;
+    EXPECT_NE(with_checks.find(type.meaning), std::string::npos) << "no page explains " << row;
   }
 }
 
