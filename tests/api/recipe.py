@@ -1,4 +1,4 @@
-"""Takes the examples of docs/rest.md from the page, and runs them with the real ansible-playbook and curl."""
+"""Runs the examples of docs/rest.md with the real ansible-playbook and curl."""
 
 import contextlib
 import json
@@ -8,10 +8,10 @@ import subprocess
 import yaml
 
 import manual_blocks
-from harness import SLOW, wait_for
+from harness import SLOW, TOP, wait_for
 
 BLOCKS = manual_blocks.blocks("docs/rest.md")
-PLAYBOOK = next(block.text for block in BLOCKS if block.file == "fleet.yml")
+PLAYBOOK = (TOP / "examples/rest/fleet.yml").read_text()
 
 
 class Background:
@@ -48,7 +48,7 @@ def background(daemon, name, command, **env):
 
 
 class Recipe:
-    """Its `variables` override those of the playbook. The machines are the page's until a test changes them."""
+    """Its `variables` override those of the playbook. The machines are the example's until a test changes them."""
 
     def __init__(self, daemon, api, ca_file, token_file):
         self.daemon, self.said = daemon, ""

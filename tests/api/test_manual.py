@@ -132,7 +132,7 @@ SCENES = {
         "add_cluster 6", again="Idempotency-Key", after="answers jobs '.jobs | length == 2'; answers nodes '.nodes | length == 9'",
         shows=r'(?s)"api": ?1\b.*\n(\w{12}\n){3}check\n.*succeeded\n.*it is commissioned already\n\{"rack":"r7"\}\n'
               r"(node\d Allocated\n){9}(\d+ [a-z._]+\n){5,}(\w{12}\n){3}succeeded\n"),
-    ("docs/rest.md", "Ansible"): Scene("add_cluster 6", again="ansible-playbook", shows="(?s)changed=1.*changed=0",
+    ("docs/rest.md", "Ansible"): Scene("add_cluster 6; editor() { :; }", again="ansible-playbook", shows="(?s)changed=1.*changed=0",
                                              after="nodes_are Allocated 'node[7-8]'; answers jobs '.jobs | length == 2'"),
     ("docs/controllers.md", "Prepare the controllers"): Scene("", after="systemctl restart clusterctl"),  # tests/web/test_proxies.py runs the proxies.
     ("docs/cluster-backup.md", "Make a backup"): Scene("add_cluster", after="tar -tf cluster.tar swarm/data"),

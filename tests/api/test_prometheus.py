@@ -14,11 +14,12 @@ import yaml
 
 import alert_cases
 import manual_blocks
-from harness import BINARY, SLOW, wait_for
+from harness import BINARY, SLOW, TOP, wait_for
 from looking import start_looking
 from test_metrics import metrics
 
-SETUP, SCRAPING, RULES = (block.text for block in manual_blocks.blocks("docs/monitoring.md") if "test_prometheus.py" in block.mark)
+SETUP, SCRAPING = (block.text for block in manual_blocks.blocks("docs/monitoring.md") if "test_prometheus.py" in block.mark)
+RULES = (TOP / "examples/prometheus/clusterctl-rules.yml").read_text()
 ALL_RULES = yaml.safe_load(RULES)["groups"][0]["rules"]
 
 needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed: scripts/setup --full")
@@ -72,13 +73,13 @@ def controller_from_init(stopped):
 
 def follow_the_page(controller, folder):
     def here(text):
-        for usual, ours in {"/etc/prometheus": folder, "/var/lib/clusterctl": controller.state_dir, ":9007": ":%d" % controller.port}.items():
+        for usual, ours in {"/etc/prometheus": folder, "/var/lib/clusterctl": controller.state_dir, ":9007": ":%d" % controller.port,
+                            "/usr/share/doc/clusterctl": TOP}.items():
             text = text.replace(usual, str(ours))
         return text
 
     script = 'set -euo pipefail\nclusterctl() { "$PROGRAM" "$@"; }\n' + here(SETUP)
     run("bash", "-c", script, env=dict(controller.environment(), PROGRAM=str(BINARY), CLUSTERCTL_SERVER="unix:%s" % controller.socket))
-    (folder / "clusterctl-rules.yml").write_text(RULES)
     (folder / "prometheus.yml").write_text("global: {scrape_interval: 2s, evaluation_interval: 1s}\n" + here(SCRAPING))
 
 
@@ -126,7 +127,7 @@ def test_prometheus_scrapes_a_controller_from_init(controller, tmp_path):
         assert [one["verdict"] for one in wait_for(lambda: series("clusterctl:verdict"), "the verdict")] == ["ok"]
         assert firing() == []
         controller.double.orders(quick=["stopped:m2:etcd", "stopped:m3:etcd"])
-        alert = ("ClusterCritical", "These checks fail: MajorityLost (2), and `clusterctl health` shows the cure.")
+        alert = ("ClusterCritical", "These checks fail: MajorityLost (2), and `clusterctl health` shows the fix.")
         wait_for(lambda: firing() == [alert], "the alert", 60)
         controller.send("PUT", "/v1/health/mutes/MajorityLost", {"for": "1h", "reason": "a test"}).ok()
         wait_for(lambda: not ask("alerts")["alerts"], "the mute to end the alert")

@@ -14,7 +14,7 @@
 namespace clusterctl::plan {
 namespace {
 
-// docs/cluster-backup.md has the same list.
+// docs/support.md has the same list.
 constexpr std::array kTestedEngines{"20.10", "26.1", "28.5", "29.7"};
 
 // Returns true if it has added a warning.
