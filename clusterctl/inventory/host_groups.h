@@ -9,8 +9,8 @@
 
 namespace clusterctl::inventory {
 
-// Returns a host group or "" for each of `values.hosts`. One note names the hosts without a group
-// and proposes the option that maps theirs.
+// Returns a host group or "" for each of `values.hosts`. One note names the hosts that have neither
+// a group nor capabilities that place them, and proposes the option that maps theirs.
 std::vector<std::string> choose_host_groups(const Sources& sources, const Values& values,
                                             const ReadSettings& settings, Findings& findings);
 

@@ -15,6 +15,7 @@
 #include "fleet/selector.h"
 #include "fleet/words.h"
 #include "plan/kinds.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 
@@ -112,7 +113,7 @@ bool Context::others_take_work(const std::set<std::string>& except) const {
 
 std::vector<std::string> Context::services_of(const Node& node) const {
   if (node.status.applied) return node.status.applied->services;
-  const std::string& group = node.spec.host_group;
+  const std::string group = placed_group(catalog_, node.spec);
   return catalog_.services_for(group, catalog_.capabilities_for(group, node.spec.capabilities),
                                effective_vars(snapshot_, catalog_, node, group, request_.vars));
 }

@@ -43,6 +43,18 @@ def test_from_an_empty_fleet_to_a_cluster(page, empty):
     page.lists(".services tbody tr:first-child > :nth-child(3)", ["2"])
 
 
+def test_a_capability_places_a_node_that_is_added_without_a_group(page, empty):
+    page.open(empty).shows("Unknown · there is no cluster yet", "h1")
+    page.click("Add node…", "main")
+    page.click("More options", "dialog")
+    page.fill(name="m1", addr="192.0.2.31", capabilities="ucp-controller")
+    page.start()
+    page.shows("m1", ".row")
+    page.act("Commission")
+    page.job_is("succeeded")
+    assert empty.node("m1")["spec"]["host_group"] == "service-master"
+
+
 def test_a_refusal_has_every_reason_a_remedy_and_no_start(page, cluster):
     refusal = cluster.send("POST", "/v1/jobs", {"kind": "maintenance-enter", "nodes": ["m2", "m3"], "dry_run": True}).json
     page.open(cluster, "/nodes?do=maintenance-enter&nodes=m2,m3").find(".refusal")

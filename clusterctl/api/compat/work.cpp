@@ -19,6 +19,7 @@
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
 #include "plan/plan.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::api::compat {
 namespace {
@@ -93,6 +94,13 @@ Status check_group(const catalog::Catalog& catalog, const std::string& group, bo
               "one of: " + join(catalog.host_group_names(), ", "));
 }
 
+// contiv requires a host group in each commission, but capabilities can stand in for it here.
+bool are_placed(const catalog::Catalog& catalog, const Nodes& nodes) {
+  return !nodes.empty() && std::ranges::all_of(nodes, [&](const fleet::Node* node) {
+    return plan::role_asked_by(catalog, node->spec.capabilities).has_value();
+  });
+}
+
 bool has_group(const fleet::Node& node, const std::string& group) {
   return node.status.applied && node.status.applied->host_group == group;
 }
@@ -140,7 +148,8 @@ Result<Json> job_request(const Controller& c, std::string kind, Body body) {
   if (!nodes) return fail(nodes.error());
   if (auto ok = check_present(*nodes); !ok) return fail(ok.error());
   if (kind != "decommission") {
-    if (auto ok = check_group(c.core().catalog(), body.host_group, kind == "commission"); !ok)
+    const bool required = kind == "commission" && !are_placed(c.core().catalog(), *nodes);
+    if (auto ok = check_group(c.core().catalog(), body.host_group, required); !ok)
       return fail(ok.error());
   }
   const Busy busy = busy_nodes(c.core().state()->jobs);

@@ -13,6 +13,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/rate_limit.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::api {
 namespace {
@@ -34,8 +35,9 @@ Result<Json> unauthenticated_body(http::RateLimit& limit, const Request& r) {
 }
 
 // Returns the command that the operator should run next, or "" if there is none.
-std::string next_command(const fleet::Node& node) {
-  const std::string group = node.spec.host_group.empty() ? " --host-group GROUP" : "";
+std::string next_command(const fleet::Node& node, const catalog::Catalog& catalog) {
+  const std::string group =
+      plan::placed_group(catalog, node.spec).empty() ? " --host-group GROUP" : "";
   if (node.spec.acceptance != fleet::Acceptance::kAccepted)
     return fmt::format("clusterctl node accept {}{}", node.name, group);
   if (fleet::is_commissioned(node)) return "";
@@ -58,7 +60,7 @@ Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request&
                                                : node.spec.ssh.user},
            {"public_key", controller::ssh_public_key(c.core().settings(), *c.core().state())},
            {"cluster", {{"id", fleet->cluster.id}, {"name", fleet->cluster.shown_name()}}},
-           {"next", next_command(node)}};
+           {"next", next_command(node, c.core().catalog())}};
   if (!joined->leave_secret.empty()) out["leave_secret"] = joined->leave_secret;
   return Response::json(out);
 }

@@ -23,6 +23,7 @@
 #include "http/problem.h"
 #include "plan/empty_choice.h"
 #include "plan/plan.h"
+#include "plan/rules/capabilities.h"
 #include "plan/rules/variable_rules.h"
 
 namespace clusterctl::api {
@@ -85,12 +86,12 @@ struct Filter {
     return f;
   }
 
-  bool matches(const fleet::Node& node) const {
+  bool matches(const fleet::Node& node, const catalog::Catalog& catalog) const {
     const auto& caps =
         node.status.applied ? node.status.applied->capabilities : node.spec.capabilities;
     return (lifecycle.empty() || fleet::word(node.status.lifecycle) == lifecycle) &&
            (presence.empty() || fleet::word(node.status.presence) == presence) &&
-           (host_group.empty() || node.spec.host_group == host_group) &&
+           (host_group.empty() || plan::placed_group(catalog, node.spec) == host_group) &&
            (capability.empty() || std::find(caps.begin(), caps.end(), capability) != caps.end()) &&
            selector.matches(node.spec.labels);
   }
@@ -121,7 +122,7 @@ Result<Response> list(const Controller& c, NodeLists& lists, const Request& requ
     for (const auto& [id, node] : fleet->nodes) nodes.push_back(&node);
   }
   std::erase_if(nodes, [&](const fleet::Node* node) {
-    return node->name <= page->after || !filter->matches(*node);
+    return node->name <= page->after || !filter->matches(*node, c.core().catalog());
   });
   std::sort(nodes.begin(), nodes.end(),
             [](const fleet::Node* a, const fleet::Node* b) { return a->name < b->name; });

@@ -77,6 +77,11 @@ bool is_commissioned(const Json& node) {
   return lifecycle != "Unallocated" && lifecycle != "Decommissioned";
 }
 
+std::string placed_host_group(const Json& node) {
+  const std::string group = text(spec(node, "host_group"));
+  return group.empty() ? stored_name(NameOf::kHostGroup, text(node, "role")) : group;
+}
+
 TableCell group_cell(const Json& node) {
   const std::string applied = text(field(status(node, "applied"), "host_group"));
   const std::string wanted = text(spec(node, "host_group"));

@@ -14,6 +14,8 @@ namespace clusterctl::cli {
 
 // Returns true unless the node is Unallocated or Decommissioned.
 bool is_commissioned(const Json& node);
+// Returns the node's host group, or else the usual one for the role that its capabilities ask for.
+std::string placed_host_group(const Json& node);
 // These return the desired value, or "applied→desired" while the two differ.
 TableCell group_cell(const Json& node);
 TableCell capabilities_cell(const Json& node);

@@ -16,6 +16,7 @@
 #include "discover/targets.h"
 #include "fleet/spec_fields.h"
 #include "fleet/vars.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -51,6 +52,8 @@ fleet::Requested suggestion_for(const Sight& sight, const catalog::Catalog& cata
   out.host_group = sight.machine.spec.host_group;
   const fleet::Node* known = fleet.by_addr(sight.machine.spec.addr);
   if (out.host_group.empty() && known) out.host_group = known->spec.host_group;
+  if (out.host_group.empty()) out.host_group = plan::placed_group(catalog, sight.machine.spec);
+  if (out.host_group.empty() && known) out.host_group = plan::placed_group(catalog, known->spec);
   for (const std::string& name : catalog.host_group_names()) {
     if (out.host_group.empty() && !catalog.host_group(name)->manager) out.host_group = name;
   }

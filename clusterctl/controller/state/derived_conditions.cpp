@@ -148,7 +148,7 @@ std::optional<std::string> DerivedConditions::derive(const State& before,
   // why_pending() reads the whole fleet, so it serves only the change of a single node.
   std::optional<plan::PendingReasons> reasons;
   const auto pending = [&](const fleet::Node& node) -> Reason {
-    if (!plan::waits_for_service(node)) return std::nullopt;
+    if (!plan::waits_for_service(catalog, node)) return std::nullopt;
     if (!busy) busy = nodes_with_jobs(after);
     if (busy->count(node.id)) return std::nullopt;
     if (!all_pending && touched.size() == 1) return plan::why_pending(fleet, catalog, node);

@@ -10,6 +10,7 @@
 #include "fleet/identity/found.h"
 #include "fleet/name_index.h"
 #include "plan/kinds.h"
+#include "plan/rules/capabilities.h"
 #include "plan/rules/data_stages.h"
 
 namespace clusterctl::controller {
@@ -88,7 +89,8 @@ bool Permission::covers(const fleet::Node& node) const {
   if (!is_scoped()) return true;
   const std::string& group = caller_.grant().scope.host_group;
   const auto& applied = node.status.applied;
-  const bool in_group = node.spec.host_group == group && (!applied || applied->host_group == group);
+  const bool in_group = plan::placed_group(catalog_, node.spec) == group &&
+                        (!applied || applied->host_group == group);
   return (group.empty() || in_group) && selector_ && selector_->matches(node.spec.labels) &&
          !is_manager(node);
 }

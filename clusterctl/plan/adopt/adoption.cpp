@@ -12,6 +12,7 @@
 #include "fleet/operation.h"
 #include "fleet/words.h"
 #include "plan/rules/adopted.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -178,6 +179,7 @@ class AdoptionProposal {
       return catalog_.host_group(group) &&
              catalog_.role(group, catalog_.capabilities_for(group, given)) == role;
     };
+    spec.host_group = placed_group(catalog_, spec);
     const std::string claimed = reported_text(report.note, "host_group");
     const auto claims = usable_capabilities(reported_texts(report.note, "capabilities"));
     if (rules_.trust_notes && fits(claimed, claims)) {
@@ -196,6 +198,16 @@ class AdoptionProposal {
     all = usable_capabilities(all);
     if (all == usable_capabilities(catalog_.capabilities_for(spec.host_group, {}))) all.clear();
     if (fits(spec.host_group, all)) spec.capabilities = all;
+  }
+
+  void warn_of_other_role(const fleet::Node& node, fleet::Role role) {
+    const auto asked = role_asked_by(catalog_, node.spec.capabilities);
+    if (!asked || *asked == role) return;
+    out_.warnings.push_back(
+        {"capability_overruled",
+         fmt::format("its capabilities ask for a {}, but it stays a {}, as in the swarm",
+                     fleet::word(*asked), fleet::word(role)),
+         "promote or demote it after the adoption", node.name});
   }
 
   void add_labels(fleet::NodeSpec& spec, const std::map<std::string, std::string>& labels,
@@ -218,6 +230,7 @@ class AdoptionProposal {
     spec.allocation = fleet::Allocation::kInService;
     spec.availability = member.availability;
     choose_group(spec, member.role, report);
+    warn_of_other_role(node, member.role);
     if (rules_.trust_notes) add_labels(spec, reported_map(report.note, "labels"), node.name);
     add_labels(spec, member.labels, node.name);
     if (node.name != node.status.hardware->host_name) spec.vars["base_set_host_name"] = false;

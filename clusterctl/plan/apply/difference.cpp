@@ -17,6 +17,7 @@
 #include "plan/apply/changed_fields.h"
 #include "plan/apply/desired_node.h"
 #include "plan/apply/jobs.h"
+#include "plan/rules/capabilities.h"
 #include "plan/rules/variable_rules.h"
 
 namespace clusterctl::plan {
@@ -83,6 +84,10 @@ class Differ {
     auto spec = merged_spec(before, w, wanted_.reading);
     if (!spec) return problems_.add(spec.error(), w.name);
     if (!known_group(*spec, w.name)) return;
+    // Capabilities place a node only once. From then on, it keeps its group until one is named.
+    if (is_commissioned(before) && spec->host_group.empty() &&
+        role_asked_by(around_.catalog, spec->capabilities))
+      spec->host_group = before.spec.host_group;
     if (same_capabilities(before.spec, *spec)) spec->capabilities = before.spec.capabilities;
     NodeDifference d{before.id, w.name, NodeDifference::What::kChange,
                      changed_fields(before.spec, *spec), false};

@@ -13,6 +13,7 @@
 #include "plan/drift/drift.h"
 #include "plan/kinds.h"
 #include "plan/request_fields.h"
+#include "plan/rules/capabilities.h"
 #include "plan/rules/shared_chassis.h"
 
 namespace clusterctl::plan {
@@ -114,7 +115,7 @@ class Steps {
                   fmt::format("`clusterctl node accept {}`, or set clusterctl_acceptance: accepted",
                               node.name));
     }
-    if (spec.host_group.empty()) {
+    if (placed_group(around_.catalog, spec).empty()) {
       return warn("no_group", node, "has no host group and is not commissioned",
                   "put it into one of: " +
                       join(plain_host_groups(around_.catalog.host_group_names()), ", "));
@@ -243,9 +244,10 @@ class Steps {
     }
   }
 
-  // A node without a host group needs no job, so it is as listed.
+  // A node that nothing places needs no job, so it is as listed.
   void warn(std::string code, const Node& node, std::string message, std::string hint) {
-    if (!out_.after.nodes.at(node.id).spec.host_group.empty()) out_.left_out.push_back(node.name);
+    if (!placed_group(around_.catalog, out_.after.nodes.at(node.id).spec).empty())
+      out_.left_out.push_back(node.name);
     out_.warnings.push_back({std::move(code), std::move(message), std::move(hint), node.name});
   }
   void problem(Code code, std::string reason, const std::string& node, std::string message,

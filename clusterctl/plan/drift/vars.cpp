@@ -6,6 +6,7 @@
 #include "fleet/backup/backups.h"
 #include "plan/drift/drift.h"
 #include "plan/plan.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -49,7 +50,7 @@ std::string vars_fingerprint(const fleet::Snapshot& snapshot, const catalog::Cat
 std::optional<fleet::Role> role_of(const catalog::Catalog& catalog, const fleet::Node& node) {
   const std::string& group =
       node.status.applied ? node.status.applied->host_group : node.spec.host_group;
-  if (group.empty()) return std::nullopt;
+  if (group.empty()) return role_asked_by(catalog, node.spec.capabilities);
   const auto& given =
       node.status.applied ? node.status.applied->capabilities : node.spec.capabilities;
   if (!given.empty()) return catalog.role(group, given);  // without a copy for each node

@@ -8,6 +8,7 @@
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -15,7 +16,8 @@ namespace {
 bool in_group(const Context& context, const Node& node) {
   const std::string& wanted = context.request().host_group;
   if (wanted.empty()) return true;
-  return (node.status.applied ? node.status.applied->host_group : node.spec.host_group) == wanted;
+  return (node.status.applied ? node.status.applied->host_group
+                              : placed_group(context.catalog(), node.spec)) == wanted;
 }
 
 // Returns the named nodes, or all that match group, selector and `may`. Managers come first.
@@ -85,7 +87,9 @@ void assign_desired_services(const Context& context, fleet::Problems& problems,
   }
   for (const Node* node : targets) {
     if (node->status.applied) continue;
-    const std::string& group = r.host_group.empty() ? node->spec.host_group : r.host_group;
+    const std::string group = r.host_group.empty()
+                                  ? placed_group(context.catalog(), node->spec, r.capabilities)
+                                  : r.host_group;
     const auto& given = r.capabilities.empty() ? node->spec.capabilities : r.capabilities;
     const auto capabilities = context.catalog().capabilities_for(group, given);
     const Json vars = effective_vars(context.snapshot(), context.catalog(), *node, group, r.vars);
@@ -93,6 +97,10 @@ void assign_desired_services(const Context& context, fleet::Problems& problems,
     plan.stages[0].services[node->id] = context.catalog().services_for(group, capabilities, vars);
     plan.work.changes[node->id] = {
         group, given, r.availability.value_or(node->spec.availability), {}, {}};
+    if (group.empty()) continue;
+    if (auto overruled =
+            warn_of_overruled_capability(context.catalog(), *node, plan.work.changes[node->id]))
+      plan.warnings.push_back(std::move(*overruled));
   }
 }
 

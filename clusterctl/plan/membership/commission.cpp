@@ -53,6 +53,7 @@ class Commission {
 
  private:
   void find_targets();
+  bool check_group(const Node& node, const std::string& group);
   void add_candidate(const Node& node);
   void order();
   void check_nodes();
@@ -95,8 +96,8 @@ void Commission::find_targets() {
   }
   for (const Node* node : context_.selected(problems_)) {
     const bool in_group =
-        request_.host_group.empty() || node->spec.host_group == request_.host_group;
-    if (in_group && waits_for_service(*node)) targets_.push_back(node);
+        request_.host_group.empty() || placed_group(catalog_, node->spec) == request_.host_group;
+    if (in_group && waits_for_service(catalog_, *node)) targets_.push_back(node);
   }
   if (!targets_.empty() || !problems_.empty()) return;
   const bool known = request_.host_group.empty() || catalog_.host_group(request_.host_group);
@@ -115,11 +116,8 @@ void Commission::find_targets() {
               ""});
 }
 
-void Commission::add_candidate(const Node& node) {
-  Candidate c;
-  c.node = &node;
-  c.host_group = request_.host_group.empty() ? node.spec.host_group : request_.host_group;
-  if (c.host_group.empty()) {
+bool Commission::check_group(const Node& node, const std::string& group) {
+  if (group.empty()) {
     // `node accept --host-group` solves both problems at once.
     const bool accepted = node.spec.acceptance == fleet::Acceptance::kAccepted;
     const std::string first =
@@ -130,19 +128,29 @@ void Commission::add_candidate(const Node& node) {
                                       accepted ? kind_name::kCommission : "accept", node.name,
                                       join(plain_host_groups(catalog_.host_group_names()), ", ")),
                           node.name});
-    return;
+    return false;
   }
-  if (!catalog_.host_group(c.host_group)) {
-    const std::string near = nearest(c.host_group, plain_host_groups(catalog_.host_group_names()));
+  if (!catalog_.host_group(group)) {
+    const std::string near = nearest(group, plain_host_groups(catalog_.host_group_names()));
     problems_.add(
         Code::kInvalid,
         Problem{"unknown_group",
-                fmt::format("{}: there is no host group {}", node.name, fleet::shown(c.host_group)),
+                fmt::format("{}: there is no host group {}", node.name, fleet::shown(group)),
                 (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
                     "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
                 node.name});
-    return;
+    return false;
   }
+  return true;
+}
+
+void Commission::add_candidate(const Node& node) {
+  Candidate c;
+  c.node = &node;
+  c.host_group = request_.host_group.empty()
+                     ? placed_group(catalog_, node.spec, request_.capabilities)
+                     : request_.host_group;
+  if (!check_group(node, c.host_group)) return;
   c.group_manages = catalog_.host_group(c.host_group)->manager;
   c.vars = effective_vars(context_.snapshot(), catalog_, node, c.host_group, request_.vars);
   Json own_vars = node.spec.vars;
@@ -155,6 +163,8 @@ void Commission::add_candidate(const Node& node) {
   plan_.work.changes[node.id] = {c.host_group, given, c.availability};
   if (auto lost = warn_of_lost_capabilities(catalog_, node, plan_.work.changes[node.id]))
     plan_.warnings.push_back(std::move(*lost));
+  if (auto overruled = warn_of_overruled_capability(catalog_, node, plan_.work.changes[node.id]))
+    plan_.warnings.push_back(std::move(*overruled));
   if (!request_.availability && node.spec.availability != fleet::Availability::kActive)
     plan_.warnings.push_back(gets_no_work(node, node.spec.availability));
   c.capabilities = catalog_.capabilities_for(c.host_group, given);

@@ -10,18 +10,20 @@
 #include "plan/kinds.h"
 #include "plan/membership/bystanders.h"
 #include "plan/plan.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 
-bool waits_for_service(const fleet::Node& node) {
+bool waits_for_service(const catalog::Catalog& catalog, const fleet::Node& node) {
   return !is_commissioned(node) && node.spec.acceptance == fleet::Acceptance::kAccepted &&
-         node.spec.allocation == fleet::Allocation::kInService && !node.spec.host_group.empty() &&
+         node.spec.allocation == fleet::Allocation::kInService &&
+         !placed_group(catalog, node.spec).empty() &&
          !has_condition(node.status, fleet::condition::kReplaced);
 }
 
 std::optional<std::string> why_pending(const fleet::Snapshot& snapshot,
                                        const catalog::Catalog& catalog, const fleet::Node& node) {
-  if (!waits_for_service(node)) return std::nullopt;
+  if (!waits_for_service(catalog, node)) return std::nullopt;
   Request request;
   request.kind = kind_name::kCommission;
   request.nodes = {node.id};
@@ -62,7 +64,7 @@ PendingReasons::PendingReasons(const fleet::Snapshot& snapshot, const catalog::C
 }
 
 std::optional<std::string> PendingReasons::of(const fleet::Node& node) {
-  if (!waits_for_service(node)) return std::nullopt;
+  if (!waits_for_service(catalog_, node)) return std::nullopt;
   const bool added = !relevant_.nodes.count(node.id);
   if (added) relevant_.nodes.put(node.id, node);
   auto reason = why_pending(relevant_, catalog_, node);

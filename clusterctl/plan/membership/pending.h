@@ -10,9 +10,9 @@
 
 namespace clusterctl::plan {
 
-// Returns true if the node is accepted, is allocated as in-service and has a host group, but is
-// neither commissioned nor replaced.
-bool waits_for_service(const fleet::Node& node);
+// Returns true if the node is accepted, is allocated as in-service and has a host group or
+// capabilities that place it, but is neither commissioned nor replaced.
+bool waits_for_service(const catalog::Catalog& catalog, const fleet::Node& node);
 
 // Returns, in one line, why commissioning this node alone would be refused now. Returns nullopt if
 // it would be accepted or the node is not waiting for it.

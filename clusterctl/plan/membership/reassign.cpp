@@ -249,6 +249,8 @@ void Reassign::fill() {
     plan_.work.changes[id] = m.desired;
     if (auto lost = warn_of_lost_capabilities(catalog_, *m.node, m.desired))
       plan_.warnings.push_back(std::move(*lost));
+    if (auto overruled = warn_of_overruled_capability(catalog_, *m.node, m.desired))
+      plan_.warnings.push_back(std::move(*overruled));
     const bool manager = m.from == Role::kManager || m.to == Role::kManager;
     plan_.work.roles[id] = manager ? Role::kManager : Role::kWorker;
   }

@@ -12,6 +12,7 @@
 #include "fleet/placement/host.h"
 #include "fleet/vars.h"
 #include "fleet/words.h"
+#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -21,7 +22,7 @@ NodeList uncommissioned_nodes(const Context& context, fleet::Acceptance acceptan
   fleet::Problems reported_by_caller;
   NodeList out = context.selected(reported_by_caller);
   std::erase_if(out, [&](const Node* node) {
-    const std::string& group = node->spec.host_group;
+    const std::string group = placed_group(context.catalog(), node->spec);
     const std::string& wanted = context.request().host_group;
     return is_commissioned(*node) || node->spec.acceptance != acceptance ||
            node->spec.allocation != fleet::Allocation::kInService ||

@@ -7,8 +7,54 @@
 
 #include "base/plain_names.h"
 #include "base/strings.h"
+#include "fleet/words.h"
 
 namespace clusterctl::plan {
+namespace {
+
+constexpr const char* kManagerCapability = "ucp-controller";
+constexpr const char* kWorkerCapability = "service-worker";
+
+std::string first_group_with_role(const catalog::Catalog& catalog, fleet::Role role) {
+  for (const std::string& name : catalog.host_group_names()) {
+    if (catalog.role(name, {}) == role) return name;
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<fleet::Role> role_asked_by(const catalog::Catalog& catalog,
+                                         const std::vector<std::string>& capabilities) {
+  if (catalog.registry().carried(capabilities)) return fleet::Role::kWorker;
+  if (contains(capabilities, kManagerCapability)) return fleet::Role::kManager;
+  if (contains(capabilities, kWorkerCapability)) return fleet::Role::kWorker;
+  return std::nullopt;
+}
+
+std::string placed_group(const catalog::Catalog& catalog, const fleet::NodeSpec& spec,
+                         const std::vector<std::string>& requested) {
+  if (!spec.host_group.empty()) return spec.host_group;
+  const auto role = role_asked_by(catalog, requested.empty() ? spec.capabilities : requested);
+  return role ? first_group_with_role(catalog, *role) : "";
+}
+
+std::optional<Problem> warn_of_overruled_capability(const catalog::Catalog& catalog,
+                                                    const fleet::Node& node,
+                                                    const SpecChange& desired) {
+  const auto asked = role_asked_by(catalog, desired.capabilities);
+  const fleet::Role role = catalog.role(desired.host_group, desired.capabilities);
+  if (!asked || *asked == role) return std::nullopt;
+  const char* capability = role == fleet::Role::kWorker ? kManagerCapability : kWorkerCapability;
+  // A site's catalog may give a group this capability on purpose.
+  if (contains(catalog.capabilities_for(desired.host_group, {}), capability)) return std::nullopt;
+  return Problem{"capability_overruled",
+                 fmt::format("{} has the capability {}, but its host group makes it a {}",
+                             node.name, capability, fleet::word(role)),
+                 fmt::format("give it a host group of {}s, or capabilities without {}",
+                             fleet::word(*asked), capability),
+                 node.name};
+}
 
 std::vector<std::string> capabilities_in(const catalog::Catalog& catalog, const fleet::Node& node,
                                          const std::string& old_group, const std::string& group,

@@ -1,4 +1,5 @@
-// Decides which capabilities a node keeps when it changes its host group.
+// Decides how capabilities and host groups go together: the group of a node that has none, and the
+// capabilities that a node keeps when it changes its group.
 // Pure; any thread.
 #pragma once
 
@@ -9,6 +10,21 @@
 #include "plan/plan.h"
 
 namespace clusterctl::plan {
+
+// Returns the role that these capabilities ask for, if any. The registry's ask for a worker, then
+// ucp-controller for a manager, then service-worker for a worker.
+std::optional<fleet::Role> role_asked_by(const catalog::Catalog& catalog,
+                                         const std::vector<std::string>& capabilities);
+
+// Returns the spec's host group. Without one, it returns the catalog's first group with the role
+// that the capabilities ask for, or "". `requested` capabilities take the place of the spec's.
+std::string placed_group(const catalog::Catalog& catalog, const fleet::NodeSpec& spec,
+                         const std::vector<std::string>& requested = {});
+
+// Returns a warning if the host group overrules the role that the capabilities ask for.
+std::optional<Problem> warn_of_overruled_capability(const catalog::Catalog& catalog,
+                                                    const fleet::Node& node,
+                                                    const SpecChange& desired);
 
 // Returns the capabilities for the spec of a node that gets `group`. Requested ones win. Otherwise
 // a node that changes its group gets that group's, and keeps those that belong to no group and not

@@ -12,7 +12,7 @@ const KEYS = {
   availability: node => [node.spec.availability],
   capability: node => node.status.applied?.capabilities ?? node.spec.capabilities,
   condition: node => node.status.conditions.map(condition => condition.type),
-  group: node => [node.spec.host_group],
+  group: node => [node.spec.host_group || node.role],
   is: node => [summary(node).mark, MARKS[summary(node).mark].word],
   name: node => [node.name],
   presence: node => [node.status.presence],

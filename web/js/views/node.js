@@ -60,14 +60,14 @@ function services(node) {
 }
 
 /** @param {FleetNode} node */
-function machine({ id, spec, status, failure_domain: domain }) {
+function machine({ id, role, spec, status, failure_domain: domain }) {
   const { hardware } = status;
   const found = status.machine;
   const facts = {
     Address: spec.addr,
     Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
     Status: plain(status.lifecycle),
-    Group: plain(spec.host_group),
+    Group: plain(spec.host_group) || role,
     Capabilities: plainCapabilities((status.applied ?? spec).capabilities).join(", "),
     Model: dotted(hardware?.vendor, hardware?.model),
     Serial: hardware?.serial,

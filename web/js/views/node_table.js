@@ -13,7 +13,7 @@ import { sign, tallyWords } from "./parts.js";
 export const GROUPINGS = {
   rack: { label: "rack", keyOf: node => place(node).rack && `Rack ${place(node).rack}` },
   is: { label: "health", keyOf: node => MARKS[summary(node).mark].word },
-  group: { label: "group", keyOf: node => plain(node.spec.host_group) },
+  group: { label: "group", keyOf: node => plain(node.spec.host_group) || node.role },
   status: { label: "status", keyOf: node => plain(node.status.lifecycle) },
   none: { label: "nothing", keyOf: () => "" },
 };

@@ -69,7 +69,7 @@ void print_first_commission(Session& session, const NodesByName& nodes, const st
   for (const auto& [name, node] : nodes) {
     const Json& spec = field(node, "spec");
     has_cluster = has_cluster || is_commissioned(node);
-    has_managers = has_managers || (text(spec, "host_group") == kManagerGroup &&
+    has_managers = has_managers || (placed_host_group(node) == kManagerGroup &&
                                     text(spec, "acceptance") == "accepted");
   }
   if (has_cluster && group.empty()) return print_commission(session, names, "service-worker");
@@ -146,7 +146,7 @@ Status print_next_command(Session& session, const Json& machines) {
       continue;
     const Json& spec = field(found->second, "spec");
     const std::string acceptance = text(spec, "acceptance");
-    auto& names = acceptance == "pending" ? pending : by_group[text(spec, "host_group")];
+    auto& names = acceptance == "pending" ? pending : by_group[placed_host_group(found->second)];
     if (acceptance != "rejected" && !contains(names, found->first)) names.push_back(found->first);
   }
   std::erase_if(by_group, [](const auto& group) { return group.second.empty(); });

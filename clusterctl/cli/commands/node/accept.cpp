@@ -84,7 +84,7 @@ class NodeAccept final : public Command {
     for (const Json& node : nodes) {
       if (is_commissioned(node)) continue;
       names.push_back(text(node, "name"));
-      grouped = grouped && !text(field(node, "spec"), "host_group").empty();
+      grouped = grouped && !placed_host_group(node).empty();
     }
     if (names.empty()) return "";
     return fmt::format("clusterctl node commission {}{}", names.size() == 1 ? names[0] : "NAME…",

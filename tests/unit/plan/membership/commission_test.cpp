@@ -123,6 +123,34 @@ TEST_F(PlanTest, GroupsAndCapabilities) {
       << "a registry node is a worker whatever its group";
 }
 
+TEST_F(PlanTest, CapabilitiesPlaceANodeWithoutAHostGroup) {
+  fleet_.manager("m1");
+  fleet_.report();
+  fleet_.snapshot().globals["registry_address"] = "registry.example.com";
+  fleet_.add("n");
+  const std::vector<std::pair<Names, std::string>> cases{
+      {{"ucp-controller"}, "service-master"},
+      {{"service-worker", "ucp-controller"}, "service-master"},
+      {{"service-worker", "storage"}, "service-worker"},
+      {{"dtr-controller"}, "service-worker"}};
+  for (const auto& [capabilities, group] : cases) {
+    Json requested = commission({"n"});
+    requested["capabilities"] = capabilities;
+    fleet_["n"].spec.capabilities.clear();
+    EXPECT_EQ(accepted(requested).work.changes.at(fleet_["n"].id).host_group, group);
+    fleet_["n"].spec.capabilities = capabilities;
+    for (const Json& body : {commission({"n"}), commission({}, group)}) {
+      const Plan p = accepted(body);
+      EXPECT_EQ(p.work.changes.at(fleet_["n"].id).host_group, group);
+      EXPECT_EQ(p.work.changes.at(fleet_["n"].id).capabilities, capabilities);
+      EXPECT_EQ(std::ranges::count(p.warnings, "capability_overruled", &Problem::code), 0);
+    }
+  }
+  EXPECT_EQ(refused(commission({}, "service-master")), Codes{"no_nodes"});
+  fleet_["n"].spec.capabilities = {"dtr-controller", "ucp-controller"};
+  EXPECT_EQ(refused(commission({"n"})), Codes{"ucp_with_dtr"});
+}
+
 TEST_F(PlanTest, WhichNodesARequestWithoutNamesMeans) {
   fleet_.manager("m1");
   fleet_.report();
