@@ -76,7 +76,7 @@ class Command {
 
   std::string name;
   std::string summary;
-  std::string details;  // text that --help prints below the options
+  std::string details;  // text that --help prints before the options
   std::vector<std::string> aliases;
   bool needs_server = true;
 };
@@ -93,19 +93,6 @@ struct Noun {
 
 inline constexpr const char* kProgramSummary =
     "Commission and manage clusters of bare-metal machines with Ansible.";
-inline constexpr const char* kProgramDetails =
-    "To start a cluster, run these as root on one machine. They start the daemon (serve), add\n"
-    "the machines that you reach by SSH, and install the services:\n"
-    "  clusterctl cluster init --vip FREE_ADDRESS\n"
-    "  clusterctl discover USER@ADDRESS... --host-group manager\n"
-    "  clusterctl node commission --host-group manager\n\n"
-    "If you have a swarm already, take it over without a restart:\n"
-    "  clusterctl cluster init\n"
-    "  clusterctl cluster adopt USER@MANAGER\n\n"
-    "Every command has its own --help. Nodes can be named as a range: 'worker[1-3,7]'.\n\n"
-    "Exit codes: 0 success, 1 job failed, 2 and 3 see plan, 64 usage error, 65 request\n"
-    "refused, 69 daemon unreachable, 70 internal error, 74 output could not be written,\n"
-    "77 not authorised, 130 detached (the job keeps running). health has its own.";
 
 struct Tree {
   std::vector<Noun> nouns;

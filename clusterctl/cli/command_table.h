@@ -12,7 +12,8 @@ namespace clusterctl::cli {
 inline constexpr std::string_view kTableCommand = "__commands";
 
 // The program, each noun and each command have the same fields: name, summary, details, aliases,
-// options and commands.
+// options, commands, groups and notes. A group has a title and the names of its commands. The notes
+// stand after the options.
 Json command_table(const Tree& tree, const Options& common_options);
 
 }  // namespace clusterctl::cli

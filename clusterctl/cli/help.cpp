@@ -18,14 +18,18 @@ struct HelpTerm {
 };
 using HelpTerms = std::vector<HelpTerm>;
 
-// The texts begin in one column. A term that reaches into it gets a line of its own.
-Lines help_term_lines(const HelpTerms& terms, int widest_term, int width) {
+// Returns the column in which the texts of these terms begin.
+int help_text_column(const HelpTerms& terms, int widest_term, int width) {
   int column = 6;
   for (const HelpTerm& one : terms) {
     const int needed = display_width(one.term) + 4;
     if (needed <= widest_term + 4) column = std::max(column, needed);
   }
-  if (width - column < kLeastHelpText) column = 6;
+  return width - column < kLeastHelpText ? 6 : column;
+}
+
+// A term that reaches into the column gets a line of its own.
+Lines help_term_lines(const HelpTerms& terms, int column, int width) {
   const auto indent = static_cast<size_t>(column);
   Lines out;
   for (const HelpTerm& one : terms) {
@@ -76,7 +80,8 @@ Lines help_paragraph(const Lines& paragraph, int width) {
   Lines out;
   HelpTerms terms;
   const auto end_terms = [&] {
-    append_lines(out, help_term_lines(std::exchange(terms, {}), kWidestHelp / 2, width));
+    const int column = help_text_column(terms, kWidestHelp / 2, width);
+    append_lines(out, help_term_lines(std::exchange(terms, {}), column, width));
   };
   for (const std::string& line : unwrapped_help_lines(paragraph)) {
     const std::string words = trim(line);
@@ -127,7 +132,7 @@ const Json& help_entry(const Json& table, const std::string& path) {
 
 struct HelpParts {
   std::string usage;
-  HelpTerms arguments{}, options{}, commands{};
+  HelpTerms arguments{}, options{};
 };
 
 HelpParts help_parts(const Json& entry, const std::string& path) {
@@ -145,12 +150,33 @@ HelpParts help_parts(const Json& entry, const std::string& path) {
     out.arguments.push_back({term, text(option, "help")});
   }
   out.options.push_back({"-h, --help", "show this help"});
-  for (const Json& command : field(entry, "commands")) {
-    Lines names{text(command, "name")};
-    append_lines(names, texts(field(command, "aliases")));
-    out.commands.push_back({join(names, ", "), text(command, "summary")});
+  if (!field(entry, "commands").empty()) out.usage += " SUBCOMMAND";
+  return out;
+}
+
+// The plural of a noun works too, but would only widen the list.
+HelpTerm help_term_of(const Json& command) {
+  const std::string name = text(command, "name");
+  Lines names{name};
+  append_lines(names, texts(field(command, "aliases")));
+  std::erase(names, name + "s");
+  return {join(names, ", "), text(command, "summary")};
+}
+
+// The summaries of all groups begin in the same column.
+Lines help_command_groups(const Json& entry, int width) {
+  HelpTerms all;
+  for (const Json& command : field(entry, "commands")) all.push_back(help_term_of(command));
+  const int column = help_text_column(all, kWidestHelpTerm, width);
+  Lines out;
+  for (const Json& group : field(entry, "groups")) {
+    HelpTerms terms;
+    for (const std::string& name : texts(field(group, "commands")))
+      terms.push_back(help_term_of(help_entry(entry, name)));
+    out.emplace_back();
+    append_lines(out, wrap_text("", text(group, "title") + ":", {width}));
+    append_lines(out, help_term_lines(terms, column, width));
   }
-  if (!out.commands.empty()) out.usage += " SUBCOMMAND";
   return out;
 }
 
@@ -165,12 +191,14 @@ std::string help_page(const Json& table, const std::string& path, int width) {
   const auto add = [&](const char* title, const HelpTerms& terms) {
     if (terms.empty()) return;
     append_lines(out, {"", title});
-    append_lines(out, help_term_lines(terms, kWidestHelpTerm, width));
+    append_lines(out,
+                 help_term_lines(terms, help_text_column(terms, kWidestHelpTerm, width), width));
   };
-  add("Arguments:", parts.arguments);
-  add(&entry == &table ? "Global options:" : "Options:", parts.options);
-  add("Subcommands:", parts.commands);
   append_lines(out, help_details(get_string(entry, "details").value_or(""), width));
+  add("Arguments:", parts.arguments);
+  append_lines(out, help_command_groups(entry, width));
+  add(&entry == &table ? "Global options:" : "Options:", parts.options);
+  append_lines(out, help_details(get_string(entry, "notes").value_or(""), width));
   return lines_text(out);
 }
 

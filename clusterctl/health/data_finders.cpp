@@ -62,7 +62,7 @@ class RiskRows {
   bool has_own_row(Finding& finding) {
     if (++rows_[finding.code] <= kRowsOfOneRisk) return true;
     finding.subject = "other services";
-    finding.advice = "each gets a row with its command as the others are cured";
+    finding.advice = "each gets a row with its command as the others are fixed";
     return false;
   }
 

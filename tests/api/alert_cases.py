@@ -104,7 +104,7 @@ def promtool_case(name, story):
             "promql_expr_test": [firing_at(minute, alerts, TARGET) for minute, alerts in moments.items() if alerts is not None]}
     if story.causes:
         alert = moments[MINUTES]
-        summary = "These checks fail: %s, and `clusterctl health` shows the cure." % story.causes
+        summary = "These checks fail: %s, and `clusterctl health` shows the fix." % story.causes
         case["alert_rule_test"] = [{"eval_time": "%dm" % MINUTES, "alertname": alert,
                                     "exp_alerts": [{"exp_labels": dict(TARGET, **OWN_LABELS[alert]), "exp_annotations": {"summary": summary}}]}]
     return case

@@ -46,7 +46,7 @@ def test_an_empty_start_is_mailed_and_gets_no_all_clear_until_the_service_has_it
     for command in ("status", "health"):
         shown = " ".join(workers.cli(command).stdout.split())
         assert shown.startswith("CRITICAL: shop_db") and str(EMPTY_START["message"]) in shown
-        assert f"cure: {EMPTY_START['command']} or: {EMPTY_START['otherwise']}" in shown
+        assert f"fix: {EMPTY_START['command']} or: {EMPTY_START['otherwise']}" in shown
 
     workers.double.orders(workloads=STARTED_EMPTY)
     set_presence(workers, "w1", "discovered")

@@ -39,7 +39,7 @@ def test_a_service_that_is_not_pinned_is_named_and_the_cluster_stays_healthy(clu
     wait_for(lambda: "notes" in health(cluster), "the note")
     shown, status = cluster.cli("health"), cluster.cli("status")
     assert (shown.returncode, status.returncode, cluster.cli("health", "-q").stdout) == (0, 0, "")
-    assert "cure:   " + PIN in shown.stdout and "Note: a node's death would start db empty" in status.stdout
+    assert "fix:    " + PIN in shown.stdout and "Note: a node's death would start db empty" in status.stdout
     assert "only a note" in cluster.cli("health", "mute", "DataNotPinned", "--for", "1h", "--reason", "known").stderr
 
 
@@ -50,7 +50,7 @@ def test_the_workloads_say_what_a_reboot_would_do_and_keep_their_redirected_tabl
     assert [line.split()[0] for line in cluster.cli("workload", "ls").stdout.splitlines()] == ["NAME", "db", "web"]
     table = cluster.cli("workload", "ls", "--reboot")
     assert "vpn (container)  waits for its node  w1" in table.stdout and "w2 have not been seen" in table.stderr
-    assert "cure: make it a service" in in_terminal(cluster, "workload", "ls")
+    assert "fix:  make it a service" in in_terminal(cluster, "workload", "ls")
     assert ["plain containers: vpn" in cluster.cli("node", "inspect", name).stdout for name in ("w1", "m1")] == [True, False]
 
 

@@ -46,7 +46,7 @@ def test_a_lost_majority_from_the_first_line_to_its_cure(cluster):
     assert "check:  clusterctl node verify 'm[2-3]'" in shown(cluster, "health", code=2)
     assert json.loads(shown(cluster, "health", "-o", "json", code=2))["verdict"] == "critical"
     assert {"problems", "monitor", "health"} <= set(json.loads(shown(cluster, "status", "-o", "json")))
-    cure, = re.findall(r"cure: clusterctl (.*)", status)
+    cure, = re.findall(r"fix: clusterctl (.*)", status)
     assert shown(cluster, *shlex.split(cure), "--plan", "-q").split() == ["m2", "m3"]
     cluster.stop()
     assert shown(cluster, "health", code=3).startswith("UNKNOWN: ")

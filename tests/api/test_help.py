@@ -6,7 +6,7 @@ import re
 import shlex
 import subprocess
 
-from harness import BINARY
+from harness import BINARY, TOP
 
 
 def output(*words, **env):
@@ -21,7 +21,7 @@ def entries(entry, path=""):
 
 def check_page(entry, page, columns):
     assert [line for line in page.splitlines() if len(line) > columns or line != line.rstrip()] == []
-    written = " ".join([entry["summary"], entry["details"], *(option["help"] for option in entry["options"])])
+    written = " ".join([entry["summary"], entry["details"], entry["notes"], *(option["help"] for option in entry["options"])])
     assert set(written.split()) <= set(page.split())
     pasted = [shlex.split(line, comments=True) for line in page.replace("\\\n", "").splitlines() if line.startswith("  clusterctl ")]
     for example in re.findall(r"^  clusterctl .*", entry["details"].replace("\\\n", ""), re.M):
@@ -41,7 +41,28 @@ def test_every_help_fits_and_keeps_its_words_and_examples():
     assert max(map(len, output("serve", "--help").splitlines())) <= 80
 
 
-def test_the_top_page_gives_one_way_to_start_and_one_to_adopt():
-    page = output("--help")
+def test_the_first_24_lines_show_how_to_start_or_adopt_and_the_common_commands():
+    page = "\n".join(output("--help").splitlines()[:24])
     assert re.findall(r"^  clusterctl ([a-z]+(?: [a-z]+)?)", page, re.M) == ["cluster init", "discover", "node commission", "cluster init", "cluster adopt"]
     assert "clusterctl serve" not in page
+    assert re.findall(r"^  ([a-z]+)  ", page, re.M)[:6] == ["status", "node", "job", "service", "workload", "ui"]
+
+
+def test_each_command_but_config_is_listed_in_one_group():
+    for path, entry in entries(json.loads(output("__commands"))):
+        listed = [name for group in entry["groups"] for name in group["commands"]]
+        assert sorted(listed + ["config"] * (not path)) == sorted(command["name"] for command in entry["commands"]), path
+        if listed:
+            page = output(*path.split(), "--help")
+            lists = page[page.index(entry["groups"][0]["title"] + ":"):page.index("ptions:\n")]
+            assert re.findall(r"^  ([a-z][a-z-]*)", lists, re.M) == listed
+
+
+def test_description_and_examples_stand_before_the_options():
+    page = output("node", "reboot", "--help")
+    assert page.index("Reboots managers") < page.index("Examples:") < page.index("Arguments:") < page.index("Options:")
+
+
+def test_the_help_and_the_checks_say_health_and_fix():
+    texts = [output("__commands"), *re.findall(r"^\| `\w+` \| .*", (TOP / "docs/checks.md").read_text(), re.M)]
+    assert len(texts) > 50 and not [text for text in texts if re.search(r"(?i)\b(verdicts?|cure[sd]?)\b", text)]

@@ -127,7 +127,7 @@ def test_what_a_machine_claims_is_only_a_wish(manual):
     assert "pending" in problem["detail"]
     both = manual.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["n1"]}).problem(400, "no_group")
     assert both["detail"] == "n1 is pending, not accepted, and has no host group" and "node accept n1 --host-group" in both["hint"], "one step for both"
-    assert "cure: clusterctl node accept n1\n" in manual.cli("status").stdout
+    assert "fix: clusterctl node accept n1\n" in manual.cli("status").stdout
     shown = manual.cli("node", "inspect", "n1").stdout
     assert "service-master" in shown and "rack=r1" in shown and "SHA256:" in shown
     assert "waits for acceptance" in manual.cli("node", "ls").stdout

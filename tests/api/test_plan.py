@@ -1,6 +1,6 @@
 """--plan of commands that change something, what a plan says, and its exit codes."""
 
-import re
+import json
 
 from wanted import FOUR, events_since, last_event, records, write
 
@@ -30,12 +30,11 @@ PLANLESS = {"node ls", "node inspect", "node get", "node history", "job ls", "jo
             *("controller " + verb for verb in ("ls", "enable", "token", "join", "step-down", "rm", "disable"))}
 
 
-def commands(daemon, path=()):
-    text = daemon.cli(*path, "--help").stdout
-    names = re.findall(r"^  ([a-z][a-z-]*)", text.split("\nSubcommands:\n")[1].split("\n\n")[0], re.M) if "\nSubcommands:\n" in text else []
-    if not names:
-        return [(" ".join(path), text)]
-    return [found for name in names for found in commands(daemon, path + (name,))]
+def commands(daemon, path=(), entry=None):
+    entry = entry or json.loads(daemon.cli("__commands").stdout)
+    if not entry["commands"]:
+        return [(" ".join(path), daemon.cli(*path, "--help").stdout)]
+    return [found for below in entry["commands"] for found in commands(daemon, path + (below["name"],), below)]
 
 
 def test_every_command_that_changes_something_has_plan(daemon):

@@ -114,7 +114,7 @@ class Operator:
         with self.stand_ins:
             self.take(row.fault)
             shown, command = self.read(row.check, row.says, row.offers)
-            assert row.offers.startswith("cure: ") or re.search(r"(?m)^  (first|hint): ", shown), "it says what the operator has to do"
+            assert row.offers.startswith("fix: ") or re.search(r"(?m)^  (first|hint): ", shown), "it says what the operator has to do"
             self.take(row.by_hand)
             self.run(command)
             self.until(lambda: not [text for code, text in self.rows() if code == row.check and row.says in text], "the row to go")

@@ -9,8 +9,8 @@ from remedy_rows import ONE_MANAGER, STAND_IN, THREE_MANAGERS, Elsewhere, Follow
 
 SWARM, MEMBER = "/var/lib/docker/swarm", "/var/lib/etcd/clusterctl/member"
 STOP_ENGINE = "systemctl stop docker.socket docker"
-UPDATE = "cure: clusterctl node update "
-RESTORE = "cure: clusterctl cluster recover --from-backup * node1 --keep-existing"
+UPDATE = "fix: clusterctl node update "
+RESTORE = "fix: clusterctl cluster recover --from-backup * node1 --keep-existing"
 CLOSED_PORT = "INPUT -p tcp --dport 2377 -j REJECT --reject-with tcp-reset"
 CLOSED_PEER_PORT = "for chain in INPUT OUTPUT; do for end in s d; do iptables {} $chain -p tcp --${{end}}port 2380 -j DROP; done; done"
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; etcdctl"
@@ -81,7 +81,7 @@ TABLE = [
         "more than one answers", "check: clusterctl node verify *", by_hand=[step.address("del")]),
     Elsewhere("CONTROLLER_ISOLATED", "its own network is down", "api/test_presence.py::test_a_controller_that_is_cut_off_says_so_and_does_nothing"),
     Row("DiskFull", "unused images fill the engine's disk", STAND_IN, [step.start_looks, {"quick": ["disk:w1:full", "disk:w1:images"]}], "is full",
-        "cure: clusterctl node prune w1"),
+        "fix: clusterctl node prune w1"),
     Elsewhere("DiskFull", "a file fills the engine's disk", "lab/test_health.py::test_a_full_disk_and_an_edited_file_are_found_in_the_round"),
     Elsewhere("QuotaFull", "its history fills the quota", "lab/test_years.py::test_the_printed_remedy_frees_an_etcd_that_is_nearly_full_or_full"),
     Row("Disappeared", "its network was down", STAND_IN, [step.report("disappeared", "w1")], "does not answer", "check: clusterctl node verify w1"),
@@ -174,21 +174,21 @@ TABLE = [
     Row("IdentityConflict", "another machine was seen at its address", STAND_IN, [step.report("discovered", "w1", name="other", serial="OTHER")],
         "two machines claim one node", "check: clusterctl node check w1"),
     Row("HardwareReplaced", "the board was changed", STAND_IN, [step.hardware("OLD"), "node verify w1", step.hardware("NEW"), "node verify w1"],
-        "NEW", "cure: clusterctl node confirm-hardware w1"),
-    Row("HostKeyChanged", "the machine was installed anew", STAND_IN, [step.join_with_keys(1, 2)], "host key", "cure: clusterctl node forget-hostkey n1"),
+        "NEW", "fix: clusterctl node confirm-hardware w1"),
+    Row("HostKeyChanged", "the machine was installed anew", STAND_IN, [step.join_with_keys(1, 2)], "host key", "fix: clusterctl node forget-hostkey n1"),
     Untested("Superseded", "a restored controller has taken over", "the remedy is to stop this controller, so its row never goes"),
     Elsewhere("LeaveRequested", "cluster leave has run on the node", "lab/test_join.py::test_a_node_goes_and_takes_the_way_in_with_it"),
     Row("MaintenanceOverdue", "its time is over", STAND_IN, ["node maintenance enter w1 --reason fans --for 1s"], "fans",
-        "cure: clusterctl node maintenance exit w1"),
+        "fix: clusterctl node maintenance exit w1"),
     Row("NeedsVerification", "a drain could not be undone", STAND_IN, [{"availability": "fail:2"}, "node drain w1", WORKING], "its availability may be",
-        "cure: clusterctl node activate w1"),
+        "fix: clusterctl node activate w1"),
     Elsewhere("OldSshKey", "a node was off", "api/test_rotate.py::test_both_ssh_keys_are_used_until_the_last_node_has_the_new_one"),
     Row("OldSwarmCa", "a manager was off", STAND_IN, [{"down": ["m1"]}, "cluster rotate swarm-ca"], "m1: the rotation",
         "then: clusterctl cluster rotate swarm-ca", by_hand=[WORKING, "node verify m1"]),
     Elsewhere("OldUnlockKey", "a manager was off", "api/test_rotate.py::test_the_unlock_key_survives_the_death_of_the_daemon_and_a_missing_manager"),
     Elsewhere("NotReturned", "a step has failed", "api/test_site_steps.py::test_a_failed_return_stops_all_rolling_work_until_the_node_is_activated"),
     Row("PoweredOff", "somebody has switched it off", STAND_IN, [step.add_domain, step.scan_with(power="off")], "has read the power as off",
-        "cure: clusterctl node power on w1"),
+        "fix: clusterctl node power on w1"),
     Elsewhere("ControllerTrouble", "its disk is full", "api/test_full_disk.py::test_a_full_disk_is_shown_and_the_job_ends_when_there_is_room"),
     Elsewhere("StandbyMissing", "it has lost power", "api/test_controllers.py::test_a_missing_standby_and_one_that_differs_are_health_checks"),
     Elsewhere("StandbyLacksFile", "a licence was not copied",
@@ -215,9 +215,9 @@ TABLE = [
     Elsewhere("VolumesNotBackedUp", "a node has no room", "api/test_volume_backups.py::test_health_names_a_failed_volume_until_it_has_a_good_backup"),
     Elsewhere("BackupNotCopied", "another controller has written there", "api/test_good_backups.py::test_a_restored_controller_writes_only_when_told"),
     Row("DiskLow", "unused images take the space", STAND_IN, [step.start_looks, {"quick": ["disk:w1:low", "disk:w1:images"]}], "less than 2048 MB are free",
-        "cure: clusterctl node prune w1"),
+        "fix: clusterctl node prune w1"),
     Row("DiskLow", "a volume takes the space", STAND_IN,
-        [step.start_looks, {"quick": ["disk:w1:low"]}, Follow("DiskLow", "less than 2048 MB are free", "cure: clusterctl node prune w1")],
+        [step.start_looks, {"quick": ["disk:w1:low"]}, Follow("DiskLow", "less than 2048 MB are free", "fix: clusterctl node prune w1")],
         "less than 2048 MB are free", "show: clusterctl node disk w1", by_hand=[WORKING]),
     Row("DiskLow", "logs fill a root disk that is not the engine's", STAND_IN, [step.start_looks, {"quick": ["disk:w1:root"]}], "less than 256 MB are free",
         "show: clusterctl node disk w1", by_hand=[WORKING]),
@@ -227,7 +227,7 @@ TABLE = [
     Elsewhere("SecurityUpdates", "a source offers them", "lab/test_open_stack.py::test_a_patch_reboots_only_the_nodes_that_need_it"),
     Elsewhere("ServiceUpdates", "a source offers a newer runc", "api/test_long_jobs.py::test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure"),
     Untested("UpdatesKeptBack", "an update needs the removal of a package", "the operator decides on that removal, and runs apt by hand"),
-    Row("PackagesUnfinished", "dpkg was interrupted", STAND_IN, warned("packages_unfinished", "exim4"), "exim4", "cure: clusterctl node patch w1"),
+    Row("PackagesUnfinished", "dpkg was interrupted", STAND_IN, warned("packages_unfinished", "exim4"), "exim4", "fix: clusterctl node patch w1"),
     Elsewhere("SourceRefused", "its key has expired", HOST_CHECKS),
     Untested("KernelNotRunning", "GRUB has a saved entry", "the operator changes the boot loader's choice, which the lab's nodes do not have"),
     Elsewhere("BootNearlyFull", "old kernels fill it", HOST_CHECKS),
@@ -243,12 +243,12 @@ TABLE = [
     Elsewhere("DataNotPinned", "a volume and no constraint", "lab/test_power_cuts.py::test_only_the_services_without_a_guard_need_a_pin"),
     Elsewhere("ReplicasOnOneNode", "a drain has heaped them up",
               "lab/test_gentle_drain.py::test_a_rebalance_moves_as_few_tasks_as_it_can_and_ends_the_warning"),
-    Row("RebootDue", "a newer kernel is installed", STAND_IN, warned("reboot_due", "linux-image"), "linux-image", "cure: clusterctl node reboot w1"),
+    Row("RebootDue", "a newer kernel is installed", STAND_IN, warned("reboot_due", "linux-image"), "linux-image", "fix: clusterctl node reboot w1"),
     Row("VersionsDiffer", "one node was upgraded", STAND_IN,
         ["node maintenance enter w1", "service upgrade docker w1 --version 99.1", "node maintenance exit w1"],
-        "instead of 99.1", "cure: clusterctl service upgrade docker --version 99.1"),
+        "instead of 99.1", "fix: clusterctl service upgrade docker --version 99.1"),
     Elsewhere("SharedChassis", "two managers are in one chassis", "api/test_chassis.py::test_managers_in_one_chassis_are_named_until_the_advice_is_followed"),
-    Row("WaitingForAcceptance", "a machine has announced itself", STAND_IN, [step.join_with_keys(1)], "n1: machines wait", "cure: clusterctl node accept n1"),
+    Row("WaitingForAcceptance", "a machine has announced itself", STAND_IN, [step.join_with_keys(1)], "n1: machines wait", "fix: clusterctl node accept n1"),
     Row("Drifted", "a variable was set", STAND_IN, ["global set etcd_log_level=warn"], "etcd_log_level", UPDATE + "'m[1-3]'"),
     Elsewhere("Drifted", "daemon.json was edited", "lab/test_health.py::test_a_full_disk_and_an_edited_file_are_found_in_the_round"),
 ]

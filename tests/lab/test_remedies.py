@@ -95,11 +95,11 @@ def test_the_printed_remedy_ends_a_fault_among_three_managers(site, row):
 def test_a_failed_repair_hides_no_risk_and_is_not_offered_unchanged(site):
     operator = site.operator
     operator.take([restarted("node3", "mv /var/lib/docker/network /root/network; touch /var/lib/docker/network")])
-    command = operator.read("EngineDown", "the majority is at risk", "cure: clusterctl node update node3")[1]
+    command = operator.read("EngineDown", "the majority is at risk", "fix: clusterctl node update node3")[1]
     operator.run(command, check=False)
     assert site.cluster.c.lifecycle("node3") == "Maintenance"
     assert "not a directory" in operator.read("EngineDown", "the majority is at risk", "then: " + command)[0]
-    assert "cure: " + command not in operator.run("clusterctl status")
+    assert "fix: " + command not in operator.run("clusterctl status")
     site.lab.sh("node3", "rm /var/lib/docker/network; mv /root/network /var/lib/docker/")
     operator.run(command)
     site.assert_whole()
@@ -108,7 +108,7 @@ def test_a_failed_repair_hides_no_risk_and_is_not_offered_unchanged(site):
 @pytest.mark.parametrize("site", [THREE_MANAGERS], indirect=True)
 def test_a_decommission_ends_the_membership_although_the_engine_does_not_start(site):
     site.operator.take([restarted("node3", f"rm -r {SWARM}/raft")])
-    site.operator.read("EngineDown", "raft log", "cure: *")
+    site.operator.read("EngineDown", "raft log", "fix: *")
     site.operator.run("clusterctl node decommission node3 --level membership")
     assert site.lab.sh("node3", f"ls -A {SWARM}; docker info -f '{{{{.Swarm.LocalNodeState}}}}'") == "inactive" and "node3" not in swarm(site.lab, "node1")
     site.operator.run("clusterctl node commission node3 --keep-existing")

@@ -23,7 +23,7 @@ def test_each_named_test_exists():
 
 
 def test_no_cure_only_shows_something_or_needs_work_by_hand():
-    for row in (row for row in ROWS if row.offers.startswith("cure: ")):
+    for row in (row for row in ROWS if row.offers.startswith("fix: ")):
         assert not row.by_hand and not {"verify", "check", "ls", "ps", "inspect", "scan"} & set(row.offers.split()), row
 
 

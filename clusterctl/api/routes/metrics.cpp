@@ -118,7 +118,7 @@ void backup_numbers(Exposition& out, const fleet::Snapshot& fleet,
 }
 
 void health_numbers(Exposition& out, const controller::Assessment& now) {
-  out.gauge("clusterctl_health", "1 for the present verdict on the cluster, and 0 for the others.");
+  out.gauge("clusterctl_health", "1 for the present health of the cluster, and 0 for the others.");
   using enum health::Level;
   for (const health::Level level : {kOk, kWarning, kUnknown, kCritical})
     out.sample(now.report.verdict == level ? 1 : 0, {{"verdict", word(level)}});

@@ -25,22 +25,23 @@ class HealthShow final : public Command {
  public:
   HealthShow() : Command("health", "") {
     details =
-        "Without a command, prints the verdict and then each failing check with its cures, the\n"
-        "worst first. It can serve as a monitoring plugin.\n\n"
+        "Without a command, prints the cluster's health and then each failing check with its\n"
+        "fixes, the worst first. It can serve as a monitoring plugin.\n\n"
         "Exit codes: 0 ok, 1 warning, 2 critical, 3 unknown. It is also unknown when the daemon\n"
-        "cannot be asked. The commands below health have the usual exit codes.";
+        "cannot be asked. The subcommands have the usual exit codes.";
   }
 
   Result<int> run(Session& session) override {
     const auto health = session.get("/v1/health");
     if (!health) {
       Error error = health.error();
-      if (error.reason == "no_route") error.message = "the daemon is too old to give a verdict";
+      if (error.reason == "no_route") error.message = "the daemon is too old to report health";
       return fail(std::move(error));
     }
     const auto verdict = std::ranges::find(kVerdicts, text(*health, "verdict"));
     if (verdict == kVerdicts.end())
-      return fail(client::foreign_answer(session.rest.server(), "it has no known verdict"));
+      return fail(
+          client::foreign_answer(session.rest.server(), "it reports no known state of health"));
     if (session.structured()) {
       session.data(*health);
     } else if (session.names_only()) {
@@ -108,10 +109,10 @@ class HealthExplain final : public Command {
 
 class HealthMute final : public Command {
  public:
-  HealthMute() : Command("mute", "Keep a failing check out of the verdict for a while") {
+  HealthMute() : Command("mute", "Stop a failing check from counting for a while") {
     details =
         "The mute ends when its time is over, or earlier when the check gets worse or names\n"
-        "another node. The check stays listed. Muting NotSeen does not make the verdict ok.\n\n"
+        "another node. The check stays listed. Muting NotSeen does not make the health ok.\n\n"
         "Example:\n"
         "  clusterctl health mute DiskLow --for 2h --reason \"a new disk is on its way\"";
   }
@@ -223,7 +224,7 @@ class HealthDismiss final : public Command {
 
 Noun health_noun() {
   Noun noun{"health",
-            "Show the verdict on the cluster, and explain or mute its checks",
+            "Show the cluster's health, and explain or mute its checks",
             {},
             {},
             std::make_unique<HealthShow>()};

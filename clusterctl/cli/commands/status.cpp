@@ -38,12 +38,11 @@ Json for_terminal(Json status) {
 class StatusCommand final : public Command {
  public:
   StatusCommand()
-      : Command("status",
-                "Show the verdict, its causes and cures, the quorum and jobs on one screen") {
+      : Command("status", "Show health, problems and their fixes, the quorum and jobs") {
     details =
-        "The first line is the verdict. Each cause has one row with a command that cures or\n"
+        "The first line is the health. Each problem has one row with a command that fixes or\n"
         "examines it, the worst first. What does not fit the screen is shortened, unless you\n"
-        "give -o wide. The exit code is 0 whatever the verdict; see clusterctl health.\n\n"
+        "give -o wide. The exit code is 0 whatever the health; see clusterctl health.\n\n"
         "The table lists each service that needs a quorum, as last observed. TOLERATES is how\n"
         "many more members may fail before the service stops.";
   }

@@ -65,7 +65,7 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   for (const Json& remedy : remedies) {
     add("first:", text(remedy, "after"));
     std::string_view label = label_of_remedy(remedy);
-    if (label == "cure:" && std::exchange(has_remedy, true)) label = "or:";
+    if (label == "fix:" && std::exchange(has_remedy, true)) label = "or:";
     out.push_back(fmt::format("  {:<8}{}", label, text(remedy, "command")));
     if (const RemedyCost cost = cost_of_remedy(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);
@@ -107,7 +107,7 @@ std::string mute_text(const Json& mute) {
 }
 
 std::string_view label_of_remedy(const Json& remedy) {
-  if (field(remedy, "only_shows") != true) return text(remedy, "after").empty() ? "cure:" : "then:";
+  if (field(remedy, "only_shows") != true) return text(remedy, "after").empty() ? "fix:" : "then:";
   const bool is_job = field(remedy, "request").is_object() || text(remedy, "action") == "scan";
   return is_job ? "check:" : "show:";
 }

@@ -24,7 +24,7 @@ struct RemedyCost {
   bool grave = false;  // It deletes data or stops a service of the whole cluster.
 };
 RemedyCost cost_of_remedy(const Json& remedy);
-// Returns "cure:" only for a command that can end the problem as it stands.
+// Returns "fix:" only for a command that can end the problem as it stands.
 std::string_view label_of_remedy(const Json& remedy);
 
 // Sentences are wrapped at `width` unless it is 0. Each command stays on one line.

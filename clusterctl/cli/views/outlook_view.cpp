@@ -63,7 +63,7 @@ class OutlookColumns {
     const bool is_plain = text(row, "outcome") == "stays_up" && cure.empty();
     if (!brevity.hints || (is_plain && !viewport_.verbose)) return out;
     append_lines(out, wrap_text("  why:  ", text(row, "why"), {viewport_.width, 8, brevity.lines}));
-    if (!cure.empty()) append_lines(out, wrap_sentence("  cure: ", cure, {viewport_.width, 8}));
+    if (!cure.empty()) append_lines(out, wrap_sentence("  fix:  ", cure, {viewport_.width, 8}));
     return out;
   }
 

@@ -93,7 +93,7 @@ std::vector<fleet::PatchObstacle> obstacles_to(const WindowWork& work,
   for (const health::Row& row : health.report.rows) {
     if (!holds_back_patches(row, *health.looked)) continue;
     out.push_back({"cluster_unhealthy", fmt::format("{} ({})", row.line(), row.detail()),
-                   fmt::format("`clusterctl health` shows the cure; to patch anyway, mute {}",
+                   fmt::format("`clusterctl health` shows the fix; to patch anyway, mute {}",
                                row.check->code)});
   }
   if (work.patch.nodes.empty()) {

@@ -18,9 +18,9 @@ std::vector<Trouble> new_troubles(const Job& job, std::vector<Trouble> now) {
 }
 
 Stop stop_for_troubles(const Job& job, const std::vector<Trouble>& troubles) {
-  return {"cluster_unhealthy", "the cluster has got worse since the job began: " + troubles[0].line,
-          fmt::format("`clusterctl health` shows the cure; `clusterctl job resume {}` goes on",
-                      job.id)};
+  return {
+      "cluster_unhealthy", "the cluster has got worse since the job began: " + troubles[0].line,
+      fmt::format("`clusterctl health` shows the fix; `clusterctl job resume {}` goes on", job.id)};
 }
 
 bool ends_canaries(Job& job) {

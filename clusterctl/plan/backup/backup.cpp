@@ -66,10 +66,10 @@ class BackupPlanner {
     if (auto lost = check_majority(service)) return lost;
     const Node* node = choose(service, holders);
     if (!node) {
-      return Problem{
-          "no_healthy_member",
-          fmt::format("{} is not healthy on {}", service.name, some_names(holders)),
-          "`clusterctl node verify` checks again, and `clusterctl health` names the cure", ""};
+      return Problem{"no_healthy_member",
+                     fmt::format("{} is not healthy on {}", service.name, some_names(holders)),
+                     "`clusterctl node verify` checks again, and `clusterctl health` names the fix",
+                     ""};
     }
     BackupSource wanted{node, backup_mode_on(*node, service) != BackupMode::kLive};
     if (auto problem = check_stop(service, wanted)) return problem;

@@ -148,7 +148,7 @@ class ManagerSpread {
       advise_swap(replacements,
                   PlannedNodes(shared.begin(), shared.begin() + std::ssize(replacements)), out);
       if (replacements.size() == needed) return;
-      out.advice = "a full cure takes a node in a further domain; until then, " + out.advice;
+      out.advice = "a full fix takes a node in a further domain; until then, " + out.advice;
       out.request = Json();
     }
   }

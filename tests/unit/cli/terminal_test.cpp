@@ -195,15 +195,6 @@ TEST(HelpPage, ReflowsProseAndKeepsColumnsAndExamples) {
   EXPECT_EQ(help_page(table, "clusterctl", 40), R"(Do it
 Usage: clusterctl [OPTIONS] [NAMES...]
 
-Arguments:
-  NAMES...  nodes
-
-Global options:
-  -f, --for DUR
-      how long (required)
-  -h, --help
-      show this help
-
 One two three four five six seven eight
 nine ten.
 
@@ -215,6 +206,15 @@ Example:
   # labels a rack
   clusterctl node label -l rack=r3 \
       zone=east
+
+Arguments:
+  NAMES...  nodes
+
+Global options:
+  -f, --for DUR
+      how long (required)
+  -h, --help
+      show this help
 )");
 }
 

@@ -35,7 +35,7 @@ TEST(Checks, EveryCheckHasACureAndFoldingHasNoCycle) {
 
 TEST(Checks, TheManualListsTheTable) {
   const fs::path file = SOURCE_DIR "/docs/checks.md";
-  const std::string head = "| code | severity | meaning | cure |\n| --- | --- | --- | --- |\n";
+  const std::string head = "| code | severity | meaning | fix |\n| --- | --- | --- | --- |\n";
   const std::string there = *read_file(file);
   std::string wanted = there.substr(0, there.find(head)) + head;
   for (const Check& check : checks())

@@ -97,7 +97,7 @@ export function cureCommands(row, node) {
     const before = cured.size;
     for (const name of node ? [node] : remedy.nodes) cured.add(name);
     if (index > 0 && cured.size === before) return false;
-    const step = remedy.after ? "Then" : "Cure";
+    const step = remedy.after ? "Then" : "Fix";
     const lead = remedy.only_shows ? "To see more" : step;
     return [
       remedy.after && h("p.first", "First ", withCode(remedy.after)),

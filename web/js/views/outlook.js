@@ -36,7 +36,7 @@ export function outlookTable(rows = []) {
     [row.name, row.kind === "container" && " (container)", h("small", someNames(row.nodes))],
     outcomeView(row),
     ...(hasDeaths ? [deathView(row)] : []),
-    [row.why, row.cure && h("small", "Cure: ", withCode(row.cure))],
+    [row.why, row.cure && h("small", "Fix: ", withCode(row.cure))],
   ]);
   const heads = ["Service", "Outcome", ...(hasDeaths ? ["If its node dies"] : []), "Why"];
   return cells.length > 0 && table("outlook", heads, cells);

@@ -9,8 +9,8 @@ const mute = {
   needsWriter: true,
   async preview(_, values) {
     const { code, severity } = await get(`health/checks/${checkOf(values)}`);
-    const verdict = severity === "unknown" ? "still counts" : "does not count";
-    const effect = `${code} sends no notifications and ${verdict} in the verdict`;
+    const counts = severity === "unknown" ? "still counts" : "does not count";
+    const effect = `${code} sends no notifications and ${counts} for the cluster's health`;
     return { note: `${effect}, until the time is over or it gets worse.` };
   },
   async start(_, values) {
@@ -24,7 +24,7 @@ const unmute = {
   needsWriter: true,
   async preview(_, values) {
     const { code } = await get(`health/checks/${checkOf(values)}`);
-    return { note: `${code} counts in the verdict and sends notifications again.` };
+    return { note: `${code} counts for the cluster's health and sends notifications again.` };
   },
   async start(_, values) {
     await send("DELETE", `health/mutes/${checkOf(values)}`);

@@ -89,7 +89,10 @@ class Reboot final : public OutOfService {
         "--max-unavailable at once. The variable base_reboot_wait sets how long a node may take\n"
         "to come back (15 minutes by default). The controller's own machine goes last.\n\n"
         "A node that was already in maintenance stays there after the reboot. So does a node\n"
-        "that does not come back; repair it, then run clusterctl node maintenance exit NAME.";
+        "that does not come back; repair it, then run clusterctl node maintenance exit NAME.\n\n"
+        "Examples:\n"
+        "  clusterctl node reboot w1 --plan\n"
+        "  clusterctl node reboot --all --until 05:00";
   }
 
   void options(Options& o) override {

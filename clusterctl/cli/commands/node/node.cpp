@@ -59,8 +59,9 @@ class NodeAdd final : public Command {
             "the machine's SSH host key, \"ssh-ed25519 AAAA…\" or @FILE; default: pinned by the "
             "first check");
     o.value("--jump", "HOST", jump_, "SSH jump host: user@host:port");
-    o.value("-g,--host-group", "GROUP", text_fields_["host_group"],
-            "host group from the catalog, e.g. manager or worker");
+    o.value(
+        "-g,--host-group", "GROUP", text_fields_["host_group"],
+        "host group from the catalog, e.g. manager or worker; default: the capabilities decide");
     o.list("--capability,--capabilities", "NAME", capabilities_,
            "capabilities of the node; default: those of its host group", true);
     o.list("--label", "K=V", labels_, "label that selectors can match; can be repeated");

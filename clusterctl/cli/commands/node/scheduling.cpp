@@ -48,7 +48,9 @@ class Drain final : public Scheduling {
         "refused before anything stops. --accept-downtime accepts that the task stops.\n"
         "A task with data on the node counts as pinned, and waits for the node.\n\n"
         "If the deadline passes first, the job reports what blocks the drain and restores the\n"
-        "previous availability, unless you pass --keep-on-failure.");
+        "previous availability, unless you pass --keep-on-failure.\n\n"
+        "Example:\n"
+        "  clusterctl node drain 'w[1-2]' --max-unavailable 2");
   }
   void options(Options& o) override {
     targets(o);

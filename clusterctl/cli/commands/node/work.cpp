@@ -46,7 +46,8 @@ class Commission final : public JobCommand {
       : JobCommand(kind, "Install and verify services on nodes, adding them to the cluster") {
     details = job_help(
         "A node's host group and capabilities decide which services it gets. Named nodes keep\n"
-        "the host group in their record unless you pass --host-group.\n\n"
+        "the host group in their record unless you pass --host-group. A node without one is\n"
+        "placed by its capabilities, as a manager or as a worker; see docs/placement.md.\n\n"
         "Without names, selects every accepted node in the given host group that is not yet\n"
         "commissioned. It lists them and asks for confirmation unless you pass --yes.\n\n"
         "A machine with a swarm, etcd data, containers or volumes of which the controller has no\n"
@@ -59,7 +60,7 @@ class Commission final : public JobCommand {
   void options(Options& o) override {
     names(o);
     selector(o);
-    all(o, "select every accepted node that has a host group and is not yet commissioned");
+    all(o, "select every accepted, uncommissioned node that its host group or capabilities place");
     value(o, "host_group", "-g,--host-group", "GROUP",
           "host group of the nodes, e.g. manager or worker");
     capabilities(o, "capabilities of the nodes; default: those of the host group");
@@ -115,7 +116,10 @@ class Decommission final : public JobCommand {
         "along, and --leave-data gives them up.\n\n"
         "A node that was adopted keeps its engine and all volumes, unless you pass --wipe.\n\n"
         "Asks for confirmation unless you pass --yes. If a machine is permanently unreachable,\n"
-        "power it off and pass --force --i-have-powered-it-off.");
+        "power it off and pass --force --i-have-powered-it-off.\n\n"
+        "Examples:\n"
+        "  clusterctl node decommission w3 --plan\n"
+        "  clusterctl node decommission w3 --move-data");
   }
   void options(Options& o) override {
     selection(o, "select every commissioned node, which ends the cluster");

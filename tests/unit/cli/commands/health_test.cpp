@@ -48,7 +48,7 @@ Lines scattered_workers(int how_many, int step) {
 
 // Reads the first cure as a shell would, and returns the nodes that it names.
 Lines nodes_of_first_cure(const std::string& shown) {
-  const std::string start = "cure: clusterctl node update";
+  const std::string start = "fix: clusterctl node update";
   std::string command;
   for (const std::string& line : split(shown.substr(shown.find(start) + start.size()), '\n')) {
     command += line;
@@ -96,7 +96,7 @@ TEST(StatusView, ALostMajorityIsTheFirstLineAndHasNoLeader) {
 MajorityLost  m[2-3]: the majority is lost, for 2m00s
   etcd has 1 of 3 members
   also: the engine is down; etcd is unhealthy (m3)
-  cure: clusterctl node update 'm[2-3]'
+  fix: clusterctl node update 'm[2-3]'
 
 Nodes:    4 (4 Allocated)
 VIP:      10.0.0.100 held by m1
@@ -119,7 +119,7 @@ TEST(StatusView, FitsTheScreenWithWholeWordsAndAWholeCure) {
           EXPECT_TRUE(!word.starts_with("u") || word.starts_with("unbreakable") || word == "update")
               << line;
       }
-      ASSERT_THAT(shown, HasSubstr("cure: clusterctl node update"));
+      ASSERT_THAT(shown, HasSubstr("fix: clusterctl node update"));
       EXPECT_EQ(nodes_of_first_cure(shown), scattered_workers(50, 19)) << shown;
       EXPECT_THAT(shown, HasSubstr("run clusterctl health"));
     }
@@ -146,7 +146,7 @@ TEST(StatusView, ACommandThatIsTooLongIsLeftOutRatherThanCut) {
   const Json row = health_row("Drifted", "it has drifted", scattered_workers(500, 2));
   const std::string shown = status_text(status_with({row}), {80, 23}, false);
   EXPECT_THAT(shown, HasSubstr("Drifted  500 nodes: it has drifted"));
-  EXPECT_THAT(shown, HasSubstr("cure: see clusterctl health"));
+  EXPECT_THAT(shown, HasSubstr("fix: see clusterctl health"));
   EXPECT_THAT(shown, Not(HasSubstr("node update")));
 }
 

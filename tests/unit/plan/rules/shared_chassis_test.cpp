@@ -118,7 +118,7 @@ TEST_F(SharedChassisTest, TheAdviceFitsTheSite) {
            {"AAB", "?C", "", "make w2 a manager instead of m2"},
            {"AAB", "B?", "", "make w2 a manager instead of m2 (no domain is known for w2): "},
            {"AAA", "BBC", "", "make w1, w3 managers instead of m2, m3"},
-           {"AAA", "BB", "", "a full cure takes a node in a further domain; until then, make w1"},
+           {"AAA", "BB", "", "a full fix takes a node in a further domain; until then, make w1"},
            {"AAB", "", "C",
             "make n1 a manager instead of m2: `clusterctl node commission n1 "
             "--host-group=manager`, then `clusterctl node demote m2`"},
