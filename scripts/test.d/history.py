@@ -76,10 +76,27 @@ def code_changed_since(commit: str) -> list[str] | None:
     return None if changed is None else sorted(path for path in changed if not path.startswith("docs/") and not path.endswith(".md"))
 
 
-def unproven(candidates: list[parts.Part]) -> list[parts.Part]:
-    """Returns the parts that have not passed with the code of the working tree."""
-    changes = functools.cache(code_changed_since)
-    return [part for part in candidates if entry_of(part).latest == "failed" or changes(entry_of(part).commit) != []]
+def version_at(commit: str) -> list[str]:
+    return re.findall(r"(?m)^project\(clusterctl VERSION ([\d.]+)", git("show", f"{commit}:CMakeLists.txt") or "")
+
+
+def unproven(candidates: list[parts.Part]) -> dict[parts.Part, str]:
+    """Returns the parts that a release still needs, each with the reason. A pass with this version counts until a change affects the part."""
+    changes, version = functools.cache(code_changed_since), functools.cache(version_at)
+
+    def reason(part: parts.Part) -> str:
+        entry = entry_of(part)
+        if entry.latest == "failed":
+            return "its latest run failed"
+        if (changed := changes(entry.commit)) is None or version(entry.commit) != version("HEAD"):
+            return "it has not passed with this version"
+        return changes_text(parts.covered_by(part, changed))
+
+    return {part: why for part in candidates if (why := reason(part))}
+
+
+def changes_text(paths: list[str]) -> str:
+    return paths[0] + (f" and {len(paths) - 1} more" if paths[1:] else "") + " changed" if paths else ""
 
 
 def by_urgency(candidates: list[parts.Part]) -> dict[parts.Part, str]:
@@ -93,7 +110,7 @@ def by_urgency(candidates: list[parts.Part]) -> dict[parts.Part, str]:
         if (changed := changes(entry.commit)) is None:
             return 1, "no green run is recorded" if entry.commit == "-" else f"this clone lacks its commit {entry.commit}"
         if covered := parts.covered_by(part, changed):
-            return 1, covered[0] + (f" and {len(covered) - 1} more" if covered[1:] else "") + " changed"
+            return 1, changes_text(covered)
         return 2, f"it passed on {entry.date[:10]}"
 
     found = {part: urgency(part) for part in candidates}

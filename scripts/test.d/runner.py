@@ -30,8 +30,8 @@ usage: scripts/test                  the fast tier
                                      the parts that fit into this time: first
                                      failed ones, then those that changes
                                      affect, then the oldest
-       scripts/test --release        the parts that a release needs and that
-                                     have not yet passed with this code
+       scripts/test --release        the parts that a release needs: each once,
+                                     and again if a change affects it
 options:
   --plan  lists what would run, and runs nothing
   --soak  runs the full tier with all repetitions; otherwise the seed picks some
@@ -113,10 +113,10 @@ def choose_suites(options: argparse.Namespace) -> dict[Task, str]:
     return {task: " ".join(task.arguments) for task in tasks}
 
 
-def left_for_release() -> list[Part]:
+def left_for_release() -> dict[Part, str]:
     """A release also needs every other part whose latest run has failed."""
     failed = [part for part in PARTS if part.name not in RELEASE_SET and history.entry_of(part).latest == "failed"]
-    return failed + history.unproven([PART_BY_NAME[name] for name in RELEASE_SET])
+    return history.unproven(failed + [PART_BY_NAME[name] for name in RELEASE_SET])
 
 
 def choose_release() -> dict[Task, str]:
@@ -128,14 +128,15 @@ def choose_release() -> dict[Task, str]:
         raise ValueError(f"--release tests a commit, but {changed[0]} has changed; commit it first")
     if overrides := [name for name in history.OVERRIDES if os.environ.get(name)]:
         raise ValueError(f"{overrides[0]} would alter the tests of --release; unset it")
-    tasks = [schedule.of_part(part, history.minutes_of(part)) for part in left_for_release()]
-    return {task: f"{task.minutes:5.1f} min" for task in tasks}
+    reasons = {schedule.of_part(part, history.minutes_of(part)): why for part, why in left_for_release().items()}
+    return {task: f"{task.minutes:5.1f} min  {why}" for task, why in reasons.items()}
 
 
 def report_release(display: Display) -> bool:
     """Says whether the set is complete. A part that has skipped a test is not recorded, so it is still missing."""
     left = [part.name for part in left_for_release()]
-    display.say("a release still needs " + ", ".join(left) if left else f"all parts for a release have passed with the code of {history.head()}")
+    display.write(*(f"{name:<18} passed on {history.entry_of(PART_BY_NAME[name]).commit}" for name in RELEASE_SET if name not in left))
+    display.say("a release still needs " + ", ".join(left) if left else f"all parts that a release of {history.head()} needs have passed")
     return not left
 
 

@@ -58,7 +58,7 @@ def commit_release_set(tree):
     tree.commit()
 
 
-def test_release_goes_on_after_a_break_and_starts_again_only_if_code_changes(tree):
+def test_release_goes_on_after_a_break_and_repeats_only_the_parts_that_a_fix_affects(tree):
     tree.suite()
     commit_release_set(tree)
     assert tree.rows("--part", "c") == ["c"] and tree.rows("--release") == ["a"]
@@ -69,6 +69,20 @@ def test_release_goes_on_after_a_break_and_starts_again_only_if_code_changes(tre
     tree.write("roles/d/main.yml", "changed")
     refused = tree.run("--release")
     assert refused.returncode == 64 and "roles/d/main.yml has changed" in refused.stderr
+    first = recorded(tree)["c"][0]
+    tree.write("roles/a/main.yml", "fixed")
+    fix = tree.commit()
+    assert "roles/a/main.yml changed" in tree.run("--release", "--plan").stdout and tree.rows("--release") == ["a"]
+    done = tree.run("--release")
+    assert done.returncode == 0 and re.findall(r"(\w+) +passed on (\w+)", done.stdout) == [("c", first), ("a", fix)]
+
+
+def test_release_counts_no_pass_of_another_version(tree):
+    tree.suite()
+    tree.write("CMakeLists.txt", "project(clusterctl VERSION 1.0.0)\n")
+    commit_release_set(tree)
+    assert tree.rows("--release") == ["c", "a"]
+    tree.write("CMakeLists.txt", "project(clusterctl VERSION 1.1.0)\n")
     tree.commit()
     assert tree.rows("--release") == ["c", "a"]
 
