@@ -1,6 +1,7 @@
 """The Debian package holds what a controller needs and no configuration. tests/lab/test_package.py installs it."""
 
 import gzip
+import hashlib
 import re
 import subprocess
 
@@ -56,3 +57,19 @@ def test_links_of_the_installed_manual_lead_to_files_of_the_package(package, tmp
 def test_wrong_words_get_one_line(words):
     done = subprocess.run([TOP / "scripts/package", *words], capture_output=True, text=True, check=False)
     assert (done.returncode, done.stdout, len(done.stderr.splitlines())) == (64, "", 1)
+
+
+@pytest.mark.parametrize("header, test_result, calls", [("pinned", 1, ["packed"]), ("newer", 0, ["tested", "packed"]), ("newer", 1, ["tested"])])
+def test_another_httplib_is_packed_only_after_the_servers_tests_pass(tmp_path, header, test_result, calls):
+    """The build tools are stand-ins, and the one for strip ends the script where the packing begins."""
+    files = {"scripts/package": (TOP / "scripts/package").read_text(), "scripts/fetch-httplib": f"sha256={hashlib.sha256(b'pinned').hexdigest()}\n",
+             "build/httplib/httplib.h": header, "build/bin/http_test": f"#!/bin/sh\necho tested >>calls; exit {test_result}\n",
+             "tools/strip": "#!/bin/sh\necho packed >>calls; exit 9\n", "CMakeLists.txt": "",
+             **dict.fromkeys(["scripts/setup", "tools/cmake", "build/bin/clusterctl"], "#!/bin/sh\n")}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+        (tmp_path / name).chmod(0o755)
+    done = subprocess.run([tmp_path / "scripts/package"], env={"PATH": f"{tmp_path}/tools:/usr/bin:/bin"}, capture_output=True, text=True, check=False)
+    assert (tmp_path / "calls").read_text().split() == calls
+    assert ("fails its tests" in done.stderr) == ("packed" not in calls)
