@@ -19,6 +19,7 @@
 #include "controller/nodes/presence.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/nodes/spec_overrides.h"
+#include "controller/pass_pacing.h"
 #include "controller/state/core.h"
 #include "controller/state/wakeup.h"
 #include "fleet/conditions.h"
@@ -45,24 +46,29 @@ void Scheduler::stop() {
 void Scheduler::loop(std::stop_token stop) {
   Wakeup& wakeup = core_.wakeup();
   std::stop_callback wake(stop, [&wakeup] { wakeup.interrupt(); });
+  PassPacing pacing;
+  bool drift_unchecked = false;
   while (!stop.stop_requested()) {
     patch_schedule_.step();
+    core_.runs().end_idle_logins(std::chrono::steady_clock::now());
     const auto looked = looks_.looked();
     std::vector<std::jthread> exited;  // declared first, so they are joined without the lock
     Edit edit(core_, Caller::daemon("scheduler"));
     const auto idle = [&] { return !wakeup.is_set(edit) && !steppers_.any_exited(edit); };
     if (idle() && !stop.stop_requested())
-      wakeup.wait_until(edit, std::chrono::steady_clock::now() + std::chrono::seconds(1));
+      wakeup.wait_until(edit, pacing.next_round(std::chrono::steady_clock::now()));
     if (stop.stop_requested()) return;
     do_periodic_work(edit);
-    backup_schedule_.queue_due_volumes(edit, *looked);
-    if (idle()) continue;
+    const bool passes = pacing.take(std::chrono::steady_clock::now(), edit.fleet()->nodes.size());
+    if (passes) pass_over_nodes(edit, *looked);
+    if (idle() && !(passes && drift_unchecked)) continue;
     wakeup.clear(edit);
     exited = steppers_.take_exited(edit);
     store_refused_.get(edit) = steppers_.relaunch_lost(edit);
     while (start_next(edit)) {
     }
-    drift_policy_.queue_due_jobs(edit);
+    drift_unchecked = !passes;
+    if (passes) drift_policy_.queue_due_jobs(edit);
     remove_old_jobs(edit);
     if (store_refused_.get(edit)) back_off(edit, stop);
   }
@@ -73,11 +79,16 @@ void Scheduler::do_periodic_work(Edit& edit) {
   enforce_time_limits(edit);
   expire_job_secrets(edit);
   Plans::expire(edit);
+  presence_.commit_delayed(edit);
+  audit_.keep(edit);
+}
+
+// All periodic work that reads every node belongs here.
+void Scheduler::pass_over_nodes(Edit& edit, const fleet::Looked& looked) {
   queue_address_releases(edit);
   mark_overdue_maintenance(edit);
-  presence_.commit_delayed(edit);
   backup_schedule_.queue_due_job(edit);
-  audit_.keep(edit);
+  backup_schedule_.queue_due_volumes(edit, looked);
 }
 
 // Delays the next round, so that a failing store is not retried in a tight loop.

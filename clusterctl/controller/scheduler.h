@@ -38,6 +38,7 @@ class Scheduler {
  private:
   void loop(std::stop_token stop);
   void do_periodic_work(Edit& edit);
+  void pass_over_nodes(Edit& edit, const fleet::Looked& looked);
   void back_off(Edit& edit, const std::stop_token& stop);
 
   // Each of these returns true if it has committed a new state of one job.

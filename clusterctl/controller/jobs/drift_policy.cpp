@@ -13,6 +13,7 @@
 #include "controller/state/change.h"
 #include "controller/state/core.h"
 #include "fleet/conditions.h"
+#include "fleet/name_index.h"
 #include "fleet/node.h"
 #include "job/job.h"
 #include "job/locks.h"
@@ -36,20 +37,24 @@ bool needs_operator(const fleet::Node& node) {
 bool tried(const State& state, const fleet::Node& node, const fleet::Condition& cause) {
   return std::any_of(state.jobs.begin(), state.jobs.end(), [&](const auto& entry) {
     const job::Job& job = *entry.second;
-    if (!job.outcome(node.id)) return false;
+    const bool own = job.initiator == kInitiator && job.created >= cause.since;
+    if ((!own && job::is_final(job.state)) || !job.outcome(node.id)) return false;
     // A job that may last for days does not keep a node that it is not working on from its repair.
     const bool holds = job::still_needs(job, node.id) && (job.kind == plan::kind_name::kUpdate ||
                                                           contains(job::held_nodes(job), node.id));
-    return holds || (job.initiator == kInitiator && job.created >= cause.since);
+    return holds || own;
   });
 }
 
-std::vector<std::string> due_nodes(const State& state, std::string_view type) {
+// An empty `reason` stands for any.
+std::vector<std::string> due_nodes(const State& state, std::string_view type,
+                                   std::string_view reason = "") {
   std::vector<std::string> out;
   for (const auto& [id, node] : state.fleet->nodes) {
     const fleet::Condition* cause = fleet::find_condition(node.status, type);
+    if (!cause || (!reason.empty() && cause->reason != reason)) continue;
+    if (!cause->job.empty()) continue;  // a failed job set this condition
     const bool drifted = fleet::has_condition(node.status, fleet::condition::kDrifted);
-    if (!cause || !cause->job.empty()) continue;  // a failed job set this condition
     if (type == fleet::condition::kNeedsVerification && drifted) continue;  // an update verifies
     if (node.status.lifecycle != fleet::Lifecycle::kAllocated ||
         node.status.presence == fleet::Presence::kDisappeared || needs_operator(node))
@@ -85,12 +90,8 @@ std::vector<plan::Request> following_updates(const State& state, const catalog::
   for (const catalog::Service& service : catalog.services()) {
     if (!service.follows || std::ranges::any_of(state.jobs, is_open)) continue;
     const std::string reason = plan::drift_reason({plan::followed_item(service.name)});
-    auto nodes = due_nodes(state, fleet::condition::kDrifted);
-    std::erase_if(nodes, [&](const std::string& name) {
-      return fleet::find_condition(state.fleet->by_name(name)->status, fleet::condition::kDrifted)
-                 ->reason != reason;
-    });
-    out.push_back(request_for(plan::kind_name::kUpdate, std::move(nodes)));
+    out.push_back(request_for(plan::kind_name::kUpdate,
+                              due_nodes(state, fleet::condition::kDrifted, reason)));
     out.back().services = {service.name};
   }
   return out;
@@ -116,9 +117,9 @@ void DriftPolicy::queue_due_jobs(Edit& edit) {
     if (!plan) {
       refused = fmt::format("{} of {}: {}", request.kind, request.nodes.at(0), plan.error().line());
       // A refusal for the managers need not block the workers.
+      const fleet::NameIndex index(*now->fleet);
       std::erase_if(request.nodes.edit(), [&](const std::string& name) {
-        return plan::role_of(edit.core().catalog(), *now->fleet->by_name(name)) ==
-               fleet::Role::kManager;
+        return plan::role_of(edit.core().catalog(), *index.by_name(name)) == fleet::Role::kManager;
       });
       if (request.nodes.empty()) continue;
       plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
