@@ -239,6 +239,9 @@ Result<RunFiles> render(const RunInput& input) {
                             one_line(e.what())));
   }
   for (const Host& host : input.hosts) {
+    out.logins[host.id] =
+        login_identity(host.addr, host.ssh.user.empty() ? input.default_user : host.ssh.user,
+                       {host.id, input.private_key, "", &host.ssh, input.other_keys});
     if (host.ssh.host_key.empty()) continue;
     const auto fields = split(host.ssh.host_key, ' ', true);  // without the comment
     out.known_hosts += fmt::format("{} {} {}\n", host.id, fields[0], fields[1]);

@@ -75,6 +75,7 @@ struct RunFiles {
   std::string known_hosts;  // lines "<node id> ssh-ed25519 AAAA…"
   // Further variables of `all` as JSON, or empty. Most runs have the same as the one before.
   std::string shared_vars = {};
+  std::map<std::string, std::string> logins = {};  // each host's login_identity(), by its id
 };
 // Returns a line "service id node" for every recorded member id in the fleet. Playbooks use them to
 // detect a machine that was cloned from another node's disk.

@@ -51,6 +51,12 @@ tl::unexpected<Error> refuse_connection(std::string_view who, std::string_view w
               std::string(hint));
 }
 
+// ssh replaces %C by a digest of the address, the port and the user.
+std::string socket_pattern(const Connection& connection) {
+  const std::string way = connection.ssh->jump + "\n" + join(connection.ssh->extra_args, "\n");
+  return fmt::format("{}.{}.%C", connection.id, sha256_hex(way).substr(0, 6));
+}
+
 }  // namespace
 
 Status check_connection(std::string_view who, std::string_view addr, std::string_view user,
@@ -106,8 +112,20 @@ std::string common_args(const Connection& connection) {
 }
 
 std::string control_path(const Connection& connection) {
-  const std::string way = connection.ssh->jump + "\n" + join(connection.ssh->extra_args, "\n");
-  return fmt::format("%(directory)s/{}.{}.%%C", connection.id, sha256_hex(way).substr(0, 6));
+  return "%(directory)s/" + percent_twice(socket_pattern(connection));
+}
+
+std::string control_path_in(std::string_view folder, const Connection& connection) {
+  return fmt::format("{}/{}", folder, socket_pattern(connection));
+}
+
+std::string login_identity(std::string_view addr, std::string_view user,
+                           const Connection& connection) {
+  const fleet::Ssh& ssh = *connection.ssh;
+  if (ssh.host_key.empty()) return "";
+  return sha256_hex(fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}\n{}", addr, user, ssh.port,
+                                ssh.host_key, ssh.jump, join(ssh.extra_args, " "),
+                                connection.private_key, join(connection.other_keys, " ")));
 }
 
 std::string shell_word(std::string_view text) {

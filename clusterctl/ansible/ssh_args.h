@@ -31,6 +31,12 @@ std::string common_args(const Connection& connection);
 // Returns the value of ansible_control_path. Two nodes never share a connection, even if they have
 // the same address, and a node that is reached in another way gets a new one.
 std::string control_path(const Connection& connection);
+// Returns the same as a value of ssh's ControlPath, for the sockets in this folder.
+std::string control_path_in(std::string_view folder, const Connection& connection);
+// Returns a digest of all that a login depends on. It is empty without a pinned host key, because
+// the next run has to learn that key by a login of its own.
+std::string login_identity(std::string_view addr, std::string_view user,
+                           const Connection& connection);
 // Quotes the text so that a POSIX shell and Python's shlex read it as one word.
 std::string shell_word(std::string_view text);
 

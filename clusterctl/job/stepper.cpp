@@ -31,6 +31,11 @@
 namespace clusterctl::job {
 
 void Stepper::run(std::stop_token stop) {
+  if (plan::kind_of(job_.kind).logs_in_anew) {
+    std::vector<std::string> ids;
+    for (const NodeOutcome& n : job_.nodes) ids.push_back(n.node);
+    c_.runs.log_out(job_.id, ids);
+  }
   run_stages(stop);
   if (refused_ && break_off(stop)) run_stages(stop);
   c_.runs.release(job_.id);

@@ -66,7 +66,7 @@ Stepper::Next Stepper::end_stage(StageStatus& stage, const run::RunState& state,
   if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
   // Nothing that was kept from before a failure is trusted.
   if (stage.state != StageState::kSucceeded) {
-    c_.runs.release(job_.id);
+    c_.runs.discard(job_.id);
   } else if (type_of(stage.def).ends_logins) {
     c_.runs.log_out(job_.id, stage.nodes);
   }

@@ -30,12 +30,22 @@ std::string remote_command(const fleet::Node& node, const Login& login, const st
                      kRunInput);
 }
 
+const std::string& user_for(const fleet::Node& node, const Login& login) {
+  return node.spec.ssh.user.empty() ? login.default_user : node.spec.ssh.user;
+}
+
 }  // namespace
+
+std::string identity_of(const fleet::Node& node, const Login& login) {
+  return ansible::login_identity(
+      node.spec.addr, user_for(node, login),
+      {node.id, login.private_key, "", &node.spec.ssh, login.other_keys});
+}
 
 Result<ProcessSpec> ssh_command(const fleet::Node& node, const Login& login,
                                 const Settings& settings) {
   const fleet::Ssh& ssh = node.spec.ssh;
-  const std::string& user = ssh.user.empty() ? login.default_user : ssh.user;
+  const std::string& user = user_for(node, login);
   if (auto ok = ansible::check_connection(node.name, node.spec.addr, user, ssh); !ok)
     return fail(ok.error());
   const auto known_hosts = known_hosts_of(node, settings.known_hosts);
@@ -47,13 +57,17 @@ Result<ProcessSpec> ssh_command(const fleet::Node& node, const Login& login,
   const auto program = settings.env.find("ANSIBLE_SSH_EXECUTABLE");
   out.argv = {program == settings.env.end() ? "ssh" : program->second, "-T", "-p",
               std::to_string(ssh.port)};
-  for (const char* option : {"BatchMode=yes", "ConnectTimeout=8", "ControlPath=none",
+  const ansible::Connection connection{node.id, login.private_key, known_hosts->string(), &ssh,
+                                       login.other_keys};
+  const std::string socket =
+      login.sockets.empty() ? "none" : ansible::control_path_in(login.sockets.string(), connection);
+  out.argv.insert(out.argv.end(), {"-o", "ControlPath=" + socket});
+  for (const char* option : {"BatchMode=yes", "ConnectTimeout=8", "ControlMaster=no",
                              "ServerAliveInterval=5", "ServerAliveCountMax=2"})
     out.argv.insert(out.argv.end(), {"-o", option});
   if (!user.empty()) out.argv.insert(out.argv.end(), {"-l", user});
   if (!login.private_key.empty()) out.argv.insert(out.argv.end(), {"-i", login.private_key});
-  for (std::string& word : ansible::connection_words(
-           {node.id, login.private_key, known_hosts->string(), &ssh, login.other_keys}))
+  for (std::string& word : ansible::connection_words(connection))
     out.argv.push_back(std::move(word));
   out.argv.insert(out.argv.end(), {"--", node.spec.addr, remote_command(node, login, user)});
   return out;

@@ -116,6 +116,10 @@ bool Schedule::finish(const std::string& id, Outcome outcome, Steady now) {
   const Target& target = entry.target;
   entry.busy = entry.open = false;
   if (std::exchange(entry.outdated, false)) return false;
+  if (outcome == Outcome::kCutOff) {
+    entry.due = now;
+    return false;
+  }
   entry.refused = outcome == Outcome::kRefused;
   if (entry.refused || outcome == Outcome::kNoConnection) {
     ++entry.failures;

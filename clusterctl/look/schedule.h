@@ -27,6 +27,7 @@ struct Target {
 enum class Outcome {
   kSeen,
   kDoubted,  // The answer was bad news, which a second look has to confirm.
+  kCutOff,   // It used a job's connection, which has ended. That says nothing about the node.
   kNoConnection,
   kRefused
 };

@@ -103,13 +103,32 @@ void Prober::end_probe(Targets::iterator it, bool there, Steady now) {
     to_judge_.insert(it->first);
   } else {
     if (t.misses == 0) t.first_miss = now;
+    if (t.misses == 0 && t.answered) stop_sparing(now);
     t.misses = std::min(t.misses + 1, options_.misses);
     if (t.misses >= options_.misses) to_judge_.insert(it->first);
   }
+  plan_next(it, now);
+}
+
+void Prober::plan_next(Targets::iterator it, Steady now) {
+  Target& t = it->second;
   const double factor = 1.0 - kJitter / 2 + kJitter * options_.chance();
   t.due = now + milliseconds(
                     static_cast<int64_t>(factor * static_cast<double>(options_.interval.count())));
   due_.insert({t.due, it->first});
+}
+
+// If the controller is isolated, the other nodes have to miss within one interval too.
+void Prober::stop_sparing(Steady now) {
+  const bool has_stopped = now < spares_from_;
+  spares_from_ = now + options_.interval * 2;
+  if (has_stopped) return;
+  for (auto& [id, t] : targets_) {
+    if (!t.spared) continue;
+    due_.erase({t.due, id});
+    t.due = now;
+    due_.insert({now, id});
+  }
 }
 
 void Prober::start_due(Steady now) {
@@ -117,6 +136,12 @@ void Prober::start_due(Steady now) {
     const auto it = targets_.find(due_.begin()->second);
     due_.erase(due_.begin());
     Target& t = it->second;
+    t.spared = !t.spared && t.misses == 0 && t.answered && now >= spares_from_ &&
+               present(it->first) && fleet_.is_logged_in(it->first);
+    if (t.spared) {
+      plan_next(it, now);
+      continue;
+    }
     t.probe = ++last_probe_;
     t.deadline = now + options_.timeout;
     probes_[*t.probe] = it->first;

@@ -3,6 +3,9 @@
 // half of the present nodes fall silent within one interval, the controller assumes that it is
 // isolated itself and records no disappearance until most are back.
 //
+// Every second probe of a node is left out while a job's login to it lasts, because `ufw limit ssh`
+// counts probes too. None is left out after any node has begun to miss.
+//
 // The prober needs no durable state. It compares its findings with the stored presence, so a
 // finding that could not be stored comes up again.
 //
@@ -37,6 +40,7 @@ class Fleet {
   virtual std::shared_ptr<const fleet::Snapshot> fleet() const = 0;
   virtual Status record(const std::vector<Finding>& findings) = 0;
   virtual Status isolated(std::optional<Time> since, const std::string& message) = 0;
+  virtual bool is_logged_in(const std::string& id) const = 0;
 };
 
 using Steady = std::chrono::steady_clock::time_point;
@@ -69,6 +73,7 @@ class Prober {
     int misses = 0;  // in a row
     Steady first_miss{};
     std::optional<Time> answered;
+    bool spared = false;  // Its last probe was left out.
   };
   using Targets = std::map<std::string, Target>;
 
@@ -77,6 +82,8 @@ class Prober {
   void expire_probes(Steady now);
   void start_due(Steady now);
   void end_probe(Targets::iterator it, bool there, Steady now);
+  void plan_next(Targets::iterator it, Steady now);
+  void stop_sparing(Steady now);
   void forget(Targets::iterator it);
   void judge(Steady now);
   void reprobe(const std::string& id, Target& t, Steady now);
@@ -97,6 +104,7 @@ class Prober {
   std::map<uint64_t, std::string> probes_;        // in flight, ordered by age and thus by deadline
   uint64_t last_probe_ = 0;
   std::set<std::string> to_judge_;  // nodes that answered or hit the miss limit since judge() ran
+  Steady spares_from_{};
   bool isolated_ = false;
 };
 

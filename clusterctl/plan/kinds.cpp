@@ -104,6 +104,7 @@ constexpr std::array kTable{
          .read_only = true,
          .in_maintenance = true,
          .failure_reason = "check_failed",
+         .logs_in_anew = true,
          .weight = Weight::kUpkeep},
     Kind{.name = kind_name::kVerify,
          .make = plan_one_playbook,

@@ -229,6 +229,8 @@ struct Kind {
   // The guards of volumes are neither placed nor lifted while the job runs, and it never waits for
   // them. Set it if the swarm may not answer, or if the job removes them itself.
   bool suspends_guard_runs = false;
+  // The job takes over no connection of an earlier one, because it has to show that a login works.
+  bool logs_in_anew = false;
   Weight weight = Weight::kCluster;
 };
 

@@ -74,6 +74,16 @@ void end_connections(const fs::path& dir, const std::set<std::string>& node_ids)
   });
 }
 
+std::set<std::string> connected_nodes(const fs::path& dir) {
+  std::set<std::string> out;
+  std::error_code ignored;
+  for (fs::directory_iterator it(dir, ignored), end; !ignored && it != end; it.increment(ignored)) {
+    const std::string socket = it->path().filename().string();
+    out.insert(socket.substr(0, socket.find('.')));
+  }
+  return out;
+}
+
 std::vector<pid_t> without_connections(std::vector<pid_t> processes, const fs::path& dir) {
   std::set<std::string> pipes;
   std::erase_if(processes, [&](pid_t pid) {

@@ -76,10 +76,15 @@ class FileRuns final : public Runs {
     return shares_.id_ahead(job, stage, playbook);
   }
   void log_out(const std::string& job, const std::vector<std::string>& node_ids) override {
-    if (const auto dir = shares_.control_dir(job))
-      end_connections(*dir, {node_ids.begin(), node_ids.end()});
+    shares_.log_out(job, {node_ids.begin(), node_ids.end()});
   }
   void release(const std::string& job) override { shares_.release(job); }
+  void discard(const std::string& job) override { shares_.discard(job); }
+  void end_idle_logins(JobShares::Steady now) override { shares_.end_idle(now); }
+  fs::path find_login(const std::string& node_id,
+                      const std::optional<std::string>& identity) override {
+    return shares_.find_login(node_id, identity);
+  }
 
  private:
   // An invalid id maps to a folder that never exists.
@@ -113,8 +118,8 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) {
   out.lease_file = settings_.lease_file;
   out.shares_connections = spec.shares_connections;
   if (spec.shares_connections) {
-    const auto shared =
-        shares_.control_dir(spec.connections_of.empty() ? spec.job : spec.connections_of);
+    const auto shared = shares_.control_dir(
+        spec.connections_of.empty() ? spec.job : spec.connections_of, spec.files.logins);
     if (!shared) return fail(shared.error());
     out.control_dir = *shared;
   }

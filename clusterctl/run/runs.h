@@ -26,7 +26,7 @@ struct RunSpec {
   std::string playbook;  // "site.yml"
   ansible::RunFiles files;
   std::vector<std::string> secret_values;  // replaced by *** in output.log and events.jsonl
-  bool shares_connections = false;         // with the other runs of its job, until `release`
+  bool shares_connections = false;         // with the other runs of its job, and with the next job
   std::string connections_of = {};  // the job whose connections it shares, if that is not `job`
 };
 
@@ -82,10 +82,21 @@ class Runs {
                                const std::string& /*playbook*/) {
     return "";
   }
-  // Makes the job's next run log in to these nodes again.
+  // Makes the job's next run, and all work that begins later, log in to these nodes again.
   virtual void log_out(const std::string& /*job*/, const std::vector<std::string>& /*node_ids*/) {}
-  // Ends what was started ahead. The job's connections end now, or with the run that uses them.
+  // Ends what was started ahead. The job's connections wait a short time for the next job.
   virtual void release(const std::string& /*job*/) {}
+  // Does the same after a failure. The job's connections, and those that wait, end now or with the
+  // run that uses them.
+  virtual void discard(const std::string& /*job*/) {}
+  // Ends the connections that have waited in vain. Call it about once a second.
+  virtual void end_idle_logins(std::chrono::steady_clock::time_point /*now*/) {}
+  // Returns the folder with the socket of a connection to the node, or an empty path. It may end at
+  // any time. Without an `identity` (ansible/ssh_args.h), any connection counts.
+  virtual fs::path find_login(const std::string& /*node_id*/,
+                              const std::optional<std::string>& /*identity*/) {
+    return {};
+  }
   // Returns true if the job has its own copy of the playbooks, and this one is not among them.
   virtual bool lacks_playbook(const std::string& /*job*/, const std::string& /*playbook*/) {
     return false;

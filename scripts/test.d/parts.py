@@ -138,6 +138,8 @@ PARTS = [
     Part("lab-hosts", "lab", "lab", 12, "hardened hosts, dnf and etcd's archive",
          "lab/test_hardened.py lab/test_hardened_logins.py lab/test_dnf.py lab/test_etcd_archive.py",
          covers="roles/base/ roles/etcd/ *RedHat playbooks/shell_plugins/"),
+    Part("lab-rate-limit", "lab", "lab", 5, "work stays within `ufw limit ssh`", "lab/test_rate_limit.py",
+         covers="clusterctl/run/ clusterctl/look/ clusterctl/monitor/"),
     Part("lab-containerd", "lab", "lab", 8, "needrestart, containerd 2 and its image store", "lab/test_engine_packages.py",
          covers="roles/base/ roles/docker/ *garbage"),
     Part("lab-firewalls", "lab", "lab", 12, "clusters behind firewalld and ufw", "lab/test_firewalls.py", covers="*firewall *ports"),

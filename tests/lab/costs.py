@@ -23,5 +23,6 @@ def run_within(limits, lab, c, kind, nodes, **request):
     costs = Costs(runs=sum(event["event"] == "start" for event in events),
                   logins=max(logins(lab, node, job["ended"]) - before[node] for node in nodes),
                   modules=sum(event["event"] == "result" and event["module"] for event in events))
-    assert all(0 < cost <= limit for cost, limit in zip(costs, limits)), f"the {kind} has taken {costs}, and may take {limits}"
+    # A job may need no login at all, if it takes over those of the job before.
+    assert costs.runs and costs.modules and all(cost <= limit for cost, limit in zip(costs, limits)), f"the {kind} has taken {costs}, and may take {limits}"
     return job

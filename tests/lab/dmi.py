@@ -21,3 +21,4 @@ def network_cards(lab, node, *macs):
 
 def new_host_key(lab, node):
     lab.sh(node, "rm /etc/ssh/ssh_host_*; ssh-keygen -A; systemctl restart ssh")
+    lab.end_logins(node)

@@ -66,6 +66,10 @@ class Lab:
         return subprocess.check_output(["docker", "exec", "-i", f"clusterctl-{self.settings['LAB_NAME']}-{node}", "sh", "-c", command],
                                        env=dict(self.env, DOCKER_HOST=self.settings["DOCKER_HOST"]), input=data, timeout=600)
 
+    def end_logins(self, node):
+        """Ends the node's SSH sessions. They outlive a stop of sshd, and the next job would use the last one's."""
+        self.sh(node, "ss -Htnp state established sport = :22 | grep -o 'pid=[0-9]*' | cut -d= -f2 | xargs -r kill", check=False)
+
     def address(self, node):
         for group in self.inventory["all"]["children"].values():
             hosts = (group or {}).get("hosts") or {}

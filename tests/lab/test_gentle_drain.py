@@ -83,6 +83,7 @@ def test_a_node_without_ssh_keeps_both_replicas_until_the_option_that_the_failur
     stack = heaped(pair=PAIR)
     give_history(stack)
     lab.sh("node2", "systemctl stop ssh.socket ssh.service", check=False)
+    lab.end_logins("node2")
     try:
         error = c.do("drain", ["node2"], state="failed", seconds=200)["error"]
         assert "all replicas of app_pair would stop at once" in error and "--change-services" in error

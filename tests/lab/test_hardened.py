@@ -63,7 +63,7 @@ def test_a_reboot_behind_a_rate_limit_restores_the_hosts_file(lab, c):
     c.do("reboot", ["node1"], allow_outage=True, force=True)
     assert "clusterctl-endpoint" in lab.sh("node1", "cat /etc/hosts")
     lab.sh("node1", "iptables -Z ufw-user-limit")
-    jobs = (c.do("verify", ["node1"]) for _ in range(12))
+    jobs = (c.do("check", ["node1"]) for _ in range(12))  # Each check logs in anew.
     reached = any(lab.sh("node1", "iptables -vxnL ufw-user-limit | awk '/REJECT/ { print $1 }'") != "0" for _job in jobs)
     lab.sh("node1", "ufw disable")
     assert reached, "a job has run into the limit and has succeeded"

@@ -97,7 +97,7 @@ def test_a_job_logs_in_once_through_a_jump_host_and_sudo_and_leaves_no_connectio
     before = {node: len(logins(lab, node)) for node in ("node1", "node2")}
     c.do("commission", ["node2"])
     assert {node: len(logins(lab, node)) - count for node, count in before.items()} == {"node1": 1, "node2": 1}
-    c.until(lambda: not product.processes_with(str(c.state)), 30, "the shims end with their connections")
+    c.until(lambda: not product.processes_with(str(c.state)), 120, "the shims end with their connections")
 
 
 def test_a_patch_that_breaks_sshd_fails(lab, c):

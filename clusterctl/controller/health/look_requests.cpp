@@ -61,13 +61,17 @@ Json peers_of(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
   return out;
 }
 
+look::Login login_of_looks(const Core& core) {
+  const job::RunDefaults defaults = run_defaults(core.settings(), *core.state());
+  return {defaults.user, defaults.private_key, "", defaults.other_keys};
+}
+
 Result<std::unique_ptr<look::Session>> open_session(const Core& core, const fleet::Node& node,
-                                                    const Json& request) {
+                                                    const Json& request, const fs::path& sockets) {
   const Settings& settings = core.settings();
-  const job::RunDefaults defaults = run_defaults(settings, *core.state());
-  const look::Login login{defaults.user, defaults.private_key,
-                          get_string(request["vars"], "ansible_python_interpreter").value_or(""),
-                          defaults.other_keys};
+  look::Login login = login_of_looks(core);
+  login.python = get_string(request["vars"], "ansible_python_interpreter").value_or("");
+  login.sockets = sockets;
   auto ssh = look::ssh_command(node, login, settings.looks);
   if (!ssh) return fail(ssh.error());
   return look::Session::open(std::move(*ssh),
@@ -191,13 +195,17 @@ std::vector<look::OverlayPeer> ask_for_overlay(const State& state, const catalog
   return peers;
 }
 
+fs::path sockets_for_look(const Core& core, const fleet::Node& node) {
+  return core.runs().find_login(node.id, look::identity_of(node, login_of_looks(core)));
+}
+
 Result<look::Answer> ask_node(const Core& core, const fleet::Node& node, const Json& request,
-                              std::unique_ptr<look::Session>& session,
-                              const std::stop_token& stop) {
+                              std::unique_ptr<look::Session>& session, const std::stop_token& stop,
+                              const fs::path& sockets) {
   const Time asked = core.clock().now();
   const auto limit = session ? kAnswerLimit : kAnswerLimit + kLoginLimit;
   if (!session) {
-    auto opened = open_session(core, node, request);
+    auto opened = open_session(core, node, request, sockets);
     if (!opened) return fail(opened.error());
     session = std::move(*opened);
   }

@@ -36,10 +36,14 @@ std::vector<look::OverlayPeer> ask_for_overlay(const State& state, const catalog
                                                const fleet::Looked& looked, const std::string& id,
                                                Json& request);
 
-// Sends the request through `session`, which is opened first if it is null. It is null again after
-// an Error.
+// Returns the folder of a job's connection to the node that a look may use, or an empty path.
+fs::path sockets_for_look(const Core& core, const fleet::Node& node);
+
+// Sends the request through `session`, which is opened first if it is null, through the connection
+// in `sockets` if there is one. It is null again after an Error.
 Result<look::Answer> ask_node(const Core& core, const fleet::Node& node, const Json& request,
-                              std::unique_ptr<look::Session>& session, const std::stop_token& stop);
+                              std::unique_ptr<look::Session>& session, const std::stop_token& stop,
+                              const fs::path& sockets = {});
 
 // Asks a commissioned node what takes the space on its disks. It takes up to half a minute.
 Result<Json> disk_usage(Core& core, const std::string& node_ref);

@@ -18,6 +18,8 @@ namespace clusterctl::controller {
 namespace {
 
 constexpr std::chrono::milliseconds kLookTick{100}, kReadTargets{1000};
+// A look that fails later than this has waited for the node, and not lost its connection.
+constexpr std::chrono::seconds kEndedConnection{10};
 
 // Replaces the published value by a changed copy.
 template <typename Change>
@@ -169,17 +171,18 @@ look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& no
   }
   const auto peers = busy ? std::vector<look::OverlayPeer>()
                           : ask_for_overlay(*state, core_.catalog(), *looked(), id, request);
-  auto answer = ask_node(core_, node, request, visit.session, stop);
+  fs::path sockets;
+  if (!visit.session) {
+    if (!std::exchange(visit.cut_off, false)) sockets = sockets_for_look(core_, node);
+    visit.borrowed = !sockets.empty();
+  }
+  auto answer = ask_node(core_, node, request, visit.session, stop, sockets);
   if (stop.stop_requested()) return look::Outcome::kNoConnection;
   if (!answer) {
+    visit.cut_off = visit.borrowed && std::chrono::steady_clock::now() - began < kEndedConnection;
+    if (visit.cut_off) return look::Outcome::kCutOff;
     const bool silent = answer.error().reason == look::kNoConnection;
-    if (!busy) {
-      if (!std::exchange(visit.failed, true))
-        log::info("the look at {} has failed: {}", node.name, answer.error().message);
-      visit.doubted = false;
-      note_sight(id, {answer.error().message, silent});
-      full_looks_.set_visible(id, false);
-    }
+    if (!busy) note_failure(node, {answer.error().message, silent}, visit);
     return silent ? look::Outcome::kNoConnection : look::Outcome::kRefused;
   }
   const auto scheduler = answer->services.find(scheduler_on(node, core_.catalog()));
@@ -194,6 +197,14 @@ look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& no
   if (answer->overlay || !able) note_overlay(id, peers, *answer);
   if (answer->load) note_load(node, *answer->load);
   return take(id, std::move(*answer), visit);
+}
+
+void Looks::note_failure(const fleet::Node& node, const fleet::Sight& sight, Visit& visit) {
+  if (!std::exchange(visit.failed, true))
+    log::info("the look at {} has failed: {}", node.name, sight.failure);
+  visit.doubted = false;
+  note_sight(node.id, sight);
+  full_looks_.set_visible(node.id, false);
 }
 
 // Bad news is recorded only when the next answer is bad too, so an election raises no alarm.

@@ -43,6 +43,8 @@ class Looks {
     bool doubted = false;   // The last answer was bad news, and waits for a second one.
     bool failed = false;    // The last look failed.
     bool disputed = false;  // A verify has found a fault that the last answer does not show.
+    bool borrowed = false;  // The last session was opened through a job's connection.
+    bool cut_off = false;   // That has failed, so the next one logs in by itself.
     std::string files;      // the digest of the last answer
     look::StorageReports::Sent sent;
   };
@@ -58,6 +60,8 @@ class Looks {
   void visit(const std::string& id, Visit visit, const std::stop_token& stop) EXCLUDES(mutex_);
   look::Outcome look_at(const fleet::Snapshot& fleet, const fleet::Node& node, Visit& visit,
                         const std::stop_token& stop) EXCLUDES(mutex_);
+  void note_failure(const fleet::Node& node, const fleet::Sight& sight, Visit& visit)
+      EXCLUDES(mutex_);
   look::Outcome take(const std::string& id, look::Answer answer, Visit& visit) EXCLUDES(mutex_);
   void hurry_members(const fleet::Snapshot& fleet, const std::vector<std::string>& member_ids)
       EXCLUDES(mutex_);

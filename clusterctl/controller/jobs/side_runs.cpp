@@ -1,5 +1,6 @@
 #include "controller/jobs/side_runs.h"
 
+#include <algorithm>
 #include <system_error>
 #include <thread>
 
@@ -66,9 +67,11 @@ Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
   auto files = ansible::render(input);
   if (!files) return fail(files.error());
   if (auto prepared = runs.prepare({id, id, stage.name, stage.playbook, std::move(*files),
-                                    input.secret_values, !logins_of.empty(), logins_of});
-      !prepared)
+                                    input.secret_values, known_hosts == nullptr, logins_of});
+      !prepared) {
+    runs.release(id);
     return fail(prepared.error());
+  }
   ansible::RunResult result;
   const Status started = runs.start(id);
   if (started) {
@@ -82,6 +85,16 @@ Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
     runs.follow(id, {}, [&](std::string_view line) { result.feed_line(line); });
   }
   if (known_hosts) *known_hosts = runs.read_known_hosts(id).value_or("");
+  // A connection that was made before somebody mends a refusal would hide the repair.
+  const auto has_failed = [&](const ansible::Host& host) {
+    const auto cause = result.cause(host.name);
+    return cause && !cause->unreachable;
+  };
+  if (!result.complete() || std::ranges::any_of(input.hosts, has_failed)) {
+    runs.discard(id);
+  } else {
+    runs.release(id);
+  }
   remove_side_run(runs, id);
   if (!started) return fail(started.error());
   return result;

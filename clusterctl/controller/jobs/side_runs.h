@@ -25,7 +25,7 @@ Result<ansible::RunInput> side_run_input(Core& core, std::shared_ptr<const fleet
 
 // Runs the playbook. It is stopped at the time limit, or when `give_up` returns true, which another
 // thread calls a few times a second. `known_hosts` gets the host keys, including those that ssh has
-// learnt. The run shares the logins of the job `logins_of`, if one is named.
+// learnt. Without it, the run shares the logins of the job `logins_of`, or else those that wait.
 Result<ansible::RunResult> side_run(Core& core, const ansible::RunInput& input,
                                     const plan::Stage& stage, std::chrono::seconds limit,
                                     const std::function<bool()>& give_up = {},

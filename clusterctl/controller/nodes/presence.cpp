@@ -132,6 +132,10 @@ Status Presence::isolated(std::optional<Time> since, const std::string& message)
   return edit.commit();
 }
 
+bool Presence::is_logged_in(const std::string& id) const {
+  return !core_.runs().find_login(id, std::nullopt).empty();
+}
+
 void Presence::commit_delayed(Edit& edit) {
   const auto due = flap_limit_.get(edit).due(edit.now());
   if (due.empty()) return;

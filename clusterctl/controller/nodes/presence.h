@@ -35,6 +35,7 @@ class Presence final : public monitor::Fleet {
   Status record(const std::vector<monitor::Finding>& found) override;
   // Records since when most nodes have been unreachable; nullopt ends the isolation.
   Status isolated(std::optional<Time> since, const std::string& message) override;
+  bool is_logged_in(const std::string& id) const override;
 
   // Commits the changes that the flap limit has delayed long enough.
   void commit_delayed(Edit& edit);

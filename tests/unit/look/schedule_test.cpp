@@ -49,6 +49,13 @@ class ScheduleTest : public testing::Test {
   std::map<std::string, std::vector<Steady>> looks_, logins_;
 };
 
+TEST_F(ScheduleTest, ALookThatWasCutOffIsRepeatedAtOnce) {
+  add("m", 1, true);
+  ASSERT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
+  EXPECT_FALSE(schedule_.finish("m1", Outcome::kCutOff, now_));
+  EXPECT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
+}
+
 TEST_F(ScheduleTest, ManagersLogInOnceAndFiftyWorkersAreSpreadOverFourMinutes) {
   add("m", 3, true);
   add("w", 50);

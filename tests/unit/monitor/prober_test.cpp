@@ -62,6 +62,7 @@ class FakeFleet final : public Fleet {
     isolations.push_back(since.has_value());
     return {};
   }
+  bool is_logged_in(const std::string&) const override { return logged_in; }
   void change(const std::function<void(fleet::Snapshot&)>& edit) {
     auto next = std::make_shared<fleet::Snapshot>(*now);
     edit(*next);
@@ -72,7 +73,7 @@ class FakeFleet final : public Fleet {
   std::vector<std::pair<std::string, Presence>> events;
   std::vector<bool> isolations;
   int commits = 0;
-  bool refuses = false;
+  bool refuses = false, logged_in = false;
 };
 
 class ProberTest : public testing::Test {
@@ -113,6 +114,30 @@ class ProberTest : public testing::Test {
   std::unique_ptr<Prober> prober_;
   int chance_ = 0;
 };
+
+TEST_F(ProberTest, ALoginSparesEverySecondProbeAndADeadNodeStillDisappears) {
+  fleet(1);
+  run(seconds(5));
+  fleet_.logged_in = true;
+  run(seconds(300));
+  EXPECT_NEAR(dialled(1), 11, 1);
+  dialer_.down = {addr(1)};
+  run(seconds(70));
+  EXPECT_EQ(presence(1), Presence::kDisappeared);
+}
+
+TEST_F(ProberTest, AnIsolationIsNoticedWhileProbesAreSpared) {
+  fleet(3);
+  for (int round = 0; round < 30; ++round) {
+    fleet_.logged_in = true;
+    dialer_.down.clear();
+    run(seconds(200 + round));
+    dialer_.down = {addr(1), addr(2), addr(3)};
+    run(seconds(100));
+  }
+  EXPECT_EQ(std::ranges::count(fleet_.isolations, true), 30);
+  EXPECT_EQ(fleet_.events.size(), 3u) << "no node has disappeared";
+}
 
 TEST_F(ProberTest, OneAnswerIsEnoughAndThreeMissesAreNeeded) {
   fleet(4);

@@ -23,11 +23,11 @@ master() {
 if [ ! -e first.pid ]; then
   master first 2>/dev/null | { echo $BASHPID > proxy.pid; exec cat; } >/dev/null 2>&1 &
   master second >/dev/null 2>&1 &
+  until [ -s proxy.pid ] && grep -qs ssh: /proc/$(cat first.pid)/cmdline &&
+    grep -qs ssh: /proc/$(cat second.pid)/cmdline; do sleep 0.01; done 2>/dev/null
 fi
 sleep 1000 >/dev/null 2>&1 &
 echo $! > stray.pid
-until [ -s proxy.pid ] && grep -qs ssh: /proc/$(cat first.pid)/cmdline &&
-  grep -qs ssh: /proc/$(cat second.pid)/cmdline; do sleep 0.01; done 2>/dev/null
 while [ -e hold ]; do sleep 0.01; done
 )";
 
@@ -43,6 +43,8 @@ class SharedLogins : public Rig {
   }
   void start(const std::string& id) {
     RunSpec shared = spec(id);
+    shared.job = job;
+    shared.files.logins = logins;
     shared.shares_connections = true;
     ASSERT_TRUE(runs->prepare(shared));
     ASSERT_TRUE(runs->start(id));
@@ -61,19 +63,77 @@ class SharedLogins : public Rig {
   fs::path sockets(const std::string& id) const {
     return read_run_record(files_of(id))->control_dir;
   }
+  static auto in(int seconds) {
+    return std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
+  }
+
+  std::string job = "job1";
+  std::map<std::string, std::string> logins{{"first", "a"}, {"second", "b"}};
 };
 
-TEST_F(SharedLogins, ConnectionsOutliveTheirRunAndEndWithTheJob) {
+TEST_F(SharedLogins, ConnectionsOutliveTheirRunAndEndSoonAfterTheJob) {
   for (const char* id : {"r1", "r2"}) {
     run_to_its_end(id);
     EXPECT_TRUE(lives("first") && lives("proxy") && lives("second"));
     EXPECT_FALSE(lives("stray"));
   }
   EXPECT_EQ(sockets("r1"), sockets("r2"));
+  const auto too_early = in(29);
   runs->release("job1");
+  runs->end_idle_logins(too_early);
+  EXPECT_EQ(runs->find_login("first", "a"), sockets("r1"));
+  runs->end_idle_logins(in(30));
+  EXPECT_EQ(runs->find_login("first", "a"), "");
   EXPECT_TRUE(ends("first") && ends("proxy") && ends("second"));
   EXPECT_TRUE(eventually([&] { return !alive(started().at("pid").get<pid_t>()); }));
   EXPECT_FALSE(fs::exists(sockets("r1")));
+}
+
+TEST_F(SharedLogins, TheNextJobTakesOverTheConnectionsThatStillFit) {
+  run_to_its_end("r1");
+  runs->release("job1");
+  job = "job2";
+  logins["second"] = "another host key";
+  EXPECT_EQ(runs->find_login("second", logins["second"]), "");
+  run_to_its_end("r2");
+  EXPECT_EQ(sockets("r1"), sockets("r2"));
+  EXPECT_TRUE(ends("second"));
+  EXPECT_TRUE(lives("first"));
+}
+
+TEST_F(SharedLogins, AConnectionWithoutAPinnedHostKeyServesOnlyItsOwnJob) {
+  logins["second"] = "";
+  run_to_its_end("r1");
+  run_to_its_end("r2");
+  EXPECT_TRUE(lives("second"));
+  EXPECT_EQ(runs->find_login("second", ""), "");
+  runs->release("job1");
+  job = "job2";
+  run_to_its_end("r3");
+  EXPECT_TRUE(ends("second"));
+}
+
+TEST_F(SharedLogins, AJobBesideAnotherGetsItsOwnConnections) {
+  run_to_its_end("r1");
+  job = "job2";
+  run_to_its_end("r2");
+  EXPECT_NE(sockets("r1"), sockets("r2"));
+}
+
+TEST_F(SharedLogins, AFailureEndsTheConnectionsThatWait) {
+  run_to_its_end("r1");
+  runs->release("job1");
+  runs->discard("job2");
+  EXPECT_TRUE(ends("first") && ends("second"));
+}
+
+TEST_F(SharedLogins, AnotherJobsLogoutEndsTheConnectionsOnlyWhenTheyAreReleased) {
+  run_to_its_end("r1");
+  runs->log_out("job2", {"second"});
+  EXPECT_TRUE(fs::exists(sockets("r1") / "second.abcdef.0123"));
+  EXPECT_EQ(runs->find_login("second", "b"), "");
+  runs->release("job1");
+  EXPECT_TRUE(ends("second"));
 }
 
 TEST_F(SharedLogins, ALogoutEndsOnlyTheConnectionOfItsNode) {
