@@ -1,6 +1,6 @@
-// Says when the scheduler may pass over all nodes again. It does so with the lock held, so a pass
-// after every commit would make each change cost more in a larger fleet.
-// It is passive; one thread at a time may use it.
+// Says when the scheduler may pass over all nodes again.
+// It does so with the lock held, so a pass after every commit would make each change cost more in a
+// larger fleet. It is passive; one thread at a time may use it.
 #pragma once
 
 #include <chrono>
