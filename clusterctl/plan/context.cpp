@@ -14,8 +14,8 @@
 #include "fleet/name_index.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/kinds.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 

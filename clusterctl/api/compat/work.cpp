@@ -18,8 +18,8 @@
 #include "controller/state/permission.h"
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/plan.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::api::compat {
 namespace {

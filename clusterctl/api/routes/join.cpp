@@ -13,7 +13,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/rate_limit.h"
-#include "plan/rules/capabilities.h"
+#include "plan/capabilities.h"
 
 namespace clusterctl::api {
 namespace {

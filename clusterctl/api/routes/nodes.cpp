@@ -21,9 +21,9 @@
 #include "http/gzip.h"
 #include "http/paging.h"
 #include "http/problem.h"
+#include "plan/capabilities.h"
 #include "plan/empty_choice.h"
 #include "plan/plan.h"
-#include "plan/rules/capabilities.h"
 #include "plan/rules/variable_rules.h"
 
 namespace clusterctl::api {

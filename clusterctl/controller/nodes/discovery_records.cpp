@@ -16,7 +16,7 @@
 #include "discover/targets.h"
 #include "fleet/spec_fields.h"
 #include "fleet/vars.h"
-#include "plan/rules/capabilities.h"
+#include "plan/capabilities.h"
 
 namespace clusterctl::controller {
 namespace {

@@ -9,8 +9,8 @@
 #include "base/strings.h"
 #include "fleet/identity/found.h"
 #include "fleet/name_index.h"
+#include "plan/capabilities.h"
 #include "plan/kinds.h"
-#include "plan/rules/capabilities.h"
 #include "plan/rules/data_stages.h"
 
 namespace clusterctl::controller {

@@ -11,8 +11,8 @@
 #include "fleet/input_checks.h"
 #include "fleet/operation.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/rules/adopted.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -17,7 +17,7 @@
 #include "plan/apply/changed_fields.h"
 #include "plan/apply/desired_node.h"
 #include "plan/apply/jobs.h"
-#include "plan/rules/capabilities.h"
+#include "plan/capabilities.h"
 #include "plan/rules/variable_rules.h"
 
 namespace clusterctl::plan {

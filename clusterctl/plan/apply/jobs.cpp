@@ -9,11 +9,11 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/drift/drift.h"
 #include "plan/kinds.h"
 #include "plan/request_fields.h"
-#include "plan/rules/capabilities.h"
 #include "plan/rules/shared_chassis.h"
 
 namespace clusterctl::plan {

@@ -4,9 +4,9 @@
 
 #include "base/digest.h"
 #include "fleet/backup/backups.h"
+#include "plan/capabilities.h"
 #include "plan/drift/drift.h"
 #include "plan/plan.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {

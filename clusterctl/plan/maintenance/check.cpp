@@ -6,9 +6,9 @@
 #include "base/plain_names.h"
 #include "base/strings.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -16,6 +16,7 @@
 #include "fleet/placement/placement.h"
 #include "fleet/placement/registry.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/site_steps.h"
@@ -23,7 +24,6 @@
 #include "plan/membership/ungrouped.h"
 #include "plan/request_rules.h"
 #include "plan/rules/candidates.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -7,10 +7,10 @@
 #include "fleet/conditions.h"
 #include "fleet/input_checks.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/kinds.h"
 #include "plan/membership/bystanders.h"
 #include "plan/plan.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 

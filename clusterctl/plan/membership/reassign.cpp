@@ -12,12 +12,12 @@
 #include "fleet/input_checks.h"
 #include "fleet/lifecycle.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/membership/moves.h"
 #include "plan/request_rules.h"
 #include "plan/rules/candidates.h"
-#include "plan/rules/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {

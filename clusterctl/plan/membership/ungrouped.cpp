@@ -12,7 +12,7 @@
 #include "fleet/placement/host.h"
 #include "fleet/vars.h"
 #include "fleet/words.h"
-#include "plan/rules/capabilities.h"
+#include "plan/capabilities.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -1,4 +1,4 @@
-#include "plan/rules/capabilities.h"
+#include "plan/capabilities.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
-// Decides how capabilities and host groups go together: the group of a node that has none, and the
-// capabilities that a node keeps when it changes its group.
+// Decides how capabilities and host groups go together.
+// It places a node that has no group, and says which capabilities a node keeps in a new one.
 // Pure; any thread.
 #pragma once
 
