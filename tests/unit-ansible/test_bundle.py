@@ -354,3 +354,12 @@ def test_a_handover_runs_its_doors_in_order_and_stops_at_a_failure(play):
     run = play(doors, playbook="handover", of_b={"refuses": True}, clusterctl_carriers={})
     assert run.bundled == [("a", "ucarp"), ("b", "ucarp")] and list(run.causes) == ["b"]
     assert [(e["host"], e["service"]) for e in run.events if e.get("changed")] == [("a", "ucarp"), ("a", "registry_vip"), ("a", "haproxy_agent")]
+
+
+def test_a_lone_host_gets_the_same_results_with_and_without_workers(play):
+    asked = {"name": "Ask", "clusterctl_sync": {"folders": ["{{ folder }}"]}, "register": "asked", "loop": ["a", "b"], "delegate_to": "{{ item }}",
+             "vars": {"clusterctl_side_by_side": True}}
+    told = report("one", seen="{{ asked.results | map(attribute='item') | list + [folder, skipped is skipped] }}")
+    tasks = [{"name": "Block", "vars": {"folder": "/{{ 'etc' }}"}, "block": [asked, dict(ask("skipped"), when="false"), told]}]
+    runs = [play({"one/verify": tasks}, "--limit", "a", clusterctl_bundle=bundle) for bundle in (True, False)]
+    assert [(run.code, run.facts["a", "one"]["seen"]) for run in runs] == [(0, ["a", "b", "/etc", True])] * 2

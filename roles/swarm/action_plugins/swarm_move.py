@@ -24,7 +24,7 @@ REPEAT_SECONDS = 60  # The controller stops a run that stays silent.
 
 
 class ActionModule(DirectAction):
-    only_runs_its_module = False
+    only_runs_its_module = needs_no_worker = False
 
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         arguments = dict(calls[0].arguments)

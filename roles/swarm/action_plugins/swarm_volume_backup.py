@@ -44,7 +44,7 @@ class Progress:
 
 
 class ActionModule(DirectAction):
-    only_runs_its_module = False
+    only_runs_its_module = needs_no_worker = False
 
     def step_on_node(self, call: Call, variables: Dict[str, Any]) -> Item:
         try:

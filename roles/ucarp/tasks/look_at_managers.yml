@@ -8,6 +8,8 @@
     wait: "{{ ucarp_ports_wait if ucarp_awaiting is defined else 0 }}"
   loop: "{{ ucarp_managers }}"
   loop_control: {loop_var: ucarp_manager}
+  vars:
+    clusterctl_side_by_side: true  # noqa: var-naming[no-role-prefix]
   delegate_to: "{{ ucarp_manager }}"
   register: ucarp_looked
   failed_when: false

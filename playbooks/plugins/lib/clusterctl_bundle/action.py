@@ -23,6 +23,8 @@ MOST_DELEGATING_HOSTS = 3
 
 
 class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstract-method
+    needs_no_worker = True  # It leaves nothing behind in its process (inline.py).
+
     def bundles(self, variables: Dict[str, Any]) -> bool:
         """A bundle neither shows differences nor merges dictionaries, so such runs are left to Ansible."""
         if internals.missing() or self._task.diff or internals.setting("DEFAULT_HASH_BEHAVIOUR", "replace") != "replace":

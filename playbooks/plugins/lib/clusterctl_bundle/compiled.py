@@ -36,7 +36,7 @@ def shared(build: Callable[[str], Any], kind: str = "template") -> Callable[[str
     """Returns a function that calls `build` only if no worker has done so for the same text. The others wait for the one that does."""
     @functools.lru_cache(maxsize=None)
     def built(source: str) -> Any:
-        name = "%s-%s" % (kind, hashlib.sha256(source.encode("utf-8", "surrogatepass")).hexdigest())
+        name = hashlib.sha256((kind + "\0" + source).encode("utf-8", "surrogatepass")).hexdigest()
         try:
             descriptor = os.open(os.path.join(lasting_folder(TOP) or internals.get("DEFAULT_LOCAL_TMP"), name), os.O_RDWR | os.O_CREAT, 0o600)
         except OSError:  # A full disk only makes the run slower.

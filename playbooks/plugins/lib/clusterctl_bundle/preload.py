@@ -10,7 +10,7 @@ import sys
 
 from typing import List, Set
 
-from clusterctl_bundle import internals, payload, plugin_cache, session
+from clusterctl_bundle import inline, internals, payload, plugin_cache, session
 from clusterctl_bundle.role import BUILTIN, Role, find_role
 
 PLUGINS = (("connection", "ssh"), ("shell", "sh"), ("become", "sudo"), ("action", "normal"), ("lookup", "ansible.builtin.file"), ("filter", "default"),
@@ -55,6 +55,8 @@ def preload() -> None:
         for kind, name in PLUGINS:
             getattr(importlib.import_module(internals.LOADER), kind + "_loader").get(name, class_only=True)
         plugin_cache.install()
+        inline.install()
         read_catalog_in_filters()
+    atexit.register(gc.freeze)  # Python would search all objects for garbage before it ends.
     atexit.register(session.end_all)
     gc.freeze()  # A worker's garbage collector would touch, and thereby copy, all memory of the main process.

@@ -11,7 +11,7 @@ import subprocess
 
 from typing import Iterator, List, Optional, Tuple
 
-from clusterctl_bundle import internals, node_main, refusals
+from clusterctl_bundle import internals, node_main, refusals, turns
 
 PREFIX = "session-"
 READY = node_main.READY + "\n"
@@ -106,7 +106,7 @@ class Session:
     def _exchange(self, line: str, timeout: Optional[float] = None) -> str:
         """Sends a line, and reads until the node is ready for the next one or the session ends."""
         output, ready = bytearray(), READY.encode()
-        with pipe_end(self._folder / "answers", os.O_RDONLY) as answers:
+        with pipe_end(self._folder / "answers", os.O_RDONLY) as answers, turns.waiting():
             send(self._folder, line)
             waiting = select.poll()
             waiting.register(answers, select.POLLIN)

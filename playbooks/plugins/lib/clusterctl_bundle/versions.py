@@ -4,7 +4,7 @@ import pathlib
 
 from typing import Any, Dict
 
-from clusterctl_bundle import compiled, internals
+from clusterctl_bundle import compiled, internals, plugin_cache
 from clusterctl_bundle.internals import MARKS_TRUST
 
 
@@ -32,7 +32,7 @@ def read_yaml(path: pathlib.Path) -> Any:
 
 def compile_templates_once(templar: Any) -> None:
     """Spares this templar from compiling a variable's template at every use. From 2.19 on, its environment is private."""
-    if not MARKS_TRUST:
+    if not MARKS_TRUST and not plugin_cache.SUITS_ANSIBLE:
         templar.environment.optimized = False  # Optimizing takes longer than rendering.
         templar.environment.compile = compiled.shared(templar.environment.compile)
 
