@@ -11,6 +11,7 @@
     - name: Wait for the system
       clusterctl_reboot:
         switched_on: true
+        hurry: "{{ inventory_hostname in clusterctl_awaited | default([]) }}"
 
     - name: Begin
       clusterctl_node:

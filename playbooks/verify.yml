@@ -21,9 +21,7 @@
       ansible.builtin.import_tasks: tasks/ports.yml
 
     - name: Verify
-      ansible.builtin.import_tasks: tasks/verify_doors.yml
-      vars:
-        clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
+      ansible.builtin.import_tasks: tasks/verify_services.yml
 
     - name: Show warnings
       ansible.builtin.debug:

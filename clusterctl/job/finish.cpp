@@ -10,6 +10,7 @@
 #include "fleet/words.h"
 #include "job/causes.h"
 #include "job/hooks/backup.h"
+#include "job/hooks/early_activation.h"
 #include "job/hooks/end_check.h"
 #include "job/hooks/maintenance.h"
 #include "job/hooks/power.h"
@@ -72,6 +73,7 @@ class Finish {
     settle_site_steps(job_, fleet_, catalog_, now_, changes);
     conclude(bad);
     warn_of_unfinished_rotation();
+    warn_of_active_maintenance(job_, fleet_, changes);
     tell_way_out_of_maintenance(job_, fleet_, changes);
     tell_way_out_of_shutdown(job_, fleet_);
     return changes;

@@ -5,6 +5,7 @@
 #include "job/fence.h"
 #include "job/hooks/adopt.h"
 #include "job/hooks/downtimes.h"
+#include "job/hooks/early_activation.h"
 #include "job/hooks/end_check.h"
 #include "job/hooks/hardware_fit.h"
 #include "job/hooks/host_names.h"
@@ -47,6 +48,8 @@ constexpr std::array kResultChecks{
     ResultCheck{plan::Proof::kHealth,
                 [](const Checked& c) { refuse_other_version(c.job, c.stage, c.outcome); }},
     ResultCheck{plan::Proof::kHealth,
+                [](const Checked& c) { fail_for_cut_network(c.job, c.stage, c.fleet, c.outcome); }},
+    ResultCheck{plan::Proof::kHealth,
                 [](const Checked& c) { tolerate_unhealthy_members(c.job, c.stage, c.outcome); }},
 };
 
@@ -76,6 +79,8 @@ constexpr std::array kResultSteps{
                }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_moves(r.job, r.stage, r.run.result); }},
+    ResultStep{Moment::kBeforeCommit,
+               [](const TakenResult& r) { record_early_activation(r.job, r.run, r.outcome); }},
     ResultStep{Moment::kBeforeCommit,
                [](const TakenResult& r) { record_patch(r.job, r.stage, r.run.result); }},
     ResultStep{Moment::kBeforeCommit, [](const TakenResult& r) { record_end_check(r.job, r.run); }},

@@ -9,6 +9,7 @@
 #include "fleet/backup/volumes.h"
 #include "job/early_verify.h"
 #include "job/gate.h"
+#include "job/hooks/early_activation.h"
 #include "job/hooks/moved_tasks.h"
 #include "job/hooks/patch.h"
 #include "job/hooks/service_data.h"
@@ -123,6 +124,7 @@ class InputBuilder {
     in.stage_vars = drain_vars(job_, stage_.def);
     if (in.also_verify && tries_ports(stage_)) in.stage_vars["clusterctl_verify_ports"] = true;
     in.stage_vars.update(variables_of_moves(context_.environment, job_, stage_));
+    in.stage_vars.update(variables_of_early_activation(context_.environment, job_, stage_));
     in.stage_vars.update(variables_of_data(job_, stage_));
     in.stage_vars.update(variables_of_gate(job_, stage_));
     in.stage_vars.update(variables_of_patch(context_.environment, job_, stage_));

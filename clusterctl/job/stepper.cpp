@@ -133,6 +133,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
     awaited_.clear();
     if (observes_first(stage)) return Next::kContinue;
     if (!choose_work(stage)) return Next::kContinue;
+    if (const auto instead = observe_without_run(stage)) return *instead;
     if (const auto refused = take_out(stage)) return *refused;
     if (prepare(stage) == Next::kDetached) return Next::kDetached;
     if (is_final(stage.state)) return Next::kContinue;

@@ -59,6 +59,7 @@ class Stepper {
   void choose_targets(StageStatus& stage) const;
   void check_quorum(const StageStatus& stage);
   bool observes_first(const StageStatus& stage);
+  std::optional<Next> observe_without_run(StageStatus& stage);
   void check_returned(const StageStatus& stage);
   void skip_planned();
   void give_up(std::string reason, std::string error);
@@ -77,6 +78,7 @@ class Stepper {
   Context c_;
   Job job_;
   std::optional<Time> looked_;    // start of this stepper's last observation
+  bool has_news_ = false;         // A run has just succeeded, and the job has not waited since.
   std::string awaited_;           // what the job has last said that it waits for
   std::optional<Error> refused_;  // the store's permanent refusal of the last step
 };

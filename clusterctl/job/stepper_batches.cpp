@@ -162,6 +162,7 @@ std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop
 
 // Says once what the job waits for, and lets a moment pass.
 Stepper::Next Stepper::wait_for(const std::string& what, std::stop_token stop) {
+  has_news_ = false;
   c_.environment.rest(job_.id);
   c_.runs.release(job_.id);
   if (std::exchange(awaited_, what) != what && !propose({}, "job.stage", "waiting for " + what))

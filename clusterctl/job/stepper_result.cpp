@@ -7,6 +7,7 @@
 #include "job/early_verify.h"
 #include "job/evaluate.h"
 #include "job/gate.h"
+#include "job/hooks/early_activation.h"
 #include "job/hooks/own_reboot.h"
 #include "job/outcome.h"
 #include "job/result_checks.h"
@@ -18,15 +19,17 @@
 namespace clusterctl::job {
 
 // A wrong guess costs only processor time. What follows a comparison is not known yet, and a patch
-// or a reboot of the controller's own machine may replace or end Ansible.
+// or a reboot of the controller's own machine may replace or end Ansible. Nor may the start
+// slow down a verification for which a service waits.
 void Stepper::start_next_ahead(const StageStatus& running) {
   if (running.def.vars.compare || type_of(running.def).patches || !running.own_boot.empty() ||
-      job_.cancel_requested)
+      job_.cancel_requested || (verifies(running.def) && keeps_service_waiting(job_, running)))
     return;
   const size_t own = job_.index_of(running);
   for (size_t i = verify_within(job_, running).value_or(own) + 1; i < job_.stages.size(); ++i) {
     const plan::Stage& next = job_.stages.at(i).def;
     const auto is_due = [&](const std::string& id) { return meets_condition(job_, next, id); };
+    if (counts_members(next) && is_repeated_before_a_change(job_, job_.stages.at(i))) continue;
     if (!is_final(job_.stages.at(i).state) && std::ranges::any_of(next.nodes, is_due))
       return c_.runs.start_ahead(job_.id, next.name, next.playbook, c_.ids);
   }
@@ -64,6 +67,7 @@ Stepper::Next Stepper::end_stage(StageStatus& stage, const run::RunState& state,
   stage.orphaned = stage.orphaned || state.lease_lost;
   if (!conclude(stage, state, result)) return Next::kDetached;
   if (!job_.reason.empty() && !stage.added_to_undo) skip_planned();
+  has_news_ = stage.state == StageState::kSucceeded;
   // Nothing that was kept from before a failure is trusted.
   if (stage.state != StageState::kSucceeded) {
     c_.runs.discard(job_.id);
@@ -94,6 +98,20 @@ bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState
   job_.stages[*index] = std::move(verify);
   record_outcome(job_, job_.stages[*index], outcome, {});
   return propose(std::move(outcome.observations), "job.stage", "verify succeeded");
+}
+
+// Ends an observation with what the last runs have brought back. Returns nullopt if it needs a run.
+std::optional<Stepper::Next> Stepper::observe_without_run(StageStatus& stage) {
+  if (!has_news_ || !counts_members(stage.def)) return std::nullopt;
+  const Time now = c_.clock.now();
+  const auto seen = seen_already(job_, stage, fleet_for(stage), c_.catalog, now);
+  if (!seen) return std::nullopt;
+  looked_ = seen;
+  stage.state = StageState::kSucceeded;
+  stage.started = stage.ended = now;
+  if (!propose({}, "job.stage", "observe succeeded")) return Next::kDetached;
+  check_quorum(stage);
+  return Next::kContinue;
 }
 
 // Returns false if the result could not be stored. The run's files then stay, to be read again.

@@ -138,9 +138,10 @@ void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outc
   }
 }
 
-void note_pause_instead(Job& job, const std::string& node) {
-  if (UndoEntry* e = open_entry(job, node, kAvailability))
-    e->to = fleet::word(fleet::Availability::kPause);
+bool note_availability_instead(Job& job, const std::string& node, fleet::Availability reached) {
+  UndoEntry* const entry = open_entry(job, node, kAvailability);
+  if (entry) entry->to = fleet::word(reached);
+  return entry != nullptr;
 }
 
 fleet::Availability reached_availability(const Job& job, const std::string& id,

@@ -21,8 +21,9 @@ void record_changes(Job& job, const StageStatus& stage, const fleet::Snapshot& f
 // Marks the entries as done or undone after `stage` has ended.
 void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outcome);
 
-// Records that a drain of the node has only paused it.
-void note_pause_instead(Job& job, const std::string& node);
+// Records that the node has another availability than the job's last stage was to give it. Returns
+// false if the job has not changed its availability.
+bool note_availability_instead(Job& job, const std::string& node, fleet::Availability reached);
 // Returns the availability that the job has recorded for the node, or else `wanted`.
 fleet::Availability reached_availability(const Job& job, const std::string& id,
                                          fleet::Availability wanted);

@@ -22,6 +22,7 @@ constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"unfinished", WarningKind::kUnfinished},
     {"not_resumed", WarningKind::kUnfinished},
     {"not_returned", WarningKind::kHarm},
+    {"runs_tasks", WarningKind::kNote},
     {"out_of_time", WarningKind::kNote},
     {"rebalanced", WarningKind::kNote},
     {"data_moved", WarningKind::kNote},

@@ -18,10 +18,9 @@
       when: clusterctl_verify_ports | default(false) | bool is true and hostvars[inventory_hostname] | clusterctl_ports | length > 0
 
     - name: Verify
-      ansible.builtin.import_tasks: verify_doors.yml
+      ansible.builtin.import_tasks: verify_services.yml
       vars:
         clusterctl_nothing_follows: true
-        clusterctl_looked_at: "{{ clusterctl_services | clusterctl_select(clusterctl_only_services | default([])) }}"
   rescue:
     - name: Give up verifying
       ansible.builtin.debug:

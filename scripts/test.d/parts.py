@@ -30,7 +30,7 @@ class Part(NamedTuple):
 
 
 UNIT = "clusterctl/ tests/unit/*/ CMake cmake/ scripts/fetch-httplib"
-API = "clusterctl/ playbooks/catalog.yml playbooks/hints.yml docs/ tests/api/ tests/doubles/ tests/crash/"
+API = "clusterctl/ playbooks/catalog.yml playbooks/hints.yml docs/ examples/rest/ examples/prometheus/ tests/api/ tests/doubles/ tests/crash/"
 GROUP = "clusterctl/lead clusterctl/store/ clusterctl/daemon/ tests/crash/"
 CLUSTER = "playbooks/ roles/base/ roles/docker/ roles/etcd/ roles/swarm/ roles/ucarp/"
 STACK = "roles/distribution/ roles/registry roles/haproxy *upgrade *patch *out_of_service"
@@ -101,6 +101,8 @@ PARTS = [
          "lab/test_shared_cluster.py lab/test_drain_progress.py lab/test_losses.py lab/test_autolock.py", covers="*losses *unlock *cleanup roles/swarm/"),
     Part("lab-drains", "lab", "lab", 15, "tasks move a few at a time, also after a crash", "lab/test_gentle_drain.py",
          covers="roles/swarm/ *moved_tasks *rebalance *out_of_service"),
+    Part("lab-early-return", "lab", "lab", 8, "a waiting service returns first, and only to a sound node", "lab/test_early_return.py",
+         covers="roles/swarm/ *reboot *startup *verify *early_activation *activate_early"),
     Part("lab-usual-stacks", "lab", "lab", 14, "33 services keep their data through mishaps", "lab/test_usual_stacks.py",
          covers="roles/swarm/ *keep_data *out_of_service *shutdown *outlook"),
     Part("lab-power-cuts", "lab", "lab", 15, "the same when each node loses power", "lab/test_power_cuts.py", alone=True, covers="roles/swarm/ *guard"),

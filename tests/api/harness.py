@@ -110,6 +110,11 @@ class Double:
         inventory = json.loads(text, object_hook=lambda o: o.get("__ansible_unsafe", o))
         return inventory["all"]["children"]["clusterctl_targets"]["hosts"]
 
+    def run_variables(self, playbook):
+        """The variables that the newest call gives to all hosts."""
+        text = (self.calls(playbook)[-1]["dir"] / "inventory.json").read_text()
+        return json.loads(text, object_hook=lambda o: o.get("__ansible_unsafe", o))["all"]["vars"]
+
     def playbooks(self):
         return [pathlib.Path(call["playbook"]).stem for call in self.calls()]
 

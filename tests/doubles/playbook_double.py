@@ -22,7 +22,7 @@ from shutdown_double import before_shutdown, halt, preview, prune, start_tasks, 
 from site_double import check_release, load_site_steps, release_node, site_steps
 from upkeep_double import fetch, labels, patch, rebalance, report_of_drain, report_reboots, rollback, send_labels, survey_upkeep
 from volume_double import backup_volumes, restore_volumes
-from working_double import end_check, report_working
+from working_double import activate_early, end_check, report_working
 
 VERSION = "2.14.18"
 DOORS = {"check": "check", "observe": "verify", "site": "main", "verify": "verify", "cleanup": "cleanup", "forget": "forget",
@@ -224,7 +224,8 @@ class Playbook(AdoptionMixin):
 
     def warnings(self, order, host):
         return [{"service": words[1], "code": words[2], "message": ":".join(words[3:]), "hint": "take it out of control.json",
-                 "verified": words[2] in ("verified", "port_closed"), "fault": words[2] == "fault"} for words in self.orders.all(order) if words[0] == host]
+                 "verified": words[2] in ("verified", "port_closed"), "fault": words[2] == "fault" or (order, words[2]) == ("warning", "port_closed")}
+                for words in self.orders.all(order) if words[0] == host]
 
     def verify_doors(self, name, hosts, ignore_unreachable, quorum_only):
         self.events.play(name, hosts)
@@ -237,6 +238,7 @@ class Playbook(AdoptionMixin):
                     fact = self.report(host, service)
                     if not ignore_unreachable and not fact["healthy"]:
                         self.unhealthy.setdefault(host, []).append("%s: %s" % (service, fact["message"]))
+            activate_early(self, host)
 
     def observe(self):
         self.verify_doors("Observe", self.targets + self.peers, True, True)

@@ -59,9 +59,10 @@ def survey_upkeep(playbook, host):
 
 
 def report_of_drain(playbook, host):
-    """The orders are runs:HOST:SERVICE and container:HOST:NAME."""
+    """The orders are runs:HOST:SERVICE, waits:HOST:SERVICE and container:HOST:NAME."""
     asked = host in playbook.given.vars.get("clusterctl_coming_back", [])
-    return {"v": 1, "moved": [words[0] for words in words_of(playbook, "runs", host)], "awaits": {},
+    return {"v": 1, "moved": [words[0] for words in words_of(playbook, "runs", host)],
+            "awaits": {words[0]: 1700000000 for words in words_of(playbook, "waits", host)},
             "containers": [{"id": "0", "name": words[0]} for words in words_of(playbook, "container", host) if asked]}
 
 

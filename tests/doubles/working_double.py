@@ -16,6 +16,14 @@ def end_check(playbook: Any, host: str) -> list[dict[str, str]]:
             for node, code in playbook.orders.all("end-check") if node == host]
 
 
+def activate_early(playbook: Any, host: str) -> None:
+    """Like tasks/activate_early.yml, it needs only a sound engine and scheduler."""
+    is_broken = any((host, service) in playbook.orders.about("unhealthy") for service in ("docker", "swarm"))
+    if host in playbook.given.vars.get("clusterctl_awaited", []) and not is_broken and host not in playbook.failed:
+        playbook.cluster.set_availability(host, "active")
+        playbook.events.fact(host, "clusterctl_scheduling", {"v": 1, "availability": "active", "warnings": []})
+
+
 def report_working(playbook: Any, notes: bool, compares: bool) -> None:
     """Like the role, a run that `notes` first looks at the batch before, and fails if a service of that is missing."""
     worked, hosts = playbook.given.vars.get("clusterctl_worked"), playbook.alive(playbook.targets)

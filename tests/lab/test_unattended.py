@@ -16,6 +16,7 @@ pytestmark = pytest.mark.full
 lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
 stacks_fixture = pytest.fixture(deployed_stacks, scope="module", name="stacks")
 NEEDS_ANOTHER = {"vote_worker"}  # The table judges each service by itself.
+WANTED_TASKS = "docker service ps --no-trunc -f desired-state=running -f desired-state=ready $(docker service ls -qf mode=replicated)"
 
 
 @pytest.fixture(scope="module", name="site")
@@ -110,22 +111,38 @@ def test_a_patch_with_reboots_does_what_the_table_says(lab, c, stacks, site, cap
     roll(c, stacks, capsys, {"kind": "patch", "all": True})
 
 
-def test_a_drain_and_reboot_of_each_node_by_hand_starts_services_without_their_data(lab, c, stacks, capsys):
-    """This is the baseline, and it spoils the stacks. Each node reboots when it is empty, and the next one waits until swarm has started what it can."""
-    records = stacks.records
+def reboot_by_hand(c, stacks, capsys, pauses):
+    """Each node reboots when it is empty, and the next one waits until swarm has started what it can. Returns the outcome of each service."""
+    lab, records = stacks.lab, stacks.records
+    c.cli("cluster", "update", "--guards", "off")
+    c.until(lambda: not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES), 300, "the guards are lifted")
     records.count_anew()
-    marks = records.marks()
+    marks, began = records.marks(), time.monotonic()
     with clients_of(lab.vip, set(stacks.replicas()) - {CONTAINER}) as clients:
         for node in reversed(NODES):
+            others = [other for other in NODES if other != node and pauses]
+            stacks.set_availability("pause", *others)
             stacks.set_availability("drain", node)
             c.until(lambda node=node: not lab.sh(node, "docker ps -qf is-task=true"), 300, "the node is empty")
             lab.run("reboot", node)
             c.until(lambda node=node: is_ready(lab, node), 300, "the node is back")
             stacks.set_availability("active", node)
+            c.until(lambda: not pauses or "no suitable node" not in lab.sh("node1", WANTED_TASKS), 300, "the tasks have their node")
+            stacks.set_availability("active", *others)
             end = time.monotonic() + 60  # Swarm gives some tasks up for good.
             c.until(lambda end=end: not stacks.incomplete("") or time.monotonic() > end, 300, "the services are back")
     outcomes = {name: records.outcome(name, marks) for name in clients if name in stacks.replicas()}
     with capsys.disabled():
-        print(f"\nby hand; not back: {stacks.incomplete('')}")
+        print(f"\nby hand{' with pauses' * pauses} in {time.monotonic() - began:.0f} s; not back: {stacks.incomplete('')}")
         print_failures(clients, outcomes, records)
-    assert "loses_data" in outcomes.values()
+    return outcomes
+
+
+def test_a_reboot_by_hand_keeps_the_data_if_the_other_nodes_are_paused(c, stacks, capsys):
+    """This baseline does equal work for the data."""
+    assert "loses_data" not in reboot_by_hand(c, stacks, capsys, pauses=True).values()
+
+
+def test_a_plain_drain_and_reboot_by_hand_starts_services_without_their_data(c, stacks, capsys):
+    """This baseline spoils the stacks."""
+    assert "loses_data" in reboot_by_hand(c, stacks, capsys, pauses=False).values()

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "job/hooks/early_activation.h"
 #include "plan/kinds.h"
 #include "plan/rules/shut_down.h"
 
@@ -53,8 +54,9 @@ job::GuardAnswer GuardKeeper::await(const job::Job& job, const job::StageStatus&
   plan::Guards guards = guards_for(stage, *core_.fleet());
   if (guards != plan::Guards::kNone && core_.runs().lacks_playbook(job.id, "guards.yml"))
     guards = plan::Guards::kNone;
-  const bool asks =
-      guards != plan::Guards::kNone && !stage.added_to_undo && !kind.suspends_guard_runs;
+  // A drained node has no task to lose, and its return places its own guards.
+  const bool asks = guards != plan::Guards::kNone && !stage.added_to_undo &&
+                    !kind.suspends_guard_runs && !job::keeps_service_waiting(job, stage);
   const auto deadline = SteadyClock::now() + kLongestAwait;
   const MutexLock lock(mutex_);
   if (guards != plan::Guards::kNone) holders_.insert(job.id);

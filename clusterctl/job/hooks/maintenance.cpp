@@ -7,6 +7,7 @@
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
 #include "job/causes.h"
+#include "job/hooks/early_activation.h"
 #include "job/hooks/service_data.h"
 #include "job/hooks/survey.h"
 #include "plan/kinds.h"
@@ -92,6 +93,7 @@ void rebooted(const Job& job, const NodeOutcome& n, const fleet::Node& node, Nod
 
 // A node whose services do not start while it is drained stays active during its reboot.
 fleet::Availability availability_in_reboot(const Job& job, const fleet::Node& node) {
+  if (was_activated_early(job, node.id)) return fleet::Availability::kActive;
   for (const StageStatus& s : job.stages) {
     const auto to = s.def.availability.find(node.id);
     if (drains(s.def) && to != s.def.availability.end()) return to->second;

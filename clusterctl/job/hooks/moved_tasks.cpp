@@ -74,11 +74,9 @@ bool may_restart_nodes(const Job& job) {
 Json departures(const JobEnvironment& environment, const Job& job, const StageStatus& stage) {
   Json out = Json::object();
   for (const std::string& id : stage.nodes) {
-    const auto earlier = earlier_job(environment, job, id);
-    const Json* report = earlier ? report_of_departure(*earlier, stage.def, id) : nullptr;
-    if (!report) report = report_of_departure(job, stage.def, id);
+    Json report = departure_of(environment, job, stage.def, id);
     const NodeOutcome* n = job.outcome(id);
-    if (report && n) out[n->name] = *report;
+    if (!report.empty() && n) out[n->name] = std::move(report);
   }
   return out;
 }
@@ -192,6 +190,14 @@ void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result
     auto& reports = job.stages.edit(job.index_of(earlier)).reports;
     for (const std::string& id : stage.nodes) reports.erase(id);
   }
+}
+
+Json departure_of(const JobEnvironment& environment, const Job& job, const plan::Stage& back,
+                  const std::string& id) {
+  const auto earlier = earlier_job(environment, job, id);
+  const Json* report = earlier ? report_of_departure(*earlier, back, id) : nullptr;
+  if (!report) report = report_of_departure(job, back, id);
+  return report ? *report : Json::object();
 }
 
 Json variables_of_moves(const JobEnvironment& environment, const Job& job,

@@ -25,6 +25,11 @@ inline bool is_closing(const plan::Stage& stage) {
 // Keeps what an ended stage has reported about tasks, and adds its warnings to the job.
 void record_moves(Job& job, StageStatus& stage, const ansible::RunResult& result);
 
+// Returns the report of the drain or the hold that the stage `back` ends for this node. It is empty
+// if there is nothing to bring back.
+Json departure_of(const JobEnvironment& environment, const Job& job, const plan::Stage& back,
+                  const std::string& id);
+
 // Returns the variables that tell a run how to move tasks, and what to bring back.
 Json variables_of_moves(const JobEnvironment& environment, const Job& job,
                         const StageStatus& stage);

@@ -108,6 +108,28 @@ void fail_for_faults(const Job& job, StageOutcome& outcome) {
   }
 }
 
+void fail_for_cut_network(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
+                          StageOutcome& outcome) {
+  if (plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kNone || stage.added_to_undo)
+    return;
+  const auto is_cut = [](const fleet::Warning& w) { return w.fault && w.code == "port_closed"; };
+  for (NodeChange& seen : outcome.observations) {
+    const auto node = fleet.nodes.find(seen.id);
+    if (node == fleet.nodes.end() || std::ranges::any_of(node->second.status.warnings, is_cut))
+      continue;
+    for (fleet::WarningReport& report : seen.warnings) {
+      const auto cut = std::ranges::find_if(report.warnings, is_cut);
+      if (cut == report.warnings.end()) continue;
+      if (std::ranges::count(outcome.failures, seen.id, &Failure::node) == 0) {
+        outcome.failures.push_back(
+            {seen.id, report.service, "verify", cut->message, cut->hint, cut->code});
+      }
+      if (outcome.state == StageState::kSucceeded) outcome.state = StageState::kFailed;
+      std::erase_if(report.warnings, is_cut);
+    }
+  }
+}
+
 void add_node_warnings(Job& job, const fleet::Snapshot& fleet) {
   const std::set<std::string> examined = examined_nodes(job);
   size_t count = 0;

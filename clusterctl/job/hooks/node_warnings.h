@@ -25,6 +25,11 @@ void add_notices(Job& job, const StageStatus& stage, const ansible::RunResult& r
 // Fails the nodes that have a warning marked `fault`, if verifying is all that the job does.
 void fail_for_faults(const Job& job, StageOutcome& outcome);
 
+// Fails the nodes that come back from a reboot or a maintenance with a vital port closed, unless
+// it was known to be closed before. The failure names the port, and the node gets no warning.
+void fail_for_cut_network(const Job& job, const StageStatus& stage, const fleet::Snapshot& fleet,
+                          StageOutcome& outcome);
+
 // Adds the present warnings of the nodes that the job has checked or verified to its own.
 void add_node_warnings(Job& job, const fleet::Snapshot& fleet);
 

@@ -205,7 +205,7 @@ void record_drain_warnings(Job& job, const StageStatus& stage, const ansible::Ru
     add_task_warnings(job, *fact, node->name);
     // A drain that has given up before the last tasks could leave has only paused the node.
     if (drains(stage.def) && has_failed(*node) && line_in(*fact, "availability") == "pause")
-      note_pause_instead(job, id);
+      note_availability_instead(job, id, fleet::Availability::kPause);
   }
 }
 

@@ -29,6 +29,18 @@ bool concerns_members(const Job& job, const plan::Stage& stage, const fleet::Sna
   return std::any_of(list.begin(), list.end(), votes);
 }
 
+// Returns when the node's oldest report of a quorum service was made, unless one is unhealthy.
+std::optional<Time> seen_healthy(const fleet::Node& node, const std::vector<fleet::View>& views) {
+  std::optional<Time> oldest;
+  for (const fleet::View& view : views) {
+    if (!view.of(node.id)) continue;
+    const auto report = node.status.services.find(view.service);
+    if (report == node.status.services.end() || !report->second.healthy) return std::nullopt;
+    oldest = std::min(oldest.value_or(report->second.observed), report->second.observed);
+  }
+  return oldest;
+}
+
 }  // namespace
 
 bool leaves_nodes_alone(const plan::Stage& stage) {
@@ -59,6 +71,37 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
   out.def.batch = stage.def.batch;
   out.def.only_if.clear();
   return out;
+}
+
+bool is_repeated_before_a_change(const Job& job, const StageStatus& stage) {
+  for (size_t i = job.index_of(stage) + 1; i < job.stages.size(); ++i) {
+    const plan::Stage& later = job.stages.at(i).def;
+    if (counts_members(later)) return later.only_if.empty();
+    if (!leaves_nodes_alone(later)) break;
+  }
+  return false;
+}
+
+std::optional<Time> seen_already(const Job& job, const StageStatus& stage,
+                                 const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                                 Time now) {
+  if (!counts_members(stage.def) || stage.added_to_undo || !job.started ||
+      !is_repeated_before_a_change(job, stage))
+    return std::nullopt;
+  const auto views = plan::observe_members(fleet, catalog);
+  const auto is_whole = [](const fleet::View& view) {
+    return view.missing().empty() && view.without_data().empty();
+  };
+  if (!std::ranges::all_of(views, is_whole)) return std::nullopt;
+  Time oldest = now;
+  for (const std::string& id : stage.nodes) {
+    const auto node = fleet.nodes.find(id);
+    const auto seen = node == fleet.nodes.end() ? std::nullopt : seen_healthy(node->second, views);
+    if (!seen) return std::nullopt;
+    oldest = std::min(oldest, *seen);
+  }
+  if (oldest < *job.started || now - oldest > kObservationLifetime) return std::nullopt;
+  return oldest;
 }
 
 Status check_observed_quorum(const Job& job, const StageStatus& seen, const fleet::Snapshot& fleet,

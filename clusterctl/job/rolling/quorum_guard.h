@@ -26,6 +26,15 @@ std::optional<StageStatus> observation_before(const Job& job, const StageStatus&
                                               const catalog::Catalog& catalog,
                                               std::optional<Time> looked, Time now);
 
+// Returns true if the job observes the members once more between `stage` and its next change.
+bool is_repeated_before_a_change(const Job& job, const StageStatus& stage);
+
+// Returns when the managers were last seen, if the observation `stage` needs no run. That holds if
+// it is repeated, and this job has just seen all members healthy.
+std::optional<Time> seen_already(const Job& job, const StageStatus& stage,
+                                 const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                                 Time now);
+
 // Applies the planner's quorum rules again to the results of the observation `seen`.
 Status check_observed_quorum(const Job& job, const StageStatus& seen, const fleet::Snapshot& fleet,
                              const catalog::Catalog& catalog);

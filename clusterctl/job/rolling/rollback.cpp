@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "base/versions.h"
 #include "job/gate.h"
+#include "job/hooks/early_activation.h"
 
 namespace clusterctl::job {
 namespace {
@@ -38,6 +39,7 @@ std::optional<StageStatus> rollback_stage(const Job& job, const catalog::Catalog
   std::set<std::string> failed;
   for (const NodeOutcome& n : job.nodes) {
     if (n.state == OutcomeState::kFailed && n.touched && n.cleanup.empty() && !was_shut_out(n) &&
+        !was_activated_early(job, n.node) &&  // Its engine is sound, and runs tasks again.
         allows_rollback(*service, former_version(job, n.node), request.version))
       failed.insert(n.node);
   }

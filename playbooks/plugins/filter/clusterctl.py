@@ -210,6 +210,10 @@ def clusterctl_engines(services: list) -> list:
     return [name for name in services if read_catalog()["services"].get(name, {}).get("disrupts") == "node"]
 
 
+def clusterctl_needed_by_tasks(services: list) -> list:
+    return [name for name in services if name in clusterctl_engines(services) + clusterctl_schedulers(services)]
+
+
 def clusterctl_handing_over(services, catalog=None):
     """The services that move to another node on request."""
     entries = (catalog or read_catalog())["services"]
@@ -403,7 +407,7 @@ class FilterModule(object):
             "clusterctl_in_turn": clusterctl_in_turn,
             "clusterctl_worker_turns": clusterctl_worker_turns,
             "clusterctl_schedulers": clusterctl_schedulers, "clusterctl_engines": clusterctl_engines,
-            "clusterctl_handing_over": clusterctl_handing_over,
+            "clusterctl_handing_over": clusterctl_handing_over, "clusterctl_needed_by_tasks": clusterctl_needed_by_tasks,
             "clusterctl_marked": clusterctl_marked, "clusterctl_version_variable": clusterctl_version_variable,
             "clusterctl_select": clusterctl_select,
             "clusterctl_forgetting": clusterctl_forgetting,

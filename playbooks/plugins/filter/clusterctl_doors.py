@@ -68,6 +68,12 @@ def clusterctl_verify_warnings(variables: Mapping[str, Any]) -> List[Dict[str, s
     return found + list(variables.get("clusterctl_warnings", []))
 
 
+def clusterctl_is_sound(variables: Mapping[str, Any], services: List[str]) -> bool:
+    """Returns whether these services are healthy, and nothing that has been verified on the host has a fault."""
+    are_healthy = all((variables.get("clusterctl_service_" + service) or {}).get("healthy") is True for service in services)
+    return are_healthy and not any(warning.get("fault") for warning in clusterctl_verify_warnings(variables))
+
+
 def clusterctl_restarts(variables: Mapping[str, Any], services: List[str]) -> List[str]:
     """Returns those of the compared services that a converge would restart, or whose packages it would change."""
     packages = {change["service"] for change in variables.get("clusterctl_package_changes", [])}
@@ -94,4 +100,4 @@ class FilterModule:
         return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
                 "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift,
                 "clusterctl_restarts": clusterctl_restarts, "clusterctl_with_warnings": clusterctl_with_warnings,
-                "clusterctl_with_differences": clusterctl_with_differences}
+                "clusterctl_with_differences": clusterctl_with_differences, "clusterctl_is_sound": clusterctl_is_sound}

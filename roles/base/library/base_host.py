@@ -27,6 +27,7 @@ author: [clusterctl]
 RETURN = r"""
 findings: {description: entries of the fact clusterctl_foreseen, type: list, elements: dict, returned: by survey}
 units: {description: the number of units that work, type: int, returned: by note}
+boots_quickly: {description: whether the last boot took only seconds, type: bool, returned: by note}
 not_back: {description: findings about units that do not work again, type: list, elements: dict, returned: by compare}
 notices: {description: warnings that stop no job, type: list, elements: dict, returned: by compare}
 """
@@ -35,9 +36,12 @@ from typing import Any, Dict
 
 from ansible.module_utils.base_addresses import held_addresses
 from ansible.module_utils.base_host_return import compare_with_note, note_what_works
+from ansible.module_utils.base_startup import boot_seconds
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_unattended import unattended_reboots
+
+QUICK_BOOT_SECONDS = 15
 
 
 def survey(module: Any) -> Dict[str, Any]:
@@ -45,8 +49,12 @@ def survey(module: Any) -> Dict[str, Any]:
     return {"findings": reboots + (held_addresses(module) if module.params["drained"] else [])}
 
 
+def note(module: Any) -> Dict[str, Any]:
+    return dict(note_what_works(module), boots_quickly=(boot_seconds(module) or QUICK_BOOT_SECONDS) < QUICK_BOOT_SECONDS)
+
+
 def main() -> None:
-    steps = {"survey": survey, "note": note_what_works, "compare": compare_with_note}
+    steps = {"survey": survey, "note": note, "compare": compare_with_note}
     module = AnsibleModule(argument_spec={
         "op": {"type": "str", "required": True, "choices": list(steps)},
         "order": {"type": "str", "default": ""},

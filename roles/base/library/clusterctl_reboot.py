@@ -15,6 +15,10 @@ options:
   order: {type: str, default: "", description: Name of the order. Empty is a new one each time.}
   look: {type: bool, default: false, description: Only say which boot this is. With O(switched_on) it also calls off a halt that has not begun.}
   switched_on: {type: bool, default: false, description: Order nothing and only wait, for base_reboot_wait if that is set.}
+  booting: {type: bool, default: false, description: "Order nothing, and wait until the present boot has reached O(goal)."}
+  goal: {type: str, default: system, choices: [verify, tasks, system], description: "What the boot has to allow, or that the whole system has started."}
+  hurry: {type: bool, default: false, description: "Services wait for the node. It reboots without O(delay), and its O(goal) is C(verify)."}
+  end_boot: {type: str, default: "", description: Reboot at once if this is still the id of the boot. The action sets it.}
   halt: {type: bool, default: false, description: Stop the engine and switch the machine off instead. With O(wait=0) nothing is waited for.}
   delay: {type: int, default: 2, description: Seconds between the order and the reboot, for the answer to get through.}
   lock_wait: {type: int, default: 300, description: Seconds to wait for a program that is changing packages.}
@@ -25,18 +29,22 @@ author: [clusterctl]
 RETURN = r"""
 boot_id: {description: id of the present boot, type: str, returned: always}
 ordered: {description: a reboot was ordered, type: bool, returned: always}
+rate_limit: {description: the firewall may limit the rate of connections, type: bool, returned: with hurry}
+started: {description: the system has started far enough, type: bool, returned: with look}
 state: {description: what systemd says of the system as a whole, type: str, returned: with look}
 findings: {description: a warning if the node does not run the kernel for which it was rebooted, type: list, elements: dict, returned: with look}
 """
 
 from ansible.module_utils import clusterctl_process  # pylint: disable=unused-import
 from ansible.module_utils.base_kernels import REBOOT_NOTE, kernel_warnings, wanted_kernel
+from ansible.module_utils.base_startup import GOALS, await_start, may_limit_connections
 from ansible.module_utils.base_unfinished import await_package_manager
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_dockerd_trial import start_obstacle
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
 HALT = "clusterctl-halt"
+LOOK_SECONDS = 5
 
 
 def boot_id():
@@ -46,10 +54,13 @@ def boot_id():
 
 def order_reboot(module, delay):
     """By a timer of systemd: it is no child of ours, and the answer to this call gets through first."""
-    code, out, error = module.run_command(["systemd-run", "--collect", "--quiet", "--on-active=%d" % delay, "--timer-property=AccuracySec=100ms",
-                                           "systemctl", "reboot"])
-    if code != 0:
-        code, out, error = module.run_command(["systemctl", "--no-block", "reboot"])
+    timer = ["systemd-run", "--collect", "--quiet", "--on-active=%d" % delay, "--timer-property=AccuracySec=100ms", "systemctl", "reboot"]
+    if module.run_command(timer)[0] != 0:
+        reboot_at_once(module)
+
+
+def reboot_at_once(module: AnsibleModule) -> None:
+    code, out, error = module.run_command(["systemctl", "--no-block", "reboot"])
     if code != 0:
         module.fail_json(msg="the reboot cannot be ordered: %s" % (error.strip() or out.strip() or "exit code %d" % code))
 
@@ -86,6 +97,10 @@ def main():
         order=dict(type="str", default=""),
         look=dict(type="bool", default=False),
         switched_on=dict(type="bool", default=False),
+        booting=dict(type="bool", default=False),
+        goal=dict(type="str", default="system", choices=list(GOALS)),
+        hurry=dict(type="bool", default=False),
+        end_boot=dict(type="str", default=""),
         halt=dict(type="bool", default=False),
         delay=dict(type="int", default=2),
         lock_wait=dict(type="int", default=300),
@@ -94,8 +109,12 @@ def main():
     now = boot_id()
     if module.params["look"]:
         halts = module.params["switched_on"] and call_off_halt(module)
-        _code, out, _error = module.run_command(["systemctl", "is-system-running"])
-        module.exit_json(changed=False, boot_id=now, ordered=False, state="stopping" if halts else out.strip(), findings=kernel_warnings())
+        state, started = ("stopping", False) if halts else await_start(module, LOOK_SECONDS, module.params["goal"])
+        module.exit_json(changed=False, boot_id=now, ordered=False, state=state, started=started, findings=kernel_warnings())
+    if module.params["end_boot"]:
+        if module.params["end_boot"] == now:
+            reboot_at_once(module)
+        module.exit_json(changed=True, boot_id=now, ordered=True)
     if module.params["halt"]:
         order_halt(module)
         module.exit_json(changed=True, boot_id=now, ordered=True)
@@ -111,6 +130,8 @@ def main():
         write_note(REBOOT_NOTE, {"order": order, "boot_id": now, "kernel": wanted_kernel()}, durable=True)
     except (IOError, OSError) as error:
         module.fail_json(msg="the order to reboot cannot be written down: %s" % error)
+    if module.params["hurry"]:  # The order is a call of its own, whose answer may be lost.
+        module.exit_json(changed=True, boot_id=now, ordered=True, rate_limit=may_limit_connections(module))
     order_reboot(module, module.params["delay"])
     module.exit_json(changed=True, boot_id=now, ordered=True)
 

@@ -80,7 +80,7 @@ argument_specs:
       base_reboot_delay:
         type: int
         default: 2
-        description: Seconds between the request to reboot and the reboot.
+        description: Seconds between the request to reboot and the reboot, unless a service waits.
       control_interface:
         type: str
         default: ""

@@ -18,6 +18,7 @@
     order: "{{ clusterctl_order | default(clusterctl_run_id) }}"
     wait: "{{ base_reboot_wait }}"
     delay: "{{ base_reboot_delay }}"
+    hurry: "{{ inventory_hostname in clusterctl_awaited | default([]) }}"
     lock_wait: "{{ base_lock_wait }}"
   register: base_rebooted
 

@@ -40,6 +40,7 @@ options:
   drifted: {description: Whether the engine has yet to be restarted with the wanted settings (verify)., type: bool, default: false}
   min_free_mb: {description: Less free space is a warning (verify)., type: int, default: 0}
   start_probe: {description: Whether to start a container (verify)., type: bool, default: false}
+  more_follows: {description: "The job goes on with this node, so the container may still be there at the end (verify).", type: bool, default: false}
   wait: {description: Seconds to wait for the engine., type: int, default: 0}
 author: [clusterctl]
 """
@@ -90,7 +91,7 @@ def verify(module: Any) -> Dict[str, Any]:
     unit = running_unit(module, UNIT)
     found += unit.findings() + proxy_findings(unit, settings, given["options"], {} if given["drifted"] else info) + log_findings(unit, given["log_options"])
     if given["start_probe"] and not module.check_mode and not any(finding.get("broken") for finding in found):
-        found += start_findings(engine)
+        found += start_findings(engine, not given["more_follows"])
     found += blocker_findings(module, carrying_interfaces(given["node"]).values())
     found += network_findings(info, networks, carrying_interfaces(given["node"]))
     found += apparmor_findings()
@@ -113,7 +114,7 @@ ARGUMENTS = {
     "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)}, "data_root": {"type": "path", "required": True},
     "options": {"type": "dict", "default": {}}, "marker": {"type": "path", "default": ""}, "node": {"type": "dict", "default": {}},
     "drifted": {"type": "bool", "default": False}, "min_free_mb": {"type": "int", "default": 0}, "start_probe": {"type": "bool", "default": False},
-    "wait": {"type": "int", "default": 0}, "log_options": {"type": "dict", "default": {}},
+    "wait": {"type": "int", "default": 0}, "log_options": {"type": "dict", "default": {}}, "more_follows": {"type": "bool", "default": False},
 }
 
 

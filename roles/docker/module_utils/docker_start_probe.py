@@ -34,25 +34,29 @@ def remove(engine: Any, container: str) -> None:
         time.sleep(0.05)
 
 
-def start(engine: Any, image: str) -> None:
+def start(engine: Any, image: str, awaits_removal: bool) -> None:
+    """The engine removes a container that has started by itself."""
     for left in engine.get("/containers/json", {"all": "true", "filters": '{"label": ["%s=true"]}' % PROBE_LABEL}):
         if time.time() - left["Created"] > LEFT_OVER_SECONDS:
             remove(engine, left["Id"])
     name = "clusterctl-probe-" + os.urandom(6).hex()
     body = {"Image": image, "Entrypoint": [INIT], "Cmd": ["--version"], "User": "65534:65534", "WorkingDir": "/", "Labels": {PROBE_LABEL: "true"},
             "Healthcheck": {"Test": ["NONE"]}, "HostConfig": {"Init": True, "AutoRemove": True, "CapDrop": ["ALL"]}}
+    has_started = False
     try:
         engine.post("/containers/create", body, {"name": name})
         engine.post("/containers/%s/start" % name)
+        has_started = True
     finally:
-        remove(engine, name)
+        if awaits_removal or not has_started:
+            remove(engine, name)
 
 
-def start_findings(engine: Any) -> List[Dict[str, Any]]:
+def start_findings(engine: Any, awaits_removal: bool = True) -> List[Dict[str, Any]]:
     try:
         image = usable_image(engine)
         if image:
-            start(engine, image)
+            start(engine, image, awaits_removal)
     except EngineError as error:
         # A policy forbids the probe, the image has just been removed, or the engine has no init program: that says nothing about other containers.
         if error.status not in (403, 404) and "docker-init" not in str(error):

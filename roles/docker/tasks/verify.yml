@@ -23,6 +23,7 @@
     drifted: "{{ docker_seen.changes | length > 0 }}"
     min_free_mb: "{{ docker_min_free_mb }}"
     start_probe: "{{ docker_start_probe | bool and not clusterctl_looking | default(false) }}"
+    more_follows: "{{ clusterctl_awaited is defined or (clusterctl_verify_ports | default(false) and clusterctl_availability == 'drain') }}"
     wait: "{{ 0 if docker_seen.units['docker.service'].active in ['inactive', 'failed'] else clusterctl_look_wait | default(docker_wait) }}"
   register: docker_examined
   failed_when: false

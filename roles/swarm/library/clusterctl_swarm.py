@@ -10,7 +10,7 @@ module: clusterctl_swarm
 short_description: One step of joining, leaving or looking at a swarm
 description:
   - On the node itself C(status), C(init), C(join), C(inherit), C(leave), C(before_restart) and C(unlock). On a manager C(ask), C(token), C(admit),
-    C(stays_down), C(demote), C(remove), C(predict), C(before_drain), C(schedule), C(vacate), C(label) and C(predict_labels).
+    C(stays_down), C(demote), C(remove), C(predict), C(before_drain), C(availability), C(schedule), C(vacate), C(label) and C(predict_labels).
   - For the last two, each of O(members) also has the labels that are C(wanted), and those that it was C(given) before.
   - C(hold) keeps the services with their data while O(members) restart without a drain, and C(release) ends that.
   - C(inherit) notes in the node's record that its swarm was there before the cluster. The last manager of such a swarm does not C(leave) it.
@@ -21,7 +21,7 @@ options:
     description: The step.
     type: str
     choices: [status, init, join, inherit, leave, before_restart, unlock, ask, token, admit, admit_all, demote, remove, predict, before_drain, schedule, vacate,
-      label, predict_labels, stays_down, hold, release]
+      availability, label, predict_labels, stays_down, hold, release]
     default: status
   wait:
     description: Seconds to wait for the state the step is about.
@@ -250,6 +250,7 @@ STEPS = {
     "status": Swarm, "init": Node, "join": Node, "inherit": Node, "leave": Node, "before_restart": Lock, "unlock": Lock,
     "ask": Manager, "token": Manager, "admit": Manager, "admit_all": Manager, "demote": Manager, "remove": Manager, "stays_down": Manager,
     "predict": Scheduler, "before_drain": Scheduler, "schedule": Scheduler, "vacate": Scheduler, "hold": Scheduler, "release": Scheduler,
+    "availability": Scheduler,
     "label": Labeller, "predict_labels": Labeller,
 }
 

@@ -69,6 +69,9 @@ argument_specs:
   availability:
     short_description: "Through a manager: set the node's availability; a drain waits until it is empty"
     options: *options
+  activate:
+    short_description: "Through a manager: activate a drained node whose mounts and data are there, before the rest of its verification"
+    options: *options
   rebalance:
     short_description: "Through a manager: spread the replicas of services evenly"
     options: *options

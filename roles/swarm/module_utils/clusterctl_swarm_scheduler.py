@@ -71,6 +71,9 @@ class Scheduler(Manager):
         told = [found for found in findings if found["code"] not in ("will_interrupt", "not_gentle", "loses_rollback", "nodes_unseen")]
         return {"findings": told, "stranded": foreseen["stranded"]}
 
+    def availability(self) -> dict:
+        return {"availability": self.wait_for("the list of members", self.listed)["availability"]}
+
     def schedule(self):
         if self.params.get("if_listed") and self.is_no_member():
             return {"listed": False, "availability": self.params["availability"], "slots": []}

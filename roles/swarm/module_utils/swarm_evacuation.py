@@ -11,10 +11,12 @@ from ansible.module_utils.swarm_changes import has_had_its_effect, kept_off
 from ansible.module_utils.swarm_destinations import hold_for_need, unmet_need, why_rejected
 from ansible.module_utils.swarm_mounts import Rule, may_call
 from ansible.module_utils.swarm_mover import Mover, lines_about_missing
+from ansible.module_utils.swarm_nodes import comes_true
+from ansible.module_utils.swarm_reservation import places_of_strays, reserve
 from ansible.module_utils.swarm_runs import running_jobs
 from ansible.module_utils.swarm_service import DOWNTIME_LABEL, Item, Service, has_no_node, idle_nodes
 from ansible.module_utils.swarm_state import Watched
-from ansible.module_utils.swarm_steering import Steering, end_steering
+from ansible.module_utils.swarm_steering import PLACING_SECONDS, Steering, end_steering
 from ansible.module_utils.swarm_volume_map import read_map
 from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, STOP, Way, room_of, setting_for, way_of
 
@@ -90,7 +92,9 @@ class Evacuation(Mover):
             if service in staying + bound:
                 self.known(service)["waits"] = True
             elif service.replicated and any(other.on(leaving) and may_call(service, other) for other in staying):
-                self.known(service)["follows"] = True
+                self.known(service).update({"ahead": True, "follows": True})
+            elif service.replicated and any(other.on(leaving) and other.replicated for other in staying):
+                self.known(service)["ahead"] = True
         return any(not service.wait and not rule.is_pinned(service) and not rule.is_guarded(service) for service in staying)
 
     def has_limit(self, service: Service) -> bool:
@@ -102,7 +106,7 @@ class Evacuation(Mover):
 
     def way(self, service: Service, leaving: Set[str], excused: int) -> Way:
         known = self.known(service)
-        return way_of(service, leaving, excused, self.params["change_services"], tuple(known["closed"]), known.get("follows", False))
+        return way_of(service, leaving, excused, self.params["change_services"], tuple(known["closed"]), known.get("ahead", False))
 
     def watch(self, service: Service, leaving: Set[str], hosts: Dict[str, str]) -> None:
         """Notes how the service was before the drain, and when it has no task."""
@@ -184,7 +188,7 @@ class Evacuation(Mover):
         if STOP in known["closed"]:  # Only a service that may overlap has no other way.
             self.refusal = "not drained, because two tasks of %s might write its data at once; repair SSH and Docker on its node" % service.name
             return
-        left = 0 if known.get("follows") or service.may_overlap else room
+        left = 0 if known.get("ahead") or service.may_overlap else room
         tasks = [task for node in sorted(leaving) for task in service.on({node})[left:]][:max(0, room - short)]
         if tasks and self.ask_to_stop(service, tasks, hosts):
             self.steering.before_moving([service])
@@ -197,7 +201,7 @@ class Evacuation(Mover):
         known = self.known(service)
         if service.may_overlap and any(task.get("NodeID") == node and task["ID"] in service.away for task in service.current):
             return True
-        return bool(known.get("follows") and self.has_limit(service) and service.missing() > self.excused(service))
+        return bool(known.get("ahead") and self.has_limit(service) and service.missing() > self.excused(service))
 
     def room_for_all(self, service: Service, way: Way, count: int) -> int:
         """The plan has relied on stopping the containers one by one, so nobody has agreed that the service goes down."""
@@ -245,7 +249,7 @@ class Evacuation(Mover):
             return False
         self.changer.keep({node})
         self.steering.before_moving(taken)
-        self.set_spec(node, Availability="drain")
+        self.drain(node, taken, len(self.steering.leaving) == 1)
         for service in taken:
             gone = service.on({node})
             if service.id in rooms:
@@ -254,6 +258,27 @@ class Evacuation(Mover):
             if not service.healthy:
                 self.known(service).setdefault("down", time.time())
         return True
+
+    def drain(self, node: str, taken: List[Service], is_last: bool) -> None:
+        """Before a short restart the other nodes are paused, as soon as the tasks that leave with the drain have their places."""
+        waiting = [service for service in taken if self.known(service).get("waits")]
+        moving = [service for service in taken if service.replicated and service not in waiting and service.id not in self.params["stranded"]]
+        reserves = is_last and waiting and self.params.get("returns_soon")
+        if reserves and not moving and "steered" not in self.state:
+            self.reserve(node, waiting)
+            reserves = False
+        self.set_spec(node, Availability="drain")
+        if reserves:
+            end_steering(self)
+            if comes_true(lambda: self.have_new_places(moving, node), PLACING_SECONDS, pause=0.05):
+                self.reserve(node, waiting)
+
+    def have_new_places(self, moving: List[Service], node: str) -> bool:
+        return all(len(one.current) >= one.wanted and all(task.get("NodeID") not in (None, "", node) for task in one.current)
+                   for one in self.services(self.nodes(), {service.id for service in moving}))
+
+    def reserve(self, node: str, waiting: List[Service]) -> None:
+        reserve(self.changer.nodes, places_of_strays(self.steering.rule, self.nodes(), waiting, node), self.params["socket"])
 
     def give_up(self) -> Item:
         if self.refusal:

@@ -10,6 +10,7 @@ from ansible.module_utils.swarm_leading import due_leads
 from ansible.module_utils.swarm_mounts import Rule, is_the_same_everywhere
 from ansible.module_utils.swarm_move_record import moving_services
 from ansible.module_utils.swarm_nodes import is_ready, labels_of
+from ansible.module_utils.swarm_reservation import is_reserving
 from ansible.module_utils.swarm_revival import given_up_in_outage, revive
 from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL, Item, Service, digest_of, hit_guard
 from ansible.module_utils.swarm_volume_map import VolumeMap, change_map, change_volumes, read_map, remove_map
@@ -68,7 +69,7 @@ def due_leading(rule: Rule) -> str:
     work += [one.id for one in crowded_services(rule)]
     work += [slot[-1]["ID"] for slots in given_up_in_outage(rule).values() for slot in slots]
     work += [one.id for one in rule.services if one.wait and rule.mapped(one) and is_over(rule, one, set(), time.time())]
-    work += [key for key, node in rule.nodes.items() if PAUSED_LABEL in labels_of(node)]
+    work += [key for key, node in rule.nodes.items() if PAUSED_LABEL in labels_of(node) and not is_reserving(node)]
     return str(digest_of({"work": work})) if work else ""
 
 

@@ -123,16 +123,16 @@ class Nodes:
 
         update(self.engine, "/nodes/" + segment(node_id), change)
 
-    def pause(self, node_ids: Iterable[str], label: str = PAUSED_LABEL) -> None:
+    def pause(self, node_ids: Iterable[str], label: str = PAUSED_LABEL, value: str = "true") -> None:
         """The label lets any later run end the pause. A node is left out if the end of its pause would stop a task."""
         for node_id in sorted(node_ids):
             if node_id not in self.overbooked():
-                self.edit(node_id, {label: "true"}, {"active": "pause"})
+                self.edit(node_id, {label: value}, {"active": "pause"})
 
-    def pause_if_harmless(self, node_ids: Iterable[str]) -> None:
+    def pause_if_harmless(self, node_ids: Iterable[str], value: str = "true") -> None:
         """Leaves out the nodes to which that would bring an update that may have failed elsewhere."""
         wanted = set(node_ids)
-        self.pause(wanted - nodes_before_an_update(self.engine) if wanted else ())
+        self.pause(wanted - nodes_before_an_update(self.engine) if wanted else (), value=value)
 
     def unpause(self, only: Optional[Set[str]] = None, label: str = PAUSED_LABEL) -> None:
         for node in self.engine.get("/nodes", timeout=20):

@@ -31,7 +31,8 @@ if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
         seen: List[Any]  # the ids of its healthy tasks, and since when they have been the same
         waits: bool  # Its tasks wait for the node that has their data, or their image.
         taken: float  # when it last lacked a task that this drain had stopped
-        follows: bool  # It may need a service that waits, so its tasks leave first, and may fail until the node is back.
+        ahead: bool  # Its tasks leave before the drain, which stops a service that waits.
+        follows: bool  # It may need a service that waits, so its tasks may fail until the node is back.
 
     class Round(TypedDict):
         """A service whose tasks a rebalance is moving."""

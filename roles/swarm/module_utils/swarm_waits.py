@@ -17,6 +17,7 @@ from ansible.module_utils.swarm_leading import Leader
 from ansible.module_utils.swarm_mounts import Rule, is_allowed_on
 from ansible.module_utils.swarm_move_record import moving_services
 from ansible.module_utils.swarm_nodes import TRIES, comes_true, is_open, labels_of
+from ansible.module_utils.swarm_reservation import are_placed_at_home, is_reserving
 from ansible.module_utils.swarm_service import (AFTER_FAILURE, CHANGE_LABEL, DATA_LABEL, LONGEST_WATCH, RECORD_LABEL, Item,
                                                 Service, idle_nodes, jobs_of, services_of, wait_of)
 from ansible.module_utils.swarm_state import Wait
@@ -178,6 +179,9 @@ class Waits(Changes):
             return [one for one in rule.services if one.wait and (not only_mapped or rule.mapped(one))]
 
         began, back, rule = time.time(), set(back), self.read_unmoved()
+        if any(map(is_reserving, rule.nodes.values())):
+            comes_true(lambda: are_placed_at_home(self.read_unmoved(), set(back)), FORGOTTEN_SECONDS, pause=0.05)
+            rule = self.read_unmoved()
         if not only_mapped and [service for service in rule.services if self.renew_forgotten_tasks(rule, service, back)]:
             rule = self.read_unmoved()
         for service in (one for one in waiting(rule) if not rule.may_leave(one) and rule.homes(one)):
