@@ -19,7 +19,7 @@
     tasks_from: activate
   loop: "{{ clusterctl_services | clusterctl_schedulers | clusterctl_with_door('activate') }}"
   loop_control: {loop_var: clusterctl_service}
-  when: inventory_hostname in clusterctl_awaited and hostvars[inventory_hostname] | clusterctl_is_sound(clusterctl_verified_first)
+  when: inventory_hostname in clusterctl_awaited and hostvars[inventory_hostname] | clusterctl_is_sound(clusterctl_verified_first) is true
 
 - name: Wait for the rest of the system
   clusterctl_reboot:

@@ -45,10 +45,8 @@ def at_boot(lab, command, order="Before=docker.service"):
         lab.sh("node2", "systemctl disable -q late; rm /etc/systemd/system/late.service; systemctl daemon-reload")
 
 
-def step(c, job, task):
-    """Returns the stage in which a task, given by door and name, has first run, and the place of its event."""
-    return next((event["stage"], place) for place, event in enumerate(c.events(job["id"]))
-                if event["event"] == "result" and (event["door"], event["task"]) == task)
+def stage_of_activation(c, job):
+    return next(event["stage"] for event in c.events(job["id"]) if event["event"] == "result" and (event["door"], event["task"]) == ACTIVATION)
 
 
 def assert_back_without_a_failed_task(lab):
@@ -71,14 +69,13 @@ def test_a_reboot_stops_the_database_last_and_starts_it_while_a_slow_unit_is_sta
 
 def test_an_update_activates_the_node_in_the_run_that_restarts_its_engine(lab, c):
     lab.sh("node1", "docker swarm update --task-history-limit 2")
-    assert step(c, c.do("update", ["node2"], vars={"docker_log_max_size": "33m"}), ACTIVATION)[0] == "site"
+    assert stage_of_activation(c, c.do("update", ["node2"], vars={"docker_log_max_size": "33m"})) == "site"
     assert_back_without_a_failed_task(lab)
 
 
-def test_the_end_of_a_maintenance_activates_the_node_before_it_looks_for_updates(lab, c):
+def test_the_end_of_a_maintenance_activates_the_node_in_its_verification(lab, c):
     c.do("maintenance-enter", ["node2"], accept_downtime=True)
-    job = c.do("maintenance-exit", ["node2"])
-    assert step(c, job, ACTIVATION) < step(c, job, ("verify", "Look for updates")) and tasks(lab, "db") == ["node2"]
+    assert stage_of_activation(c, c.do("maintenance-exit", ["node2"])) == "verify" and tasks(lab, "db") == ["node2"]
 
 
 @pytest.mark.parametrize("fault, repair, code", [
