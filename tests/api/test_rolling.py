@@ -183,8 +183,8 @@ def test_update_rolls_over_everything(workers):
     batch = [("availability", ["w1", "w2"]), ("site", ["w1", "w2"]), ("verify", ["w1", "w2"]), ("availability", ["w1", "w2"])]
     begin = seen.index(batch[0])
     assert seen[begin:begin + 4] == batch
-    # The managers are observed before each of them, and again after its drain.
-    assert [name for name, _ in seen].count("observe") == 6
+    # The managers are observed at the start, and after the drain of each.
+    assert [name for name, _ in seen].count("observe") == 4
     for name in ("m1", "m2", "m3", "w1", "w2", "w3", "w4"):
         assert workers.lifecycle(name) == "Allocated" and availability(workers, name) == "active"
     job = workers.job("last")
