@@ -18,11 +18,15 @@ docker_own_files:
   - path: "{{ docker_marker }}"
     content: "configured by clusterctl\n"
     restart: false
-# The role slices makes the two slices.
+# The role slices makes the slices.
 docker_in_slices: "{{ 'slices' in clusterctl_services | default([]) }}"
 docker_slice_file: /etc/systemd/system/docker.service.d/clusterctl-slice.conf
 docker_slice_files:
-  - {path: "{{ docker_slice_file }}", content: "# Written by clusterctl.\n[Service]\nSlice=clusterctl.slice\n"}
+  - path: "{{ docker_slice_file }}"
+    content: "# Written by clusterctl.\n{{ docker_datacenter_line if 'ucp' in clusterctl_services | default([]) else '' }}[Service]\nSlice=clusterctl.slice\n"
+    accepts: "{{ '(?s:.*Slice=clusterctl[.]slice.)' if clusterctl_unasked | default(false) else '' }}"
+# This changes the file and so restarts the engine, whereupon the containers of UCP and DTR start in their own slice.
+docker_datacenter_line: "[Unit]\nWants=datacenter.slice\n\n"
 docker_containers_slice: "{{ 'workloads.slice' if docker_in_slices else '' }}"
 docker_files: "{{ docker_own_files + (docker_proxy_files if docker_proxy_lines else []) + (docker_slice_files if docker_in_slices else []) }}"
 docker_repository_paths:

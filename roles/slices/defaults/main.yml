@@ -3,4 +3,5 @@
 slices_enabled: false
 slices_cpu_weight: 1000
 slices_protected_memory: 10%
+slices_datacenter_memory: 15%
 slices_workload_memory: 75%

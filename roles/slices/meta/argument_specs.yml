@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Protects Docker's and etcd's CPU and memory from your containers
+    short_description: Protects the services' CPU and memory from your containers
     options: &options
       slices_enabled:
         type: bool
@@ -10,15 +10,19 @@ argument_specs:
       slices_cpu_weight:
         type: int
         default: 1000
-        description: The services' CPU weight, against 100 for all containers together.
+        description: The services' CPU weight, against 100 for all your containers together.
       slices_protected_memory:
         type: str
         default: 10%
         description: Memory that the services keep when it runs short, as a percentage or a size such as C(1G); only with cgroup v2.
+      slices_datacenter_memory:
+        type: str
+        default: 15%
+        description: The same for the containers of UCP and DTR.
       slices_workload_memory:
         type: str
         default: 75%
-        description: The limit for all of a node's containers together, as a percentage or a size.
+        description: The limit for all your containers on a node together, as a percentage or a size.
   upgrade:
     short_description: Like main
     options: *options

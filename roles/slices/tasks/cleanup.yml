@@ -5,7 +5,7 @@
     path: "{{ item }}"
     state: absent
   loop: >-
-    {{ slices_drop_ins
+    {{ slices_drop_ins + slices_volplugin_drop_ins + slices_datacenter_paths
     + ['/etc/systemd/system/clusterctl.slice', '/etc/systemd/system/workloads.slice', '/etc/systemd/system/slices.target.wants/workloads.slice'] }}
   when: clusterctl_cleanup_level != 'membership'
 

@@ -1,9 +1,14 @@
 ---
 - name: Look at the slices, and for settings that are overridden
   clusterctl_overridden:
-    units: [workloads.slice, clusterctl.slice]
+    units: "{{ ['workloads.slice', 'clusterctl.slice'] + (['datacenter.slice'] if slices_with_datacenter else []) }}"
   register: slices_unit
+
+- name: Look where the containers of UCP and DTR run
+  slices_containers:
+  register: slices_vendors
+  when: slices_with_datacenter
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact | combine({'warnings': slices_unit.findings}) }}"
+    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact | combine({'warnings': slices_unit.findings + slices_vendors.findings | default([])}) }}"
