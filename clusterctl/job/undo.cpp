@@ -144,6 +144,13 @@ bool note_availability_instead(Job& job, const std::string& node, fleet::Availab
   return entry != nullptr;
 }
 
+void note_activation(Job& job, const std::string& node) {
+  using fleet::Availability;
+  job.undo_steps.push_back({node, std::string(kAvailability),
+                            std::string(fleet::word(Availability::kDrain)),
+                            std::string(fleet::word(Availability::kActive)), UndoState::kKept});
+}
+
 fleet::Availability reached_availability(const Job& job, const std::string& id,
                                          fleet::Availability wanted) {
   for (const UndoEntry& e : job.undo_steps) {

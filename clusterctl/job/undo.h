@@ -24,6 +24,8 @@ void settle_changes(Job& job, const StageStatus& stage, const StageOutcome& outc
 // Records that the node has another availability than the job's last stage was to give it. Returns
 // false if the job has not changed its availability.
 bool note_availability_instead(Job& job, const std::string& node, fleet::Availability reached);
+// Records that a node which an earlier job has drained is active. No undo takes that back.
+void note_activation(Job& job, const std::string& node);
 // Returns the availability that the job has recorded for the node, or else `wanted`.
 fleet::Availability reached_availability(const Job& job, const std::string& id,
                                          fleet::Availability wanted);

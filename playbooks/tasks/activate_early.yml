@@ -28,5 +28,12 @@
 
 # A late unit may have changed the firewall.
 - name: Try the ports again
-  ansible.builtin.include_tasks: ports.yml
   when: ansible_play_hosts | map('extract', hostvars, 'clusterctl_booted') | selectattr('state', 'defined') | selectattr('state', 'eq', 'starting') | list | length > 0
+  block:
+    - name: Forget the ports that were closed during the boot
+      ansible.builtin.set_fact:
+        clusterctl_warnings: "{{ clusterctl_warnings | rejectattr('code', 'eq', 'port_closed') | list }}"
+      when: clusterctl_warnings is defined
+
+    - name: Try the ports
+      ansible.builtin.include_tasks: ports.yml

@@ -64,6 +64,33 @@ def test_the_end_of_a_maintenance_activates_the_node_in_its_verification(workers
     assert state_of(workers, "w1") == (after, "active", "active") and ("runs_tasks" in codes(job)) == bool(fault)
 
 
+def test_a_node_that_a_failed_exit_has_left_active_is_not_rebooted_without_a_drain(workers):
+    workers.double.orders(availability="waits:w1:db", verify="unhealthy:w1:base")
+    ended(workers, "maintenance-enter", ["w1"])
+    ended(workers, "maintenance-exit", ["w1"], "failed")
+    assert "maintenance enter w1" in workers.send("POST", "/v1/jobs", {"kind": "reboot", "nodes": ["w1"]}).problem(409, "in_service")["hint"]
+    workers.double.orders(availability="waits:w1:db")
+    ended(workers, "maintenance-enter", ["w1"])
+    ended(workers, "reboot", ["w1"])
+    assert state_of(workers, "w1") == ("Maintenance", "drain", "drain")
+
+
+def test_a_resumed_reboot_that_fails_after_the_activation_records_the_node_as_active(workers):
+    workers.double.orders(availability="waits:w1:db", verify="unhealthy:w1:docker")
+    first = ended(workers, "reboot", ["w1"], "failed")
+    workers.double.orders(availability="waits:w1:db", verify="unhealthy:w1:base")
+    assert workers.cli("job", "resume", first["id"]).returncode != 0
+    assert state_of(workers, "w1") == ("Maintenance", "active", "active") and "runs_tasks" in codes(workers.job("last"))
+
+
+def test_a_known_closed_port_of_etcd_does_not_hide_a_cut_overlay(cluster):
+    known = "warning:m2:etcd:port_closed:the port 2380/tcp of m2 is closed"
+    cluster.double.orders(verify=known)
+    ended(cluster, "verify", ["m2"], "failed")
+    cluster.double.orders(verify=[known, "warning:m2:swarm:port_closed:the port 4789/udp of m2 is closed"])
+    assert "4789" in ended(cluster, "reboot", ["m2"], "failed")["nodes"][0]["message"]
+
+
 def test_an_update_activates_the_node_in_the_run_that_changes_it(workers):
     workers.double.orders(availability="waits:w1:db", site="verify")
     ended(workers, "update", ["w1"], drain="always")

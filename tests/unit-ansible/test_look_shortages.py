@@ -53,3 +53,11 @@ def test_the_pause_of_a_drain_is_a_fault_only_outside_jobs(plugin, asker, health
     known = {"w1": {"swarm_seen": {"state": "active", "node_id": "id-w1"}, "clusterctl_role": "worker", "swarm_witness": witness,
                     "swarm_common_witness": witness}}
     assert plugin("filter", "clusterctl_swarm").swarm_verdict(known, "w1", asker=asker)["healthy"] is healthy
+
+
+@pytest.mark.parametrize("awaited, healthy", [(["w1"], True), ([], False)])
+def test_a_drained_node_that_is_active_already_passes_only_if_services_wait_for_it(plugin, awaited, healthy):
+    witness = {"members": [member(swarm_node("m1", Leader=True)), dict(member(paused_by_a_drain()), availability="active")]}
+    known = {"w1": {"swarm_seen": {"state": "active", "node_id": "id-w1"}, "clusterctl_role": "worker", "swarm_witness": witness,
+                    "clusterctl_availability": "drain", "clusterctl_awaited": awaited}}
+    assert plugin("filter", "clusterctl_swarm").swarm_verdict(known, "w1")["healthy"] is healthy

@@ -76,8 +76,9 @@ void record_early_activation(Job& job, const EndedRun& run, StageOutcome& outcom
     if (!fact || get_string(*fact, "availability") != "active") continue;
     add_task_warnings(job, *fact, n->name);
     // Without a drain of this job, the node's record has the drain.
-    if (!note_availability_instead(job, seen.id, Availability::kActive) || n->was_out)
-      seen.applied_availability = Availability::kActive;
+    const bool has_drained = note_availability_instead(job, seen.id, Availability::kActive);
+    if (!has_drained) note_activation(job, seen.id);
+    if (!has_drained || n->was_out) seen.applied_availability = Availability::kActive;
   }
 }
 

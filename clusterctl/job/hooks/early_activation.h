@@ -22,7 +22,7 @@ Json variables_of_early_activation(const JobEnvironment& environment, const Job&
 // Records the nodes that the run has activated, in the job and in `outcome`.
 void record_early_activation(Job& job, const EndedRun& run, StageOutcome& outcome);
 
-// Returns true if the job has drained the node, and a verification has activated it again.
+// Returns true if a verification of this job has activated the node.
 bool was_activated_early(const Job& job, const std::string& node);
 
 // Warns of the nodes that run tasks although the job's end leaves them in maintenance.

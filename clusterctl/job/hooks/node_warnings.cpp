@@ -115,11 +115,15 @@ void fail_for_cut_network(const Job& job, const StageStatus& stage, const fleet:
   const auto is_cut = [](const fleet::Warning& w) { return w.fault && w.code == "port_closed"; };
   for (NodeChange& seen : outcome.observations) {
     const auto node = fleet.nodes.find(seen.id);
-    if (node == fleet.nodes.end() || std::ranges::any_of(node->second.status.warnings, is_cut))
-      continue;
+    if (node == fleet.nodes.end()) continue;
     for (fleet::WarningReport& report : seen.warnings) {
+      const auto is_known = [&](const fleet::Warning& w) {
+        return is_cut(w) && w.service == report.service;
+      };
       const auto cut = std::ranges::find_if(report.warnings, is_cut);
-      if (cut == report.warnings.end()) continue;
+      if (cut == report.warnings.end() ||
+          std::ranges::any_of(node->second.status.warnings, is_known))
+        continue;
       if (std::ranges::count(outcome.failures, seen.id, &Failure::node) == 0) {
         outcome.failures.push_back(
             {seen.id, report.service, "verify", cut->message, cut->hint, cut->code});

@@ -1,5 +1,7 @@
 #include "plan/maintenance/drain_again.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "plan/maintenance/maintenance.h"
@@ -7,18 +9,34 @@
 #include "plan/rules/shut_down.h"
 
 namespace clusterctl::plan {
+namespace {
 
-bool can_drain_again(const Context& context, const Node& node) {
+bool can_drain(const Context& context, const Node& node) {
   const auto runs_no_tasks = [&](const auto& entry) {
     const catalog::Service* service = context.catalog().service(entry.first);
     return service && (service->schedules || service->disrupts == "node") &&
            !entry.second.healthy && entry.second.cause != "availability";
   };
-  return serves(node) && context.is_scheduled(node) &&
-         last_availability(node) == fleet::Availability::kDrain && !is_shut_down(node) &&
+  return serves(node) && context.is_scheduled(node) && !is_shut_down(node) &&
          !OutagePlanner::is_lost(node) &&
          std::ranges::none_of(node.status.services, runs_no_tasks) && context.peer({}) &&
          !waits_for_majority(context);
+}
+
+}  // namespace
+
+bool can_drain_again(const Context& context, const Node& node) {
+  return last_availability(node) == fleet::Availability::kDrain && can_drain(context, node);
+}
+
+void check_drained(const Context& context, const Node& node, fleet::Problems& problems) {
+  if (!node.status.maintenance || last_availability(node) != fleet::Availability::kActive ||
+      context.request().cut_power || !can_drain(context, node))
+    return;
+  problems.add(Code::kConflict,
+               Problem{"in_service", fmt::format("{} is in maintenance, but runs tasks", node.name),
+                       fmt::format("`clusterctl node maintenance enter {}` drains it", node.name),
+                       node.name});
 }
 
 std::vector<Stage> drain_in_maintenance(const Context& context, NodeList nodes) {

@@ -11,6 +11,9 @@ namespace clusterctl::plan {
 // Returns false if the node or the scheduler is broken, since no drain may hold up their repair.
 bool can_drain_again(const Context& context, const Node& node);
 
+// Refuses to stop a node in maintenance that a failed return has left active.
+void check_drained(const Context& context, const Node& node, fleet::Problems& problems);
+
 // Returns that drain for nodes that stay in maintenance, or no stage.
 std::vector<Stage> drain_in_maintenance(const Context& context, NodeList nodes);
 

@@ -56,6 +56,9 @@ void Reboot::check() {
   if (!problems_.empty()) return;
   check_manager_access(context_, targets_, problems_);
   check_reachable();
+  for (const Node* node : targets_) {
+    if (reboots() && stays_in_maintenance(*node)) check_drained(context_, *node, problems_);
+  }
   if (reboots()) check_risks(outage_);
 }
 

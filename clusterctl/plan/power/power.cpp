@@ -200,7 +200,10 @@ Result<Plan> plan_power_off(const Context& context) {
   fleet::Problems problems;
   const NodeList targets = power_targets(context, problems);
   check_orders(context, stage_name::kPowerOff, targets, problems);
-  for (const Node* node : targets) require_maintenance(*node, problems);
+  for (const Node* node : targets) {
+    require_maintenance(*node, problems);
+    check_drained(context, *node, problems);
+  }
   Plan plan = maintenance_plan(context, targets, "power off");
   if (problems.empty()) {
     for (Problem& p : check_stopping(context, targets, true, plan.quorum))

@@ -193,6 +193,9 @@ def swarm_verdict(hostvars, host, has_unlock_key=False, asker=""):
     own = next((one for one in members or [] if one["id"] == seen.get("node_id")), {})
     if not asker and own.get("paused_by_drain") and (own["availability"], availability) == ("pause", "active"):
         availability = "pause"
+    # An earlier run may have broken off after it had activated the node for its waiting services.
+    if host in (mine.get("clusterctl_awaited") or []) and own.get("availability") == "active":
+        availability = "active"
     fact = verdict(seen, members, mine.get("clusterctl_role"), availability,
                    swarm_moved(seen, mine.get("clusterctl_node")), ingress[0] if ingress else None)
     fact = dict(fact, warnings=[NO_UNLOCK_KEY]) if seen.get("autolock") and not has_unlock_key else fact
