@@ -143,6 +143,7 @@ constexpr std::array kStageTypes{
     StageType{.name = stage_name::kCleanup,
               .playbook = "cleanup.yml",
               .effect = Effect::kCleans,
+              .ends_logins = true,
               .guards = Guards::kWanted},
     StageType{.name = stage_name::kForget,
               .playbook = "forget.yml",

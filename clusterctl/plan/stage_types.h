@@ -122,7 +122,7 @@ struct StageType {
   bool leaves_silent = false;
   // The cluster no longer counts as shut down if the stage has succeeded.
   bool ends_shutdown = false;
-  // The job logs in to the targets again afterwards. Their connections may be dead, or the stage
+  // The logins to the targets end afterwards. Their connections may be dead, or the stage
   // may have broken their sshd, which the next stage then finds out.
   bool ends_logins = false;
   // The run tries the ports between the nodes.

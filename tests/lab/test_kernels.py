@@ -140,6 +140,7 @@ def published_service_behind_an_untuned_worker(lab, c):
 
 def test_a_drain_goes_on_and_names_the_worker_whose_load_balancer_it_cannot_tune(lab, c, untuned_mesh):
     lab.sh("node2", "systemctl stop ssh")
+    lab.end_logins("node2")
     try:
         job = c.do("drain", ["node1"], seconds=1200)
     finally:

@@ -179,8 +179,9 @@ look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& no
   auto answer = ask_node(core_, node, request, visit.session, stop, sockets);
   if (stop.stop_requested()) return look::Outcome::kNoConnection;
   if (!answer) {
-    visit.cut_off = visit.borrowed && std::chrono::steady_clock::now() - began < kEndedConnection;
-    if (visit.cut_off) return look::Outcome::kCutOff;
+    visit.cut_off = visit.borrowed;
+    if (visit.cut_off && std::chrono::steady_clock::now() - began < kEndedConnection)
+      return look::Outcome::kCutOff;
     const bool silent = answer.error().reason == look::kNoConnection;
     if (!busy) note_failure(node, {answer.error().message, silent}, visit);
     return silent ? look::Outcome::kNoConnection : look::Outcome::kRefused;

@@ -23,6 +23,7 @@
 #include "fleet/snapshot.h"
 #include "fleet/spec_fields.h"
 #include "plan/plan.h"
+#include "run/runs.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -141,6 +142,7 @@ Status Nodes::remove(std::string_view ref, const IfMatch& if_match, const Caller
   if (auto ok = check_not_worked_on(edit, node, true); !ok) return ok;
   if (auto ok = plan::check_removable(*now->fleet, core_.catalog(), node); !ok) return ok;
   edit.change.what = "remove " + node.name;
+  core_.runs().log_out("", {node.id});  // An open login would keep its user from being deleted.
   remove_record(edit, node, "");
   if (fleet::has_condition(node.status, fleet::condition::kIdentityConflict)) {
     fleet::Snapshot after = *now->fleet;  // the removal may resolve conflicts of other nodes
