@@ -54,4 +54,9 @@ std::vector<std::string> plain_capabilities(std::vector<std::string> stored) {
   return stored;
 }
 
+bool places_a_node(std::string_view capability) {
+  return contains({"ucp-controller", "service-worker", "dtr-controller", "dtr-replica"},
+                  stored_name(NameOf::kCapability, capability));
+}
+
 }  // namespace clusterctl

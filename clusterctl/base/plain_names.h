@@ -20,4 +20,7 @@ std::string host_group_among(std::string_view name, const std::vector<std::strin
 std::vector<std::string> plain_host_groups(const std::vector<std::string>& known);
 std::vector<std::string> plain_capabilities(std::vector<std::string> stored);
 
+// Tells whether the capability decides a node's role. The daemon's catalog has the last word.
+bool places_a_node(std::string_view capability);
+
 }  // namespace clusterctl

@@ -62,14 +62,12 @@ std::vector<std::string> proposed_options(const Values& values, std::vector<std:
   return out;
 }
 
-// The daemon's catalog has the last word; this only spares such a host a needless note.
+// This only spares such a host a needless note.
 bool is_placed_by_capability(const Values& values, const HostValues& host) {
   const Json* given = values.find(&host, "clusterctl_capabilities");
   if (!given || !given->is_array()) return false;
-  return std::any_of(given->begin(), given->end(), [](const Json& name) {
-    return contains({"ucp-controller", "service-worker", "dtr-controller", "dtr-replica"},
-                    stored_name(NameOf::kCapability, plain_text(name)));
-  });
+  return std::any_of(given->begin(), given->end(),
+                     [](const Json& name) { return places_a_node(plain_text(name)); });
 }
 
 void note_missing_groups(const Values& values, const std::vector<std::string>& chosen,

@@ -133,6 +133,13 @@ def test_bad_input_gets_one_line_before_any_contact(bare):
     assert silent.returncode == 65 and "no SSH server answers at 127.0.0.1:1 (connection refused)" in silent.stderr, silent
 
 
+def test_a_capability_given_at_the_acceptance_overrules_the_suggested_group(bare):
+    bare.put(81, has_key_for="root")
+    bare.search(targets=["127.0.1.81"])
+    bare.cli("node", "accept", "n81", "--as-requested", "--capabilities", "ucp-controller")
+    assert bare.cli("node", "commission", "--host-group=manager", "--plan", "-q").split() == ["n81"]
+
+
 def test_what_rest_finds_waits_for_acceptance(bare):
     bare.put(81, has_key_for="root")
     bare.put(82)

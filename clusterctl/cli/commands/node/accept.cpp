@@ -160,7 +160,10 @@ class NodeAccept final : public Command {
   // Adds the settings that the node requested. The operator's options take precedence.
   static Json with_requested(const Json& node, Json body) {
     const Json& requested = field(field(node, "status"), "requested");
-    if (!body.contains("host_group") && !text(requested, "host_group").empty())
+    // The operator's capabilities place the node, unless a join token has named its group.
+    const bool is_placed = text(requested, "token").empty() &&
+                           std::ranges::any_of(texts(field(body, "capabilities")), places_a_node);
+    if (!body.contains("host_group") && !is_placed && !text(requested, "host_group").empty())
       body["host_group"] = text(requested, "host_group");
     // Suggested capabilities fit only the group that a discovery suggested them for.
     const bool fits = !text(requested, "token").empty() ||
