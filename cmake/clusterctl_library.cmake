@@ -3,6 +3,7 @@
 # The other two arguments affect only the release build:
 #   COLD   The room's speed does not matter, and tests/bench does not time it. It gets -Os, which compiles faster.
 #   UNITS  Each is a list of the room's folders, such as "jobs nodes", that make a unit of their own, so that more cores help.
+#          Each unit compiles the same templates again, so a room stays whole on fewer than four cores.
 function(clusterctl_library name)
   cmake_parse_arguments(ARG "COLD" "" "UNITS;DEPS;LIBS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cpp)
@@ -22,7 +23,8 @@ function(clusterctl_library name)
       set(kind COLD)
       target_compile_options(clusterctl_${name} PRIVATE -Os)
     endif()
-    if(ARG_UNITS)
+    cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+    if(ARG_UNITS AND cores GREATER 3)
       clusterctl_cut_into_units(${name} "${ARG_UNITS}" ${sources})
     endif()
   endif()
