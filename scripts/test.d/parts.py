@@ -157,6 +157,8 @@ PARTS = [
          covers=GROUP + " packaging/ *own_reboot *controllers_turn *out_of_service"),
     Part("lab-released", "lab", "lab", 20, "the last release's cluster and controllers are upgraded", "lab/test_released_group.py",
          covers=GROUP + " " + CLUSTER + " packaging/ clusterctl/job/"),
+    Part("lab-released-data", "lab", "lab", 8, "a wait and a move that the last release began", "lab/test_released_data.py",
+         covers="roles/swarm/ clusterctl/job/"),
     Part("lab-contract", "lab", "lab", 22, "the stand-ins for UCP, DTR and volplugin", "contract/",
          covers="tests/doubles/ddc/ tests/doubles/ucp tests/doubles/dtr tests/doubles/volplugin"),
     Part("lab-health", "lab", "lab", 26, "the daemon finds faults, and no false ones", "lab/test_health.py",
@@ -181,6 +183,8 @@ PARTS = [
          "lab/test_offline.py lab/test_slices.py lab/test_open_stack_lived.py", covers=STACK + " roles/slices/"),
     Part("lab-kernels", "lab", "lab", 20, "own kernels: mesh, cgroup v2, NFS, power cuts", "lab/test_kernels.py", alone=True,
          covers="scripts/lab.d/ roles/distribution/ roles/docker/ roles/slices/ roles/volplugin/ *disks *apparmor *ipvs playbooks/tasks/sync.yml"),
+    Part("lab-vendor-slices", "lab", "lab", 20, "own kernels: UCP, DTR and volplugin beside a greedy container", "lab/test_vendor_slices.py", alone=True,
+         covers="roles/slices/ roles/docker/vars/"),
     Part("lab-mesh", "lab", "lab", 35, "own kernels: rolling work under request load", "lab/test_mesh_maintenance.py", alone=True,
          covers="roles/swarm/ roles/ucarp/ *out_of_service"),
     Part("lab-qemu", "lab", "lab", 12, "QEMU: a real DMI table and kernel update", "lab/test_qemu.py",
@@ -200,7 +204,7 @@ PARTS = [
 # scripts/test --release runs these parts in this order. The longest come first, so that no processor idles at the end.
 RELEASE_SET = """
 lab-datacenter-restore lab-package-13 tour-12 lab-drains lab-controllers lab-move lab-usual-stacks lab-restore tsan lab-adopt lab-requests lab-chain
-lint lab-13-recover roles-engines lab-lived api-storm lab-data-health lab-released lab-unbundled lab-from-s3 lab-nfs
+lint lab-13-recover roles-engines lab-lived api-storm lab-data-health lab-released lab-released-data lab-unbundled lab-from-s3 lab-nfs
 """.split()
 
 

@@ -107,7 +107,7 @@ class Product:
             "ssh": {"user": lab.settings["LAB_SSH_USER"], "private_key": lab.settings["LAB_SSH_KEY"]},
             **settings,
         }))
-        self.process = None
+        self.program, self.process = BINARY, None
 
     def assert_no_run_keeps(self, secret):
         """The daemon starts looks by itself, and their input has the secrets until they end."""
@@ -122,7 +122,7 @@ class Product:
     def start(self):
         with open(self.log, "a") as log:
             start = log.tell()
-            self.process = subprocess.Popen([BINARY, "serve", "--config", self.config], stdout=log, stderr=log,
+            self.process = subprocess.Popen([self.program, "serve", "--config", self.config], stdout=log, stderr=log,
                                             stdin=subprocess.DEVNULL, start_new_session=True)
         self.until(lambda: "listening on" in self.log.read_text()[start:] or self.process.poll() is not None, 30)
         assert self.process.poll() is None, self.log.read_text()
@@ -163,7 +163,7 @@ class Product:
 
     def cli(self, *args, code=0, timeout=1200):
         env = dict(os.environ, CLUSTERCTL_SERVER=f"unix:{self.socket}", NO_COLOR="1")
-        result = subprocess.run([BINARY, *args], env=env, text=True, capture_output=True, timeout=timeout,
+        result = subprocess.run([self.program, *args], env=env, text=True, capture_output=True, timeout=timeout,
                                 stdin=subprocess.DEVNULL)
         assert code is None or result.returncode == code, f"{args}: {result.returncode}\n{result.stdout}\n{result.stderr}"
         return result

@@ -1,5 +1,6 @@
-"""Builds the Debian package of a released commit from git. The program is not optimised, which halves the time, and is kept below build/."""
+"""Builds the last release from git. The program is not optimised, which halves the time, and is kept below build/."""
 
+import fcntl
 import pathlib
 import subprocess
 
@@ -7,17 +8,26 @@ import pytest
 
 from product import ROOT
 
+COMMIT, VERSION = "367425e8", "1.0.0"
+TREE = ROOT / "build" / "released" / COMMIT
 
-def package_of(commit):
-    tree = ROOT / "build" / "released" / commit
-    program = tree / "build/bin/clusterctl"
-    if not program.exists():
-        archive = subprocess.run(["git", "-C", ROOT, "archive", commit], capture_output=True, check=False)
-        if archive.returncode != 0:
-            pytest.skip("this clone does not have the commit " + commit)
-        tree.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
-        subprocess.run(["cmake", "--preset", "release", "-DCMAKE_BUILD_TYPE=None", "-DCLUSTERCTL_TESTS=OFF"], cwd=tree, check=True)
-        subprocess.run(["cmake", "--build", "build", "--target", "clusterctl", "-j2"], cwd=tree, check=True)
-    path = subprocess.check_output([tree / "scripts/package", "--program", program], text=True)
+
+def program():
+    path = TREE / "build/bin/clusterctl"
+    TREE.parent.mkdir(parents=True, exist_ok=True)
+    with open(TREE.with_suffix(".lock"), "w", encoding="ascii") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Two parts may need it at once.
+        if not path.exists():
+            archive = subprocess.run(["git", "-C", ROOT, "archive", COMMIT], capture_output=True, check=False)
+            if archive.returncode != 0:
+                pytest.skip("this clone does not have the commit " + COMMIT)
+            TREE.mkdir(exist_ok=True)
+            subprocess.run(["tar", "-x", "-C", TREE], input=archive.stdout, check=True)
+            subprocess.run(["cmake", "--preset", "release", "-DCMAKE_BUILD_TYPE=None", "-DCLUSTERCTL_TESTS=OFF"], cwd=TREE, check=True)
+            subprocess.run(["cmake", "--build", "build", "--target", "clusterctl", "-j2"], cwd=TREE, check=True)
+    return path
+
+
+def package():
+    path = subprocess.check_output([TREE / "scripts/package", "--program", program()], text=True)
     return pathlib.Path(path.strip()).read_bytes()

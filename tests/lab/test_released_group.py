@@ -11,12 +11,12 @@ import pytest
 import package_build
 import product
 import real_cluster
+import released_package
 from controller_group import NODES as MANAGERS, ask, roles, wait_for_the_group
-from released_package import package_of
+from released_package import VERSION
 
 pytestmark = pytest.mark.full
 
-RELEASE, VERSION = "9e13673b", "0.1.0"
 NODES = MANAGERS + ["node4"]
 UNITS = ["docker", "containerd", "etcd", "clusterctl-ucarp", "clusterctl-etcd"]
 until = product.Product.until
@@ -46,7 +46,7 @@ def nodes_with_new_setting(lab):
 
 @pytest.fixture(scope="module", name="lab")
 def cluster_of_the_release(tmp_path_factory):
-    package = package_of(RELEASE)
+    package = released_package.package()
     lab = product.Lab("released", tmp_path_factory.mktemp("lab"), product.HOST_RELEASE)
     try:
         lab.up(len(NODES))
