@@ -36,6 +36,8 @@ void Stepper::run(std::stop_token stop) {
     for (const NodeOutcome& n : job_.nodes) ids.push_back(n.node);
     c_.runs.log_out(job_.id, ids);
   }
+  is_unbroken_ =
+      std::ranges::all_of(job_.stages, [](const StageStatus& s) { return s.run.empty(); });
   run_stages(stop);
   if (refused_ && break_off(stop)) run_stages(stop);
   c_.runs.release(job_.id);

@@ -79,6 +79,7 @@ class Stepper {
   Job job_;
   std::optional<Time> looked_;    // start of this stepper's last observation
   bool has_news_ = false;         // A run has just succeeded, and the job has not waited since.
+  bool is_unbroken_ = false;      // This stepper has begun the job, and no other job came between.
   std::string awaited_;           // what the job has last said that it waits for
   std::optional<Error> refused_;  // the store's permanent refusal of the last step
 };

@@ -152,6 +152,7 @@ std::optional<Stepper::Next> Stepper::take_locks(int batch, std::stop_token stop
   const auto done = store(held);
   if (!done) {
     looked_.reset();  // The other job may change the managers meanwhile.
+    is_unbroken_ = false;
     return done.error().reason == "busy" ? wait_for(done.error().message, stop) : Next::kDetached;
   }
   job_.held_batch = batch;

@@ -102,7 +102,8 @@ bool Stepper::conclude_early_verify(const StageStatus& site, const run::RunState
 
 // Ends an observation with what the last runs have brought back. Returns nullopt if it needs a run.
 std::optional<Stepper::Next> Stepper::observe_without_run(StageStatus& stage) {
-  if (!has_news_ || !counts_members(stage.def)) return std::nullopt;
+  // A report is dated when it is read, so one from a run of an earlier daemon may be of any age.
+  if (!has_news_ || !(looked_ || is_unbroken_) || !counts_members(stage.def)) return std::nullopt;
   const Time now = c_.clock.now();
   const auto seen = seen_already(job_, stage, fleet_for(stage), c_.catalog, now);
   if (!seen) return std::nullopt;

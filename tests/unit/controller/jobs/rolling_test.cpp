@@ -273,10 +273,9 @@ TEST_F(RollingTest, WhenAllIsOverWhatIsWantedIsWhatIs) {
 TEST_F(RollingTest, AnUpdateRollsAndEveryNodeComesBack) {
   const auto job = run(update({"m1", "w1", "w2"}));
   EXPECT_EQ(job.state, job::State::kSucceeded) << job.error;
-  EXPECT_THAT(runs_.stages(),
-              ElementsAre("check", "observe", "handover", "drain", "observe", "site", "verify",
-                          "takeback", "restore", "drain", "site", "verify", "restore", "drain",
-                          "site", "verify", "restore"));
+  EXPECT_THAT(runs_.stages(), ElementsAre("check", "handover", "drain", "observe", "site", "verify",
+                                          "takeback", "restore", "drain", "site", "verify",
+                                          "restore", "drain", "site", "verify", "restore"));
   for (const std::string name : {"m1", "w1", "w2"}) {
     EXPECT_EQ(lifecycle(name), "Allocated") << name;
     EXPECT_EQ(runs_.scheduler[name], "active") << name;

@@ -94,15 +94,13 @@ TEST_F(WaitsTest, ThatAllIsWellIsSeenAgainToo) {
 
 // An observation that an earlier daemon began is as old as that daemon.
 TEST_F(WaitsTest, EveryKindThatStopsManagersLooksAgainAfterARestart) {
-  const std::vector<Json> bodies{
-      remove_m3_,
-      {{"kind", "update"}, {"nodes", {"m3"}}, {"vars", {{"docker_version", "24"}}}},
-      {{"kind", "demote"}, {"nodes", {"m3"}}},
-      {{"kind", "promote"}, {"nodes", {"w1"}}},
-      {{"kind", "commission"}, {"nodes", {"m4"}}},
-      {{"kind", "replace"}, {"nodes", {"m3"}}, {"with", "m4"}},
-      {{"kind", "reboot"}, {"nodes", {"m3"}}},
-      {{"kind", "maintenance-enter"}, {"nodes", {"m3"}}}};
+  const std::vector<Json> bodies{remove_m3_,
+                                 {{"kind", "demote"}, {"nodes", {"m3"}}},
+                                 {{"kind", "promote"}, {"nodes", {"w1"}}},
+                                 {{"kind", "commission"}, {"nodes", {"m4"}}},
+                                 {{"kind", "replace"}, {"nodes", {"m3"}}, {"with", "m4"}},
+                                 {{"kind", "reboot"}, {"nodes", {"m3"}}},
+                                 {{"kind", "maintenance-enter"}, {"nodes", {"m3"}}}};
   for (const Json& body : bodies) {
     runs_.hold = true;
     runs_.on_begin = [this](const run::RunSpec& spec) {
@@ -130,12 +128,25 @@ TEST_F(WaitsTest, EveryKindThatStopsManagersLooksAgainAfterARestart) {
   }
 }
 
+TEST_F(WaitsTest, ACheckThatAnEarlierDaemonBeganDoesNotReplaceTheObservation) {
+  runs_.hold = true;
+  const auto job =
+      submit({{"kind", "update"}, {"nodes", {"m3"}}, {"vars", {{"docker_version", "24"}}}});
+  ASSERT_TRUE(job) << job.error().line();
+  until_started(1);
+  controller_->stop();
+  runs_.scripts["observe"].unreachable.insert("m2");
+  runs_.hold = false;
+  restart();
+  expect_nothing_done(wait(job->id));
+}
+
 TEST_F(WaitsTest, AfterALongStageTheMajorityIsLookedAtAgain) {
   const Json update{{"kind", "update"}, {"nodes", {"m3"}}, {"vars", {{"docker_version", "24"}}}};
   runs_.scripts["handover"].before = [&] { clock_.advance(std::chrono::minutes(5)); };
   EXPECT_EQ(run(update).state, job::State::kSucceeded);
-  EXPECT_THAT(runs_.stages(), ElementsAre("check", "observe", "handover", "observe", "drain",
-                                          "observe", "site", "verify", "takeback", "restore"));
+  EXPECT_THAT(runs_.stages(), ElementsAre("check", "handover", "observe", "drain", "observe",
+                                          "site", "verify", "takeback", "restore"));
   lose_m2_after_the_first_look();
   const auto lost = run(update);
   EXPECT_EQ(lost.reason, "quorum_lost") << lost.error;
