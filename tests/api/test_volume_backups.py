@@ -11,7 +11,7 @@ from callers import holder
 from copying import COPY, POLICY, copy_to, lose, make_key, run, s3_options, settled
 from copying import empty_folder, key_file, s3_server  # pylint: disable=unused-import
 from harness import wait_for
-from looking import SHOP_DB, WAITING, health, start_looking, turn_looks_on, wait_for_checks, wait_for_looks
+from looking import SHOP_DB, STARTED_EMPTY, WAITING, health, start_looking, task, turn_looks_on, wait_for_checks, wait_for_looks
 from patch_windows import open_window, report_of
 from test_data_alarms import cut_power
 from test_workload_pin import let_die
@@ -193,6 +193,20 @@ def test_a_restore_says_what_it_does_and_takes_an_older_backup_after_damage(clus
     cluster.double.orders()
     save(turn_on(cluster), "w1:wiki")
     assert [one["state"] for one in listed(cluster, "?service=db")] == ["damaged", "verified"] and restored(cluster) == (full, "w1")
+
+
+def test_removing_a_dead_node_offers_no_backup_of_a_service_that_has_its_data_elsewhere(workers: Any) -> None:
+    def is_offered() -> bool:
+        plan = plan_of(workers, "decommission", nodes=["w1"], force=True, powered_off=True)
+        return any(warning["code"] == "can_restore" for warning in plan["warnings"])
+
+    save(turn_on(workers), "w1:shop_db")
+    cut_power(turn_looks_on(workers).restart(), "w1", dict(WAITING, to_back_up=[]))
+    assert is_offered()
+    workers.double.orders(down=["w1"], workloads={"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w2")], "to_back_up": []})
+    wait_for(lambda: not is_offered(), "the offer to end")
+    workers.double.orders(down=["w1"], workloads=dict(STARTED_EMPTY, to_back_up=[]))
+    wait_for(is_offered, "the offer for a service that has started empty")
 
 
 def test_the_loss_of_a_node_offers_the_backups_of_its_data(workers: Any) -> None:

@@ -113,7 +113,7 @@ Status check_busy(const State& now, const plan::Request& request) {
 }
 
 Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request,
-                                const plan::Survey* survey) {
+                                const plan::Survey* survey, const fleet::Workloads* last_look) {
   auto plan = plan::make_plan(*now.fleet, core.catalog(), request);
   if (!plan) return fail(name_blocking_jobs(plan.error(), now));
   if (!request.from_backup.empty()) {
@@ -124,7 +124,7 @@ Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::
   }
   if (auto ok = plan::foresee(*now.fleet, core.catalog(), request, survey, *plan); !ok)
     return fail(ok.error());
-  plan::note_volume_backups(*now.fleet, request, core.clock().now(), *plan);
+  plan::note_volume_backups(*now.fleet, request, last_look, core.clock().now(), *plan);
   for (const plan::Stage& stage : plan->stages) {
     const auto preview = hook_of(stage.name).preview;
     if (auto ok = preview ? preview(core, now, *plan) : Status(); !ok) return fail(ok.error());

@@ -37,7 +37,8 @@ Status check_busy(const State& now, const plan::Request& request);
 
 // Plans the request and adds warnings about its variables. A refusal names the jobs that cause it.
 Result<plan::Plan> plan_request(const Core& core, const State& now, const plan::Request& request,
-                                const plan::Survey* survey = nullptr);
+                                const plan::Survey* survey = nullptr,
+                                const fleet::Workloads* last_look = nullptr);
 
 // Adds a queued job to the edit, together with its secrets and the spec values that it sets.
 Result<job::Job> put_new_job(Edit& edit, const plan::Request& request, const plan::Plan& plan,

@@ -149,6 +149,7 @@ constexpr std::array kRequestHooks{
 Status RequestHooks::gather(const plan::Request& request) {
   survey_ = survey_for(core(), request);
   if (survey_ && around_.looked) add_last_look(core(), looked(), *survey_);
+  if (around_.looked) last_look_ = looked().workloads;
   site_warnings_ = unloadable_site_steps(core(), request);
   return {};
 }
@@ -162,7 +163,7 @@ Result<plan::Request> RequestHooks::settle(const State&, const plan::Request& re
 }
 
 Result<plan::Plan> RequestHooks::make_plan(const State& now, const plan::Request& request) {
-  auto plan = plan_request(core(), now, request, survey_ ? &*survey_ : nullptr);
+  auto plan = plan_request(core(), now, request, survey_ ? &*survey_ : nullptr, last_look_.get());
   if (plan)
     plan->warnings.insert(plan->warnings.begin(), site_warnings_.begin(), site_warnings_.end());
   return plan;

@@ -43,6 +43,7 @@ class RequestHooks {
  private:
   RequestSurroundings around_;
   std::optional<plan::Survey> survey_;
+  std::shared_ptr<const fleet::Workloads> last_look_;
   std::vector<Problem> site_warnings_;
 };
 

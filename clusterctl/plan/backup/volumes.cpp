@@ -91,8 +91,28 @@ std::vector<std::string> restore_notes(const Request& request, const VolumeBacku
   return out;
 }
 
+// Returns true if the service runs on its data without that node, as after a restore or a move.
+bool has_left(const fleet::Workloads& seen, const std::string& service, const Node& dead) {
+  const auto found = std::ranges::find(seen.services, service, &fleet::Workload::name);
+  if (found == seen.services.end() || found->running == 0 || found->is_short() || seen.truncated ||
+      !seen.judged || !seen.data_failure.empty())
+    return false;
+  const auto is_its_member = [&](const std::string& member) {
+    return std::ranges::any_of(dead.status.services,
+                               [&](const auto& entry) { return entry.second.member_id == member; });
+  };
+  const auto is_placed_there = [&](const fleet::WorkloadTask& task) {
+    return task.service == service && task.desired == "running" && is_its_member(task.member_id);
+  };
+  const auto has_data_there = [&](const fleet::DataRisk& risk) {
+    return risk.service == service && std::ranges::any_of(risk.members, is_its_member);
+  };
+  return std::ranges::none_of(seen.tasks, is_placed_there) &&
+         std::ranges::none_of(seen.risks, has_data_there);
+}
+
 void offer_restores(const fleet::Snapshot& snapshot, const Request& request, const Node& dead,
-                    Time now, Plan& plan) {
+                    const fleet::Workloads* seen, Time now, Plan& plan) {
   std::set<std::string> services, offered;
   for (const VolumeBackup& backup : fleet::volumes_of(snapshot).backups) {
     if (backup.node == dead.name) services.insert(backup.services.begin(), backup.services.end());
@@ -101,7 +121,7 @@ void offer_restores(const fleet::Snapshot& snapshot, const Request& request, con
       request.with.empty() ? nullptr : snapshot.find(request.with).value_or(nullptr);
   for (const std::string& service : services) {
     const VolumeBackup* backup = fleet::last_backup_from(snapshot, service, dead.name);
-    if (!backup || offered.contains(service)) continue;
+    if (!backup || offered.contains(service) || (seen && has_left(*seen, service, dead))) continue;
     if (std::ranges::count(plan.warnings, "can_restore", &Problem::code) >= kMostOfferedRestores)
       return;
     offered.insert(backup->services.begin(), backup->services.end());
@@ -203,8 +223,8 @@ Result<Plan> plan_workload_restore(const Context& context) {
   return plan;
 }
 
-void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request, Time now,
-                         Plan& plan) {
+void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request,
+                         const fleet::Workloads* seen, Time now, Plan& plan) {
   if (fleet::volumes_of(snapshot).backups.empty()) return;
   if (kind_of(plan.kind).takes.has(&Request::volume_backup)) {
     const auto backup = backup_to_restore(snapshot, request);
@@ -222,7 +242,7 @@ void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request
     const Node& node = snapshot.nodes.at(id);
     if (is_removed_by(plan, id) &&
         (request.leaves_off() || node.status.presence == fleet::Presence::kDisappeared))
-      offer_restores(snapshot, request, node, now, plan);
+      offer_restores(snapshot, request, node, seen, now, plan);
   }
 }
 

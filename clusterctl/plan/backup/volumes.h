@@ -1,6 +1,7 @@
 // Plans the backup and the restore of the services' volumes. Pure; any thread.
 #pragma once
 
+#include "fleet/looked.h"
 #include "plan/context.h"
 
 namespace clusterctl::plan {
@@ -14,7 +15,8 @@ Result<Plan> plan_volume_backup(const Context& context);
 Result<Plan> plan_workload_restore(const Context& context);
 
 // Says how old the data of a restore is, and offers the backups of a dead node that is removed.
-void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request, Time now,
-                         Plan& plan);
+// `seen` is the last look at the workloads, or null.
+void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request,
+                         const fleet::Workloads* seen, Time now, Plan& plan);
 
 }  // namespace clusterctl::plan
