@@ -5,7 +5,8 @@
 namespace clusterctl::look {
 namespace {
 
-// A shortage in which a task has failed is over when it stays away for this many looks.
+// A shortage in which a task has failed is over when it stays away for this many looks. A wait
+// for a node is over at once.
 constexpr int kLooksUntilWhole = 6;
 
 }  // namespace
@@ -26,7 +27,7 @@ void take_workloads(fleet::Looked& looked, std::shared_ptr<const fleet::Workload
       if (!one.reason.empty()) next.reason = one.reason;
       next.failing = next.failing || (one.failing && !one.reason.empty());
       looked.shortages[one.name] = std::move(next);
-    } else if (known != before.end() && known->second.failing &&
+    } else if (known != before.end() && known->second.failing && !known->second.waiting &&
                now - known->second.last < looked.interval * kLooksUntilWhole) {
       (looked.shortages[one.name] = known->second).paused = true;
     }

@@ -158,5 +158,17 @@ TEST(Shortages, OneIsOverAtOnceUnlessATaskHasFailed) {
   }
 }
 
+TEST(Shortages, AWaitForANodeIsOverAsSoonAsTheServiceRuns) {
+  fleet::Looked looked;
+  for (const int running : {0, 1}) {
+    auto workloads = std::make_shared<fleet::Workloads>();
+    workloads->observed = at(100 + 10 * running);
+    workloads->services.push_back({"db", "replicated", "postgres", running, 1, false, "waits"});
+    if (running == 0) workloads->services[0].waits_for = {"w1"};
+    take_workloads(looked, workloads);
+  }
+  EXPECT_FALSE(looked.shortages.contains("db"));
+}
+
 }  // namespace
 }  // namespace clusterctl::look
