@@ -165,6 +165,13 @@ def test_no_minor_version_is_left_out_where_that_counts(cluster):
     assert upgrade(cluster, "etcd", "--version", "3.5").returncode == 0
 
 
+def test_the_installed_package_is_no_offer_while_only_one_node_has_listed_its_packages(cluster):
+    cluster.double.orders(verify=["offered:docker:20.10.24-3", "installed:docker:20.10.24-3"])
+    assert cluster.cli("node", "verify", "m1").returncode == 0
+    assert next(row["offered"] for row in cluster.get("/v1/services").ok()["services"] if row["name"] == "docker") == []
+    assert "nothing to do" in upgrade(cluster, "docker").stderr
+
+
 def test_an_upgrade_without_a_version_takes_the_newest_on_offer_once(cluster):
     assert "service ls --refresh" in cluster.cli("service", "upgrade", "docker", "--plan").stderr
     cluster.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])

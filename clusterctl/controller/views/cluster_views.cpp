@@ -100,6 +100,13 @@ void keep_common_offers(ServiceSummary& summary, const fleet::Node& node,
   }
 }
 
+// Returns the package that all nodes have, or "". A node that has not listed its packages yet
+// counts as having it, if it runs the same version.
+std::string common_package(const ServiceSummary& summary) {
+  const size_t unknown = summary.versions.size() == 1 ? summary.packages.count("") : 0;
+  return summary.packages.size() == unknown + 1 ? summary.packages.rbegin()->first : "";
+}
+
 void count(ServiceSummary& summary, const fleet::Node& node, const std::string& service) {
   ++summary.nodes;
   const auto seen = node.status.services.find(service);
@@ -178,8 +185,8 @@ Json services_view(const State& state, const catalog::Catalog& catalog,
     if (t.versions.size() == 1 && t.with_build == t.nodes && t.builds.size() > 1)
       row["builds"] = t.packages;
     row["upgradable"] = !service.version_variable.empty();
-    if (t.offered && t.packages.size() == 1)  // What all nodes have, or had before, is no offer.
-      t.offered->erase(std::ranges::find(*t.offered, t.packages.begin()->first), t.offered->end());
+    if (t.offered)  // What all nodes have, or had before, is no offer.
+      t.offered->erase(std::ranges::find(*t.offered, common_package(t)), t.offered->end());
     if (t.offered) row["offered"] = *t.offered;
     if (t.offered && !t.offered->empty() && service.disrupts == "node")
       row["recommended"] = catalog::recommended_engine(catalog.engine_faults(), *t.offered);
