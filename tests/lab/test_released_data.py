@@ -64,7 +64,7 @@ def guards(lab):
 def test_a_wait_and_a_move_of_the_last_release_end_with_all_rows_and_leave_no_guard(lab, c, how, home):
     """After a plain restart the move goes on. After a power cut it is undone."""
     before = specs(lab)
-    c.do("maintenance-enter", ["node3"])
+    c.do("maintenance-enter", ["node3"], accept_downtime=True)
     assert tasks(lab, "books") == [] and specs(lab) != before
     job = move_until_it_stops(lab, c, "node2", "node1")
     getattr(c, how)()
