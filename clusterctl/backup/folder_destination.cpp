@@ -39,7 +39,8 @@ tl::unexpected<Error> folder_failed(std::string_view what, const fs::path& path)
   std::string hint = "check that the folder is mounted and works";
   if (cause == ENOSPC || cause == EDQUOT) hint = "free some space there, or lower --keep-copies";
   if (cause == EACCES || cause == EPERM) hint = "give the daemon's user access to the folder";
-  if (cause == ENOENT) hint = "mount it; name a new disk again with `cluster backup-policy --to`";
+  if (cause == ENOENT)
+    hint = "mount a share or a disk there; a new one needs `cluster backup-policy --to` afterwards";
   if (cause == EROFS) {
     hint =
         "mount it for writing, below /mnt or with a line ReadWritePaths=-FOLDER in the daemon's "

@@ -201,7 +201,7 @@ def test_a_folder_that_is_full_or_not_mounted_gets_no_file(daemon, key, place):
         assert "ReadWritePaths" in run(daemon, 65, *COPY)
     assert "own disk" in run(daemon, 65, *COPY) and "own disk" in check_of(daemon) and names(place) == []
     with mounted(place):
-        assert "name a new disk again" in run(daemon, 65, *COPY)
+        assert "a new one needs `cluster backup-policy --to`" in run(daemon, 65, *COPY)
         copy_to(daemon, key, place)
         assert not check_of(daemon) and len(names(ours)) == 1
 

@@ -186,7 +186,7 @@ CommandPtr make_workload_rebalance(const JobKind& kind) {
 
 Noun workload_noun() {
   Noun noun{
-      "workload", "Show and spread the swarm's services and tasks", {"workloads"}, {}, nullptr};
+      "workload", "Show, pin, move and restore the swarm's services", {"workloads"}, {}, nullptr};
   noun.commands.push_back(std::make_unique<WorkloadLs>());
   noun.commands.push_back(std::make_unique<WorkloadPs>());
   add_job_commands(noun);
