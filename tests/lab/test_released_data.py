@@ -56,8 +56,10 @@ def start_this_release(c):
     c.start()
 
 
-def guards(lab):
-    return [name for node in NODES for name in lab.sh(node, "docker volume ls -qf label=clusterctl.guard").split()]
+def await_no_guards_or_records(lab, c):
+    """The daemon lifts a job's guards after the job has ended."""
+    c.until(lambda: not lab.sh("node1", "docker config ls -q") and not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES),
+            120, "the guards and records are gone")
 
 
 @pytest.mark.parametrize("how, home", [("stop", "node1"), ("power_cut", "node2")])
@@ -79,7 +81,8 @@ def test_a_wait_and_a_move_of_the_last_release_end_with_all_rows_and_leave_no_gu
 
     c.do("maintenance-exit", ["node3"])
     assert_has_all_rows(lab, c, "node3", "books", VOLUMES + "/books/_data")
-    assert specs(lab) == before and lab.sh("node1", "docker config ls -q") == "" and guards(lab) == []
+    assert specs(lab) == before
+    await_no_guards_or_records(lab, c)
     move(c, home, "node3")
     assert_has_all_rows(lab, c, "node3")
-    assert lab.sh("node1", "docker config ls -q") == "" and guards(lab) == []
+    await_no_guards_or_records(lab, c)
