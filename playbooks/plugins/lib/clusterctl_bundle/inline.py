@@ -87,8 +87,10 @@ def run_inline(strategy: Any, host: Any, task: Any, variables: Dict[str, Any], p
 
 def choosing(queue_task: Callable[..., None]) -> Callable[..., None]:
     def queue_or_run(strategy: Any, host: Any, task: Any, task_vars: Dict[str, Any], play_context: Any) -> None:
-        start: Callable[..., None] = run_inline if runs_inline(task, task_vars) else queue_task
-        start(strategy, host, task, task_vars, play_context)
+        if runs_inline(task, task_vars):
+            run_inline(strategy, host, task, task_vars, play_context)
+        else:
+            queue_task(strategy, host, task, task_vars, play_context)
     return queue_or_run
 
 
