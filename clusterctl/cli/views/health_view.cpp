@@ -65,7 +65,8 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   for (const Json& remedy : remedies) {
     add("first:", text(remedy, "after"));
     std::string_view label = label_of_remedy(remedy);
-    if (label == "fix:" && std::exchange(has_remedy, true)) label = "or:";
+    const bool gives_up_node = field(field(remedy, "request"), "powered_off") == true;
+    if (label == "fix:" && (std::exchange(has_remedy, true) || gives_up_node)) label = "or:";
     out.push_back(fmt::format("  {:<8}{}", label, text(remedy, "command")));
     if (const RemedyCost cost = cost_of_remedy(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "cli/cli_fixture.h"
 #include "cli/text.h"
+#include "cli/views/health_view.h"
 #include "cli/views/node_row.h"
 #include "cli/views/status_view.h"
 
@@ -140,6 +141,17 @@ TEST(StatusView, AFullScreenKeepsTheHintOfEachCommandThatOnlyShows) {
     EXPECT_GT(starting("  check: "), 0) << height;
     EXPECT_EQ(starting("  hint: "), starting("  check: ")) << height;
   }
+}
+
+TEST(HealthView, TheRemovalOfASilentNodeIsASecondChoiceAndNotTheFix) {
+  Json row = health_row("Disappeared", "no answer", {"w1"});
+  row["remedies"] = Json::parse(R"([
+      {"command":"clusterctl node verify w1","request":{"kind":"verify"},"only_shows":true},
+      {"command":"clusterctl node decommission w1 --force --i-have-powered-it-off",
+       "request":{"kind":"decommission","force":true,"powered_off":true}}])");
+  const std::string shown = health_text(status_with({row})["health"], 0, false);
+  EXPECT_THAT(shown, HasSubstr("or:     clusterctl node decommission w1"));
+  EXPECT_THAT(shown, Not(HasSubstr("fix:")));
 }
 
 TEST(StatusView, ACommandThatIsTooLongIsLeftOutRatherThanCut) {
