@@ -13,7 +13,7 @@ namespace {
 // come from servers that send no problem document.
 const std::vector<std::string> kForeign{"no_route",          "unknown_key", "method_not_allowed",
                                         "bad_answer",        "not_found",   "invalid",
-                                        "unknown_parameter", "bad_json"};
+                                        "unknown_parameter", "bad_json",    "unknown_kind"};
 
 }  // namespace
 

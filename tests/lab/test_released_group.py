@@ -105,7 +105,8 @@ def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job
         wait_for_the_group(lab)
         if node == standbys[0]:
             until(lambda: ", and the leader " + VERSION in json.dumps(ask(lab, "health")), 180, "a report of the unfinished upgrade")
-            assert f"the daemon {VERSION} (API 1): use the same version" in complaint(lab, node, "clusterctl notification test")
+            for new_command in ("cluster update --guards on", "workload pin shop --yes"):
+                assert f"the daemon {VERSION} (API 1): use the same version" in complaint(lab, node, "clusterctl " + new_command)
     assert ask(lab, "job inspect " + job)["state"] == "paused"
     assert restarted_since(lab, before) == set() and containers(lab) == running
 
