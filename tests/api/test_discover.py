@@ -134,10 +134,10 @@ def test_bad_input_gets_one_line_before_any_contact(bare):
 
 
 def test_a_capability_given_at_the_acceptance_overrules_the_suggested_group(bare):
-    bare.put(81, has_key_for="root")
-    bare.search(targets=["127.0.1.81"])
-    bare.cli("node", "accept", "n81", "--as-requested", "--capabilities", "ucp-controller")
-    assert bare.cli("node", "commission", "--host-group=manager", "--plan", "-q").split() == ["n81"]
+    bare.put(75, has_key_for="root")
+    bare.search(targets=["127.0.1.75"])
+    bare.cli("node", "accept", "n75", "--as-requested", "--capabilities", "ucp-controller")
+    assert "n75 as service-master" in bare.cli("node", "commission", "n75", "--plan")
 
 
 def test_what_rest_finds_waits_for_acceptance(bare):
