@@ -171,6 +171,19 @@ def test_each_container_of_no_service_gets_its_state_back_after_a_restart(runnin
     assert running.changed() == ["/containers/c1/" + verb for verb in verbs] + ["/containers/c2/start"]
 
 
+@pytest.mark.parametrize("errors, restarts", [
+    (["failed to create task for container: task c1: already exists", "dial unix:///run/containerd/containerd.sock: timeout"], 1),
+    (["port is already allocated"], 0)])
+def test_containerd_is_restarted_only_if_a_left_task_keeps_a_container_from_starting(engine, monkeypatch, errors, restarts):
+    answers, ran = [(500, {"message": error}) for error in errors] + [{}], []
+    client = engine({("POST", "/containers/c1/start"): lambda _body: answers.pop(0)})
+    monkeypatch.setattr(docker_restart, "Engine", lambda **_: client)
+    monkeypatch.setattr(docker_restart.subprocess, "run", lambda words, **_: ran.append(" ".join(words)))
+    docker_restart.give_states({"c1": "running"})
+    assert ran == ["systemctl try-restart containerd.service"] * restarts
+    assert len(client.changed()) == len(errors) + restarts
+
+
 def test_a_commission_does_not_restart_an_engine_that_would_delete_a_container(running, monkeypatch):
     service, restarted = docker_service.Service(types.SimpleNamespace(params={})), []
     monkeypatch.setattr(service, "parts", lambda *_: types.SimpleNamespace(converge=lambda: None, units=types.SimpleNamespace(restarted=restarted)))

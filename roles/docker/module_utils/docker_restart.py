@@ -2,6 +2,9 @@
 
 import contextlib
 import os
+import re
+import subprocess
+import time
 
 from typing import Any, Dict, List
 
@@ -9,11 +12,13 @@ from ansible.module_utils.clusterctl_before import FOLDER, Before, is_spared_con
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.docker_failures import CONTAINERD
 
 Listed = List[Dict[str, Any]]
 
 NOTE = FOLDER + "/units/containers.json"
 STOPPED = ("exited", "created", "dead")
+RECONNECT_SECONDS = 15
 
 
 def standalone_containers() -> Listed:
@@ -51,6 +56,29 @@ def restart_refusal(names: str) -> Problem:
     return Problem("the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first" % names)
 
 
+def give_state(container: str, state: str) -> bool:
+    """Returns False if containerd stands in the way: it still has the container's former task, or the engine cannot reach it."""
+    for verb in ["stop"] if state in STOPPED else ["start", "pause"] if state == "paused" else ["start"]:
+        try:
+            Engine(timeout=60).post("/containers/%s/%s" % (container, verb))
+        except EngineError as error:
+            if re.search(r"task \w+:? already exists|containerd\.sock", str(error)):
+                return False
+    return True
+
+
+def give_states(states: Dict[str, str]) -> None:
+    """An engine that runs out of time while it shuts down leaves tasks behind. containerd drops them when it starts, and running containers go on."""
+    left = [container for container, state in states.items() if not give_state(container, state)]
+    if not left:
+        return
+    subprocess.run(["systemctl", "try-restart", CONTAINERD], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
+    deadline = time.monotonic() + RECONNECT_SECONDS
+    for container in left:
+        while not give_state(container, states[container]) and time.monotonic() < deadline:
+            time.sleep(0.5)
+
+
 class Containers:
     """Notes the containers' states before a possible restart. If the run dies after the restart, the next one restores them."""
 
@@ -64,9 +92,6 @@ class Containers:
 
     def finish(self, restarted: bool) -> None:
         """A restart stops containers without a restart policy, starts stopped ones with the policy `always`, and ends every pause."""
-        for container, state in (self.states if restarted else self.left_over).items():
-            for verb in ["stop"] if state in STOPPED else ["start", "pause"] if state == "paused" else ["start"]:
-                with contextlib.suppress(EngineError):
-                    Engine(timeout=60).post("/containers/%s/%s" % (container, verb))
+        give_states(self.states if restarted else self.left_over)
         with contextlib.suppress(FileNotFoundError):
             os.unlink(NOTE)
