@@ -19,9 +19,11 @@ def slice_of(lab, process):
 
 def test_containers_are_limited_and_services_run_beside_them(lab, c):
     give_image(lab, "node1")
+    lab.sh("node1", "docker run -d --name early --stop-timeout 1 --network none box:1 /busybox sleep 1000")
     c.cli("global", "set", "slices_enabled=true", "slices_workload_memory=200M")
     c.do("update", ["node1"], allow_outage=True)
     lab.sh("node1", "docker run -d --name idle --network none box:1 /busybox sleep 1000")
+    assert lab.sh("node1", "docker inspect --format '{{.State.Running}}' early") == "true"
     assert slice_of(lab, "docker inspect --format '{{.State.Pid}}' idle") == "workloads.slice"
     assert {slice_of(lab, f"pgrep -x {name}") for name in ("dockerd", "containerd", "etcd")} == {"clusterctl.slice"}
     greedy = "docker run --rm --network none box:1 /busybox dd if=/dev/zero of=/dev/null bs=300M count=1 >/dev/null 2>&1; echo $?"
@@ -40,4 +42,4 @@ def test_the_slices_can_be_switched_off(lab, c):
     c.do("update", ["node1"], allow_outage=True)
     assert lab.sh("node1", "find /etc/systemd/system /etc/docker -name '*slice*' -type f -o -name workloads.slice") == ""
     assert "cgroup-parent" not in lab.sh("node1", "cat /etc/docker/daemon.json") and not c.conditions("node1")
-    assert slice_of(lab, "pgrep -x dockerd") == "system.slice"
+    assert {slice_of(lab, f"pgrep -x {name}") for name in ("dockerd", "containerd")} == {"system.slice"}

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.full
 
 NODES = ["node1", "node2"]
 WITH_ENDPOINT = {"node1": "ucp-controller", "node2": "dtr-nginx"}
-VOLPLUGIN = ["clusterctl-volplugin" + name for name in ("", "-etcd", "-apiserver", "-supervisor")]
+PROTECTED_UNITS = "containerd docker clusterctl-volplugin-etcd clusterctl-volplugin-apiserver clusterctl-volplugin-supervisor"
 LOOP = "while :; do :; done"
 GREEDY = ("docker run -d --name greedy --network none box:1 /busybox timeout 300 /busybox sh -c "
           f"'for i in $(/busybox seq 16); do {LOOP} & done; while :; do /busybox tail /dev/zero; done'")
@@ -48,7 +48,8 @@ def variables(lab, directory):
             "image_archives": [str(build("mirantis/ucp", "3.8.11")), str(build("mirantis/dtr", "2.9.27"))],
             "volplugin_version": "v0.3.0", "volplugin_archive": str(volplugin),
             "volplugin_checksums": {"v0.3.0": hashlib.sha256(volplugin.read_bytes()).hexdigest()},
-            "docker_daemon_options": {"dns": [lab.address("node2")]}}
+            # These nodes cannot stop UCP's containers in the usual 15 s.
+            "docker_daemon_options": {"dns": [lab.address("node2")], "shutdown-timeout": 80}}
 
 
 @pytest.fixture(scope="module", name="c")
@@ -99,7 +100,7 @@ def test_turning_the_slices_on_moves_ucp_and_volplugin(lab, c):
     for node in NODES:
         assert endpoint_container(lab, node) and slices_of(lab, node, vendor_containers(lab, node).values()) == {"datacenter.slice"}
         assert "unprotected_containers" not in warnings(c, node)
-    assert slices_of(lab, "node1", lab.sh("node1", "systemctl show -p MainPID --value " + " ".join(VOLPLUGIN)).split()) == {"clusterctl.slice"}
+    assert slices_of(lab, "node1", lab.sh("node1", "systemctl show -p MainPID --value " + PROTECTED_UNITS).split()) == {"clusterctl.slice"}
     total = int(lab.sh("node1", "grep MemTotal /proc/meminfo").split()[1]) * 1024
     weight, low = map(int, lab.sh("node1", "cd /sys/fs/cgroup/datacenter.slice; cat cpu.weight memory.low").split())
     assert weight == 1000 and low == pytest.approx(total * 0.15, rel=0.01)

@@ -1,4 +1,4 @@
-"""Restarts containerd after a package has replaced its program, because packages are installed without a restart."""
+"""Restarts containerd together with the engine, after a package has replaced its program or its slice has changed."""
 
 import re
 
@@ -12,10 +12,21 @@ from ansible.module_utils.docker_failures import CONTAINERD, CONTAINERD_SOCKET
 from ansible.module_utils.docker_found import SERVICE
 
 
+def serves_engine() -> bool:
+    return unit_flags().get("containerd") in (None, CONTAINERD_SOCKET)
+
+
+def is_outside_its_slice(module: Any) -> bool:
+    """systemd moves a unit only after all its processes have ended, and each container has one in containerd's unit."""
+    shown = module.run_command(["systemctl", "show", "-p", "Slice,ControlGroup", "--", CONTAINERD])[1]
+    state = dict(line.split("=", 1) for line in shown.splitlines() if "=" in line)
+    return bool(state.get("ControlGroup")) and not state["ControlGroup"].endswith("/%s/%s" % (state.get("Slice"), CONTAINERD)) and serves_engine()
+
+
 def replaced_process(module: Any) -> str:
     """Returns the folder in /proc of the engine's containerd if its program was replaced, or else ""."""
     state = show(module, CONTAINERD)[0]
-    return "/proc/%s" % state["MainPID"] if replaced(state) and unit_flags().get("containerd") in (None, CONTAINERD_SOCKET) else ""
+    return "/proc/%s" % state["MainPID"] if replaced(state) and serves_engine() else ""
 
 
 def major_version(module: Any, program: str) -> int:

@@ -193,7 +193,8 @@ class Service:
             for unit, folder in folders.items():
                 self.changes += require_disk(self.module, unit, folder)
             # A containerd that still works is no reason to stop containers, so it waits for the engine's next restart.
-            parts = self.start(parts, wanted, runs, bool(old_containerd) and (not runs or self.would_restart(wanted)))
+            is_outdated = bool(old_containerd) or containerd.is_outside_its_slice(self.module)
+            parts = self.start(parts, wanted, runs, is_outdated and (not runs or self.would_restart(wanted)))
             self.hand_over_to_variables()
         self.changes += parts.changes
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}

@@ -23,6 +23,7 @@ import os
 from typing import Any, List
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.clusterctl_machine import processes
 from ansible.module_utils.clusterctl_overrides import running_unit
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_service import FILES_ARGUMENT, Item, Service
@@ -36,6 +37,10 @@ WRAPPER_HOME = "/usr/local/lib/clusterctl-slices:"
 def misplaced(module: Any, units: List[str]) -> List[str]:
     places = module.run_command(["systemctl", "show", "--property=ControlGroup", "--value", "--"] + units, check_rc=True)[1]
     return [os.path.basename(place) for place in places.splitlines() if place and "/clusterctl.slice/" not in place]
+
+
+def has_containers() -> bool:
+    return any(os.path.basename(words[0]).startswith("containerd-shim") for _pid, words in processes())
 
 
 def misses_wrapper(module: Any) -> bool:
@@ -64,6 +69,8 @@ def converge(module: Any, service: Service) -> None:
     for name in ("workloads.slice", "datacenter.slice"):
         if name in names:
             service.run(name, outdated=False)
+    if CONTAINERD in elsewhere and has_containers():  # They hold it in its cgroup. The role docker moves it when the engine restarts.
+        elsewhere.remove(CONTAINERD)
     if CONTAINERD not in elsewhere and misses_wrapper(module):
         elsewhere.insert(0, CONTAINERD)
     for unit in elsewhere:
