@@ -123,6 +123,7 @@ def test_an_engine_that_is_not_enabled_comes_back_from_a_reboot(lab, c):
 def test_a_decommission_leaves_the_engine_and_all_volumes(lab, c):
     lab.sh("node5", "docker volume create later; docker run -d --name newer --stop-timeout 1 box:1 /busybox sleep 100000")
     kept = "systemctl show -p MainPID docker; docker inspect -f '{{.State.Pid}}' cron newer; docker volume ls -q; md5sum /etc/docker/daemon.json"
+    c.until(lambda: not lab.sh("node5", "docker volume ls -qf label=clusterctl.guard"), 120, "the guards of the reboot are lifted")
     before = lab.sh("node5", kept)
     c.do("decommission", ["node5"], accept_downtime=True)
     assert lab.sh("node5", kept) == before and {"later", "spool"} <= set(before.split())
