@@ -23,8 +23,8 @@ NODES = ["node1", "node2"]
 WITH_ENDPOINT = {"node1": "ucp-controller", "node2": "dtr-nginx"}
 PROTECTED_UNITS = "containerd docker clusterctl-volplugin-etcd clusterctl-volplugin-apiserver clusterctl-volplugin-supervisor"
 LOOP = "while :; do :; done"
-GREEDY = ("docker run -d --name greedy --network none box:1 /busybox timeout 300 /busybox sh -c "
-          f"'for i in $(/busybox seq 16); do {LOOP} & done; while :; do /busybox tail /dev/zero; done'")
+TAKE_MEMORY = "docker run -d --name greedy --network none box:1 /busybox timeout 900 /busybox sh -c 'while :; do /busybox tail /dev/zero; done'"
+TAKE_PROCESSOR = f"docker exec -d greedy /busybox sh -c 'for i in $(/busybox seq 16); do {LOOP} & done; wait'"
 
 
 @pytest.fixture(scope="module", name="lab")
@@ -48,8 +48,8 @@ def variables(lab, directory):
             "image_archives": [str(build("mirantis/ucp", "3.8.11")), str(build("mirantis/dtr", "2.9.27"))],
             "volplugin_version": "v0.3.0", "volplugin_archive": str(volplugin),
             "volplugin_checksums": {"v0.3.0": hashlib.sha256(volplugin.read_bytes()).hexdigest()},
-            # These nodes cannot stop UCP's containers in the usual 15 s.
-            "docker_daemon_options": {"dns": [lab.address("node2")], "shutdown-timeout": 80}}
+            # These nodes need minutes to fill their memory, and cannot stop UCP's containers in the usual 15 s.
+            "slices_workload_memory": "300M", "docker_daemon_options": {"dns": [lab.address("node2")], "shutdown-timeout": 80}}
 
 
 @pytest.fixture(scope="module", name="c")
@@ -126,9 +126,10 @@ def test_a_greedy_container_is_killed_at_its_limit_and_gets_little_processor_tim
     lab.feed(node, "cat >/tmp/busybox; chmod +x /tmp/busybox; docker cp /tmp/busybox %s:/busybox" % protected, pathlib.Path("/bin/busybox").read_bytes())
     product.Product.until(lambda: Https(lab.address(node)).ask("/_ping")[0] == 200, 600, "it is healthy")
     before = vendor_containers(lab, node)
-    lab.sh(node, GREEDY)
+    lab.sh(node, TAKE_MEMORY)
     try:
         product.Product.until(lambda: counter(lab, node, "workloads.slice/memory.events", "oom_kill"), 280, "the kernel has killed a greedy process")
+        lab.sh(node, TAKE_PROCESSOR)
         assert [Https(lab.address(node)).ask("/_ping")[0] for _ in range(10)] == [200] * 10
         lab.sh(node, f"docker exec -d {protected} /busybox timeout 40 /busybox sh -c '{LOOP}'")
         start = [counter(lab, node, f"{name}.slice/cpu.stat", "usage_usec") for name in ("datacenter", "workloads")]

@@ -65,9 +65,9 @@ def test_a_manager_that_cannot_list_the_members_makes_none_register_again(step):
     assert step(Manager, {}, node_id="id-w")[0].stays_down() == {"down": False}
 
 
-def test_a_new_entry_inherits_the_labels_of_the_old_one(step):
+def test_a_new_entry_inherits_the_labels_of_the_old_one_but_not_its_pause(step):
     old, new = node("w-old", state="down"), node("w")
-    old["Spec"]["Labels"], new["Spec"]["Labels"] = {"tier": "db", "zone": "a"}, {"zone": "b"}
+    old["Spec"]["Labels"], new["Spec"]["Labels"] = {"tier": "db", "zone": "a", "clusterctl.paused-for-guards": "true"}, {"zone": "b"}
     answers = {("GET", "/nodes"): [M, old, new], ("GET", "/nodes/id-w"): new, ("POST", "/nodes/id-w/update"): {}, ("DELETE", "/nodes/id-w-old"): {}}
     made, engine = step(Manager, answers, node_id="id-w", name="w", older=["id-w-old"])
     made.admit()

@@ -18,6 +18,7 @@ from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
 from ansible.module_utils.swarm_left_data import before_change, before_removal
 from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
 from ansible.module_utils.swarm_nodes import update
+from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL
 from ansible.module_utils.swarm_volume_map import read_map
 from ansible.module_utils.swarm_waits import Waits
 
@@ -155,8 +156,9 @@ class Manager(Swarm):
         kept = kept_labels(self.engine.get("/swarm"), names) if names else {}
         labels = dict((node["ID"], node["Spec"].get("Labels") or {}) for node in self.nodes())
         merged = {key: value for key, value in kept.items() if key not in recorded}
-        for entry in self.params["older"] + [node_id]:
-            merged.update(labels.get(entry, {}))
+        for entry in self.params["older"]:  # The pause of an older entry ends with it.
+            merged.update({key: value for key, value in labels.get(entry, {}).items() if key not in (PAUSED_LABEL, UNGUARDED_LABEL)})
+        merged.update(labels.get(node_id, {}))
         if merged != labels.get(node_id, {}):
             self.set_spec(node_id, Labels=merged)
         if kept and not self.check:
