@@ -1,5 +1,7 @@
 """With guards on every node, the owners of services go on working as before, and need no command of ours."""
 
+import os
+import subprocess
 import time
 
 import pytest
@@ -175,3 +177,23 @@ def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life, mo
     assert (start.node, start.generation) == ("node2", 1) and list(node.volumes()) == ["rows"]
     assert [one["code"] for one in notices] == ["old_copy", "pinned", "old_copy"]
     assert during + [swarm.entry(node)["Spec"]["Availability"]] == ["pause", "active"]
+
+
+@pytest.mark.parametrize("is_pinned", [True, False])
+def test_files_that_an_owner_has_copied_into_a_guard_become_the_volume(life, is_pinned):
+    swarm, source, target = life.swarm, life.swarm.nodes["node2"], life.swarm.nodes["node3"]
+    life.owner.scale("db", 0)
+    until(lambda: not source.containers("db"), "db has stopped")
+    subprocess.run(["cp", "-aT", *(node.volumes()["rows"]["Mountpoint"] for node in (source, target))], check=True)
+    files = sorted(os.listdir(source.volumes()["rows"]["Mountpoint"]))
+    with life.keeper.lock:
+        if is_pinned:
+            guard_runs.pin(swarm.manager, swarm.reachable(), "db", target.id)
+        else:
+            guard_runs.renew(swarm.manager, swarm.reachable(), "off")
+        assert "node3" not in life.guarded("rows") and list(target.volumes()) == ["rows"]
+        assert sorted(os.listdir(target.volumes()["rows"]["Mountpoint"])) == files != []
+    if is_pinned:
+        life.owner.scale("db", 1)
+        start = life.await_start("db", 2)
+        assert (start.node, start.generation) == ("node3", 2)

@@ -13,7 +13,7 @@ from ansible.module_utils.swarm_holders import release_holders
 from ansible.module_utils.swarm_move_volumes import (ENDED, OLD_COPY_LABEL, create_volume, find_volume, remove_volume,
                                                      service_of)
 from ansible.module_utils.swarm_service import GUARD_PATH
-from ansible.module_utils.swarm_storage import GUARD_LABEL, Item, file_systems, guard_text, survey
+from ansible.module_utils.swarm_storage import GUARD_LABEL, Item, file_systems, guard_text, has_copied_files, survey
 
 
 def is_guard(volume: Item) -> bool:
@@ -75,35 +75,53 @@ def lift_all(engine: Any) -> List[str]:
     release_holders(engine)
     ours = [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or []
             if GUARD_LABEL in (one.get("Labels") or {})]
-    return [name for name in ours if lift_guard(engine, name)]
+    return [name for name in ours if lift_keeping_files(engine, name)]
 
 
-def set_aside(engine: Any, name: str) -> str:
-    """Gives a copy that is no longer used a name on which no task starts. Returns that name, or ""."""
-    volume = find_volume(engine, name)
-    if not volume or not has_files(volume) or not is_unused_folder(engine, volume):
-        return ""
-    aside = "%s.old-%s" % (name, time.strftime("%Y%m%d-%H%M%S", time.gmtime()))
-    folder = create_volume(engine, aside, {OLD_COPY_LABEL: name}, {})
+def rename_files(engine: Any, volume: Item) -> str:
+    """Moves the volume's files to a new volume, and returns its name."""
+    aside = "%s.old-%s" % (volume["Name"], time.strftime("%Y%m%d-%H%M%S", time.gmtime()))
+    folder = create_volume(engine, aside, {OLD_COPY_LABEL: volume["Name"]}, {})
     os.rename(volume["Mountpoint"], folder)  # The kernel refuses this if the other folder has content.
     os.mkdir(volume["Mountpoint"])
     sync_paths(os.path.dirname(volume["Mountpoint"]), os.path.dirname(folder))
     return aside
 
 
+def give_name_back(engine: Any, name: str, aside: str) -> bool:
+    folder = find_volume(engine, aside).get("Mountpoint")
+    if not folder or not lift_guard(engine, name):
+        return False
+    target = create_volume(engine, name, {}, {})
+    os.rename(folder, target)
+    os.mkdir(folder)
+    sync_paths(os.path.dirname(folder), os.path.dirname(target))
+    remove_volume(engine, aside)
+    return True
+
+
+def lift_keeping_files(engine: Any, name: str) -> bool:
+    """A guard into whose folder the owner has copied files becomes a plain volume with them."""
+    volume = find_volume(engine, name)
+    if is_guard(volume) and has_copied_files(volume):
+        return give_name_back(engine, name, rename_files(engine, volume))
+    return lift_guard(engine, name)
+
+
+def set_aside(engine: Any, name: str) -> str:
+    """Gives a copy that is no longer used a name on which no task starts. Returns that name, or ""."""
+    volume = find_volume(engine, name)
+    return rename_files(engine, volume) if volume and has_files(volume) and is_unused_folder(engine, volume) else ""
+
+
 def take_back(engine: Any, copies: Item, host: str) -> Item:
-    """Undoes set_aside. `copies` has the present name of each volume's copy."""
+    """Undoes set_aside. `copies` has the present name of each volume's copy, which is its own if the copy lies in the guard's folder."""
     for name, aside in copies.items():
-        folder = find_volume(engine, aside).get("Mountpoint")
-        if not folder or not lift_guard(engine, name):
+        if not (lift_keeping_files(engine, name) if aside == name else give_name_back(engine, name, aside)):
             raise Problem("the copy %s on %s cannot get its name back; repeat the command" % (aside, host))
-        target = create_volume(engine, name, {}, {})
-        os.rename(folder, target)
-        os.mkdir(folder)
-        sync_paths(os.path.dirname(folder), os.path.dirname(target))
-        remove_volume(engine, aside)
-    notices = [{"code": "old_copy", "hint": "", "message": "the copy %s on %s is the volume %s again" % (aside, host, name)} for name, aside in copies.items()]
-    return {"changes": [one["message"] for one in notices], "notices": notices, "storage": survey(engine)}
+    notices = [{"code": "old_copy", "hint": "", "message": "the copy %s on %s is the volume %s again" % (aside, host, name)}
+               for name, aside in copies.items() if aside != name]
+    return {"changes": ["lifted the guard " + name for name in copies], "notices": notices, "storage": survey(engine)}
 
 
 def carry_out(engine: Any, order: Item, host: str) -> Item:
@@ -116,7 +134,7 @@ def carry_out(engine: Any, order: Item, host: str) -> Item:
         if aside:
             notices.append({"code": "old_copy", "hint": "keep it until you are sure that it has nothing that you need",
                             "message": "the other copy of the volume %s stays on %s as %s" % (name, host, aside)})
-    changes += ["lifted the guard " + name for name in order["lift"] if name not in order["place"] and lift_guard(engine, name)]
+    changes += ["lifted the guard " + name for name in order["lift"] if name not in order["place"] and lift_keeping_files(engine, name)]
     for name, where in sorted(order["place"].items()):
         try:
             if name in order["lift"]:  # Its text is out of date.

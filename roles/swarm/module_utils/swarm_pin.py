@@ -121,7 +121,7 @@ class Pin:
         service = self.read()
         node = "" if service.runs_everywhere or service.id in moving_services(self.engine) else self.chosen_node(service)
         names = [use.volume for use in self.rule.uses(service, ()) if node and "guard" in self.rule.seen(node, "volume", use.volume)]
-        copies = {name: given_up_copy(self.rule, node, name) for name in names}
+        copies = {name: name if self.rule.seen(node, "volume", name).get("copied") else given_up_copy(self.rule, node, name) for name in names}
         if not copies or not all(copies.values()):
             return {"copies": {}}
         self.require_allowed(service, {node})

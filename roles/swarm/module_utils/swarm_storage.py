@@ -99,7 +99,8 @@ def describe_volume(volume: Item, systems: Dict[str, FileSystem]) -> Item:
     options, driver = volume.get("Options") or {}, volume.get("Driver") or "local"
     found = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/"}
     if guard_text(volume):
-        return dict(found, empty=True, guard=guard_text(volume), **({} if GUARD_LABEL in volume["Labels"] else {"moved": True}))
+        marks = {"moved": GUARD_LABEL not in volume["Labels"], "copied": has_copied_files(volume)}
+        return dict(found, empty=True, guard=guard_text(volume), **{mark: True for mark, holds in marks.items() if holds})
     if driver != "local":
         mounted = systems.get(volume.get("Mountpoint") or "", FileSystem("", ""))
         return dict(found, share=driver if volume.get("Scope") == "global" or driver == "volplugin" or mounted.share else "")
@@ -119,6 +120,15 @@ def guard_text(volume: Item) -> str:
     labels = volume.get("Labels") or {}
     unmountable = (volume.get("Options") or {}).get("device", "").startswith("/proc/")
     return str(labels.get(GUARD_LABEL) or labels.get(MOVED_LABEL) or "") if unmountable else ""
+
+
+def has_copied_files(guard: Item) -> bool:
+    """The engine shows a folder for a guard too, into which an owner may copy the data. A link or a mount there cannot be renamed."""
+    folder = guard.get("Mountpoint") or ""
+    try:
+        return not os.path.islink(folder) and not os.path.ismount(folder) and bool(os.listdir(folder))
+    except OSError:
+        return False
 
 
 def age_and_content(folder: str) -> Item:
@@ -181,7 +191,7 @@ def read_storage(engine: Any) -> Item:
     """Returns a dictionary with these keys.
 
     volumes, binds: {name or path: {path, share, empty, data, mount_point}}; `data` is false for a socket and the like. A plain volume also has
-                    `born`, `filled` and perhaps `for_task`, and a guard has `guard` and perhaps `moved`
+                    `born`, `filled` and perhaps `for_task`, and a guard has `guard` and perhaps `moved` and `copied`
     truncated:      true if there are more volumes
     holders:        true if containers of swarm_holders.py exist
     shares:         {mount point: name} of the network file systems
