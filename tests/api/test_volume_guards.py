@@ -209,10 +209,16 @@ def test_a_new_service_is_guarded_while_a_job_works_on_the_only_manager(fleet: D
     fleet.wait(job, "succeeded")
 
 
-def test_a_job_needs_no_run_if_a_look_has_found_nothing_to_guard(cluster: Daemon) -> None:
+def test_a_look_that_has_found_nothing_to_guard_spares_a_pause_its_run_but_not_a_later_drain(cluster: Daemon) -> None:
     cluster.double.orders(volumes=[])
-    do(start_looking(cluster, manager_interval=5, node_interval=10), "drain", "w1")
+    do(start_looking(cluster, manager_interval=5, node_interval=10), "pause", "w1")
     assert not runs(cluster)
+    cluster.double.orders(volumes=DB, availability="left:w1:drained:web.1")
+    job = cluster.submit("drain", nodes=["w1"])["id"]
+    cluster.double.wait_gate("drained")
+    assert standing(cluster) == DB
+    cluster.double.open_gate("drained")
+    cluster.wait(job, "succeeded")
 
 
 @pytest.mark.full

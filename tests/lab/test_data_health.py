@@ -60,6 +60,7 @@ def follow(c, code):
 
 def test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_start(lab, c):
     c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--reason", "a new fan")
+    assert lab.sh("node1", "docker volume ls -qf label=clusterctl.guard") == "shop_data"
     c.until(lambda: "waits for node2, which has its data" in " ".join(c.cli("workload", "ls").stdout.split()), 120, "the reason")
     lab.sh("node1", DEPLOY)
     c.cli("node", "maintenance", "exit", "node2")

@@ -65,7 +65,7 @@ job::GuardAnswer GuardKeeper::await(const job::Job& job, const job::StageStatus&
   turn.repairs = kind.suspends_guard_runs && !kind.gives_up_access;
   do {
     pacing_.take_look(looks_.looked()->workloads.get(), core_.clock().now());
-    if (asks && lacks_run(turn, job, guards)) continue;
+    if (asks && lacks_run(turn, job, stage.def)) continue;
     if (running_ && limit >= (running_->leads ? GuardLimit::kNoLeading : GuardLimit::kNoRun))
       continue;
     turn.limit = limit;
@@ -81,16 +81,17 @@ job::GuardAnswer GuardKeeper::await(const job::Job& job, const job::StageStatus&
 }
 
 // Returns true if the stage has to wait for a run, and asks for one.
-bool GuardKeeper::lacks_run(Turn& turn, const job::Job& job, plan::Guards guards) {
+bool GuardKeeper::lacks_run(Turn& turn, const job::Job& job, const plan::Stage& stage) {
   if (turn.phase == Turn::Phase::kInRun) return true;
   if (turn.phase == Turn::Phase::kAnswered) return false;
-  const bool required = guards == plan::Guards::kRequired;
+  const bool required = type_of(stage).guards == plan::Guards::kRequired;
   // Stages that follow each other closely would otherwise keep a new service from its guards.
   const bool wanted =
       !turn.guarded ||
       (*turn.guarded ? pacing_.due(SteadyClock::now()) == GuardPacing::Due::kAll : required);
-  // Nothing else protects a service that was deployed just before such a job.
-  const fleet::GuardWork* seen = pacing_.seen(required ? job.started.value_or(Time()) : Time());
+  // An older look misses a service that was deployed just before the job.
+  const bool stops = required || plan::drains(stage) || type_of(stage).ties_services;
+  const fleet::GuardWork* seen = pacing_.seen(stops ? job.started.value_or(Time()) : Time());
   // Another job's drain may be waiting for the very node that this job brings back. That job has
   // placed the guards, and this one asks again before its next stage.
   const bool asks = wanted && (!seen || seen->needed) &&

@@ -47,7 +47,7 @@ class GuardKeeper final : public GuardGate {
     bool repairs = false;  // It must not wait long for a run.
   };
 
-  bool lacks_run(Turn& turn, const job::Job& job, plan::Guards guards) REQUIRES(mutex_);
+  bool lacks_run(Turn& turn, const job::Job& job, const plan::Stage& stage) REQUIRES(mutex_);
   GuardLimit present_limit(const State& state, const std::string& except) const REQUIRES(mutex_);
   void loop(const std::stop_token& stop) EXCLUDES(mutex_);
   void follow(const State& state) REQUIRES(mutex_);
