@@ -1,5 +1,6 @@
 #include "plan/drift/carriers.h"
 
+#include "fleet/spec_fields.h"
 #include "fleet/words.h"
 #include "plan/context.h"
 #include "plan/drift/drift.h"
@@ -17,7 +18,8 @@ bool is_known_alike(const fleet::Node& a, const fleet::Node& b) {
   const auto &x = a.status.applied, &y = b.status.applied;
   const bool same_place =
       x && y ? x->host_group == y->host_group && x->capabilities == y->capabilities : !x && !y;
-  return same_place && may_carry(a) == may_carry(b) && a.name == b.name && a.spec == b.spec;
+  return same_place && may_carry(a) == may_carry(b) && a.name == b.name &&
+         fleet::same_but_labels(a.spec, b.spec);
 }
 
 Json known_nodes(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
