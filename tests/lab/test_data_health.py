@@ -44,7 +44,8 @@ def cluster_with_a_service_on_its_worker(lab, tmp_path):
 
 
 def runs_on(lab, c, nodes):
-    c.until(lambda: real_cluster.tasks(lab, "shop_db") == nodes, 120, f"the service to run on {nodes}")
+    """The task of a dead node still shows as running."""
+    c.until(lambda: real_cluster.tasks(lab, "-f desired-state=running shop_db") == nodes, 120, f"the service to run on {nodes}")
 
 
 def commands(c):
