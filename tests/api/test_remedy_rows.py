@@ -37,6 +37,15 @@ def test_a_failed_repair_keeps_the_risk_listed_and_asks_for_a_step_first(cluster
     operator.read("Unhealthy", "etcd is unhealthy", "fix: " + command)
 
 
+def test_a_node_that_comes_back_faulty_from_a_reboot_is_repaired_before_its_maintenance_ends(cluster, operator):
+    cluster.double.orders(verify="unhealthy:m1:docker")
+    job = cluster.wait(cluster.submit("reboot", nodes=["m1"])["id"], "failed")
+    stay, = (one for one in job["warnings"] if one["code"] == "stays_in_maintenance")
+    assert stay["message"] == "m1 stays in maintenance, because the verification after the reboot failed"
+    assert job["hint"] == "after the repair, `clusterctl node maintenance exit m1` puts it back into service"
+    operator.read("Failed", "first: remove what made it fail", "then: clusterctl node maintenance exit m1")
+
+
 def test_an_update_that_its_check_has_refused_is_no_cure_either(operator):
     operator.take(["global set etcd_log_level=warn", {"check": "problem:m1:etcd:port 2379 is in use"}, "node update m1"])
     operator.read("Drifted", "first: remove what made it fail", "then: clusterctl node update m1")

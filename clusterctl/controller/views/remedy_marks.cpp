@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/strings.h"
+#include "job/hooks/maintenance.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -41,13 +42,14 @@ bool only_shows(const Json& remedy) {
 FailedRemedies::FailedRemedies(const State& state) {
   for (const auto& [id, job] : state.jobs) {
     if (!job->ended) continue;
-    const auto note = [&, &ended = *job](std::string_view node) {
-      const job::Job*& last = last_[{node, ended.kind}];
+    const auto note = [&, &ended = *job](std::string_view node, std::string_view kind) {
+      const job::Job*& last = last_[{node, kind}];
       if (!last || last->ended <= ended.ended) last = &ended;
     };
-    note("");
+    note("", job->kind);
     for (const job::NodeOutcome& n : job->nodes) {
-      if (n.state != job::OutcomeState::kUntouched) note(n.node);
+      if (n.state != job::OutcomeState::kUntouched) note(n.node, job->kind);
+      if (job::came_back_faulty(*job, n)) note(n.node, "maintenance-exit");
     }
   }
 }

@@ -148,14 +148,22 @@ bool stays_in_maintenance(const Job& job, const NodeOutcome& n) {
          !was_only_patched(job, n);
 }
 
+bool came_back_faulty(const Job& job, const NodeOutcome& n) {
+  return stays_in_maintenance(job, n) && n.state == OutcomeState::kFailed &&
+         plan::stage_type(n.stage).proof == plan::Proof::kHealth;
+}
+
 void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,
                                  const std::vector<NodeChange>& changes) {
   if (plan::kind_of(job.kind).maintenance != MaintenanceAction::kReboot) return;
   std::vector<std::string> names;
+  bool are_faulty = true;
   for (const NodeChange& change : changes) {
     const fleet::Node& node = fleet.nodes.at(change.id);
     const auto& stay = change.maintenance ? *change.maintenance : node.status.maintenance;
-    if (stay && plan::is_for_reboot(*stay)) names.push_back(node.name);
+    if (!stay || !plan::is_for_reboot(*stay)) continue;
+    names.push_back(node.name);
+    are_faulty = are_faulty && came_back_faulty(job, *job.outcome(node.id));
   }
   if (names.empty()) return;
   const bool one = names.size() == 1;
@@ -164,15 +172,17 @@ void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,
   const bool is_off = left_off != job.warnings.end();
   const std::string hint =
       is_off ? left_off->hint
-             : fmt::format("`{}` puts {} back into service", command, one ? "it" : "them");
+             : fmt::format("{}`{}` puts {} back into service",
+                           are_faulty ? "after the repair, " : "", command, one ? "it" : "them");
   if (job.hint.empty()) job.hint = hint;
   const bool told = is_off || job.hint.find(command) != std::string::npos;
-  job.warnings.push_back(
-      {"stays_in_maintenance",
-       fmt::format("{} {} in maintenance, because {} did not finish", brief_names(names),
-                   one ? "stays" : "stay",
-                   plan::kind_of(job.kind).switches ? "the power cycle" : "the reboot"),
-       told ? "" : hint, one ? names[0] : ""});
+  const std::string_view work = plan::kind_of(job.kind).switches ? "power cycle" : "reboot";
+  const std::string cause = are_faulty ? fmt::format("the verification after the {} failed", work)
+                                       : fmt::format("the {} did not finish", work);
+  job.warnings.push_back({"stays_in_maintenance",
+                          fmt::format("{} {} in maintenance, because {}", brief_names(names),
+                                      one ? "stays" : "stay", cause),
+                          told ? "" : hint, one ? names[0] : ""});
 }
 
 NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet::Node& node,

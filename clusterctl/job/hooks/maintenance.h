@@ -21,6 +21,10 @@ bool has_handed_over(const Job& job, const fleet::Node& node);
 // maintenance, and nothing is undone.
 bool stays_in_maintenance(const Job& job, const NodeOutcome& n);
 
+// Returns true if the node is back from its reboot and has failed the verification, which
+// `maintenance exit` repeats.
+bool came_back_faulty(const Job& job, const NodeOutcome& n);
+
 // Returns the change for a node whose outcome is final.
 NodeChange maintenance_change(const Job& job, const NodeOutcome& n, const fleet::Node& node,
                               Time now);
