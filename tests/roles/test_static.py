@@ -317,3 +317,8 @@ def test_no_playbook_names_a_service():
 
 def test_every_service_has_a_role_and_every_role_is_a_service():
     assert sorted(read(TOP / "playbooks" / "catalog.yml")["services"]) == [role.name for role in ROLES]
+
+
+def test_every_script_that_a_role_installs_is_executable_as_lintian_demands():
+    scripts = [path for folder in ("files", "templates") for path in TOP.glob(f"roles/*/{folder}/*") if path.is_file() and path.read_bytes()[:2] == b"#!"]
+    assert scripts and not [path for path in scripts if not os.access(path, os.X_OK)]
