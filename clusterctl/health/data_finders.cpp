@@ -49,9 +49,17 @@ void offer_restore(const Facts& facts, const fleet::DataRisk& alarm, Finding& fi
     if (std::ranges::none_of(node.status.services, has_data) ||
         (alarm.kind != RiskKind::kLost && node.status.presence != fleet::Presence::kDisappeared))
       continue;
-    const std::string offer = restore_sentence(facts.fleet, alarm.service, node.name);
+    // Without a command, the volume is gone from a node that answers, so its backup is the fix.
+    const bool is_fix = alarm.kind == RiskKind::kLost && finding.command.empty() &&
+                        node.status.presence != fleet::Presence::kDisappeared;
+    const std::string offer =
+        restore_sentence(facts.fleet, alarm.service, node.name, is_fix ? node.name : "NODE");
     if (offer.empty()) continue;
-    finding.otherwise = finding.otherwise.empty() ? offer : offer + "; " + finding.otherwise;
+    if (is_fix) {
+      finding.advice = offer;
+    } else {
+      finding.otherwise = finding.otherwise.empty() ? offer : offer + "; " + finding.otherwise;
+    }
     return;
   }
 }
@@ -114,7 +122,9 @@ void find_data_alarms(const Facts& facts, const Memory& memory, Findings& out) {
     Finding finding = finding_of_risk(alarm);
     const bool has_own_row = rows.has_own_row(finding);
     if (has_own_row && after_work && std::ranges::count(workloads->risks, alarm) == 0) {
-      finding.advice = "it may be over, which a look confirms shortly after the job";
+      finding.advice =
+          "the last check no longer found this; if that holds, the alarm ends shortly after the "
+          "job";
     } else if (has_own_row) {
       add_cure_of_risk(alarm, finding);
       offer_restore(facts, alarm, finding);

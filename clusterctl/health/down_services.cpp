@@ -85,7 +85,8 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
       out.push_back({service.name, member->second.node, service.running > 0 && !foreseen,
                      member->second.dead && !frozen && service.has_written_mount()});
       if (out.back().can_start_empty)
-        out.back().restore = restore_sentence(facts.fleet, service.name, out.back().node->name);
+        out.back().restore =
+            restore_sentence(facts.fleet, service.name, out.back().node->name, "NODE");
     }
   }
   return out;
@@ -127,12 +128,12 @@ std::string down_sentence(const std::vector<DownService>& down) {
 }
 
 std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& service,
-                             const std::string& node) {
+                             const std::string& node, const std::string& to) {
   const fleet::VolumeBackup* backup = fleet::last_backup_from(fleet, service, node);
   if (!backup) return "";
   // One command restores all services that share the volumes.
   return fmt::format("to restore the backup of {}, run {}", minute_of(*backup),
-                     restore_command(fleet, backup->services.front(), *backup, "NODE"));
+                     restore_command(fleet, backup->services.front(), *backup, to));
 }
 
 std::string other_choices(const std::vector<DownService>& down) {

@@ -24,7 +24,7 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
 std::string down_sentence(const std::vector<DownService>& down);
 // Returns the sentence that offers the backup of the service's data from that node, or "".
 std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& service,
-                             const std::string& node);
+                             const std::string& node, const std::string& to);
 // Returns the sentences that say how to restore them or start them without their data, or "".
 std::string other_choices(const std::vector<DownService>& down);
 // Returns "a, b and c". It counts those after the first `most`.

@@ -77,6 +77,14 @@ def test_the_alarm_of_a_dead_node_names_the_service_that_is_down_with_it(workers
         assert shown.count("shop_db is down until w1 returns") == 2 and "services lack replicas: shop_db" in shown and "or: " + START_EMPTY in shown
 
 
+def test_a_node_that_is_out_of_the_swarm_is_not_said_to_have_the_data(workers: Any) -> None:
+    start_looking(workers).double.orders(quick=["left:w1"], workloads=WAITING)
+    wait_for(lambda: "out of the swarm; shop_db is down" in health(workers)["summary"], "the alarm")
+    for path in ("/v1/workloads", "/v1/workloads/tasks?service=shop_db"):
+        shown = workers.get(path).body
+        assert "waits for w1, which is out of the swarm; clusterctl health says what to do" in shown and "has its data" not in shown
+
+
 def test_the_alarm_of_the_only_manager_names_what_ran_on_it(fleet: Any) -> None:
     fleet.commission("m1", "w1")
     workloads = {"services": [SHOP_DB], "tasks": [task("shop_db", 1, "m1")]}

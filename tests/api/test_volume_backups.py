@@ -209,6 +209,17 @@ def test_removing_a_dead_node_offers_no_backup_of_a_service_that_has_its_data_el
     wait_for(is_offered, "the offer for a service that has started empty")
 
 
+def test_the_alarm_of_a_lost_volume_names_its_backup_once_and_the_list_hides_dockers_error(workers: Any) -> None:
+    save(turn_on(workers), "w1:shop_db")
+    lost = {"kind": "lost", "service": "shop_db", "nodes": ["w1"], "message": "shop_db stays down", "first": "if it has a backup, restore it"}
+    workers.double.orders(workloads={"services": [dict(SHOP_DB, running=0, reason="failed to mount local volume")], "risks": [lost], "to_back_up": []})
+    turn_looks_on(workers).restart()
+    wait_for(lambda: "VolumeLost" in workers.cli("health").stdout, "the alarm")
+    shown = " ".join(workers.cli("health").stdout.split())
+    assert "UTC, run clusterctl workload restore shop_db --to w1" in shown and shown.count("restore shop_db") == 1 and "if it has" not in shown
+    assert workers.get("/v1/workloads").ok()["workloads"][0]["reason"] == "its volume is lost; clusterctl health says what to do"
+
+
 def test_the_loss_of_a_node_offers_the_backups_of_its_data(workers: Any) -> None:
     both = save(turn_on(workers), "w1:db", "w2:db", "w1:shop_db", "w1:moved:1:same")
     workers.send("POST", "/v1/jobs", {"kind": "workload-restore", "to": "m1", **DB}).problem(409, "source_unknown")

@@ -12,6 +12,7 @@
 #include "base/time.h"
 #include "base/time_json.h"
 #include "controller/views/row_remedies.h"
+#include "fleet/service_causes.h"
 #include "health/finders.h"
 #include "plan/kinds.h"
 
@@ -144,10 +145,32 @@ std::map<std::string_view, std::set<std::string>> places_by_service(
   return places;
 }
 
-Json workload_json(const fleet::Workload& one, const std::set<std::string>& nodes) {
+// The manager's reason is Docker's error at a guard if the volume is lost. Nor can the manager
+// tell a node that is off from one that has left the swarm, as after the loss of its disk.
+std::string reason_of_workload(const fleet::Workload& one, const fleet::Workloads& workloads,
+                               const fleet::Snapshot& fleet) {
+  constexpr std::string_view kSeeHealth = "clusterctl health says what to do";
+  if (one.running >= one.wanted) return one.reason;
+  for (const fleet::DataRisk& risk : workloads.risks) {
+    if (risk.kind == fleet::DataRisk::Kind::kLost && risk.service == one.name)
+      return fmt::format("its volume is lost; {}", kSeeHealth);
+  }
+  if (one.waits_for.empty()) return one.reason;
+  for (const auto& [id, node] : fleet.nodes) {
+    for (const auto& [name, status] : node.status.services) {
+      if (status.cause == fleet::cause::kNotMember && contains(one.waits_for, status.member_id))
+        return fmt::format("waits for {}, which is out of the swarm; {}", node.name, kSeeHealth);
+    }
+  }
+  return one.reason;
+}
+
+Json workload_json(const fleet::Workload& one, const std::set<std::string>& nodes,
+                   const fleet::Workloads& workloads, const fleet::Snapshot& fleet) {
+  const std::string reason = reason_of_workload(one, workloads, fleet);
   return {{"name", one.name},       {"mode", one.mode},     {"image", one.image},
           {"running", one.running}, {"wanted", one.wanted}, {"updating", one.updating},
-          {"reason", one.reason},   {"stack", one.stack},   {"nodes", nodes},
+          {"reason", reason},       {"stack", one.stack},   {"nodes", nodes},
           {"ports", one.ports},     {"mounts", one.mounts}, {"constraints", one.constraints}};
 }
 
@@ -176,7 +199,8 @@ Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, T
   std::vector<fleet::Workload> sorted = looked.workloads->services;
   std::ranges::sort(sorted, {}, &fleet::Workload::name);
   auto places = places_by_service(*looked.workloads, names_by_member(fleet));
-  for (const fleet::Workload& one : sorted) list.push_back(workload_json(one, places[one.name]));
+  for (const fleet::Workload& one : sorted)
+    list.push_back(workload_json(one, places[one.name], *looked.workloads, fleet));
   if (!looked.workloads->unseen.empty())
     out["reboot_note"] =
         "the volumes and plain containers of " + looked.workloads->unseen + " have not been seen";
@@ -195,7 +219,8 @@ Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looke
     const auto& services = looked.workloads->services;
     const auto found = std::ranges::find(services, service, &fleet::Workload::name);
     if (found == services.end()) return fail(no_such_workload(*looked.workloads, service));
-    out["workload"] = workload_json(*found, places_by_service(*looked.workloads, names)[service]);
+    out["workload"] = workload_json(*found, places_by_service(*looked.workloads, names)[service],
+                                    *looked.workloads, fleet);
   }
   std::vector<std::pair<const fleet::WorkloadTask*, std::string_view>> tasks;
   for (const fleet::WorkloadTask& task : looked.workloads->tasks) {
