@@ -1,5 +1,6 @@
 """Each role leaves alone what the node's record lists as the operator's."""
 
+import itertools
 import json
 import types
 
@@ -182,6 +183,17 @@ def test_containerd_is_restarted_only_if_a_left_task_keeps_a_container_from_star
     docker_restart.give_states({"c1": "running"})
     assert ran == ["systemctl try-restart containerd.service"] * restarts
     assert len(client.changed()) == len(errors) + restarts
+
+
+def test_a_container_whose_start_times_out_is_tried_again_until_the_tries_make_no_progress(engine, monkeypatch):
+    late = (500, {"message": "failed to create shim task: context deadline exceeded"})
+    answers, clock = [late, late, {}], itertools.count(1, 20)
+    client = engine({("POST", "/containers/slow/start"): lambda _body: answers.pop(0), ("POST", "/containers/stuck/start"): lambda _body: late})
+    monkeypatch.setattr(docker_restart, "Engine", lambda **_: client)
+    monkeypatch.setattr(docker_restart, "time", types.SimpleNamespace(monotonic=lambda: next(clock), sleep=lambda _: None))
+    monkeypatch.setattr(docker_restart.subprocess, "run", lambda words, **_: pytest.fail("containerd was restarted"))
+    docker_restart.give_states({"stuck": "running", "slow": "running"})
+    assert not answers
 
 
 def test_a_commission_does_not_restart_an_engine_that_would_delete_a_container(running, monkeypatch):

@@ -18,7 +18,10 @@ Listed = List[Dict[str, Any]]
 
 NOTE = FOLDER + "/units/containers.json"
 STOPPED = ("exited", "created", "dead")
-RECONNECT_SECONDS = 15
+RETRY_SECONDS = 60
+# containerd still has the container's former task, or the engine cannot reach it.
+BLOCKED = re.compile(r"task \w+:? already exists|containerd\.sock")
+OVERLOADED = re.compile(r"deadline exceeded|context canceled|timed out")
 
 
 def standalone_containers() -> Listed:
@@ -56,27 +59,34 @@ def restart_refusal(names: str) -> Problem:
     return Problem("the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first" % names)
 
 
-def give_state(container: str, state: str) -> bool:
-    """Returns False if containerd stands in the way: it still has the container's former task, or the engine cannot reach it."""
+def give_state(container: str, state: str) -> str:
+    """Returns an error that another try may overcome, or ""."""
     for verb in ["stop"] if state in STOPPED else ["start", "pause"] if state == "paused" else ["start"]:
         try:
             Engine(timeout=60).post("/containers/%s/%s" % (container, verb))
         except EngineError as error:
-            if re.search(r"task \w+:? already exists|containerd\.sock", str(error)):
-                return False
-    return True
+            if BLOCKED.search(str(error)) or OVERLOADED.search(str(error)):
+                return str(error)
+    return ""
 
 
 def give_states(states: Dict[str, str]) -> None:
-    """An engine that runs out of time while it shuts down leaves tasks behind. containerd drops them when it starts, and running containers go on."""
-    left = [container for container, state in states.items() if not give_state(container, state)]
-    if not left:
-        return
-    subprocess.run(["systemctl", "try-restart", CONTAINERD], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
-    deadline = time.monotonic() + RECONNECT_SECONDS
-    for container in left:
-        while not give_state(container, states[container]) and time.monotonic() < deadline:
-            time.sleep(0.5)
+    """An engine that runs out of time while it shuts down leaves tasks behind. containerd drops them when it starts, and running containers go on.
+
+    The containers take turns, so that none uses up the time of the others. The tries end when they have long made no progress.
+    """
+    left, has_restarted, deadline = dict(states), False, 0.0
+    while left:
+        errors = {container: give_state(container, state) for container, state in left.items()}
+        if not deadline or not all(errors.values()):
+            deadline = time.monotonic() + RETRY_SECONDS
+        if not has_restarted and any(map(BLOCKED.search, errors.values())):
+            subprocess.run(["systemctl", "try-restart", CONTAINERD], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
+            has_restarted, deadline = True, time.monotonic() + RETRY_SECONDS
+        if time.monotonic() >= deadline:
+            return
+        left = {container: left[container] for container, error in errors.items() if error}
+        time.sleep(0.5 if left else 0)
 
 
 class Containers:
