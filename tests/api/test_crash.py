@@ -84,6 +84,10 @@ def test_the_checker_sees_what_it_is_there_to_see():
     assert checker.stuck_jobs([{"id": "j1", "state": "running"}]) == ["job j1 is still running"]
     succeeded = {"id": "j1", "stages": [{"name": "site", "state": "succeeded", "run": "r1"}]}
     assert checker.untrue_jobs([succeeded], [call("r2")]) == ["job j1: stage site succeeded without having run"]
+    observed = {"name": "observe", "state": "succeeded", "run": None}
+    assert checker.untrue_jobs([dict(succeeded, stages=[*succeeded["stages"], observed])], [call("r1")]) == []
+    for stages in ([observed], [*succeeded["stages"], dict(observed, run="r2")]):
+        assert checker.untrue_jobs([dict(succeeded, stages=stages)], [call("r1")]) == ["job j1: stage observe succeeded without having run"]
     assert checker.broken_sequence([1, 2, 4]) == ["event 4 follows event 2"]
     seen = [{"seq": 1}, {"seq": 2, "type": "a"}, {"seq": 3}]
     assert checker.rewritten_events(seen, [{"seq": 2, "type": "b"}, {"seq": 3}]) == ["event 2 is not what a client has seen"]

@@ -46,12 +46,15 @@ def stuck_jobs(jobs):
 
 
 def untrue_jobs(jobs, calls):
-    """A job that succeeded has really run each of its stages that has a run; an interrupted one has not all of them done."""
+    """Each stage that succeeded has really run. Only an observation may do without a run of its own, after an earlier run of its job."""
     ran = {call["env"]["CLUSTERCTL_RUN_ID"] for call in calls}
     found = []
     for job in jobs:
+        has_run = False
         for stage in job["stages"]:
-            if stage["state"] == "succeeded" and stage["run"] not in ran:
+            uses_earlier_run = has_run and stage["name"] == "observe" and not stage["run"]
+            has_run = has_run or stage["run"] in ran
+            if stage["state"] == "succeeded" and stage["run"] not in ran and not uses_earlier_run:
                 found.append("job %s: stage %s succeeded without having run" % (job["id"], stage["name"]))
     return found
 
