@@ -176,9 +176,9 @@ void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,
                            are_faulty ? "after the repair, " : "", command, one ? "it" : "them");
   if (job.hint.empty()) job.hint = hint;
   const bool told = is_off || job.hint.find(command) != std::string::npos;
-  const std::string_view work = plan::kind_of(job.kind).switches ? "power cycle" : "reboot";
-  const std::string cause = are_faulty ? fmt::format("the verification after the {} failed", work)
-                                       : fmt::format("the {} did not finish", work);
+  const std::string_view work = plan::kind_of(job.kind).switches ? "the power cycle" : "the reboot";
+  const std::string cause = are_faulty ? fmt::format("the verification after {} failed", work)
+                                       : fmt::format("{} did not finish", work);
   job.warnings.push_back({"stays_in_maintenance",
                           fmt::format("{} {} in maintenance, because {}", brief_names(names),
                                       one ? "stays" : "stay", cause),
