@@ -40,7 +40,7 @@ tl::unexpected<Error> folder_failed(std::string_view what, const fs::path& path)
   if (cause == ENOSPC || cause == EDQUOT) hint = "free some space there, or lower --keep-copies";
   if (cause == EACCES || cause == EPERM) hint = "give the daemon's user access to the folder";
   if (cause == ENOENT)
-    hint = "mount a share or a disk there; a new one needs `cluster backup-policy --to` afterwards";
+    hint = "mount its share or disk again; for a new one, repeat `cluster backup-policy --to`";
   if (cause == EROFS) {
     hint =
         "mount it for writing, below /mnt or with a line ReadWritePaths=-FOLDER in the daemon's "
@@ -52,7 +52,11 @@ tl::unexpected<Error> folder_failed(std::string_view what, const fs::path& path)
 
 Status check_other_disk(const fs::path& top, const std::vector<fs::path>& own_disks) {
   struct stat there{}, own{};
-  if (::stat(top.c_str(), &there) != 0) return folder_failed("open", top);
+  if (::stat(top.c_str(), &there) != 0) {
+    if (errno != ENOENT) return folder_failed("open", top);
+    return destination_failed(errno_error("open", top).message,
+                              "create the folder, and mount a share or a disk there");
+  }
   for (const fs::path& path : own_disks) {
     if (::stat(path.c_str(), &own) != 0 || own.st_dev != there.st_dev) continue;
     return destination_failed(

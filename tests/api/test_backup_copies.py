@@ -57,7 +57,7 @@ def test_a_place_that_does_not_work_is_refused_and_changes_nothing(daemon, s3, k
             (65, "--keep-copies all", [s3.url, *good, "--keep", "3"]), (64, "needs an access key", [s3.url]),
             (64, "cannot be read", [s3.url, *good[:3], "hunter2"]), (64, "must not hold keys", [s3.url.replace("//", "//a:hunter2@")]),
             (65, "own disk", [place]), (65, "in its memory", ["/dev/shm"]),
-            (65, "No such file", [place / "none", "--allow-same-disk"]), (64, "full path", ["here"])]:
+            (65, "create the folder", [place / "none", "--allow-same-disk"]), (64, "full path", ["here"])]:
         said = run(daemon, code, *POLICY, *recipient(key), "--to", *options)
         assert words in said and "hunter2" not in said
     assert "create the bucket" in run(daemon, 65, *POLICY, *recipient(key), "--to", s3.url + "x", *good, "--plan")
@@ -201,7 +201,7 @@ def test_a_folder_that_is_full_or_not_mounted_gets_no_file(daemon, key, place):
         assert "ReadWritePaths" in run(daemon, 65, *COPY)
     assert "own disk" in run(daemon, 65, *COPY) and "own disk" in check_of(daemon) and names(place) == []
     with mounted(place):
-        assert "a new one needs `cluster backup-policy --to`" in run(daemon, 65, *COPY)
+        assert "for a new one, repeat `cluster backup-policy --to`" in run(daemon, 65, *COPY)
         copy_to(daemon, key, place)
         assert not check_of(daemon) and len(names(ours)) == 1
 

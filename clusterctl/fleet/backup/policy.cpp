@@ -95,10 +95,10 @@ void patch_volumes(BackupPolicy& policy, const Json& patch, Problems& problems) 
   if (!pause) problems.add(pause.error());
 }
 
-Status check_whole_policy(const BackupPolicy& policy) {
+Status check_whole_policy(const BackupPolicy& before, const BackupPolicy& policy) {
   if (policy.volumes && policy.to.url.empty())
     return bad_policy("the backups of volumes need a destination",
-                      "name one with --to, or add --no-volumes");
+                      before.volumes ? "add --no-volumes to end them too" : "name one with --to");
   if (!policy.to.url.empty() && !policy.controller)
     return bad_policy("a destination always gets the controller's backup too", "add --to off");
   if (policy.at && (!policy.every || (*policy.every % std::chrono::days(1)).count() != 0))
@@ -186,7 +186,7 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
     policy.recipients = problems.take(get_strings(patch, "recipients"));
   patch_copies(policy, patch, problems);
   patch_volumes(policy, patch, problems);
-  if (problems.empty()) problems.take(check_whole_policy(policy));
+  if (problems.empty()) problems.take(check_whole_policy(before, policy));
   if (problems.empty()) problems.take(check_reach(before, policy));
   if (!problems.empty()) return problems.refuse("the policy is not changed");
   if (policy.every && !before.every) policy.since = now;
