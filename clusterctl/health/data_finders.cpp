@@ -40,27 +40,27 @@ void add_cure_of_risk(const fleet::DataRisk& risk, Finding& finding) {
   }
 }
 
-// Data that is still on a node that answers is newer than its backup.
+void put_first(std::string& choices, const std::string& choice) {
+  if (!choice.empty()) choices = choices.empty() ? choice : choice + "; " + choices;
+}
+
+// Data that is still on a disk is newer than its backup, so a restore is never the first choice.
 void offer_restore(const Facts& facts, const fleet::DataRisk& alarm, Finding& finding) {
   for (const auto& [id, node] : facts.fleet.nodes) {
     const auto has_data = [&](const auto& entry) {
       return contains(alarm.members, entry.second.member_id);
     };
+    const bool answers = node.status.presence != fleet::Presence::kDisappeared;
     if (std::ranges::none_of(node.status.services, has_data) ||
-        (alarm.kind != RiskKind::kLost && node.status.presence != fleet::Presence::kDisappeared))
+        (answers && alarm.kind != RiskKind::kLost))
       continue;
-    // Without a command, the volume is gone from a node that answers, so its backup is the fix.
-    const bool is_fix = alarm.kind == RiskKind::kLost && finding.command.empty() &&
-                        node.status.presence != fleet::Presence::kDisappeared;
+    // With a command, the volume is there and only new.
+    const bool is_gone = answers && finding.command.empty();
     const std::string offer =
-        restore_sentence(facts.fleet, alarm.service, node.name, is_fix ? node.name : "NODE");
-    if (offer.empty()) continue;
-    if (is_fix) {
-      finding.advice = offer;
-    } else {
-      finding.otherwise = finding.otherwise.empty() ? offer : offer + "; " + finding.otherwise;
-    }
-    return;
+        restore_sentence(facts.fleet, alarm.service, node.name, is_gone ? node.name : "NODE");
+    put_first(finding.otherwise, offer.empty() && is_gone ? finding.advice : offer);
+    if (is_gone) finding.advice = "if its disk still exists, mount it while Docker is stopped";
+    if (is_gone || !offer.empty()) return;
   }
 }
 

@@ -105,6 +105,15 @@ def test_the_table_of_services_says_what_the_death_of_a_node_does(cluster: Any) 
     assert "if its node dies: \x1b[33mwaits for it" in in_terminal(cluster, "workload", "ls", "--reboot")
 
 
+def test_the_table_of_services_names_a_missing_guard_only_if_guards_are_on(cluster: Any) -> None:
+    risk = {"kind": "unpinned", "service": "shop_db", "message": "it has a volume", "guardable": True}
+    cluster.double.orders(workloads=dict(STARTED_EMPTY, risks=[risk]))
+    start_looking(cluster)
+    for guards in ("on", "off"):
+        assert cluster.cli("cluster", "update", "--guards", guards).returncode == 0
+        assert ("its guard is not in place yet" in cluster.cli("workload", "ls", "--reboot").stdout) == (guards == "on")
+
+
 def test_the_offered_command_turns_guards_on_and_ends_the_offer(cluster: Any) -> None:
     assert cluster.cli("cluster", "update", "--guards", "off").returncode == 0
     risks = [{"kind": "unpinned", "service": name, "message": "it has a volume", "command": "clusterctl workload pin " + name, "guardable": True}

@@ -11,7 +11,7 @@ from callers import holder
 from copying import COPY, POLICY, copy_to, lose, make_key, run, s3_options, settled
 from copying import empty_folder, key_file, s3_server  # pylint: disable=unused-import
 from harness import wait_for
-from looking import SHOP_DB, STARTED_EMPTY, WAITING, health, start_looking, task, turn_looks_on, wait_for_checks, wait_for_looks
+from looking import SHOP_DB, STARTED_EMPTY, WAITING, health, outlook, start_looking, task, turn_looks_on, wait_for_checks, wait_for_looks
 from patch_windows import open_window, report_of
 from test_data_alarms import cut_power
 from test_workload_pin import let_die
@@ -39,7 +39,8 @@ def restored(daemon: Any, **request: Any) -> tuple[str, str]:
 
 
 def test_the_policy_needs_a_destination_restic_and_the_owner(cluster: Any, key: pathlib.Path, place: pathlib.Path) -> None:
-    assert "need a destination" in run(cluster, 64, *POLICY, "--volumes")
+    said = run(cluster, 64, *POLICY, "--volumes")
+    assert "need a destination" in said and "--no-volumes" not in said
     copy_to(cluster, key, place, "--allow-same-disk")
     assert "1 hour" in run(cluster, 64, *POLICY, "--volumes", "--max-pause", "2h")
     holder(cluster, "ann", "admin").send("PATCH", "/v1/backups/policy", {"volumes": True}).problem(403, "not_by_token")
@@ -209,15 +210,33 @@ def test_removing_a_dead_node_offers_no_backup_of_a_service_that_has_its_data_el
     wait_for(is_offered, "the offer for a service that has started empty")
 
 
-def test_the_alarm_of_a_lost_volume_names_its_backup_once_and_the_list_hides_dockers_error(workers: Any) -> None:
+def lose_volume(daemon: Any) -> str:
+    """Returns what `health` says."""
+    lost = {"kind": "lost", "service": "shop_db", "nodes": ["w1"], "message": "shop_db stays down", "first": "if it has a backup, restore it",
+            "otherwise": "or start it empty"}
+    daemon.double.orders(workloads={"services": [dict(SHOP_DB, running=0, reason="failed to mount local volume")], "risks": [lost], "to_back_up": [],
+                                    "reboot": [outlook("shop_db", "waits", "its volume is on w1")]})
+    turn_looks_on(daemon).restart()
+    wait_for(lambda: "VolumeLost" in daemon.cli("health").stdout, "the alarm")
+    return " ".join(daemon.cli("health").stdout.split())
+
+
+def test_the_alarm_of_a_lost_volume_advises_its_disk_first_and_then_names_its_backup_once(workers: Any) -> None:
     save(turn_on(workers), "w1:shop_db")
-    lost = {"kind": "lost", "service": "shop_db", "nodes": ["w1"], "message": "shop_db stays down", "first": "if it has a backup, restore it"}
-    workers.double.orders(workloads={"services": [dict(SHOP_DB, running=0, reason="failed to mount local volume")], "risks": [lost], "to_back_up": []})
-    turn_looks_on(workers).restart()
-    wait_for(lambda: "VolumeLost" in workers.cli("health").stdout, "the alarm")
-    shown = " ".join(workers.cli("health").stdout.split())
-    assert "UTC, run clusterctl workload restore shop_db --to w1" in shown and shown.count("restore shop_db") == 1 and "if it has" not in shown
-    assert workers.get("/v1/workloads").ok()["workloads"][0]["reason"] == "its volume is lost; clusterctl health says what to do"
+    shown = lose_volume(workers)
+    assert shown.index("if its disk still exists, mount it") < shown.index("UTC, run clusterctl workload restore shop_db --to w1; or start it empty")
+    assert shown.count("restore shop_db") == 1 and "if it has" not in shown
+
+
+def test_the_alarm_of_a_lost_volume_without_a_known_backup_keeps_all_choices(workers: Any) -> None:
+    shown = lose_volume(workers)
+    assert shown.index("if its disk still exists, mount it") < shown.index("if it has a backup, restore it; or start it empty")
+
+
+def test_the_lists_of_workloads_say_that_a_volume_is_gone_and_lead_to_health(workers: Any) -> None:
+    lose_volume(workers)
+    found, reason = workers.get("/v1/workloads").ok(), "its volume is gone, empty or new; clusterctl health says what to do"
+    assert [found["workloads"][0]["reason"], found["reboot"][0]["why"], found["reboot"][0]["outcome"]] == [reason, reason, "not_running"]
 
 
 def test_the_loss_of_a_node_offers_the_backups_of_its_data(workers: Any) -> None:

@@ -32,10 +32,9 @@ def test_each_file_has_the_named_place(title):
 def test_the_model_of_a_kind_is_named_in_exactly_the_listed_sources():
     cures = {"clusterctl/health/checks.cpp", "clusterctl/api/openapi.json"}  # A check names the work that cures it, and the API describes that.
     # The workloads have a field of that name, which says what a reboot would do to them.
-    field = {f"clusterctl/{name}.cpp" for name in ("look/answer", "api/routes/health", "controller/views/health_view", "cli/commands/workload")}
+    field = {f"clusterctl/{name}.cpp" for name in ("look/answer", "api/routes/health", "controller/views/workloads_view", "cli/commands/workload")}
     constant = {"clusterctl/plan/kinds.h"}  # The preview of the patch policy plans a reboot.
-    message = {"clusterctl/job/hooks/maintenance.cpp"}  # A sentence has the word.
-    assert files_with(r'"reboot"|\bplan_reboot\b') - cures - field - constant - message == set(LISTS["A kind of work"]) & set(SOURCES)
+    assert files_with(r'"reboot"|\bplan_reboot\b') - cures - field - constant == set(LISTS["A kind of work"]) & set(SOURCES)
 
 
 def test_code_reads_a_column_of_the_kinds_instead_of_comparing_names():

@@ -12,6 +12,7 @@
 #include "controller/state/permission.h"
 #include "controller/views/health_view.h"
 #include "controller/views/load_view.h"
+#include "controller/views/workloads_view.h"
 #include "http/body.h"
 #include "http/paging.h"
 

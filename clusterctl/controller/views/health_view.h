@@ -1,8 +1,5 @@
-// JSON views of the cluster's health and of the scheduler's workloads (openapi.json).
-// The functions are pure.
+// The JSON view of the cluster's health (openapi.json). The function is pure.
 #pragma once
-
-#include <string>
 
 #include "base/json.h"
 #include "controller/health/health.h"
@@ -11,11 +8,5 @@ namespace clusterctl::controller {
 
 // Returns the body of GET /v1/health.
 Json health_view(const Assessment& now);
-
-// These return the bodies of GET /v1/workloads and /v1/workloads/tasks, before paging.
-Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now);
-// `node` may be null and `service` empty. Fails with kNotFound "no_such_workload".
-Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now,
-                        const fleet::Node* node, const std::string& service);
 
 }  // namespace clusterctl::controller

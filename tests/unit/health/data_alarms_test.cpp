@@ -144,6 +144,18 @@ TEST_F(DataAlarmTest, ALostVolumeIsCriticalDuringAJobAndAnEmptyStartIsNotItsCure
                   "Or: to start it without that data, run clusterctl workload start-empty db", ""));
 }
 
+TEST_F(DataAlarmTest, AnAlarmThatIsNoLongerFoundDuringAJobSaysSoAndOffersNoCommand) {
+  stray("db");
+  look_for(5);
+  busy_ = {fleet_["w1"].id};
+  workloads_->risks.clear();
+  look_for(5);
+  EXPECT_EQ(verdict(), "critical: db has started without its data");
+  const Finding& finding = report_.rows.at(0).findings.at(0);
+  EXPECT_THAT(finding.advice, StartsWith("the last check no longer found this"));
+  EXPECT_EQ(finding.command, "");
+}
+
 TEST_F(DataAlarmTest, TheAlarmOfANodeNamesAServiceThatIsKnownOnlyLater) {
   kill("w1");
   look_for(30);

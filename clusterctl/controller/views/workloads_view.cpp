@@ -1,0 +1,194 @@
+#include "controller/views/workloads_view.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "base/strings.h"
+#include "base/time.h"
+#include "base/time_json.h"
+#include "fleet/service_causes.h"
+
+namespace clusterctl::controller {
+namespace {
+
+Json workloads_head(const fleet::Looked& looked, Time now) {
+  const auto& known = looked.workloads;
+  std::string note;
+  if (!known) {
+    note = looked.off.empty() ? "no manager has reported the workloads yet; try again in a minute"
+                              : looked.off;
+  } else if (now - known->observed > fleet::kManagersAge) {
+    note = "no manager has reported the workloads for " + format_duration(now - known->observed);
+  }
+  Json out{{"observed", known ? Json(format_time(known->observed)) : Json()},
+           {"current", note.empty()}};
+  if (note.empty() && known->truncated)
+    note = "the swarm has more services or tasks than are shown";
+  if (note.empty()) note = known->data_failure;
+  out["note"] = note;
+  return out;
+}
+
+Error no_such_workload(const fleet::Workloads& workloads, const std::string& service) {
+  std::vector<std::string> names;
+  names.reserve(workloads.services.size());
+  for (const fleet::Workload& one : workloads.services) names.push_back(one.name);
+  const std::string near = nearest(service, names);
+  return {Code::kNotFound,
+          "no_such_workload",
+          fmt::format("the swarm has no service \"{}\"", truncate_utf8(one_line(service), 80)),
+          near.empty() ? "clusterctl workload ls lists them; a new one appears with the next look"
+                       : fmt::format("did you mean \"{}\"?", near),
+          {}};
+}
+
+using NamesByMember = std::map<std::string_view, std::string_view>;
+
+NamesByMember names_by_member(const fleet::Snapshot& fleet) {
+  NamesByMember names{{"", ""}};
+  for (const auto& [id, one] : fleet.nodes) {
+    for (const auto& [name, status] : one.status.services)
+      names.emplace(status.member_id, one.name);
+  }
+  return names;
+}
+
+// A member that is no node of the fleet goes by its id.
+std::string_view node_of_task(const fleet::WorkloadTask& task, const NamesByMember& names) {
+  const auto known = names.find(task.member_id);
+  return known == names.end() ? std::string_view(task.member_id) : known->second;
+}
+
+std::map<std::string_view, std::set<std::string>> places_by_service(
+    const fleet::Workloads& workloads, const NamesByMember& names) {
+  std::map<std::string_view, std::set<std::string>> places;
+  for (const fleet::WorkloadTask& task : workloads.tasks) {
+    // The swarm keeps calling a task running when it has lost the node.
+    if (task.state == "running" && task.desired != "shutdown" && task.desired != "remove")
+      places[task.service].emplace(node_of_task(task, names));
+  }
+  return places;
+}
+
+constexpr std::string_view kSeeHealth = "clusterctl health says what to do";
+
+// Returns why the service is down if that is for its volume, or "".
+std::string loss_of(const fleet::Workload& one, const fleet::Workloads& workloads) {
+  const auto is_loss = [&](const fleet::DataRisk& risk) {
+    return risk.kind == fleet::DataRisk::Kind::kLost && risk.service == one.name;
+  };
+  if (one.running >= one.wanted || std::ranges::none_of(workloads.risks, is_loss)) return "";
+  return fmt::format("its volume is gone, empty or new; {}", kSeeHealth);
+}
+
+// The manager's reason is Docker's error at a guard if the volume is lost. Nor can the manager
+// tell a node that is off from one that has left the swarm, as after the loss of its disk.
+std::string reason_of_workload(const fleet::Workload& one, const fleet::Workloads& workloads,
+                               const fleet::Snapshot& fleet) {
+  if (std::string loss = loss_of(one, workloads); !loss.empty()) return loss;
+  if (one.running >= one.wanted || one.waits_for.empty()) return one.reason;
+  for (const auto& [id, node] : fleet.nodes) {
+    for (const auto& [name, status] : node.status.services) {
+      if (status.cause == fleet::cause::kNotMember && contains(one.waits_for, status.member_id))
+        return fmt::format("waits for {}, which is out of the swarm; {}", node.name, kSeeHealth);
+    }
+  }
+  return one.reason;
+}
+
+Json workload_json(const fleet::Workload& one, const std::set<std::string>& nodes,
+                   const fleet::Workloads& workloads, const fleet::Snapshot& fleet) {
+  const std::string reason = reason_of_workload(one, workloads, fleet);
+  return {{"name", one.name},       {"mode", one.mode},     {"image", one.image},
+          {"running", one.running}, {"wanted", one.wanted}, {"updating", one.updating},
+          {"reason", reason},       {"stack", one.stack},   {"nodes", nodes},
+          {"ports", one.ports},     {"mounts", one.mounts}, {"constraints", one.constraints}};
+}
+
+// Adds what the manager's forecast leaves out: that a volume is lost, or that a guard is still due.
+std::vector<fleet::ServiceOutlook> reboot_rows(const fleet::Workloads& workloads,
+                                               const fleet::Cluster& cluster) {
+  std::map<std::string_view, std::string> losses;
+  for (const fleet::Workload& one : workloads.services) {
+    if (one.running == 0) losses[one.name] = loss_of(one, workloads);
+  }
+  std::set<std::string_view> unguarded;
+  for (const fleet::DataRisk& risk : workloads.risks) {
+    if (risk.guardable && cluster.keeps_guards()) unguarded.insert(risk.service);
+  }
+  std::vector<fleet::ServiceOutlook> rows = workloads.reboot;
+  for (fleet::ServiceOutlook& row : rows) {
+    if (row.kind != "service") continue;
+    if (const auto loss = losses.find(row.name); loss != losses.end() && !loss->second.empty()) {
+      row = {row.name, row.kind, "not_running", row.nodes, loss->second};
+    } else if (row.death == "starts_empty" && unguarded.contains(row.name)) {
+      row.why += "; its guard is not in place yet";
+    }
+  }
+  return rows;
+}
+
+}  // namespace
+
+Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now) {
+  Json out = workloads_head(looked, now);
+  Json& list = out["workloads"] = Json::array();
+  if (!looked.workloads) return out;
+  std::vector<fleet::Workload> sorted = looked.workloads->services;
+  std::ranges::sort(sorted, {}, &fleet::Workload::name);
+  auto places = places_by_service(*looked.workloads, names_by_member(fleet));
+  for (const fleet::Workload& one : sorted)
+    list.push_back(workload_json(one, places[one.name], *looked.workloads, fleet));
+  if (!looked.workloads->unseen.empty())
+    out["reboot_note"] =
+        "the volumes and plain containers of " + looked.workloads->unseen + " have not been seen";
+  if (!looked.workloads->reboot.empty())
+    out["reboot"] = fleet::outlooks_json(reboot_rows(*looked.workloads, fleet.cluster));
+  return out;
+}
+
+Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now,
+                        const fleet::Node* node, const std::string& service) {
+  Json out = workloads_head(looked, now);
+  Json& list = out["tasks"] = Json::array();
+  if (!looked.workloads) return out;
+  NamesByMember names = names_by_member(fleet);
+  if (!service.empty()) {
+    const auto& services = looked.workloads->services;
+    const auto found = std::ranges::find(services, service, &fleet::Workload::name);
+    if (found == services.end()) return fail(no_such_workload(*looked.workloads, service));
+    out["workload"] = workload_json(*found, places_by_service(*looked.workloads, names)[service],
+                                    *looked.workloads, fleet);
+  }
+  std::vector<std::pair<const fleet::WorkloadTask*, std::string_view>> tasks;
+  for (const fleet::WorkloadTask& task : looked.workloads->tasks) {
+    const std::string_view on = node_of_task(task, names);
+    if ((service.empty() || task.service == service) && (!node || on == node->name))
+      tasks.emplace_back(&task, on);
+  }
+  std::ranges::sort(tasks, {}, [](const auto& t) {
+    return std::tie(t.first->service, t.first->slot, t.second, t.first->id);
+  });
+  for (const auto& [task, on] : tasks) {
+    list.push_back({{"id", task->id},
+                    {"service", task->service},
+                    {"slot", task->slot},
+                    {"node", on},
+                    {"state", task->state},
+                    {"desired", task->desired},
+                    {"message", task->message},
+                    {"since", task->since}});
+  }
+  if (!node || !service.empty()) return out;
+  for (const fleet::PlainContainer& one : looked.workloads->containers) {
+    if (names[one.member_id] == node->name)
+      out["containers"].push_back({{"name", one.name}, {"restarts", one.restarts}});
+  }
+  return out;
+}
+
+}  // namespace clusterctl::controller
