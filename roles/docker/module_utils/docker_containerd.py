@@ -2,7 +2,7 @@
 
 import re
 
-from typing import Any, List
+from typing import Any
 
 from ansible.module_utils.clusterctl_dockerd import unit_flags
 from ansible.module_utils.clusterctl_machine import read_text
@@ -40,9 +40,16 @@ def is_too_old(module: Any, process: str) -> bool:
     return 0 < major_version(module, process + "/exe") < major_version(module, read_text(process + "/cmdline").partition("\0")[0])
 
 
-def restart(module: Any) -> List[str]:
-    """The engine stops first, since it needs containerd to end its containers. The caller starts it again."""
-    units = Units(module, [CONTAINERD], 0)
-    units.must("stop", SERVICE)
-    units.must("restart", CONTAINERD)
-    return ["restarted " + CONTAINERD]
+class UnitsWithContainerd(Units):
+    """Restarts containerd whenever it starts the engine."""
+
+    def systemctl(self, *arguments: str) -> Any:
+        if arguments == ("start", "--", SERVICE):
+            self.must("restart", CONTAINERD)
+        elif arguments == ("restart", "--", SERVICE):
+            # Given both, systemd stops the engine first and starts it last, and its socket cannot start it in between.
+            arguments += (CONTAINERD,)
+        else:
+            return super().systemctl(*arguments)
+        self.changes.append("restarted " + CONTAINERD)
+        return super().systemctl(*arguments)

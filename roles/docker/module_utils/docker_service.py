@@ -254,8 +254,8 @@ class Service:
         old = {path: (Files.read(path), attributes_of(path) if os.path.isfile(path) else {}) for path in paths}
         containers = Containers(runs)
         if with_containerd:
-            parts.units.forget(SERVICE)  # Its socket may start it too early.
-            self.changes += containerd.restart(self.module)
+            parts.units = containerd.UnitsWithContainerd(self.module, parts.units.names, parts.units.settle)
+            parts.units.forget(SERVICE)
         try:
             parts.converge()
         except Problem as problem:
