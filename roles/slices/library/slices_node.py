@@ -27,16 +27,12 @@ from ansible.module_utils.clusterctl_machine import processes
 from ansible.module_utils.clusterctl_overrides import running_unit
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_service import FILES_ARGUMENT, Item, Service
+from ansible.module_utils.slices_units import misplaced
 
 SYSTEMD = "/etc/systemd/system/"
 DROP_IN = ".d/clusterctl-slice.conf"
 CONTAINERD = "containerd.service"
 WRAPPER_HOME = "/usr/local/lib/clusterctl-slices:"
-
-
-def misplaced(module: Any, units: List[str]) -> List[str]:
-    places = module.run_command(["systemctl", "show", "--property=ControlGroup", "--value", "--"] + units, check_rc=True)[1]
-    return [os.path.basename(place) for place in places.splitlines() if place and "/clusterctl.slice/" not in place]
 
 
 def has_containers() -> bool:

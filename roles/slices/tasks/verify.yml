@@ -4,11 +4,12 @@
     units: "{{ ['workloads.slice', 'clusterctl.slice'] + (['datacenter.slice'] if slices_with_datacenter else []) }}"
   register: slices_unit
 
-- name: Look where the containers of UCP and DTR run
-  slices_containers:
-  register: slices_vendors
-  when: slices_with_datacenter
+- name: Look where the engine and the containers of UCP and DTR run
+  slices_places:
+    units: [docker.service, containerd.service]
+    containers: "{{ slices_with_datacenter }}"
+  register: slices_placed
 
 - name: Report
   ansible.builtin.set_fact:
-    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact | combine({'warnings': slices_unit.findings + slices_vendors.findings | default([])}) }}"
+    clusterctl_service_slices: "{{ slices_unit | clusterctl_unit_fact | combine({'warnings': slices_unit.findings + slices_placed.findings}) }}"

@@ -1,12 +1,14 @@
 #!/usr/bin/python
-"""Finds the containers of UCP and DTR that run in the users' slice."""
+"""Finds the services, and the containers of UCP and DTR, that run outside their slices."""
 
 DOCUMENTATION = r"""
-module: slices_containers
-short_description: Find the containers of UCP and DTR that run in the users' slice
+module: slices_places
+short_description: Find the services and containers that run outside their slices
 description:
-  - It changes nothing, and finds nothing while the engine does not answer.
-options: {}
+  - It changes nothing, and finds no container while the engine does not answer.
+options:
+  units: {description: The units that belong into clusterctl.slice., type: list, elements: str, required: true}
+  containers: {description: Whether the node has UCP., type: bool, default: false}
 author: [clusterctl]
 """
 
@@ -23,6 +25,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.slices_bundle import IMAGE, USERS
+from ansible.module_utils.slices_units import misplaced
 
 
 def unprotected(engine: Engine) -> List[str]:
@@ -36,7 +39,13 @@ def unprotected(engine: Engine) -> List[str]:
     return sorted(names)
 
 
-def findings(names: List[str]) -> List[Dict[str, str]]:
+def unit_findings(units: List[str]) -> List[Dict[str, str]]:
+    if not units:
+        return []
+    return [{"code": "unprotected_services", "message": "services run outside clusterctl.slice: " + ", ".join(units), "hint": "run clusterctl node reboot"}]
+
+
+def container_findings(names: List[str]) -> List[Dict[str, str]]:
     if not names:
         return []
     listed = names[0] + (" and %d more" % (len(names) - 1) if names[1:] else "")
@@ -45,11 +54,12 @@ def findings(names: List[str]) -> List[Dict[str, str]]:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    names: List[str] = []
+    options = {"units": {"type": "list", "elements": "str", "required": True}, "containers": {"type": "bool", "default": False}}
+    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
+    found = unit_findings(misplaced(module, module.params["units"]))
     with contextlib.suppress(EngineError):
-        names = unprotected(Engine())
-    module.exit_json(changed=False, findings=findings(names))
+        found += container_findings(unprotected(Engine())) if module.params["containers"] else []
+    module.exit_json(changed=False, findings=found)
 
 
 if __name__ == "__main__":
