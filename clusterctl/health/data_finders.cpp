@@ -117,6 +117,11 @@ void find_data_alarms(const Facts& facts, const Memory& memory, Findings& out) {
   const auto& workloads = facts.looked.workloads;
   const bool after_work = workloads && facts.now - workloads->observed <= fleet::kManagersAge &&
                           !data_is_settled(facts);
+  // The job may have been the cure. A new alarm keeps its command, since that goes into the mail.
+  const auto predates_job = [&](const fleet::DataRisk& alarm) {
+    return facts.busy.empty() && facts.last_work >= workloads->observed &&
+           std::ranges::count(memory.data_alarms, alarm.service, &fleet::DataRisk::service) > 0;
+  };
   RiskRows rows;
   for (const fleet::DataRisk& alarm : open_data_alarms(facts, memory)) {
     Finding finding = finding_of_risk(alarm);
@@ -125,6 +130,8 @@ void find_data_alarms(const Facts& facts, const Memory& memory, Findings& out) {
       finding.advice =
           "the last check no longer found this; if that holds, the alarm ends shortly after the "
           "job";
+    } else if (has_own_row && after_work && predates_job(alarm)) {
+      finding.advice = "this was found before the last job ended; ask again in a few seconds";
     } else if (has_own_row) {
       add_cure_of_risk(alarm, finding);
       offer_restore(facts, alarm, finding);

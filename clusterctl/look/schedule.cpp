@@ -151,6 +151,12 @@ void Schedule::hurry(const std::string& id, Steady now) {
   it->second.due = std::min(it->second.due.value_or(earliest), earliest);
 }
 
+void Schedule::refresh_watched(Steady now) {
+  for (auto& [id, entry] : entries_) {
+    if (entry.target.watched && entry.open && !entry.busy) entry.due = now;
+  }
+}
+
 seconds Schedule::round() const {
   const auto nodes =
       std::ranges::count_if(entries_, [](const auto& e) { return !e.second.target.watched; });

@@ -44,6 +44,8 @@ class Schedule {
   bool finish(const std::string& id, Outcome outcome, Steady now);
   // Looks at the node soon, unless it has refused the login.
   void hurry(const std::string& id, Steady now);
+  // Looks at once at the watched nodes whose session is open, which needs no login.
+  void refresh_watched(Steady now);
 
   std::chrono::seconds round() const;
   // Returns true while a node that can be looked at has not had its first look.

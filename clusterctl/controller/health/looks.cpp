@@ -114,7 +114,10 @@ void Looks::read_targets(look::Steady now) {
   const UnderWork work = under_work(*state);
   const MutexLock lock(mutex_);
   storage_.set_members(members);
-  if (std::exchange(last_work_, work.last_end) != work.last_end) storage_.outdate_all(now);
+  if (std::exchange(last_work_, work.last_end) != work.last_end) {
+    storage_.outdate_all(now);
+    schedule_.refresh_watched(now);  // The user's next command should show what the job has done.
+  }
   if (work.busy.contains(workloads_from_)) workloads_from_.clear();
   for (const std::string& id : schedule_.set_targets(std::move(targets), now)) {
     visits_[id].doubted = false;

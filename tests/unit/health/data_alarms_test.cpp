@@ -156,6 +156,18 @@ TEST_F(DataAlarmTest, AnAlarmThatIsNoLongerFoundDuringAJobSaysSoAndOffersNoComma
   EXPECT_EQ(finding.command, "");
 }
 
+TEST_F(DataAlarmTest, AnAlarmOffersItsCommandAfterAJobOnlyWhenItIsFoundAgain) {
+  stray("db");
+  look_for(5);
+  last_work_ = fleet::at(now_);
+  verdict();
+  EXPECT_EQ(report_.rows.at(0).findings.at(0).command, "");
+  pass(5);
+  look_for(5);
+  verdict();
+  EXPECT_EQ(report_.rows.at(0).findings.at(0).command, "pin it to w1");
+}
+
 TEST_F(DataAlarmTest, TheAlarmOfANodeNamesAServiceThatIsKnownOnlyLater) {
   kill("w1");
   look_for(30);

@@ -56,6 +56,16 @@ TEST_F(ScheduleTest, ALookThatWasCutOffIsRepeatedAtOnce) {
   EXPECT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
 }
 
+TEST_F(ScheduleTest, ARefreshLooksAtOnceAtManagersWithAnOpenSessionOnly) {
+  add("m", 2, true);
+  add("w", 1);
+  outcomes_["m2"] = Outcome::kRefused;
+  run_for(4s);
+  ASSERT_THAT(schedule_.take_due(now_), testing::IsEmpty());
+  schedule_.refresh_watched(now_);
+  EXPECT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
+}
+
 TEST_F(ScheduleTest, ManagersLogInOnceAndFiftyWorkersAreSpreadOverFourMinutes) {
   add("m", 3, true);
   add("w", 50);
