@@ -22,6 +22,8 @@ pytestmark = pytest.mark.full
 NODES = ["node1", "node2"]
 WITH_ENDPOINT = {"node1": "ucp-controller", "node2": "dtr-nginx"}
 PROTECTED_UNITS = "containerd docker clusterctl-volplugin-etcd clusterctl-volplugin-apiserver clusterctl-volplugin-supervisor"
+PATIENT_STOP = ("cd /run/systemd/system; mkdir -p docker.service.d; printf '[Service]\\nTimeoutStopSec=600\\n' >docker.service.d/lab.conf; "
+                "systemctl daemon-reload")
 LOOP = "while :; do :; done"
 TAKE_MEMORY = "docker run -d --name greedy --network none box:1 /busybox timeout 900 /busybox sh -c 'while :; do /busybox tail /dev/zero; done'"
 TAKE_PROCESSOR = f"docker exec -d greedy /busybox sh -c 'for i in $(/busybox seq 16); do {LOOP} & done; wait'"
@@ -49,7 +51,7 @@ def variables(lab, directory):
             "volplugin_version": "v0.3.0", "volplugin_archive": str(volplugin),
             "volplugin_checksums": {"v0.3.0": hashlib.sha256(volplugin.read_bytes()).hexdigest()},
             # These nodes need minutes to fill their memory, and cannot stop UCP's containers in the usual 15 s.
-            "slices_workload_memory": "300M", "docker_daemon_options": {"dns": [lab.address("node2")], "shutdown-timeout": 80}}
+            "slices_workload_memory": "300M", "docker_daemon_options": {"dns": [lab.address("node2")], "shutdown-timeout": 500}}
 
 
 @pytest.fixture(scope="module", name="c")
@@ -65,6 +67,7 @@ def cluster(lab, tmp_path_factory):
         c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--capabilities", "dtr-controller", "--var", "slices_enabled=true")
         c.do("commission", ["node1"], seconds=1800)
         lab.sh("node1", "docker swarm update --dispatcher-heartbeat 60s")  # A slow node misses the usual one while it starts containers.
+        lab.sh("node1", PATIENT_STOP)
         c.do("commission", ["node2"], seconds=1800)
         yield c
     finally:
