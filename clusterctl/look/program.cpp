@@ -15,7 +15,7 @@ constexpr std::string_view kLookSuffix = "_look";
 
 std::vector<std::string> imports_in(const std::string& source) {
   constexpr std::string_view kLetters =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.";
   std::vector<std::string> out;
   for (const std::string& raw : split(source, '\n', true)) {
     const std::string line = trim(raw);
@@ -36,16 +36,22 @@ std::vector<fs::path> entries_of(const fs::path& folder) {
   return out;
 }
 
+// Each file gets the name by which it is imported.
+void add_python_files(const fs::path& folder, const std::string& package,
+                      std::map<std::string, fs::path>& out) {
+  for (const fs::path& file : entries_of(folder)) {
+    const std::string name = package + file.stem().string();
+    if (file.extension() == ".py") out.emplace(name, file);
+    if (!file.has_extension()) add_python_files(file, name + ".", out);
+  }
+}
+
 std::map<std::string, fs::path> python_files(const fs::path& playbooks) {
   std::vector<fs::path> folders{playbooks / "look", playbooks / "plugins/module_utils"};
   for (const fs::path& role : entries_of(playbooks.parent_path() / "roles"))
     folders.push_back(role / "module_utils");
   std::map<std::string, fs::path> out;
-  for (const fs::path& folder : folders) {
-    for (const fs::path& file : entries_of(folder)) {
-      if (file.extension() == ".py") out.emplace(file.stem().string(), file);
-    }
-  }
+  for (const fs::path& folder : folders) add_python_files(folder, "", out);
   return out;
 }
 

@@ -14,7 +14,6 @@ import os
 from typing import Any, Dict
 
 PREFIX = "ansible.module_utils."
-PACKAGES = ("ansible", "ansible.module_utils", PREFIX + "common", PREFIX + "common.text")
 # This is all that the shared files need of Ansible itself.
 CONVERTERS = """
 def to_text(value):
@@ -26,11 +25,12 @@ to_native = to_text
 class Importer:
     def __init__(self, files: Dict[str, str]) -> None:
         self.files = {PREFIX + name: text for name, text in dict(files, **{"common.text.converters": CONVERTERS}).items()}
+        self.packages = {name[:end] for name in self.files for end, letter in enumerate(name) if letter == "."}
 
     def find_spec(self, name: str, _path: Any, _target: Any = None) -> Any:
-        if name not in self.files and name not in PACKAGES:
+        if name not in self.files and name not in self.packages:
             return None
-        return importlib.machinery.ModuleSpec(name, self, is_package=name in PACKAGES)  # type: ignore[arg-type]
+        return importlib.machinery.ModuleSpec(name, self, is_package=name in self.packages)  # type: ignore[arg-type]
 
     def create_module(self, _spec: Any) -> None:
         """Leaves the creation to Python."""

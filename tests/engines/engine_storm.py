@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from ansible.module_utils.clusterctl_engine import EngineError, as_numbers
-from ansible.module_utils.swarm_service import hit_guard
+from ansible.module_utils.swarm.base.service import hit_guard
 
 from jobs import WAIT, Jobs
 from keeper import Keeper

@@ -8,11 +8,11 @@ import types
 from collections.abc import Callable
 from typing import Any
 
-from ansible.module_utils.swarm_copy_tree import entries, fingerprint
-from ansible.module_utils.swarm_move_source import Source
-from ansible.module_utils.swarm_move_target import Target
-from ansible.module_utils.swarm_move_volumes import create_volume, running_users
-from ansible.module_utils.swarm_storage import read_storage
+from ansible.module_utils.swarm.base.storage import read_storage
+from ansible.module_utils.swarm.base.volumes import create_volume, running_users
+from ansible.module_utils.swarm.copying.move_source import Source
+from ansible.module_utils.swarm.copying.move_target import Target
+from ansible.module_utils.swarm.copying.tree import entries, fingerprint
 
 import guard_runs
 from keeper import Keeper

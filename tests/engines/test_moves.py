@@ -4,8 +4,8 @@ import time
 
 import pytest
 
-from ansible.module_utils.swarm_storage import guard_text
-from ansible.module_utils.swarm_volume_map import read_map
+from ansible.module_utils.swarm.base.storage import guard_text
+from ansible.module_utils.swarm.data.volume_map import read_map
 
 from jobs import Jobs, members
 from keeper import Keeper

@@ -5,7 +5,7 @@ import subprocess
 import time
 
 import pytest
-from ansible.module_utils.swarm_service import hit_guard
+from ansible.module_utils.swarm.base.service import hit_guard
 
 import guard_runs
 from jobs import Jobs

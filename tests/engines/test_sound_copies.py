@@ -210,7 +210,7 @@ def without_the_pause(program):
     changed = io.BytesIO()
     with zipfile.ZipFile(io.BytesIO(base64.b64decode(program))) as old, zipfile.ZipFile(changed, "w") as new:
         for name in old.namelist():
-            more = b"\nwriters = lambda *_: []\nMirror.fingerprint = lambda self: self.seen\n" if name.endswith("swarm_instant_copy.py") else b""
+            more = b"\nwriters = lambda *_: []\nMirror.fingerprint = lambda self: self.seen\n" if name.endswith("backup/instant_copy.py") else b""
             new.writestr(name, old.read(name) + more)
     return base64.b64encode(changed.getvalue()).decode()
 

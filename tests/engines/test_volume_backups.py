@@ -8,7 +8,7 @@ import subprocess
 import threading
 
 import pytest
-from ansible.module_utils.swarm_copy_tree import entries
+from ansible.module_utils.swarm.copying.tree import entries
 from clusterctl_volumes.processes import Failure
 
 from backups import Backups

@@ -13,7 +13,7 @@ HELPERS = [TOP / "playbooks/plugins/module_utils", *TOP.glob("roles/*/module_uti
 ansible.module_utils.__path__.extend(map(str, HELPERS))
 
 from ansible.module_utils.etcd_data import protobuf  # noqa: E402
-from ansible.module_utils.swarm_new_member import CA_KEY, ROOT_CA, SavedManager  # noqa: E402
+from ansible.module_utils.swarm.recovery.new_member import CA_KEY, ROOT_CA, SavedManager  # noqa: E402
 
 
 def expire(folder):

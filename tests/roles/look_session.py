@@ -16,14 +16,14 @@ import time
 TOP = pathlib.Path(__file__).resolve().parents[2]
 START = ["-I", "-c", "import json, sys; exec(json.loads(sys.stdin.readline()))"]
 MARK = "clusterctl-look "
-IMPORT = re.compile(r"^ *from ansible\.module_utils(?:\.(\w+) import| import (\w+))", re.M)
+IMPORT = re.compile(r"^ *from ansible\.module_utils(?:\.([\w.]+) import| import (\w+))", re.M)
 FOLDERS = [TOP / "playbooks/look", TOP / "playbooks/plugins/module_utils", *sorted(TOP.glob("roles/*/module_utils"))]
 DUE = 15
 
 
 def files_for(services):
     """Returns {name: text} of the second line."""
-    paths = {path.stem: path for folder in FOLDERS for path in folder.glob("*.py")}
+    paths = {".".join(path.relative_to(folder).with_suffix("").parts): path for folder in FOLDERS for path in folder.rglob("*.py")}
     files, pending = {}, [path.stem for path in FOLDERS[0].glob("*.py") if path.stem != "main"] + [service + "_look" for service in services]
     while pending:
         name = pending.pop()

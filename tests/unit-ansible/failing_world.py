@@ -2,8 +2,8 @@
 
 from data_world import DataSwarm
 
-from ansible.module_utils.clusterctl_placement import at
-from ansible.module_utils.swarm_service import seconds_of
+from ansible.module_utils.swarm.base.placement import at
+from ansible.module_utils.swarm.base.service import seconds_of
 
 
 class FailingSwarm(DataSwarm):

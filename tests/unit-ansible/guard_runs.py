@@ -8,14 +8,14 @@ import contextlib
 import json
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.swarm_data_watch import DataWatch
-from ansible.module_utils.swarm_guarding import Guarding
-from ansible.module_utils.swarm_guards import carry_out, take_back
-from ansible.module_utils.swarm_holders import hold, release_holders
-from ansible.module_utils.swarm_needs import read_needs
-from ansible.module_utils.swarm_pin import Pin
-from ansible.module_utils.swarm_storage import survey
-from ansible.module_utils.swarm_workloads import list_swarm, workloads_of
+from ansible.module_utils.swarm.base.storage import survey
+from ansible.module_utils.swarm.data.guard_orders import Guarding
+from ansible.module_utils.swarm.data.holders import hold, release_holders
+from ansible.module_utils.swarm.data.node_guards import carry_out, take_back
+from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.drain.needs import read_needs
+from ansible.module_utils.swarm.looks.data_watch import DataWatch
+from ansible.module_utils.swarm.looks.workloads import list_swarm, workloads_of
 
 
 def surveys(nodes):

@@ -3,12 +3,12 @@
 import copy
 import json
 
-from ansible.module_utils.clusterctl_placement import lasting_mounts
-from ansible.module_utils.swarm_data_watch import DataWatch
-from ansible.module_utils.swarm_guarding import Guarding
-from ansible.module_utils.swarm_pin import Pin
-from ansible.module_utils.swarm_volume_map import read_map
-from ansible.module_utils.swarm_workloads import Listing, by_service, slim, workloads_of
+from ansible.module_utils.swarm.base.placement import lasting_mounts
+from ansible.module_utils.swarm.data.guard_orders import Guarding
+from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.data.volume_map import read_map
+from ansible.module_utils.swarm.looks.data_watch import DataWatch
+from ansible.module_utils.swarm.looks.workloads import Listing, by_service, slim, workloads_of
 from data_world import DataSwarm
 from swarm_jobs import members, put_back, take_out
 

@@ -3,11 +3,11 @@
 import json
 
 from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
-from ansible.module_utils.swarm_aftermath import Aftermath
-from ansible.module_utils.swarm_evacuation import Evacuation
-from ansible.module_utils.swarm_rebalance import Rebalance
-from ansible.module_utils.swarm_shutdown import Shutdown
-from ansible.module_utils.swarm_working import Working
+from ansible.module_utils.swarm.drain.evacuation import Evacuation
+from ansible.module_utils.swarm.drain.rebalance import Rebalance
+from ansible.module_utils.swarm.drain.shutdown import Shutdown
+from ansible.module_utils.swarm.returning.aftermath import Aftermath
+from ansible.module_utils.swarm.returning.working import Working
 
 
 def members(nodes):

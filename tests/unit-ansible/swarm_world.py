@@ -7,8 +7,8 @@ import sys
 import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_placement import at, satisfies
-from ansible.module_utils.swarm_service import idle_nodes, services_of
+from ansible.module_utils.swarm.base.placement import at, satisfies
+from ansible.module_utils.swarm.base.service import idle_nodes, services_of
 
 START_SECONDS = 5
 
@@ -39,7 +39,7 @@ class Clock:
 
     def install(self, monkeypatch):
         for name, module in list(sys.modules.items()):
-            if name.startswith(("ansible.module_utils.swarm_", "ansible.module_utils.clusterctl_swarm")) and hasattr(module, "time"):
+            if name.startswith(("ansible.module_utils.swarm", "ansible.module_utils.clusterctl_swarm")) and hasattr(module, "time"):
                 monkeypatch.setattr(module, "time", self)
 
     def stamp(self):

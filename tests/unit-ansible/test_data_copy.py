@@ -9,9 +9,9 @@ import subprocess
 
 import pytest
 
-from ansible.module_utils import swarm_copy_receiver, swarm_copy_sender, swarm_copy_tree
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
-from ansible.module_utils.swarm_copy_folder import CopyFolder
+from ansible.module_utils.swarm.copying import receiver, sender, tree
+from ansible.module_utils.swarm.copying.control_folder import CopyFolder
 from python_file import load
 from stand_in import Engine
 
@@ -37,12 +37,12 @@ class Nodes:
         self.target.write("order", {"shells": [["false"], ["sh", str(folder / "ssh")]], "copies": [self.item]})
 
     def first_pass(self):
-        copy = swarm_copy_receiver.Copy(swarm_copy_receiver.Sender(self.target), 0, self.item)
+        copy = receiver.Copy(receiver.Sender(self.target), 0, self.item)
         assert copy.run_pass(in_use=True) == []
         return copy
 
     def let_the_clock_tick(self):
-        until(lambda: all(entry.settled for entry in swarm_copy_tree.entries(str(self.original))))
+        until(lambda: all(entry.settled for entry in tree.entries(str(self.original))))
 
     def assert_equal(self):
         """tar is a second opinion."""
@@ -56,7 +56,7 @@ def until(condition):
 
 @pytest.fixture
 def nodes(tmp_path, top):
-    made = Nodes(tmp_path, load(top / "roles/swarm/action_plugins/swarm_move.py", "action_swarm_move").packed("swarm_copy_main"))
+    made = Nodes(tmp_path, load(top / "roles/swarm/action_plugins/swarm_move.py", "action_swarm_move").packed("swarm.copying.node_program"))
     yield made
     made.target.close()
     made.source.close()
@@ -84,7 +84,7 @@ def test_a_copy_keeps_owners_modes_attributes_links_and_holes(nodes):
     nodes.first_pass().finish()
     nodes.assert_equal()
     assert os.getxattr(nodes.copied / "shared", "system.posix_acl_access") == ACL
-    assert swarm_copy_tree.usage(str(nodes.copied))["bytes"] < 1 << 20
+    assert tree.usage(str(nodes.copied))["bytes"] < 1 << 20
 
 
 def test_the_last_pass_follows_each_change_and_reads_only_what_has_changed(nodes, monkeypatch):
@@ -102,7 +102,7 @@ def test_the_last_pass_follows_each_change_and_reads_only_what_has_changed(nodes
     rewrite_unnoticed(top / "zeroed", "\0" * 27000)
     subprocess.run("rm -r deleted parted folder; echo own >parted; ln -s same folder", shell=True, cwd=top, check=True)
     read = []
-    monkeypatch.setattr(swarm_copy_receiver, "checksum", lambda path: read.append(os.path.basename(path)) or swarm_copy_tree.checksum(path))
+    monkeypatch.setattr(receiver, "checksum", lambda path: read.append(os.path.basename(path)) or tree.checksum(path))
     copy.finish()
     nodes.assert_equal()
     assert read == ["linked", "mapped", "parted", "rewritten", "zeroed"]
@@ -111,8 +111,8 @@ def test_the_last_pass_follows_each_change_and_reads_only_what_has_changed(nodes
 def test_a_file_that_changed_within_a_tick_is_not_trusted(tmp_path, monkeypatch):
     (tmp_path / "rows").touch()
     for age, settled in ((1, False), (3, True)):
-        monkeypatch.setattr(swarm_copy_tree.time, "time", lambda age=age: (tmp_path / "rows").stat().st_ctime + age)
-        assert next(swarm_copy_tree.entries(str(tmp_path / "rows"))).settled is settled
+        monkeypatch.setattr(tree.time, "time", lambda age=age: (tmp_path / "rows").stat().st_ctime + age)
+        assert next(tree.entries(str(tmp_path / "rows"))).settled is settled
 
 
 def test_a_single_file_is_copied(nodes):
@@ -141,9 +141,9 @@ def test_a_renamed_copy_keeps_its_fingerprint_until_it_is_written(nodes):
     (nodes.original / "rows").write_text("old")
     whole = nodes.first_pass().finish()
     home = nodes.copied.rename(nodes.copied.with_name("home"))
-    assert swarm_copy_tree.fingerprint(swarm_copy_tree.entries(str(home))) == whole
+    assert tree.fingerprint(tree.entries(str(home))) == whole
     (home / "rows").write_text("new")
-    assert swarm_copy_tree.fingerprint(swarm_copy_tree.entries(str(home))) != whole
+    assert tree.fingerprint(tree.entries(str(home))) != whole
 
 
 def test_the_last_pass_does_not_begin_while_a_container_runs(nodes):
@@ -157,7 +157,7 @@ def test_the_last_pass_does_not_begin_while_a_container_runs(nodes):
 def test_the_trust_and_the_processes_end_without_the_controller(nodes):
     before = nodes.keys.read_text()
     nodes.source.start("guard")
-    swarm_copy_sender.trust(nodes.source, str(nodes.keys), KEY, through_sudo=True)
+    sender.trust(nodes.source, str(nodes.keys), KEY, through_sudo=True)
     assert nodes.keys.read_text().startswith('restrict,command="sudo -n ') and nodes.keys.read_text().endswith("\n" + before)
     nodes.target.start("receive")
     until(lambda: "ready" in nodes.target.read("status"))
@@ -180,7 +180,7 @@ def test_a_broken_connection_ends_the_wait_for_the_containers_with_its_own_cause
             raise Problem("the connection broke")
 
     with pytest.raises(Problem, match="^the connection broke"):
-        swarm_copy_receiver.Copy(Broken(), 0, {"title": "volume db", "path": ""}).await_stop(1)
+        receiver.Copy(Broken(), 0, {"title": "volume db", "path": ""}).await_stop(1)
 
 
 def test_the_attributes_that_belong_to_a_node_are_neither_copied_nor_removed_nor_compared(nodes):

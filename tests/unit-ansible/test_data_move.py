@@ -7,14 +7,14 @@ import types
 import pytest
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm_labels import Labeller
-from ansible.module_utils.swarm_foresight import foresee
-from ansible.module_utils.swarm_kept_labels import kept_labels
-from ansible.module_utils.swarm_move_choice import Choice
-from ansible.module_utils.swarm_move_plan import named_volumes
-from ansible.module_utils.swarm_move_record import moving_services, recorded_moves
-from ansible.module_utils.swarm_move_services import Services
-from ansible.module_utils.swarm_volume_map import Home, Volume, VolumeMap, change_map, read_map
+from ansible.module_utils.swarm.base.kept_labels import kept_labels
+from ansible.module_utils.swarm.copying.move_choice import Choice
+from ansible.module_utils.swarm.copying.move_plan import named_volumes
+from ansible.module_utils.swarm.copying.move_services import Services
+from ansible.module_utils.swarm.data.move_record import moving_services, recorded_moves
+from ansible.module_utils.swarm.data.volume_map import Home, Volume, VolumeMap, change_map, read_map
+from ansible.module_utils.swarm.drain.foresight import foresee
+from ansible.module_utils.swarm.membership.labels import Labeller
 from swarm_world import Killed, Swarm, definition
 
 TIDY = {"source": "", "target": ""}

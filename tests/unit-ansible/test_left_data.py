@@ -5,9 +5,9 @@ from data_world import NFS, DataSwarm, bind, volume
 from swarm_jobs import members, scheduler, take_out
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm_labels import Labeller
-from ansible.module_utils.swarm_left_data import before_change, before_removal
-from ansible.module_utils.swarm_waits import Waits
+from ansible.module_utils.swarm.data.left_data import before_change, before_removal
+from ansible.module_utils.swarm.data.waits import Waits
+from ansible.module_utils.swarm.membership.labels import Labeller
 
 
 @pytest.fixture(name="swarm")

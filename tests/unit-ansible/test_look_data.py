@@ -4,9 +4,9 @@ import json
 import threading
 
 import pytest
-from ansible.module_utils import swarm_data_watch
-from ansible.module_utils.swarm_pin import Pin
-from ansible.module_utils.swarm_workloads import Listing, by_service, slim, workloads_of
+from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.looks import data_watch
+from ansible.module_utils.swarm.looks.workloads import Listing, by_service, slim, workloads_of
 from data_world import NFS, DataSwarm, volume
 from look_world import node_with_engine  # pylint: disable=unused-import
 from swarm_jobs import members, put_back, take_out
@@ -28,7 +28,7 @@ def holding(name="data", containers=(), **seen):
 def look(swarm, watch=None, patience=60, **storage):
     listing = Listing(swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))))
     fleet = {key: {"name": "node-" + key, "addr": key + ".test", "storage": json.dumps(storage[key]) if key in storage else ""} for key in swarm.nodes}
-    return (watch or swarm_data_watch.DataWatch()).added_to(workloads_of(listing), listing, fleet, patience)
+    return (watch or data_watch.DataWatch()).added_to(workloads_of(listing), listing, fleet, patience)
 
 
 def risks(swarm, **storage):
@@ -122,9 +122,9 @@ def test_the_table_has_plain_containers_and_says_which_nodes_it_lacks(swarm):
 
 def test_only_a_change_is_judged_and_a_slow_judgement_leaves_no_old_command(swarm, monkeypatch):
     swarm.add("db", "a", stays=False)
-    watch, gate = swarm_data_watch.DataWatch(), threading.Event()
+    watch, gate = data_watch.DataWatch(), threading.Event()
     before = look(swarm, watch, a=holding())
-    monkeypatch.setattr(swarm_data_watch, "of_reboots", lambda *_: gate.wait())
+    monkeypatch.setattr(data_watch, "of_reboots", lambda *_: gate.wait())
     assert look(swarm, watch, 0, a=holding()) == before and before["risks"] and not watch.thread.is_alive()
     swarm.switch("a", "down")
     after = look(swarm, watch, 0, a=holding())

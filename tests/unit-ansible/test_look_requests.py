@@ -9,7 +9,8 @@ import threading
 import types
 
 import pytest
-from ansible.module_utils import distribution_look, etcd_grpc, look_node, look_progress, swarm_ipvs, swarm_overlay, swarm_packets, swarm_workloads
+from ansible.module_utils import distribution_look, etcd_grpc, look_node, look_progress
+from ansible.module_utils.swarm.looks import ipvs, overlay as swarm_overlay, packets, workloads
 from look_world import node_with_engine  # pylint: disable=unused-import
 from test_look_services import members_without_tls  # pylint: disable=unused-import
 
@@ -128,10 +129,10 @@ def two_namespaces():
 
 def test_real_packets_tell_a_peer_that_answers_from_one_that_loses_all_or_the_large_ones(wire):
     def losses(address, seconds):
-        return swarm_packets.in_namespace(wire.paths[0], lambda: swarm_packets.losses([address], seconds))[address]
+        return packets.in_namespace(wire.paths[0], lambda: packets.losses([address], seconds))[address]
 
     own = os.readlink("/proc/thread-self/ns/net")
-    assert swarm_packets.in_namespace(wire.paths[1], swarm_packets.own_address) == "192.0.2.2"
+    assert packets.in_namespace(wire.paths[1], packets.own_address) == "192.0.2.2"
     assert (losses("192.0.2.2", 20), losses("192.0.2.3", 0.1)) == ("", "all")
     wire.sh(1, "ip link set eth0 mtu 1200")
     assert losses("192.0.2.2", 0.5) == "large"
@@ -139,16 +140,16 @@ def test_real_packets_tell_a_peer_that_answers_from_one_that_loses_all_or_the_la
 
 
 def test_tuning_changes_a_namespace_once_and_no_other(wire, monkeypatch):
-    monkeypatch.setattr(swarm_ipvs, "SETTING", "/proc/sys/net/ipv4/ip_nonlocal_bind")  # The test's kernel may lack IPVS.
+    monkeypatch.setattr(ipvs, "SETTING", "/proc/sys/net/ipv4/ip_nonlocal_bind")  # The test's kernel may lack IPVS.
     gone = "/proc/0/ns/net"
-    assert [swarm_ipvs.is_untuned(path) for path in (*wire.paths, gone)] == [True, True, False]
-    assert [swarm_ipvs.tune([gone, wire.paths[0]]) for _ in range(2)] == [wire.paths[:1], []]
-    assert [swarm_ipvs.is_untuned(path) for path in wire.paths] == [False, True]
+    assert [ipvs.is_untuned(path) for path in (*wire.paths, gone)] == [True, True, False]
+    assert [ipvs.tune([gone, wire.paths[0]]) for _ in range(2)] == [wire.paths[:1], []]
+    assert [ipvs.is_untuned(path) for path in wire.paths] == [False, True]
 
 
 def test_tuning_changes_nothing_if_the_kernel_lacks_ipvs(wire, monkeypatch):
-    monkeypatch.setattr(swarm_ipvs, "SETTING", "/proc/sys/net/ipv4/absent/expire_nodest_conn")
-    assert not swarm_ipvs.tune(wire.paths)
+    monkeypatch.setattr(ipvs, "SETTING", "/proc/sys/net/ipv4/absent/expire_nodest_conn")
+    assert not ipvs.tune(wire.paths)
 
 
 @pytest.mark.parametrize("code, steps, lacks", [
@@ -184,4 +185,4 @@ def test_an_engine_that_has_missed_ipvs_lacks_it_until_it_restarts(tmp_path, mon
     ({"Ports": [{"PublishMode": "host"}]}, []), ({"VirtualIPs": [{}]}, ["balanced"]),
     ({"VirtualIPs": [{}], "Ports": [{"PublishMode": "ingress"}]}, ["balanced", "published"])])
 def test_a_service_needs_ipvs_for_a_virtual_address_or_the_routing_mesh(endpoint, needs):
-    assert list(swarm_workloads.balancing({"Endpoint": endpoint})) == needs
+    assert list(workloads.balancing({"Endpoint": endpoint})) == needs

@@ -2,7 +2,7 @@
 
 import pytest
 from ansible.module_utils.clusterctl_swarm import member
-from ansible.module_utils.swarm_workloads import Listing, workloads_of
+from ansible.module_utils.swarm.looks.workloads import Listing, workloads_of
 from look_world import swarm_node
 
 NO_NODE = ("running", "pending", "no suitable node", "")

@@ -4,7 +4,8 @@ import json
 import urllib.parse
 
 import pytest
-from ansible.module_utils import clusterctl_swarm, swarm_look, swarm_workloads
+from ansible.module_utils import clusterctl_swarm, swarm_look
+from ansible.module_utils.swarm.looks import workloads as swarm_workloads
 from look_world import INFO, node_with_engine, peers, swarm_node  # pylint: disable=unused-import
 from small_fleet import hosts
 

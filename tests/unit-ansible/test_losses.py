@@ -3,12 +3,12 @@
 import pytest
 
 from ansible.module_utils import clusterctl_engine
-from ansible.module_utils.clusterctl_placement import Drain
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm_lock import Lock, restart_problem
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler
 from ansible.module_utils.clusterctl_tasks import blockers
+from ansible.module_utils.swarm.base.placement import Drain
+from ansible.module_utils.swarm.membership.autolock import Lock, restart_problem
 from stand_in import Engine
 
 GIB = 1 << 30

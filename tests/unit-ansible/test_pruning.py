@@ -8,8 +8,8 @@ from swarm_world import Swarm, definition
 from ansible.module_utils.clusterctl_disks import DataDisk
 from ansible.module_utils.distribution_garbage import garbage_in, marks_by_tags, read_marks
 from ansible.module_utils.etcd_quota import quota_findings
-from ansible.module_utils.swarm_shutdown import staying_down
-from ansible.module_utils.swarm_stock import filling_networks
+from ansible.module_utils.swarm.drain.shutdown import staying_down
+from ansible.module_utils.swarm.looks.stock import filling_networks
 
 DRY_RUN = """app
 app: marking manifest list

@@ -6,11 +6,12 @@ import struct
 import subprocess
 
 import pytest
-from ansible.module_utils import swarm_node_key, swarm_redirect, swarm_secretbox, swarm_survivor
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_wal import position
-from ansible.module_utils.swarm_folder import SwarmFolder
+from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
+from ansible.module_utils.swarm.raft import node_key, secretbox
+from ansible.module_utils.swarm.recovery import redirect, survivor
 
 SECRET = b"0123456789abcdef" * 2
 UNLOCK_KEY = "SWMKEY-1-" + base64.b64encode(SECRET).decode().rstrip("=")
@@ -31,7 +32,7 @@ def entry(term, index):
 def plain_and_locked_key():
     plain = subprocess.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256".split())
     locked = subprocess.check_output("openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1 -passout".split() + ["pass:" + SECRET.decode()], input=plain)
-    box = swarm_secretbox.seal(SECRET, bytes(24), RAFT_KEY)
+    box = secretbox.seal(SECRET, bytes(24), RAFT_KEY)
     header = base64.b64encode(b"\x08\x01\x12\x30" + box + b"\x1a\x18" + bytes(24)).decode()
     return plain.decode(), locked.decode().replace("-----\n", f"-----\nkek-version: 92\nraft-dek: {header}\n\n", 1)
 
@@ -44,12 +45,12 @@ def test_the_position_is_that_of_the_last_whole_entry(tmp_path):
 
 
 def test_only_the_unlock_key_opens_the_key_file(keys):
-    headers, body = swarm_node_key.pem_parts(swarm_node_key.without_lock(keys[1], UNLOCK_KEY + "\n"))
-    assert body == swarm_node_key.pem_parts(keys[0])[1]
+    headers, body = node_key.pem_parts(node_key.without_lock(keys[1], UNLOCK_KEY + "\n"))
+    assert body == node_key.pem_parts(keys[0])[1]
     assert headers == {"kek-version": "0", "raft-dek": base64.b64encode(b"\x12\x20" + RAFT_KEY).decode()}
     for wrong, words in (("", "not set"), ("SWMKEY-1-x", "not the key"), ("SWMKEY-1-" + "A" * 43, "not the key")):
         with pytest.raises(Problem, match=words):
-            swarm_node_key.without_lock(keys[1], wrong)
+            node_key.without_lock(keys[1], wrong)
 
 
 class Machine:
@@ -79,13 +80,13 @@ class Machine:
 
     def post(self, _path, body, timeout):
         assert body["ForceNewCluster"] and body["AdvertiseAddr"] == "192.0.2.3:2377" and timeout
-        assert not swarm_node_key.is_locked((self.root / "certificates/swarm-node.key").read_text())
+        assert not node_key.is_locked((self.root / "certificates/swarm-node.key").read_text())
         self.forced = "keep-the-settings" in self.answers[0]
         raise EngineError(self.answers.pop(0), 500)
 
     def force(self):
         params = {"address": "192.0.2.9", "port": 2377, "unlock_key": UNLOCK_KEY, "wait": 0}
-        swarm_survivor.Survivor(self, self, self.folder, params).force()
+        survivor.Survivor(self, self, self.folder, params).force()
 
 
 def test_an_engine_that_times_out_is_restarted_outside_its_swarm(tmp_path, keys):
@@ -104,13 +105,13 @@ def test_a_failure_locks_the_key_again(tmp_path, keys):
 
 def test_a_leader_whose_followers_are_dead_has_no_majority():
     voters = [{"addr": name} for name in "abc"]
-    assert [swarm_survivor.Survivor.has_majority(voters, list(running)) for running in ("a", "ab")] == [False, True]
+    assert [survivor.Survivor.has_majority(voters, list(running)) for running in ("a", "ab")] == [False, True]
 
 
 def test_each_redirection_is_removed_again(tmp_path, monkeypatch):
-    monkeypatch.setattr(swarm_redirect, "NOTE", str(tmp_path / "note"))
+    monkeypatch.setattr(redirect, "NOTE", str(tmp_path / "note"))
     machine = Machine(tmp_path, "", [])
-    redirects = swarm_redirect.Redirects(machine)
+    redirects = redirect.Redirects(machine)
     assert redirects.add(["", "192.0.2.1", "fd00::1"], [2377, 7946], "192.0.2.3") and redirects.addresses() == ["192.0.2.1"]
     assert redirects.remove() and not redirects.remove()
     added, removed = ([words[5:] for words in machine.commands if words[0] == "iptables" and words[4] == verb] for verb in ("-I", "-D"))

@@ -7,7 +7,7 @@ import pytest
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_key_files import paths_in
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm_lock import Lock
+from ansible.module_utils.swarm.membership.autolock import Lock
 from python_file import load
 
 OLD, NEW, THEIRS = ("ssh-ed25519 " + body for body in ("T0xE", "TkVX", "T1BT"))

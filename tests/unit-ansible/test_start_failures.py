@@ -10,9 +10,10 @@ import types
 
 import pytest
 
-from ansible.module_utils import docker_failures, docker_obstacles, etcd_damage, swarm_lost_log
+from ansible.module_utils import docker_failures, docker_obstacles, etcd_damage
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import stays_down
+from ansible.module_utils.swarm.base import lost_log
 from ansible.module_utils.swarm_verdict import state_problem
 
 LOST_RAFT = ('time="2026-01-02T03:04:05Z" level=panic msg="tocommit(41) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"'
@@ -102,10 +103,10 @@ def test_an_empty_swarm_is_told_from_a_new_or_restored_one(tmp_path, monkeypatch
     begun, authority = "2026-01-02T03:04:05Z", tmp_path / "swarm/certificates/swarm-root-ca.crt"
     authority.parent.mkdir(parents=True)
     authority.touch()
-    os.utime(authority, (0, swarm_lost_log.seconds_of(begun) - authority_is_older))
-    monkeypatch.setattr(swarm_lost_log, "configured_root", lambda: str(tmp_path))
+    os.utime(authority, (0, lost_log.seconds_of(begun) - authority_is_older))
+    monkeypatch.setattr(lost_log, "configured_root", lambda: str(tmp_path))
     engine = types.SimpleNamespace(get=lambda _path: {"CreatedAt": f"2026-01-02T03:04:{joined}Z"})
-    assert swarm_lost_log.has_lost_its_log(engine, {"CreatedAt": begun}, [{"id": "m1", "voter": True}]) == lost
+    assert lost_log.has_lost_its_log(engine, {"CreatedAt": begun}, [{"id": "m1", "voter": True}]) == lost
 
 
 @pytest.mark.parametrize("state, job, stays", [("inactive", "", True), ("failed", "", True), ("inactive", "71", False), ("activating", "", False)])

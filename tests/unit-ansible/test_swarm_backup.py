@@ -6,10 +6,12 @@ import tarfile
 from unittest import mock
 
 import pytest
-from ansible.module_utils import clusterctl_transfer, swarm_reconnect, swarm_restore, swarm_save, swarm_secretbox, swarm_wal
+from ansible.module_utils import clusterctl_transfer
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.etcd_data import protobuf
-from ansible.module_utils.swarm_wal import ENTRY, METADATA, STATE, crc32c, framed, message
+from ansible.module_utils.swarm.raft import secretbox, wal
+from ansible.module_utils.swarm.raft.wal import ENTRY, METADATA, STATE, crc32c, framed, message
+from ansible.module_utils.swarm.recovery import reconnect, restore, save
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
@@ -36,7 +38,7 @@ def state(commit):
 
 def key_file(locked):
     def header(value):
-        record = {1: 1, 2: swarm_secretbox.seal(SECRET, b"n" * 24, value), 3: b"n" * 24} if locked else {2: value}
+        record = {1: 1, 2: secretbox.seal(SECRET, b"n" * 24, value), 3: b"n" * 24} if locked else {2: value}
         return base64.b64encode(message(record)).decode()
 
     lock = serialization.BestAvailableEncryption(SECRET) if locked else serialization.NoEncryption()
@@ -47,7 +49,7 @@ def key_file(locked):
 @pytest.fixture(name="folder")
 def folder_of_a_manager(tmp_path, monkeypatch):
     monkeypatch.setattr(clusterctl_transfer, "FOLDER", str(tmp_path / "transfer"))
-    files = {SEGMENT: log_of(entry(1), state(1), entry(2)) + bytes(4096), swarm_save.KEY: key_file(True).encode(), "docker-state.json": b"{}",
+    files = {SEGMENT: log_of(entry(1), state(1), entry(2)) + bytes(4096), save.KEY: key_file(True).encode(), "docker-state.json": b"{}",
              "raft/wal-v3-encrypted/0.tmp": bytes(64), "worker/tasks.db": b"tasks"}
     for name, content in files.items():
         (tmp_path / "swarm" / name).parent.mkdir(parents=True, exist_ok=True)
@@ -57,7 +59,7 @@ def folder_of_a_manager(tmp_path, monkeypatch):
 
 def copied(folder, **about):
     path = str(folder.parent / "swarm.tar.gz")
-    swarm_save.copy_once(str(folder), path, about)
+    save.copy_once(str(folder), path, about)
     return path
 
 
@@ -70,16 +72,16 @@ def test_the_checksum_and_the_cipher_match_their_published_vectors():
     assert crc32c(0, b"123456789") == 0xE3069283
     key = bytes.fromhex("1b27556473e985d462cd51197a9a46c76009549eac6474f206c4ee0844f68389")
     nonce = bytes.fromhex("69696ee955b62b73cd62bda875fc73d68219e0036b7a0b37")
-    assert swarm_secretbox.key_streams(key, [(nonce, 16)])[0][:16].hex() == "eea6a7251c1e72916d11c2cb214d3c25"
+    assert secretbox.key_streams(key, [(nonce, 16)])[0][:16].hex() == "eea6a7251c1e72916d11c2cb214d3c25"
     key = bytes.fromhex("85d6be7857556d337f4452fe42d506a80103808afb0db2fd4abff6af4149f51b")
-    assert swarm_secretbox.tag_of(key, b"Cryptographic Forum Research Group").hex() == "a8061dc1305136c6c22b8baf0c0127a9"
+    assert secretbox.tag_of(key, b"Cryptographic Forum Research Group").hex() == "a8061dc1305136c6c22b8baf0c0127a9"
 
 
 def test_the_copy_commits_the_latest_change(folder):
     path = copied(folder, index=2)
     assert log_in(path) == log_of(entry(1), state(1), entry(2), state(2))
     with tarfile.open(path) as archive:
-        assert archive.getnames() == [swarm_save.ABOUT, swarm_save.KEY, "docker-state.json", SEGMENT]
+        assert archive.getnames() == [save.ABOUT, save.KEY, "docker-state.json", SEGMENT]
 
 
 def test_a_record_that_is_being_written_is_left_out(folder):
@@ -90,36 +92,36 @@ def test_a_record_that_is_being_written_is_left_out(folder):
 
 
 def test_a_manager_that_lags_or_replaces_a_file_gives_no_copy(folder, monkeypatch):
-    with pytest.raises(swarm_save.Moved, match="entry 2 of 3"):
+    with pytest.raises(save.Moved, match="entry 2 of 3"):
         copied(folder, index=3)
 
     def rotate_meanwhile(descriptor):
-        (folder / swarm_save.KEY).write_text("another key")
-        return swarm_wal.tail_of(descriptor)
+        (folder / save.KEY).write_text("another key")
+        return wal.tail_of(descriptor)
 
-    monkeypatch.setattr(swarm_save, "tail_of", rotate_meanwhile)
-    with pytest.raises(swarm_save.Moved, match="replacing"):
+    monkeypatch.setattr(save, "tail_of", rotate_meanwhile)
+    with pytest.raises(save.Moved, match="replacing"):
         copied(folder)
 
 
 def test_the_key_in_the_archive_opens_only_with_its_unlock_key(folder):
-    key = swarm_restore.opened_key(copied(folder), UNLOCK_KEY)
+    key = restore.opened_key(copied(folder), UNLOCK_KEY)
     assert "ENCRYPTED" not in key and "kek-version: 0\nraft-dek: %s\n\n" % base64.b64encode(message({2: LOG_KEY})).decode() in key
     for wrong in ("", "SWMKEY-1-" + "B" * 43):
         with pytest.raises(Problem, match="swarm_unlock_key is not .* valid when it was made"):
-            swarm_restore.opened_key(copied(folder), wrong)
+            restore.opened_key(copied(folder), wrong)
 
 
 def test_the_restored_manager_gets_its_own_address(folder, tmp_path):
     new, key = tmp_path / "new", key_file(False)
-    swarm_restore.unpack(copied(folder), str(new), key)
-    assert sorted(str(path.relative_to(new)) for path in new.rglob("*") if path.is_file()) == [swarm_save.KEY, SEGMENT]
-    swarm_restore.SavedManager(str(new), key).move_vote("nodeid", "192.0.2.9:2377")
+    restore.unpack(copied(folder), str(new), key)
+    assert sorted(str(path.relative_to(new)) for path in new.rglob("*") if path.is_file()) == [save.KEY, SEGMENT]
+    restore.SavedManager(str(new), key).move_vote("nodeid", "192.0.2.9:2377")
     with open(new / SEGMENT, "rb") as handle:
-        added, committed = (protobuf(swarm_wal.record_of(handle.fileno(), frame)[3]) for frame in swarm_wal.whole_frames(handle.fileno())[-2:])
+        added, committed = (protobuf(wal.record_of(handle.fileno(), frame)[3]) for frame in wal.whole_frames(handle.fileno())[-2:])
     assert (added[1], added[2], added[3], committed) == (1, 4, 4, state(4)[1])
     box = protobuf(added[4])
-    assert protobuf(protobuf(swarm_secretbox.unseal(LOG_KEY, box[3], box[2]))[4]) == {1: 77, 2: b"nodeid", 3: b"192.0.2.9:2377"}
+    assert protobuf(protobuf(secretbox.unseal(LOG_KEY, box[3], box[2]))[4]) == {1: 77, 2: b"nodeid", 3: b"192.0.2.9:2377"}
 
 
 class Engine:
@@ -147,13 +149,13 @@ class Engine:
     (False, {}, {"version": "28.0.1"}, "comes from Docker 28.0.1"),
     (False, {"unlock_key": UNLOCK_KEY}, {"unlock_key": "SWMKEY-1-" + "B" * 43}, "valid when it was made")])
 def test_a_restore_is_refused_before_it_changes_anything(folder, tmp_path, monkeypatch, in_swarm, params, about, said):
-    monkeypatch.setattr(swarm_restore, "answers_tls", lambda host, port: True)
+    monkeypatch.setattr(restore, "answers_tls", lambda host, port: True)
     engine = Engine(tmp_path / "new", LocalNodeState="active" if in_swarm else "inactive")
     archive = copied(folder, **dict({"version": "20.10.24"}, **about))
     given = {"archive": archive, "sha256": "1", "wait": 0, "begun": [], "members": [], "force": False, "managers": ["192.0.2.8"],
              "address": "192.0.2.9", "port": 2377}
     with pytest.raises(Problem, match=said):
-        swarm_restore.Restorer(engine, dict(given, **params)).restore()
+        restore.Restorer(engine, dict(given, **params)).restore()
     assert not engine.posted and not (tmp_path / "new").exists() and not os.path.exists(archive)
 
 
@@ -165,11 +167,11 @@ def test_a_restore_is_refused_before_it_changes_anything(folder, tmp_path, monke
     ({}, "192.0.2.9", ["192.0.2.5"], "its overlay networks")])
 def test_a_worker_leaves_only_if_it_cannot_connect(folder, manager, calls, peers, why):
     redirects = mock.Mock()
-    (folder / swarm_reconnect.AUTHORITY).write_text("ours\n")
+    (folder / reconnect.AUTHORITY).write_text("ours\n")
     engine = Engine(folder.parent, peers, LocalNodeState="active", NodeID="w", RemoteManagers=[{"Addr": calls + ":2377"}])
     params = {"manager": dict({"addr": "192.0.2.9", "all": ["192.0.2.9"], "authority": "ours", "knows": True}, **manager), "address": "192.0.2.9",
               "recorded": "w", "shunned": [], "members": [{"addr": "192.0.2.1"}], "port": 2377, "gossip_port": 7946, "wait": 0}
-    left = swarm_reconnect.Reconnector(engine, params, redirects).reconnect()["left"]
+    left = reconnect.Reconnector(engine, params, redirects).reconnect()["left"]
     assert why in left and engine.posted == (["/swarm/leave"] if why else [])
     assert redirects.mock_calls[-1] == mock.call.remove()
     assert (mock.call.add(["192.0.2.1"], [2377, 7946], "192.0.2.9") in redirects.mock_calls) == (not manager)

@@ -7,7 +7,7 @@ from failing_world import FailingSwarm
 from swarm_jobs import call, put_back
 from swarm_world import definition
 
-from ansible.module_utils.swarm_downtime import container_downtime
+from ansible.module_utils.swarm.base.downtime import container_downtime
 
 
 @pytest.fixture(name="swarm")

@@ -5,8 +5,8 @@ import types
 
 import pytest
 
-from ansible.module_utils import swarm_survivor
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm.recovery import survivor as swarm_survivor
 
 
 @pytest.mark.parametrize("before, inode, lost", [({"7"}, "8", False), ({"7"}, "7", False), ({"7"}, "", True), (set(), "", False)])

@@ -9,10 +9,10 @@ from swarm_jobs import call, table, whole_cluster
 from swarm_world import definition
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm_leading import END_SURPLUS, RESTART, due_leads
-from ansible.module_utils.swarm_service import LEAVE_LABEL
-from ansible.module_utils.swarm_volume_map import LABEL, NAME, change_map, read_map
-from ansible.module_utils.swarm_waits import Waits
+from ansible.module_utils.swarm.base.service import LEAVE_LABEL
+from ansible.module_utils.swarm.data.leading import END_SURPLUS, RESTART, due_leads
+from ansible.module_utils.swarm.data.volume_map import LABEL, NAME, change_map, read_map
+from ansible.module_utils.swarm.data.waits import Waits
 
 SLOTS = volume("data{{.Task.Slot}}")
 

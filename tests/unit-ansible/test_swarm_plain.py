@@ -5,7 +5,7 @@ import json
 import pytest
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.swarm_plain import await_plain, list_plain, resume_plain
+from ansible.module_utils.swarm.returning.plain_containers import await_plain, list_plain, resume_plain
 
 PORT = {"ExposedPorts": {"80/tcp": {}}}
 RUNNING = {"Running": True, "Status": "running", "StartedAt": "2020-01-01T00:00:00Z"}

@@ -3,8 +3,8 @@
 from unittest import mock
 
 import pytest
-from ansible.module_utils.swarm_reconnect import Reconnector
-from ansible.module_utils.swarm_records import Records, saved_records
+from ansible.module_utils.swarm.recovery.members import Records, saved_records
+from ansible.module_utils.swarm.recovery.reconnect import Reconnector
 
 
 def entry(member_id="id1", name="w1", addr="192.0.2.1", **labels):

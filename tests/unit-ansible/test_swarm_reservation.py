@@ -4,10 +4,10 @@ import pytest
 from guard_world import GuardSwarm
 from swarm_world import definition
 
-from ansible.module_utils import swarm_reservation
-from ansible.module_utils.swarm_guarding import due_leading
-from ansible.module_utils.swarm_service import PAUSED_LABEL
-from ansible.module_utils.swarm_waits import Waits
+from ansible.module_utils.swarm.base.service import PAUSED_LABEL
+from ansible.module_utils.swarm.data import reservation
+from ansible.module_utils.swarm.data.guard_orders import due_leading
+from ansible.module_utils.swarm.data.waits import Waits
 
 
 @pytest.fixture(name="swarm")
@@ -16,7 +16,7 @@ def swarm_with_a_guarded_database_on_c(monkeypatch):
     swarm.clock.install(monkeypatch)
     swarm.add("db", "c")
     swarm.keep_guards()
-    monkeypatch.setattr(swarm_reservation, "start_timer", lambda _socket, _until: True)
+    monkeypatch.setattr(reservation, "start_timer", lambda _socket, _until: True)
     return swarm
 
 
@@ -61,7 +61,7 @@ def test_no_node_is_paused_for_a_long_absence_or_without_the_timer(swarm, monkey
     swarm.take_out("c")
     assert not paused(swarm)
     swarm.put_back("c")
-    monkeypatch.setattr(swarm_reservation, "start_timer", lambda _socket, _until: False)
+    monkeypatch.setattr(reservation, "start_timer", lambda _socket, _until: False)
     swarm.take_out("c", returns_soon=True, socket="")
     assert not paused(swarm)
 

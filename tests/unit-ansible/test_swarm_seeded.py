@@ -10,8 +10,8 @@ from swarm_jobs import call, members, put_back, scheduler, table, take_out, whol
 from swarm_world import Killed
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm_service import CHANGE_LABEL, LEAVE_LABEL, LIMIT_LABEL
-from ansible.module_utils.swarm_strays import strays
+from ansible.module_utils.swarm.base.service import CHANGE_LABEL, LEAVE_LABEL, LIMIT_LABEL
+from ansible.module_utils.swarm.data.strays import strays
 
 FIRST_SEED = int(os.environ.get("CLUSTERCTL_TEST_SEED", "0"))
 SEEDS = range(FIRST_SEED, FIRST_SEED + (400 if os.environ.get("CLUSTERCTL_TEST_SOAK") else 40))
@@ -24,7 +24,7 @@ MOUNTS = [(bind("/var/run/docker.sock"), False, False), (bind("/etc/app", ReadOn
 def random_swarm(draw, monkeypatch):
     swarm, specs = DataSwarm(*NODES.split()), {}
     swarm.clock.install(monkeypatch)
-    monkeypatch.setattr("ansible.module_utils.swarm_outlook.expected_map", lambda rule: rule.volumes)  # These jobs place no guards.
+    monkeypatch.setattr("ansible.module_utils.swarm.drain.outlook.expected_map", lambda rule: rule.volumes)  # These jobs place no guards.
     for name in ("one", "two", "three"):
         mount, local, written = draw.choice(MOUNTS)
         labels = {LIMIT_LABEL: draw.choice(["", "", "", "0", "2", "50%"]), CHANGE_LABEL: draw.choice([""] * 6 + ["true", "true", "false"]),

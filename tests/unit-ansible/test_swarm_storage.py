@@ -6,7 +6,8 @@ import types
 
 import pytest
 
-from ansible.module_utils import swarm_mount_points, swarm_storage
+from ansible.module_utils.swarm.base import storage
+from ansible.module_utils.swarm.data import mount_points
 
 
 @pytest.fixture(name="mount")
@@ -15,14 +16,14 @@ def table_of_mounts(tmp_path, monkeypatch):
         lines = [f"1 1 0:1 / {point} rw shared:1 - {kind} {source} rw\n" for point, kind, source in (("/", "ext4", "/dev/sda"), *rows)]
         (tmp_path / "mountinfo").write_text("".join(lines))
 
-    monkeypatch.setattr(swarm_storage, "MOUNTINFO", str(tmp_path / "mountinfo"))
+    monkeypatch.setattr(storage, "MOUNTINFO", str(tmp_path / "mountinfo"))
     mount()
     return mount
 
 
 def read(mounts, volumes=()):
-    container = {"State": "running", "Created": time.time() - 60, "Labels": {swarm_storage.SERVICE_LABEL: "db"}, "Mounts": mounts}
-    return swarm_storage.read_storage(types.SimpleNamespace(get=lambda path, *_: {"Volumes": volumes} if path == "/volumes" else [container]))
+    container = {"State": "running", "Created": time.time() - 60, "Labels": {storage.SERVICE_LABEL: "db"}, "Mounts": mounts}
+    return storage.read_storage(types.SimpleNamespace(get=lambda path, *_: {"Volumes": volumes} if path == "/volumes" else [container]))
 
 
 def test_a_bind_mount_is_judged_by_its_file_system_and_its_type(mount, tmp_path):
@@ -57,10 +58,10 @@ def test_an_anonymous_volume_is_named_only_if_its_task_has_written_there(tmp_pat
 
 @pytest.mark.parametrize("mounted, names", [([("/mnt", "nfs", "server:/export")], []), ([], ["db"])])
 def test_a_missing_mount_is_a_problem_until_it_is_back_or_its_service_may_start_empty(mount, tmp_path, monkeypatch, mounted, names):
-    monkeypatch.setattr(swarm_mount_points, "NOTE", str(tmp_path / "note.json"))
-    monkeypatch.setattr(swarm_mount_points, "PATIENCE", 0)
-    swarm_mount_points.remember({"/mnt": ["db"]})
-    swarm_mount_points.remember({})
-    assert swarm_mount_points.missing_mounts(["web"]) == "/mnt is not mounted, so db would start on an empty folder"
+    monkeypatch.setattr(mount_points, "NOTE", str(tmp_path / "note.json"))
+    monkeypatch.setattr(mount_points, "PATIENCE", 0)
+    mount_points.remember({"/mnt": ["db"]})
+    mount_points.remember({})
+    assert mount_points.missing_mounts(["web"]) == "/mnt is not mounted, so db would start on an empty folder"
     mount(*mounted)
-    assert swarm_mount_points.missing_mounts(names) == "" and not (tmp_path / "note.json").exists()
+    assert mount_points.missing_mounts(names) == "" and not (tmp_path / "note.json").exists()

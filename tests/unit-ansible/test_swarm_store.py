@@ -6,22 +6,24 @@ import random
 from unittest.mock import Mock
 
 import pytest
-from ansible.module_utils import swarm_look, swarm_own_data, swarm_secretbox, swarm_snapshot_watch
+from ansible.module_utils import swarm_look
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.look_node import Node
-from ansible.module_utils.swarm_comparison import Differs, Listing
-from ansible.module_utils.swarm_engine_faults import refuse_loss
-from ansible.module_utils.swarm_folder import SwarmFolder
-from ansible.module_utils.swarm_store import CREATE, REMOVE, Damaged, files_in, read_store
+from ansible.module_utils.swarm.base.engine_faults import refuse_loss
+from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
+from ansible.module_utils.swarm.looks import snapshot_watch
+from ansible.module_utils.swarm.raft import own_data, secretbox
+from ansible.module_utils.swarm.raft.comparison import Differs, Listing
+from ansible.module_utils.swarm.raft.store import CREATE, REMOVE, Damaged, files_in, read_store
+from ansible.module_utils.swarm.raft.wal import ENTRY, STATE, crc32c, framed, message
 from ansible.module_utils.swarm_verdict import with_own_data
-from ansible.module_utils.swarm_wal import ENTRY, STATE, crc32c, framed, message
 
 OLD_KEY, NEW_KEY, UPDATE = b"o" * 32, b"n" * 32, 2
 KEY_FILE = "raft-dek: %s\nraft-dek-pending: %s\n" % tuple(base64.b64encode(message({2: key})).decode() for key in (OLD_KEY, NEW_KEY))
 
 
 def sealed(plain, key=OLD_KEY):
-    return message({1: 1, 2: swarm_secretbox.seal(key, b"x" * 24, plain), 3: b"x" * 24})
+    return message({1: 1, 2: secretbox.seal(key, b"x" * 24, plain), 3: b"x" * 24})
 
 
 def stored(name, version):
@@ -65,7 +67,7 @@ class Manager:
         return read_store(files_in(self.folder.path), KEY_FILE)
 
     def fault(self):
-        return swarm_own_data.OwnData(self, self.folder).look()
+        return own_data.OwnData(self, self.folder).look()
 
 
 @pytest.fixture(name="manager")
@@ -75,8 +77,8 @@ def manager_with_a_snapshot(tmp_path):
 
 def test_boxes_of_any_size_open_together_as_they_do_alone():
     texts = [random.Random(size).randbytes(size) for size in (0, 31, 32, 33, 200000, 1)]
-    boxes = [(bytes([at]) * 24, swarm_secretbox.seal(OLD_KEY, bytes([at]) * 24, text)) for at, text in enumerate(texts)]
-    assert swarm_secretbox.unseal_all(OLD_KEY, boxes) == texts
+    boxes = [(bytes([at]) * 24, secretbox.seal(OLD_KEY, bytes([at]) * 24, text)) for at, text in enumerate(texts)]
+    assert secretbox.unseal_all(OLD_KEY, boxes) == texts
 
 
 def test_the_log_is_replayed_behind_the_snapshot_and_a_new_leader_overwrites_its_end(manager):
@@ -107,18 +109,18 @@ def test_a_useless_snapshot_with_right_checksums_fails_verify_and_the_quick_look
     os.utime(manager.snapshot, (1, 1))
     fact = with_own_data({"healthy": True}, manager.fault(), 0)
     assert (fact["healthy"], fact["cause"]) == (False, "data_incomplete") and said in fact["message"]
-    swarm_snapshot_watch.watched_fault(node, manager, manager.folder)
+    snapshot_watch.watched_fault(node, manager, manager.folder)
     node.memory["snapshot"][1].join()
-    assert swarm_snapshot_watch.watched_fault(node, manager, manager.folder) == manager.fault()
+    assert snapshot_watch.watched_fault(node, manager, manager.folder) == manager.fault()
 
 
 def test_quick_looks_report_the_damage_that_a_backup_has_noted_until_a_verify_finds_none(manager, tmp_path, monkeypatch):
     note, engine = tmp_path / "damage.json", Mock(info=lambda: {"DockerRootDir": str(tmp_path / "other")})
     note.write_text('{"message": "wrong checksum", "cause": "data_incomplete"}')
-    for module in (swarm_look, swarm_own_data):
+    for module in (swarm_look, own_data):
         monkeypatch.setattr(module, "DAMAGE_NOTE", str(note))
     assert not swarm_look.with_snapshot(Node({}, {}, [], 60), engine, {"healthy": True, "members": ["m1"]})["healthy"]
-    assert swarm_own_data.OwnData(manager, manager.folder).fault(0) == {} and not note.exists()
+    assert own_data.OwnData(manager, manager.folder).fault(0) == {} and not note.exists()
 
 
 def test_changes_after_the_leaders_answer_are_no_difference(manager):

@@ -6,9 +6,9 @@ from swarm_jobs import call, members, put_back, scheduler, table, take_out, whol
 from swarm_world import definition
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm_changes import kept_off
-from ansible.module_utils.swarm_service import CHANGE_LABEL, DOWNTIME_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL
-from ansible.module_utils.swarm_strays import strays
+from ansible.module_utils.swarm.base.service import CHANGE_LABEL, DOWNTIME_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL
+from ansible.module_utils.swarm.base.temporary_changes import kept_off
+from ansible.module_utils.swarm.data.strays import strays
 
 START_FIRST = {"Parallelism": 1, "Order": "start-first"}
 PINNED = {"Constraints": ["node.hostname == c"]}
@@ -214,7 +214,7 @@ def test_a_drain_keeps_replicas_with_their_data_if_a_start_has_not_ended_their_w
     spec = swarm.add("db", places, volume(source))
     whole_cluster(swarm, "stop")
     with monkeypatch.context() as patch:
-        patch.setattr("ansible.module_utils.swarm_waits.is_over", lambda *_arguments: False)
+        patch.setattr("ansible.module_utils.swarm.data.waits.is_over", lambda *_arguments: False)
         whole_cluster(swarm, "start")
         take_out(swarm, "b", accept_downtime=True)
     put_back(swarm, "b")

@@ -5,10 +5,10 @@ import time
 import pytest
 from swarm_world import Swarm, definition
 
-from ansible.module_utils.swarm_changes import Changes, kept_off, scaled
-from ansible.module_utils.swarm_service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, RECORD_LABEL, owners_spec, seconds_of
-from ansible.module_utils.swarm_spread import SCALE, Spread
-from ansible.module_utils.swarm_ways import AT_ONCE, CHANGE, DRAIN, STOP, forecast, room_of, way_of
+from ansible.module_utils.swarm.base.service import ALLOW_CHANGE, CHANGE_LABEL, LIMIT_LABEL, RECORD_LABEL, owners_spec, seconds_of
+from ansible.module_utils.swarm.base.temporary_changes import Changes, kept_off, scaled
+from ansible.module_utils.swarm.drain.spread import SCALE, Spread
+from ansible.module_utils.swarm.drain.ways import AT_ONCE, CHANGE, DRAIN, STOP, forecast, room_of, way_of
 
 START_FIRST = {"Parallelism": 1, "Order": "start-first"}
 ON_FAILURE = {"Condition": "on-failure"}

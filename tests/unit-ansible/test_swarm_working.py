@@ -9,8 +9,8 @@ from swarm_world import Killed, definition
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm_needs import can_be_pulled
-from ansible.module_utils.swarm_service import CHANGE_LABEL, DOWNTIME_LABEL
+from ansible.module_utils.swarm.base.service import CHANGE_LABEL, DOWNTIME_LABEL
+from ansible.module_utils.swarm.drain.needs import can_be_pulled
 
 ON_A = {"Placement": {"Constraints": ["node.hostname == a"]}, "labels": {DOWNTIME_LABEL: "true"}}
 THREE_ATTEMPTS = {"RestartPolicy": {"Condition": "on-failure", "MaxAttempts": 3}}

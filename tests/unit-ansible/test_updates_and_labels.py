@@ -6,7 +6,7 @@ import types
 import pytest
 
 from ansible.module_utils import base_kernels, base_updates
-from ansible.module_utils.clusterctl_swarm_labels import displaced, merged, taken_findings
+from ansible.module_utils.swarm.membership.labels import displaced, merged, taken_findings
 
 
 @pytest.mark.parametrize("present, wanted, given, labels, ours, kept_out", [

@@ -34,7 +34,10 @@ AGAINST_THE_ORDER = {
     ("controller/state/core.h", "controller/vars/secrets.h"),
     ("cli/commands/discover/discover.cpp", "cli/commands/node/commands.h"),
 }
-MOST_SOURCES = 35  # .cpp files in one folder
+MOST_SOURCES = 35  # .cpp or .py files in one folder
+# A package of the role swarm imports only the packages before it.
+SWARM = TOP.parent / "roles/swarm/module_utils/swarm"
+SWARM_PACKAGES = "base raft data copying membership drain backup recovery looks returning".split()
 
 # Where the headers of a library may be included. A new library starts with a line here and one in docs/dev/dependencies.md.
 THIRD_PARTY = {
@@ -208,6 +211,35 @@ RULES = [declared_edges_point_down, includes_follow_the_edges, libraries_stay_in
 def test_the_tree_keeps_the_rule(rule):
     violations = list(rule(TOP))
     assert not violations, "\n".join(violations)
+
+
+def swarm_packages_keep_their_order(top):
+    for folder in sorted({path.parent for path in top.glob("*/*.py")}):
+        files = sorted(folder.glob("*.py"))
+        if folder.name not in SWARM_PACKAGES:
+            yield f"the package {folder.name} has no place in the order"
+            continue
+        if len(files) > MOST_SOURCES:
+            yield f"{folder.name} has {len(files)} sources, and may have {MOST_SOURCES}"
+        later = SWARM_PACKAGES[SWARM_PACKAGES.index(folder.name) + 1:]
+        for path in files:
+            imported = re.findall(r"module_utils\.swarm\.(\w+)", path.read_text())
+            yield from (f"{path.name}: {folder.name} comes before {one}" for one in imported if one in later)
+
+
+def test_the_packages_of_the_role_swarm_keep_their_order():
+    assert not list(swarm_packages_keep_their_order(SWARM))
+    assert sorted(SWARM_PACKAGES) == sorted(path.parent.name for path in SWARM.glob("*/__init__.py"))
+    assert len(list(SWARM.parent.glob("*.py"))) <= MOST_SOURCES
+
+
+@pytest.mark.parametrize("files, expected", [
+    ({"data/rule.py": "from ansible.module_utils.swarm.drain.ways import way\n"}, "data comes before drain"),
+    ({"garage/tool.py": ""}, "no place in the order"),
+    ({f"data/{number}.py": "" for number in range(MOST_SOURCES + 1)}, "data has 36 sources"),
+])
+def test_a_planted_violation_in_the_role_swarm_is_found(files, expected, tmp_path):
+    assert [expected in one for one in swarm_packages_keep_their_order(plant(tmp_path, files))] == [True]
 
 
 def test_each_exception_to_the_order_is_still_needed():

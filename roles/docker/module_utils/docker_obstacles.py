@@ -19,7 +19,7 @@ from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.clusterctl_units import Units
 from ansible.module_utils.docker_failures import CONTAINERD, SIGNS, is_about_tasks, lacks_containerd
 from ansible.module_utils.docker_found import SERVICE
-from ansible.module_utils.swarm_folder import SwarmFolder
+from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
 from ansible.module_utils.swarm_verdict import DAMAGED_TASKS
 
 PID_FILE = "/run/docker.pid"

@@ -34,7 +34,7 @@ class ActionModule(DirectAction):
         if self._task.delegate_to and host not in variables["groups"]["all"]:  # Ansible would make up a host of that name.
             return [{"changed": False, "problem": "%s is not among the nodes of this job" % host}]
         if arguments.get("op") in ("prepare", "offer"):
-            arguments["program"] = packed("swarm_copy_main")
+            arguments["program"] = packed("swarm.copying.node_program")
         try:
             result = self.until_done(calls[0]._replace(arguments=arguments), variables)
         except AnsibleError as error:

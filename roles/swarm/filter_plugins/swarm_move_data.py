@@ -2,23 +2,23 @@
 
 from typing import Any, Callable, Dict, List
 
-Item = Dict[str, Any]
+JsonObject = Dict[str, Any]
 
 MOST_EXAMINED = 3  # A plan asks the possible targets in turn, and only if they are so few.
 
 
-def swarm_with_moves(hostvars: Item, hosts: List[str]) -> List[str]:
+def swarm_with_moves(hostvars: JsonObject, hosts: List[str]) -> List[str]:
     return [name for name in hosts if (hostvars[name].get("swarm_plan") or {}).get("moves")]
 
 
-def advice_on(code: str, move: Item, host: str) -> str:
+def advice_on(code: str, move: JsonObject, host: str) -> str:
     if code != "has_content":
         return ""
     command = "clusterctl workload pin %s --to %s" % (move["services"][0]["name"], host)
     return "; do not remove it, because it may be the true copy: %s runs the service on it, and deletes neither copy" % command
 
 
-def swarm_chosen_move(measured: Item, examined: List[Item], title: str) -> Item:
+def swarm_chosen_move(measured: JsonObject, examined: List[JsonObject], title: str) -> JsonObject:
     """Returns the move to the best target, or a `refusal`. A node that needs no new constraint comes first, and then the one with most space."""
     able = [one for one in examined if not one["problem"]]
     if measured["problem"] or not able:
@@ -33,22 +33,22 @@ def swarm_chosen_move(measured: Item, examined: List[Item], title: str) -> Item:
     return {"move": move, "lacking": lacking if move["places"] else []}
 
 
-def swarm_few_targets(measured: List[Item]) -> List[str]:
+def swarm_few_targets(measured: List[JsonObject]) -> List[str]:
     hosts = sorted({target["host"] for one in measured if "move" in one for target in one["move"]["candidates"]})
     return hosts if len(hosts) <= MOST_EXAMINED else []
 
 
-def refused(text: str) -> Item:
+def refused(text: str) -> JsonObject:
     """The cure becomes the hint, unless several targets each have their own reason."""
     message, _semicolon, hint = (text, "", "") if "; to " in text else text.partition("; ")
     return {"code": "move_refused", "message": message, "hint": hint}
 
 
-def unknown(what: str, why: str) -> Item:
+def unknown(what: str, why: str) -> JsonObject:
     return {"code": "preview_failed", "message": "it is not known whether %s: %s" % (what, why), "hint": "the job checks this before it stops a service"}
 
 
-def findings_of_move(measured: Item, examined: List[Item], source: str) -> List[Item]:
+def findings_of_move(measured: JsonObject, examined: List[JsonObject], source: str) -> List[JsonObject]:
     title = measured["title"]
     if "refusal" in measured:
         return [refused("%s cannot be moved from %s: %s" % (title, source, measured["refusal"]))]
@@ -63,7 +63,7 @@ def findings_of_move(measured: Item, examined: List[Item], source: str) -> List[
         unknown("%s can take the data of %s" % (host, title), one["problem"]) for host, one in answers.items() if one["problem"]]
 
 
-def swarm_move_findings(plan: Item, measured: Item, examined: List[Item], source: str) -> List[Item]:
+def swarm_move_findings(plan: JsonObject, measured: JsonObject, examined: List[JsonObject], source: str) -> List[JsonObject]:
     """Returns what a plan says about the moves from one node. The arguments are the results of the tasks in predict_moves.yml."""
     doubt = plan["problem"] or plan.get("unknown") or measured.get("problem")
     if doubt:
@@ -73,14 +73,14 @@ def swarm_move_findings(plan: Item, measured: Item, examined: List[Item], source
     return [finding for one in measured.get("measured", []) for finding in findings_of_move(one, examined, source)]
 
 
-def swarm_move_verdict(comparisons: List[Item]) -> str:
+def swarm_move_verdict(comparisons: List[JsonObject]) -> str:
     """Returns the last phase of a move whose services have not started, or "" if the target has not said whether they have written."""
     if any(one.get("written") for one in comparisons):
         return "done"
     return "undone" if all("written" in one for one in comparisons) else ""
 
 
-def swarm_move_failure(started: Item, move: Item, reasons: List[str]) -> str:
+def swarm_move_failure(started: JsonObject, move: JsonObject, reasons: List[str]) -> str:
     """Returns what went wrong and which copy is the true one, or "". `started` is the last result of the step start."""
     reason = next((one for one in reasons + [started["problem"], started.get("trouble", "")] if one), "")
     if not reason:

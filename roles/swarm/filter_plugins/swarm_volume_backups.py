@@ -2,14 +2,14 @@
 
 from typing import Any, Callable, Dict, List
 
-Item = Dict[str, Any]
+JsonObject = Dict[str, Any]
 
 
-def swarm_hosts_by_id(hostvars: Item, hosts: List[str], result: str) -> Dict[str, str]:
+def swarm_hosts_by_id(hostvars: JsonObject, hosts: List[str], result: str) -> Dict[str, str]:
     return {hostvars[host][result]["node_id"]: host for host in hosts if (hostvars[host].get(result) or {}).get("node_id")}
 
 
-def swarm_backup_preview(hostvars: Item, hosts: List[str], choice: Item) -> List[Item]:
+def swarm_backup_preview(hostvars: JsonObject, hosts: List[str], choice: JsonObject) -> List[JsonObject]:
     sizes = [notice for host in hosts for notice in (hostvars[host].get("swarm_previewed") or {}).get("notices") or []]
     problems = [dict(problem, message="%s cannot be backed up: %s" % (name, problem["message"])) for name, problem in sorted(choice["problems"].items())]
     omissions = [{"code": "left_out", "message": "%s has data that is left out: %s" % pair, "hint": ""} for pair in sorted(choice["left_out"].items())]

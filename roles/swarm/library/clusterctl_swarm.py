@@ -239,8 +239,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_swarm import Swarm
-from ansible.module_utils.clusterctl_swarm_labels import Labeller
-from ansible.module_utils.clusterctl_swarm_lock import Lock
+from ansible.module_utils.swarm.membership.labels import Labeller
+from ansible.module_utils.swarm.membership.autolock import Lock
 from ansible.module_utils.clusterctl_swarm_manager import Manager
 from ansible.module_utils.clusterctl_swarm_node import Node
 from ansible.module_utils.clusterctl_swarm_scheduler import Scheduler

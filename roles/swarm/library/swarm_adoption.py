@@ -30,7 +30,7 @@ from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import has_autolock, member
-from ansible.module_utils.swarm_service import owners_labels
+from ansible.module_utils.swarm.base.service import owners_labels
 
 TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {"op": {"type": "str", "required": True, "choices": ["describe", "confirm"]}, "node": {"type": "dict", "default": {}}, "cluster_id": TEXT,

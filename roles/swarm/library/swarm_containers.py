@@ -43,13 +43,13 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
-from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
-from ansible.module_utils.swarm_ipvs import sandboxes_of, tune
-from ansible.module_utils.swarm_plain import await_plain, list_plain, resume_plain
+from ansible.module_utils.swarm.base.placement import at
+from ansible.module_utils.swarm.looks.ipvs import sandboxes_of, tune
+from ansible.module_utils.swarm.returning.plain_containers import await_plain, list_plain, resume_plain
 
-Item = Dict[str, Any]
+JsonObject = Dict[str, Any]
 
 TASK_LABEL = "com.docker.swarm.task.id"
 QUIET_SECONDS = 2  # Swarm waits as long after it has taken a task out of its load balancers.
@@ -72,7 +72,7 @@ def has_inbound_connections(pid: int) -> bool:
     return any(row[3] in OPEN and row[1].partition(":")[2] in listening and row[1].partition(":")[0] != row[2].partition(":")[0] for row in rows)
 
 
-def stop_task(module: Any, engine: Engine, task: Item) -> List[str]:
+def stop_task(module: Any, engine: Engine, task: JsonObject) -> List[str]:
     """Swarm sends connections to a container until it has ended. They get no answer here, so their clients repeat them and reach another task."""
     listed = engine.get("/containers/json", {"filters": '{"label": ["%s=%s"]}' % (TASK_LABEL, task["id"])})
     for container in (engine.get("/containers/%s/json" % one["Id"]) for one in listed):
@@ -90,7 +90,7 @@ def stop_task(module: Any, engine: Engine, task: Item) -> List[str]:
     return ["stopped the task " + task["name"]] if listed else []
 
 
-def leave_routing_mesh(engine: Engine, container: Item) -> None:
+def leave_routing_mesh(engine: Engine, container: JsonObject) -> None:
     """Without this, published ports would lead to the container for as long as it takes to stop."""
     until = time.monotonic() + QUIET_SECONDS
     while has_inbound_connections(container["State"]["Pid"]):
@@ -103,14 +103,14 @@ def leave_routing_mesh(engine: Engine, container: Item) -> None:
                 engine.post("/networks/%s/disconnect" % network["NetworkID"], {"Container": container["Id"]})
 
 
-def stop(module: Any, engine: Engine) -> Item:
+def stop(module: Any, engine: Engine) -> JsonObject:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # A container that takes no connections has to be stopped, even if the controller is gone.
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         changes: List[str] = sum(pool.map(lambda task: stop_task(module, engine, task), module.params["tasks"]), [])
     return {"changed": bool(changes), "changes": changes}
 
 
-def tune_ipvs(module: Any, _engine: Engine) -> Item:
+def tune_ipvs(module: Any, _engine: Engine) -> JsonObject:
     """The engine would load the module only for the first service that needs it, and the setting does not exist before."""
     sandboxes = sandboxes_of(show(module, "docker.service")[0].get("MainPID"))
     if sandboxes and module.get_bin_path("modprobe"):
@@ -119,26 +119,26 @@ def tune_ipvs(module: Any, _engine: Engine) -> Item:
     return {"changed": bool(changes), "changes": changes}
 
 
-def list_containers(_module: Any, engine: Engine) -> Item:
+def list_containers(_module: Any, engine: Engine) -> JsonObject:
     return {"containers": list_plain(engine)}
 
 
-def resume(module: Any, engine: Engine) -> Item:
+def resume(module: Any, engine: Engine) -> JsonObject:
     return dict(resume_plain(engine, module.params["containers"], module.params["attended"], module.params["awaited"]))
 
 
-def compare(module: Any, engine: Engine) -> Item:
+def compare(module: Any, engine: Engine) -> JsonObject:
     return dict(await_plain(engine, module.params["containers"], module.params["host"], module.params["wait"]))
 
 
-def note(module: Any, engine: Engine) -> Item:
+def note(module: Any, engine: Engine) -> JsonObject:
     """A second shutdown before the start keeps the containers of the first."""
     both = read_note(NOTE).get("containers", []) + list_containers(module, engine)["containers"]
     write_note(NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
     return {}
 
 
-def resume_noted(module: Any, engine: Engine) -> Item:
+def resume_noted(module: Any, engine: Engine) -> JsonObject:
     module.params["containers"] = read_note(NOTE).get("containers", [])
     result = resume(module, engine)
     with contextlib.suppress(FileNotFoundError):

@@ -45,10 +45,10 @@ from typing import Any, Callable, Dict, Union
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm_reconnect import Reconnector
-from ansible.module_utils.swarm_redirect import Redirects
-from ansible.module_utils.swarm_restore import Restorer
-from ansible.module_utils.swarm_save import Saver
+from ansible.module_utils.swarm.recovery.reconnect import Reconnector
+from ansible.module_utils.swarm.recovery.redirect import Redirects
+from ansible.module_utils.swarm.recovery.restore import Restorer
+from ansible.module_utils.swarm.recovery.save import Saver
 
 
 def main() -> None:

@@ -37,14 +37,14 @@ from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_systemd import show
-from ansible.module_utils.swarm_guarding import Guarding
-from ansible.module_utils.swarm_guards import carry_out, lift_all, take_back
-from ansible.module_utils.swarm_holders import release_holders
-from ansible.module_utils.swarm_pin import Pin
-from ansible.module_utils.swarm_storage import survey
+from ansible.module_utils.swarm.base.placement import at
+from ansible.module_utils.swarm.base.storage import survey
+from ansible.module_utils.swarm.data.guard_orders import Guarding
+from ansible.module_utils.swarm.data.holders import release_holders
+from ansible.module_utils.swarm.data.node_guards import carry_out, lift_all, take_back
+from ansible.module_utils.swarm.data.pin import Pin
 
 ON_A_MANAGER: Dict[str, Any] = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "find_given_up": Pin, "choose": Pin, "pin": Pin}
 TEXT, NAMES, MAP = {"type": "str", "default": ""}, {"type": "list", "elements": "str", "default": []}, {"type": "dict", "default": {}}

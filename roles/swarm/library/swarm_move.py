@@ -46,10 +46,10 @@ from typing import Any, Dict
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm_move_choice import Choice
-from ansible.module_utils.swarm_move_services import Services
-from ansible.module_utils.swarm_move_source import Source
-from ansible.module_utils.swarm_move_target import Target
+from ansible.module_utils.swarm.copying.move_choice import Choice
+from ansible.module_utils.swarm.copying.move_services import Services
+from ansible.module_utils.swarm.copying.move_source import Source
+from ansible.module_utils.swarm.copying.move_target import Target
 
 STEPS: Dict[str, Any] = {
     **dict.fromkeys(("unsettled", "plan", "hand_over", "keep_for_successor"), Choice),

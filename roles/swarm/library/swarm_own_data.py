@@ -17,8 +17,8 @@ snapshot_bytes: {description: "the size of the newest snapshot, or 0", type: int
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.swarm_folder import SwarmFolder
-from ansible.module_utils.swarm_own_data import OwnData
+from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
+from ansible.module_utils.swarm.raft.own_data import OwnData
 
 
 def main() -> None:

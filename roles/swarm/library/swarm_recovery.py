@@ -9,9 +9,9 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words, still_wrong
 from ansible.module_utils.clusterctl_swarm import member
-from ansible.module_utils.swarm_folder import SwarmFolder
-from ansible.module_utils.swarm_redirect import Redirects
-from ansible.module_utils.swarm_survivor import Survivor
+from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
+from ansible.module_utils.swarm.recovery.redirect import Redirects
+from ansible.module_utils.swarm.recovery.survivor import Survivor
 
 DOCUMENTATION = r"""
 module: swarm_recovery

@@ -16,11 +16,11 @@ from typing import Any, List, Optional
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_placement import at, listing
 from ansible.module_utils.clusterctl_problem import in_words
-from ansible.module_utils.swarm_move_record import recorded_moves
-from ansible.module_utils.swarm_nodes import labels_of
-from ansible.module_utils.swarm_service import DATA_LABEL, PAUSED_LABEL, record_of
+from ansible.module_utils.swarm.base.nodes import labels_of
+from ansible.module_utils.swarm.base.placement import at, listing
+from ansible.module_utils.swarm.base.service import DATA_LABEL, PAUSED_LABEL, record_of
+from ansible.module_utils.swarm.data.move_record import recorded_moves
 
 
 def unfinished_work(engine: Any, members: Optional[List[str]]) -> List[str]:

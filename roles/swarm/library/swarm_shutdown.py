@@ -30,7 +30,7 @@ waits_for_data: {description: a service has kept its constraint because its node
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm_shutdown import Shutdown
+from ansible.module_utils.swarm.drain.shutdown import Shutdown
 
 ARGUMENTS = {
     "op": {"type": "str", "required": True, "choices": ["await_leader", "examine", "stop", "start"]},

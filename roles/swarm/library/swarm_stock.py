@@ -20,7 +20,7 @@ from typing import Any, Dict
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import in_words
-from ansible.module_utils.swarm_stock import address_findings, needed_images
+from ansible.module_utils.swarm.looks.stock import address_findings, needed_images
 
 
 def main() -> None:

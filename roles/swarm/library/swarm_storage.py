@@ -28,13 +28,13 @@ from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_placement import at
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
-from ansible.module_utils.swarm_holders import hold
-from ansible.module_utils.swarm_mount_points import missing_mounts, remember
-from ansible.module_utils.swarm_needs import lacking, read_needs
-from ansible.module_utils.swarm_storage import survey
+from ansible.module_utils.swarm.base.placement import at
+from ansible.module_utils.swarm.base.storage import survey
+from ansible.module_utils.swarm.data.holders import hold
+from ansible.module_utils.swarm.data.mount_points import missing_mounts, remember
+from ansible.module_utils.swarm.drain.needs import lacking, read_needs
 
 HOST_NOTE = "/var/lib/clusterctl-node/host.json"  # The module base_host leaves it until the host's services are back.
 

@@ -53,7 +53,7 @@ trouble: {description: why the rebalance was not done in time, type: str, return
 notices: {description: what has moved, type: list, elements: dict, returned: by rebalance}
 hosts: {description: "C(warnings), C(moved) and C(awaits) of each host", type: dict, returned: by account}
 warnings_about_services: {description: the services that were down or are not back, type: list, elements: dict, returned: by await_return}
-worked: {description: the note (module_utils/swarm_working.py), type: dict, returned: by note and compare}
+worked: {description: the note (module_utils/swarm/returning/working.py), type: dict, returned: by note and compare}
 downtimes: {description: the times in which services had no running task, type: list, elements: dict, returned: by await_return and compare}
 not_back: {description: the services that do not work again, type: list, elements: dict, returned: by note and compare}
 prediction: {description: the fact clusterctl_rebalance_findings, type: dict, returned: by predict}
@@ -62,10 +62,10 @@ prediction: {description: the fact clusterctl_rebalance_findings, type: dict, re
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm_aftermath import Aftermath
-from ansible.module_utils.swarm_evacuation import Evacuation
-from ansible.module_utils.swarm_rebalance import Rebalance
-from ansible.module_utils.swarm_working import Working
+from ansible.module_utils.swarm.drain.evacuation import Evacuation
+from ansible.module_utils.swarm.drain.rebalance import Rebalance
+from ansible.module_utils.swarm.returning.aftermath import Aftermath
+from ansible.module_utils.swarm.returning.working import Working
 
 STEPS = {"evacuate": Evacuation, "account": Aftermath, "await_return": Aftermath, "await_rejected": Aftermath,
          "rebalance": Rebalance, "predict": Rebalance, "undo": Rebalance, "note": Working, "compare": Working}

@@ -37,10 +37,10 @@ from typing import Any, Dict
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm_backup_choice import BackupChoice
-from ansible.module_utils.swarm_backup_source import BackupSource
-from ansible.module_utils.swarm_restore_pin import RestorePin
-from ansible.module_utils.swarm_restore_target import RestoreTarget
+from ansible.module_utils.swarm.backup.choice import BackupChoice
+from ansible.module_utils.swarm.backup.restore_pin import RestorePin
+from ansible.module_utils.swarm.backup.restore_target import RestoreTarget
+from ansible.module_utils.swarm.backup.source import BackupSource
 
 STEPS: Dict[str, Any] = {
     "choose": BackupChoice,

@@ -13,7 +13,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_systemd import is_down_for_good
-from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
+from ansible.module_utils.swarm.base.lost_log import LOST_LOG, has_lost_its_log
 
 
 def member(node):

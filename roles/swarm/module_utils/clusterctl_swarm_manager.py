@@ -12,15 +12,15 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
-from ansible.module_utils.swarm_engine_faults import refuse_loss
-from ansible.module_utils.swarm_folder import SwarmFolder
-from ansible.module_utils.swarm_kept_labels import keep_labels, kept_labels
-from ansible.module_utils.swarm_left_data import before_change, before_removal
-from ansible.module_utils.swarm_lost_log import LOST_LOG, has_lost_its_log
-from ansible.module_utils.swarm_nodes import update
-from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL
-from ansible.module_utils.swarm_volume_map import read_map
-from ansible.module_utils.swarm_waits import Waits
+from ansible.module_utils.swarm.base.engine_faults import refuse_loss
+from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
+from ansible.module_utils.swarm.base.kept_labels import keep_labels, kept_labels
+from ansible.module_utils.swarm.data.left_data import before_change, before_removal
+from ansible.module_utils.swarm.base.lost_log import LOST_LOG, has_lost_its_log
+from ansible.module_utils.swarm.base.nodes import update
+from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL
+from ansible.module_utils.swarm.data.volume_map import read_map
+from ansible.module_utils.swarm.data.waits import Waits
 
 
 def entries_of(wanted: dict, members: list) -> list:

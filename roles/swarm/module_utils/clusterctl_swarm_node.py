@@ -14,7 +14,7 @@ from ansible.module_utils.clusterctl_files import empty
 from ansible.module_utils.clusterctl_network import host_of, with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm, engine_has_failed
-from ansible.module_utils.swarm_identity import swarm_id_in
+from ansible.module_utils.swarm.raft.identity import swarm_id_in
 
 KEPT = "the swarm was there before the commission, so this node stays its last manager and keeps its engine, containers and volumes"
 

@@ -9,20 +9,20 @@ import time
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_swarm_lock import restart_problem
+from ansible.module_utils.swarm.membership.autolock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of, state_of
-from ansible.module_utils.swarm_destinations import hold_for_need, unmet_need, why_rejected
-from ansible.module_utils.swarm_foresight import foresee, read_rule
-from ansible.module_utils.swarm_mounts import Rule
-from ansible.module_utils.swarm_mover import pause_after
-from ansible.module_utils.swarm_nodes import is_ready
-from ansible.module_utils.swarm_revival import Dependants, revive_drained
-from ansible.module_utils.swarm_service import PAUSED_LABEL, UNGUARDED_LABEL, services_of
-from ansible.module_utils.swarm_strays import check_return, unguarded_losses
-from ansible.module_utils.swarm_volume_map import Absence, end_absence, read_map
-from ansible.module_utils.swarm_wait_rules import marked_nodes
-from ansible.module_utils.swarm_waits import FORGOTTEN_SECONDS
+from ansible.module_utils.swarm.drain.destinations import hold_for_need, unmet_need, why_rejected
+from ansible.module_utils.swarm.drain.foresight import foresee, read_rule
+from ansible.module_utils.swarm.data.rule import DataRule
+from ansible.module_utils.swarm.drain.stepper import pause_after
+from ansible.module_utils.swarm.base.nodes import is_ready
+from ansible.module_utils.swarm.data.revival import Dependants, revive_drained
+from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL, services_of
+from ansible.module_utils.swarm.data.strays import check_return, unguarded_losses
+from ansible.module_utils.swarm.data.volume_map import Absence, end_absence, read_map
+from ansible.module_utils.swarm.data.wait_rules import marked_nodes
+from ansible.module_utils.swarm.data.waits import FORGOTTEN_SECONDS
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
 RESTART_SECONDS = 3 * 3600  # for so long, other jobs leave the wait for a node that restarts without a drain
@@ -171,7 +171,7 @@ class Scheduler(Manager):
         return blockers(entry, tasks, services, self.params["slots"], self.params.get("stranded", []), self.params.get("accept_downtime", False))
 
     def give_up_if_rejected(self, node: str, services: list) -> None:
-        rule = Rule(self.nodes(), services)
+        rule = DataRule(self.nodes(), services)
         for message in filter(None, (why_rejected(rule, service, {node}, self.params["slots"]) for service in services)):
             raise Problem(message, "task_rejected")
 

@@ -12,11 +12,11 @@ from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_swarm import Swarm, probed_manager
 from ansible.module_utils.look_engine import LookEngine, answering_engine
 from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
-from ansible.module_utils.swarm_folder import DAMAGE_NOTE, SwarmFolder
-from ansible.module_utils.swarm_overlay import try_overlay
-from ansible.module_utils.swarm_storage import survey
+from ansible.module_utils.swarm.base.engine_folder import DAMAGE_NOTE, SwarmFolder
+from ansible.module_utils.swarm.base.storage import survey
+from ansible.module_utils.swarm.looks.overlay import try_overlay
+from ansible.module_utils.swarm.looks.workloads import list_swarm, workloads_of
 from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict, with_own_data
-from ansible.module_utils.swarm_workloads import list_swarm, workloads_of
 
 DEFAULTS = {"swarm_port": 2377}
 PATIENCE = 30  # An election takes up to 20 s.
@@ -103,7 +103,7 @@ def with_snapshot(node: Node, engine: LookEngine, found: Fact) -> Fact:
     if not found.get("members") or not folder.newest_snapshot():
         node.memory.pop("snapshot fault", None)
         return found
-    from ansible.module_utils.swarm_snapshot_watch import watched_fault  # Workers do without it, and its import takes time.
+    from ansible.module_utils.swarm.looks.snapshot_watch import watched_fault  # Workers do without it, and its import takes time.
     return dict(with_own_data(found, watched_fault(node, engine, folder), folder.snapshot_bytes()))
 
 
@@ -156,7 +156,7 @@ def storage(node: Node) -> Optional[Dict[str, Any]]:
 
 
 def workloads(node: Node) -> Optional[Dict[str, Any]]:
-    from ansible.module_utils.swarm_data_watch import DataWatch  # Most looks do without it, and its import takes time.
+    from ansible.module_utils.swarm.looks.data_watch import DataWatch  # Most looks do without it, and its import takes time.
     try:
         engine = LookEngine(node, 9)
         if not (engine.info().get("Swarm") or {}).get("ControlAvailable"):

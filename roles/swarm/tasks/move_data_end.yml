@@ -1,5 +1,5 @@
 ---
-# Ends the move `swarm_record` from whichever phase the swarm has recorded (module_utils/swarm_move_record.py). Either node may be dead.
+# Ends the move `swarm_record` from whichever phase the swarm has recorded (module_utils/swarm/data/move_record.py). Either node may be dead.
 - name: Wait until the services run on the true copy
   swarm_move:
     op: start

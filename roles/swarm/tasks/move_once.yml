@@ -26,7 +26,7 @@
   register: swarm_moved
 
 # The next two tasks need ignore_errors, because with run_once Ansible would end the play at a node that does not answer.
-# Clients may enter at any node (module_utils/swarm_ipvs.py). The next step warns of a node on which this fails.
+# Clients may enter at any node (module_utils/swarm/looks/ipvs.py). The next step warns of a node on which this fails.
 - name: Let IPVS forget the connections to stopped tasks  # noqa: run-once[task]
   swarm_containers:
     op: tune_ipvs

@@ -19,8 +19,6 @@ END = "end"
 IDLE_SECONDS = 10  # This is shorter than the time that a later run waits for the processes of an interrupted one.
 GATE = "/run/clusterctl-gate/term"
 GATE_SECONDS = 0.5
-PACKAGES = ("clusterctl_bundle", "ansible", "ansible.modules", "ansible.module_utils", "ansible.module_utils.common",
-            "ansible.module_utils.common.text")
 REPLACED = ("ansible.module_utils.basic", "ansible.module_utils.common.text.converters")
 
 
@@ -29,12 +27,13 @@ class Importer:
 
     def __init__(self, request: Dict[str, Any]) -> None:
         self.files = request["files"]
+        self.packages = {name[:end] for name in [*self.files, *REPLACED] for end, letter in enumerate(name) if letter == "."}
         self.same_python = request["magic"] == importlib.util.MAGIC_NUMBER.hex()
 
     def find_spec(self, name: str, _path: Any, _target: Any = None) -> Any:
-        if name not in self.files and name not in PACKAGES:
+        if name not in self.files and name not in self.packages:
             return None
-        return importlib.machinery.ModuleSpec(name, self, is_package=name in PACKAGES)  # type: ignore[arg-type]
+        return importlib.machinery.ModuleSpec(name, self, is_package=name in self.packages)  # type: ignore[arg-type]
 
     def create_module(self, _spec: Any) -> None:
         """Leaves the creation to Python."""
@@ -58,7 +57,7 @@ def main(text: str, running: Optional[Dict[str, Any]] = None) -> None:
     print(json.dumps(api.run_side_by_side(request["calls"], running)))
     # The next request gets fresh modules. Only Python's own library stays loaded.
     sys.meta_path.remove(importer)
-    for name in [*importer.files, *PACKAGES, *REPLACED]:
+    for name in [*importer.files, *importer.packages, *REPLACED]:
         sys.modules.pop(name, None)
 
 

@@ -33,7 +33,7 @@ class Call(NamedTuple):
 
 def find_module_util(name: str) -> Optional[str]:
     """The loader's own search cannot be used: it shares its cache with the modules, and some have the same name."""
-    paths = ("%s/%s.py" % (folder, name) for folder in internals.get("module_utils_loader._get_paths")(subdirs=False))
+    paths = ("%s/%s.py" % (folder, name.replace(".", "/")) for folder in internals.get("module_utils_loader._get_paths")(subdirs=False))
     return next((path for path in paths if os.path.isfile(path)), None)
 
 
@@ -41,7 +41,7 @@ def find_module_util(name: str) -> Optional[str]:
 def file_of(name: str) -> Optional[Tuple[str, List[str]]]:
     """Returns the path for an import name and the names that this file imports, or None if a bundle cannot run it."""
     _, kind, stem = name.split(".", 2)
-    found = "." not in stem and (internals.get("module_loader.find_plugin")(stem, ".py") if kind == "modules" else find_module_util(stem))
+    found = find_module_util(stem) if kind != "modules" else "." not in stem and internals.get("module_loader.find_plugin")(stem, ".py")
     if not found or not os.path.realpath(found).startswith(os.path.join(TOP, "")):
         return None
     source = pathlib.Path(found).read_text(encoding="utf-8")

@@ -70,7 +70,7 @@ class Work:
 @contextlib.contextmanager
 def work_on(node: Node, step: str, **arguments: Any) -> Iterator[Work]:
     """The node deletes its copies at the end, and by itself if it hears nothing. If it has stopped the work, its reason counts."""
-    work = Work(node, node.call(step, program=packed("swarm_backup_main"), **arguments))
+    work = Work(node, node.call(step, program=packed("swarm.backup.node_program"), **arguments))
     try:
         yield work
     finally:

@@ -1,0 +1,1 @@
+"""Backs up and restores volumes, on the nodes and on a manager."""

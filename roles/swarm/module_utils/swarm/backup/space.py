@@ -1,0 +1,83 @@
+"""The room on a node's disks for the temporary copies of a backup or a restore of volumes."""
+
+import collections
+import glob
+import os
+import subprocess
+
+from typing import Counter, Dict, List
+
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm.base.storage import file_systems, locate
+from ansible.module_utils.swarm.base.volumes import JsonObject
+from ansible.module_utils.swarm.copying.control_folder import CopyFolder
+
+MIB = 1 << 20
+NAME = "clusterctl-backup-"
+SPARE_BYTES, SPARE_SHARE = 64 * MIB, 0.05  # The data grows while it is copied.
+
+
+def folder_of(work_id: str) -> CopyFolder:
+    return CopyFolder("/run/" + NAME + work_id)
+
+
+def reserve_of(disk: os.statvfs_result) -> int:
+    """So much stays free for the services."""
+    return max(64 * MIB, min(disk.f_blocks * disk.f_frsize // 20, 5120 * MIB))
+
+
+def has_run_low(path: str) -> bool:
+    try:
+        disk = os.statvfs(path)
+    except OSError:
+        return False
+    return disk.f_bavail * disk.f_frsize < reserve_of(disk) or bool(disk.f_files and disk.f_favail < 1000)
+
+
+def scratch_beside(parent: str, engine_root: str) -> str:
+    """Returns a folder from which a rename reaches `parent`. The engine empties its own at each start, and so after a power cut."""
+    while not os.path.isdir(parent):
+        parent = os.path.dirname(parent)
+    systems, own = file_systems(), os.path.realpath(engine_root + "/tmp")
+    return own if os.path.isdir(own) and locate(own, systems)[1] == locate(parent, systems)[1] else parent
+
+
+def require_room(places: List[JsonObject]) -> None:
+    """Each place has `bytes`, `files` and the folder `scratch` that gets its copy."""
+    needs: Dict[int, Counter[str]] = collections.defaultdict(collections.Counter)
+    for place in places:
+        need, disk = needs[os.stat(place["scratch"]).st_dev], os.statvfs(place["scratch"])
+        need.update(bytes=place["bytes"], files=place["files"])
+        wanted, free = int(need["bytes"] * (1 + SPARE_SHARE)) + SPARE_BYTES + reserve_of(disk), disk.f_bavail * disk.f_frsize
+        if wanted > free:
+            raise Problem("%s has %d MiB free, and the copy needs %d MiB" % (place["scratch"], free // MIB, wanted // MIB + 1), "no_room")
+        if disk.f_files and need["files"] + 2000 > disk.f_favail:
+            raise Problem("%s has room for %d files, and the copy has %d" % (place["scratch"], disk.f_favail, need["files"]), "no_room")
+
+
+def delete(paths: List[str]) -> None:
+    subprocess.call(["rm", "-rf", "--one-file-system", "--"] + paths, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+
+def delete_leftovers(scratch: str) -> None:
+    start = os.path.join(scratch, "." + NAME)
+    delete([path for path in glob.glob(glob.escape(start) + "[0-9a-f]" * 12) if not folder_of(path[len(start):]).is_running()])
+
+
+def begin_work(places: List[JsonObject], program: str, order: JsonObject, patience: int) -> JsonObject:
+    """Checks the room, gives each place the path `copy`, and starts the process that watches the work. Returns its `work` and `command`."""
+    work_id = os.urandom(6).hex()
+    for scratch in {place["scratch"] for place in places}:
+        delete_leftovers(scratch)
+    require_room(places)
+    tops = [os.path.join(place["scratch"], "." + NAME + work_id) for place in places]
+    for number, (place, top) in enumerate(zip(places, tops)):
+        place["copy"] = os.path.join(top, str(number), *[os.path.basename(place["source"])] * place["is_file"])
+    folder = folder_of(work_id)
+    folder.create(program, patience)
+    folder.write("order", dict(order, places=places, scratch=sorted(set(tops))))
+    folder.start("watch")
+    for number, top in enumerate(tops):
+        os.makedirs(top, 0o700, exist_ok=True)
+        os.mkdir(os.path.join(top, str(number)))
+    return {"work": work_id, "command": folder.command("")}

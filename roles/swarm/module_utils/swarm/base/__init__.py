@@ -1,0 +1,1 @@
+"""What all features read and change: services, tasks, members and a node's storage."""

@@ -1,0 +1,1 @@
+"""Moves services to another node together with their data."""

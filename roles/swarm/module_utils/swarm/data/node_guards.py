@@ -1,0 +1,146 @@
+"""Places and lifts the guards of one node. A guard is a volume that cannot be mounted, so no task starts empty there."""
+
+import os
+import re
+import time
+
+from typing import Any, List
+
+from ansible.module_utils.clusterctl_engine import EngineError, is_probe
+from ansible.module_utils.clusterctl_notes import sync_paths
+from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm.base.service import GUARD_PATH
+from ansible.module_utils.swarm.base.storage import GUARD_LABEL, JsonObject, file_systems, guard_text, has_copied_files, survey
+from ansible.module_utils.swarm.base.volumes import (ENDED, OLD_COPY_LABEL, create_volume, find_volume, remove_volume,
+                                                     service_of)
+from ansible.module_utils.swarm.data.holders import release_holders
+
+
+def is_guard(volume: JsonObject) -> bool:
+    return bool(guard_text(volume))
+
+
+def has_files(volume: JsonObject) -> bool:
+    """A folder that cannot be read counts as filled."""
+    try:
+        return os.path.islink(volume["Mountpoint"]) or bool(os.listdir(volume["Mountpoint"]))
+    except FileNotFoundError:
+        return False
+    except OSError:
+        return True
+
+
+def is_unused_folder(engine: Any, volume: JsonObject) -> bool:
+    """Returns True for a plain volume to which only the containers of ended tasks and clusterctl's own refer."""
+    if volume.get("Driver") != "local" or volume.get("Options") or os.path.realpath(volume["Mountpoint"]) in file_systems():
+        return False
+    return all(is_probe(one) or (service_of(one) and one["State"] in ENDED and one["State"] != "created")
+               for one in engine.get("/containers/json", {"all": "true"})
+               if any(mount.get("Name") == volume["Name"] for mount in one.get("Mounts") or []))
+
+
+def place_guard(engine: Any, name: str, where: str) -> bool:
+    """`where` names the nodes with the data. Returns False if something has that name that a guard must not replace."""
+    volume = find_volume(engine, name)
+    if volume and not is_guard(volume):
+        if has_files(volume) or not is_unused_folder(engine, volume):
+            return False
+        os.makedirs(volume["Mountpoint"], exist_ok=True)  # The engine does not remove a volume without it.
+        remove_volume(engine, name)
+    device = GUARD_PATH + "the-data-is-on-" + re.sub(r"[^\w.-]+", "-", where)
+    folder = create_volume(engine, name, {GUARD_LABEL: where}, {"type": "none", "o": "bind", "device": device})
+    make_durable(os.path.dirname(folder))
+    return is_guard(find_volume(engine, name))
+
+
+def make_durable(folder: str) -> None:
+    """If a power cut left the file of the options empty, the guard would be an ordinary empty volume."""
+    sync_paths(*filter(os.path.exists, (folder + "/opts.json", folder, os.path.dirname(folder))))
+
+
+def lift_guard(engine: Any, name: str) -> bool:
+    """Returns True if no guard stands afterwards. Files below a guard are not clusterctl's, so that guard stays."""
+    for _try in range(5):  # A task may hit it at the same moment.
+        volume = find_volume(engine, name)
+        if not is_guard(volume):
+            return True
+        if has_files(volume):
+            return False
+        remove_volume(engine, name)
+    return not is_guard(find_volume(engine, name))
+
+
+def lift_all(engine: Any) -> List[str]:
+    """Removes all that guards and holds on this node, and returns the names of the guards."""
+    release_holders(engine)
+    ours = [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or []
+            if GUARD_LABEL in (one.get("Labels") or {})]
+    return [name for name in ours if lift_keeping_files(engine, name)]
+
+
+def rename_files(engine: Any, volume: JsonObject) -> str:
+    """Moves the volume's files to a new volume, and returns its name."""
+    aside = "%s.old-%s" % (volume["Name"], time.strftime("%Y%m%d-%H%M%S", time.gmtime()))
+    folder = create_volume(engine, aside, {OLD_COPY_LABEL: volume["Name"]}, {})
+    os.rename(volume["Mountpoint"], folder)  # The kernel refuses this if the other folder has content.
+    os.mkdir(volume["Mountpoint"])
+    sync_paths(os.path.dirname(volume["Mountpoint"]), os.path.dirname(folder))
+    return aside
+
+
+def give_name_back(engine: Any, name: str, aside: str) -> bool:
+    folder = find_volume(engine, aside).get("Mountpoint")
+    if not folder or not lift_guard(engine, name):
+        return False
+    target = create_volume(engine, name, {}, {})
+    os.rename(folder, target)
+    os.mkdir(folder)
+    sync_paths(os.path.dirname(folder), os.path.dirname(target))
+    remove_volume(engine, aside)
+    return True
+
+
+def lift_keeping_files(engine: Any, name: str) -> bool:
+    """A guard into whose folder the owner has copied files becomes a plain volume with them."""
+    volume = find_volume(engine, name)
+    if is_guard(volume) and has_copied_files(volume):
+        return give_name_back(engine, name, rename_files(engine, volume))
+    return lift_guard(engine, name)
+
+
+def set_aside(engine: Any, name: str) -> str:
+    """Gives a copy that is no longer used a name on which no task starts. Returns that name, or ""."""
+    volume = find_volume(engine, name)
+    return rename_files(engine, volume) if volume and has_files(volume) and is_unused_folder(engine, volume) else ""
+
+
+def take_back(engine: Any, copies: JsonObject, host: str) -> JsonObject:
+    """Undoes set_aside. `copies` has the present name of each volume's copy, which is its own if the copy lies in the guard's folder."""
+    for name, aside in copies.items():
+        if not (lift_keeping_files(engine, name) if aside == name else give_name_back(engine, name, aside)):
+            raise Problem("the copy %s on %s cannot get its name back; repeat the command" % (aside, host))
+    notices = [{"code": "old_copy", "hint": "", "message": "the copy %s on %s is the volume %s again" % (aside, host, name)}
+               for name, aside in copies.items() if aside != name]
+    return {"changes": ["lifted the guard " + name for name in copies], "notices": notices, "storage": survey(engine)}
+
+
+def carry_out(engine: Any, order: JsonObject, host: str) -> JsonObject:
+    """Follows an order of data/guard_plan.py. Returns the `changes`, `notices` and the `storage` afterwards."""
+    changes, notices = [], []
+    if order["release"] and release_holders(engine):
+        changes.append("removed the containers that kept volumes in use")
+    for name in order["aside"]:
+        aside = set_aside(engine, name)
+        if aside:
+            notices.append({"code": "old_copy", "hint": "keep it until you are sure that it has nothing that you need",
+                            "message": "the other copy of the volume %s stays on %s as %s" % (name, host, aside)})
+    changes += ["lifted the guard " + name for name in order["lift"] if name not in order["place"] and lift_keeping_files(engine, name)]
+    for name, where in sorted(order["place"].items()):
+        try:
+            if name in order["lift"]:  # Its text is out of date.
+                lift_guard(engine, name)
+            changes += ["placed the guard " + name] if place_guard(engine, name, where) else []
+        except EngineError as error:
+            if not error.status:
+                raise
+    return {"changes": changes, "notices": notices, "storage": survey(engine)}

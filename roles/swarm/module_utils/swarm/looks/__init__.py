@@ -1,0 +1,1 @@
+"""What a quick look says about services, networks and data."""

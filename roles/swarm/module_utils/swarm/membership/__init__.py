@@ -1,0 +1,1 @@
+"""The labels of members, and the lock of managers."""

@@ -1,0 +1,1 @@
+"""Reads and writes a manager's own files: its keys, snapshots and raft log."""

@@ -1,0 +1,1 @@
+"""Checks after a node's return that what worked before works again."""
