@@ -1,7 +1,8 @@
 """An inventory plugin with which the command line has Ansible decrypt values and evaluate templates. It adds no hosts.
 
-The request is a JSON object. Each of its "questions" is {"decrypt": TEXT} or {"host": NAME or null, "variable": NAME}. For the second
-kind it holds "globals", "hosts" with the own variables of each, and "groups" and "hostvars" if a template names them.
+The request is a JSON object. Each of its "questions" is {"decrypt": TEXT} or {"host": NAME or null, "variable": NAME}.
+For the second kind it holds "globals", "hosts" with the own variables of each, and "groups" and "hostvars" if a
+template names them.
 """
 
 import json
@@ -11,16 +12,19 @@ from typing import Any, Dict, Optional
 from ansible import template
 from ansible.plugins.inventory import BaseInventoryPlugin
 
-# From 2.19 on, Ansible evaluates only the strings that are marked as templates. Before, it evaluates all that are not marked unsafe.
+# From 2.19 on, Ansible evaluates only the strings that are marked as templates. Before, it evaluates all that are not
+# marked unsafe.
 if hasattr(template, "trust_as_template"):
     as_template, as_text = getattr(template, "trust_as_template"), str
 else:
     from ansible.utils.unsafe_proxy import wrap_var
+
     as_template, as_text = str, wrap_var
 
 
 class Evaluated(Dict[str, Any]):
     """Ansible before 2.19 would otherwise search all of this for templates whenever it is used."""
+
     __UNSAFE__ = True
 
 
@@ -69,7 +73,9 @@ class InventoryModule(BaseInventoryPlugin):  # type: ignore[misc]
         try:
             if "decrypt" in question:
                 return {"value": str(self.loader.load(json.dumps({"__ansible_vault": question["decrypt"]})))}
-            return {"value": json.loads(json.dumps(self.evaluate(question["host"], question["variable"]), allow_nan=False))}
+            return {
+                "value": json.loads(json.dumps(self.evaluate(question["host"], question["variable"]), allow_nan=False))
+            }
         except Exception as error:  # pylint: disable=broad-except  # A filter may raise anything.
             return {"error": str(error) or type(error).__name__}
 

@@ -18,19 +18,51 @@ SECONDS = 10
 USAGE_SECONDS = 12
 PAUSE = 1
 LONGEST_LINE = 16 * 1024 * 1024 - 1024
-CAUSES = ("stopped", "not_member", "no_majority", "disk_full", "quota_full", "address_unheld", "address_shared", "slow", "storage", "storage_empty",
-          "start_failed", "start_blocked", "data_lost", "data_incomplete", "bad_identity", "locked", "data_disk", "corrupt", "corrupt_peer", "corrupt_disputed")
-DROP_INS = ("/etc/systemd/system/%s.d/*.conf", "/run/systemd/system/%s.d/*.conf", "/etc/systemd/system.control/%s.d/*.conf")
+CAUSES = (
+    "stopped",
+    "not_member",
+    "no_majority",
+    "disk_full",
+    "quota_full",
+    "address_unheld",
+    "address_shared",
+    "slow",
+    "storage",
+    "storage_empty",
+    "start_failed",
+    "start_blocked",
+    "data_lost",
+    "data_incomplete",
+    "bad_identity",
+    "locked",
+    "data_disk",
+    "corrupt",
+    "corrupt_peer",
+    "corrupt_disputed",
+)
+DROP_INS = (
+    "/etc/systemd/system/%s.d/*.conf",
+    "/run/systemd/system/%s.d/*.conf",
+    "/etc/systemd/system.control/%s.d/*.conf",
+)
 FIELDS = ("version", "endpoint", "member_id", "role", "members", "certificate_ends", "snapshot_bytes", "inactive")
 
 
 def crash(service: str, error: BaseException) -> Fact:
-    return fact("the look at %s failed with %s: %s" % (service, type(error).__name__, " ".join(str(error).split())[:300]))
+    return fact(
+        "the look at %s failed with %s: %s" % (service, type(error).__name__, " ".join(str(error).split())[:300])
+    )
 
 
 def finished(found: Fact) -> Fact:
     """Returns the fact as the contract has it."""
-    result = {"v": 1, "healthy": found["healthy"], "message": found["message"], "covers": found.get("covers", []), "warnings": found.get("warnings", [])}
+    result = {
+        "v": 1,
+        "healthy": found["healthy"],
+        "message": found["message"],
+        "covers": found.get("covers", []),
+        "warnings": found.get("warnings", []),
+    }
     result.update((name, found[name]) for name in FIELDS if found.get(name))
     return dict(result, cause=found["cause"]) if not found["healthy"] and found.get("cause") in CAUSES else result
 
@@ -89,8 +121,12 @@ class Session:
         units = sorted({unit for module in modules.values() for unit in getattr(module, "UNITS", ())})
         node = Node(request, self.memory, units, USAGE_SECONDS if request.get("usage") else SECONDS)
         services = [] if request.get("usage") else list(modules)
-        scheduler = next((name for name in services if request.get("workloads") and hasattr(modules[name], "workloads")), "")
-        work: Dict[str, Callable[[], Any]] = {"service " + name: partial(self.patient_look, node, name, modules[name]) for name in services}
+        scheduler = next(
+            (name for name in services if request.get("workloads") and hasattr(modules[name], "workloads")), ""
+        )
+        work: Dict[str, Callable[[], Any]] = {
+            "service " + name: partial(self.patient_look, node, name, modules[name]) for name in services
+        }
         work["files"] = partial(files_digest, node, list(modules.values()))
         if scheduler:
             work["workloads"] = partial(modules[scheduler].workloads, node)
@@ -105,17 +141,30 @@ class Session:
         work["disks"] = look_load.disks
         load = look_load.counters()
         done = self.run(work, node.deadline)
-        facts = {name: finished(done.get("service " + name) or fact("the look at %s does not end in time" % name, "slow")) for name in services}
+        facts = {
+            name: finished(done.get("service " + name) or fact("the look at %s does not end in time" % name, "slow"))
+            for name in services
+        }
         if scheduler and not facts[scheduler].get("members"):
             done.pop("workloads", None)  # They may be those of another cluster.
         if carrier and not facts[carrier]["healthy"]:
             done.pop("overlay", None)
         self.files = done.get("files") or self.files
         extras = {name: done[name] for name in ("workloads", "overlay", "storage", "usage") if done.get(name)}
-        return dict(extras, v=1, services=facts, files=self.files, load=dict(load, disks=done.get("disks", [])), time=time.time())
+        return dict(
+            extras,
+            v=1,
+            services=facts,
+            files=self.files,
+            load=dict(load, disks=done.get("disks", [])),
+            time=time.time(),
+        )
 
     def run(self, work: Dict[str, Callable[[], Any]], deadline: float) -> Dict[str, Any]:
-        """Returns the results that have come in time. Work whose thread still hangs from an earlier look is not started again."""
+        """Returns the results that have come in time.
+
+        Work whose thread still hangs from an earlier look is not started again.
+        """
         results: Dict[str, Any] = {}
 
         def attempt(name: str) -> None:
@@ -132,7 +181,10 @@ class Session:
         return dict(results)
 
     def patient_look(self, node: Node, service: str, module: Any) -> Fact:
-        """Looks again while a fault may pass, as verify does. If its patience outlasts this look, the last healthy fact stands."""
+        """Looks again while a fault may pass, as verify does.
+
+        If its patience outlasts this look, the last healthy fact stands.
+        """
         while True:
             began = time.monotonic()
             found = one_look(node, service, module)

@@ -1,7 +1,7 @@
 """Asks the Docker engine during a look, without ever starting it.
 
-A connection to the socket starts a stopped engine. So one is opened only just after systemd has said that the engine runs, and it is then
-kept for later looks.
+A connection to the socket starts a stopped engine. So one is opened only just after systemd has said that the engine
+runs, and it is then kept for later looks.
 """
 
 import socket
@@ -26,14 +26,19 @@ def silence(node: Node, error: Exception) -> Fault:
 
 
 class LookEngine(Engine):
-    """Raises a Fault if the engine does not run or does not answer, and an EngineError if it refuses. One thread uses it."""
+    """Raises a Fault if the engine does not run or does not answer, and an EngineError if it refuses.
+
+    One thread uses it.
+    """
 
     def __init__(self, node: Node, seconds: float = 6) -> None:
         super().__init__(SOCKET, seconds)
         self.node = node
         state = node.require_running(UNIT)
         # This holds what stays true until the engine restarts.
-        self.kept: Dict[str, Any] = node.remembered("engine", (state.get("InvocationID"), state.get("MainPID")), lambda: {"idle": []})
+        self.kept: Dict[str, Any] = node.remembered(
+            "engine", (state.get("InvocationID"), state.get("MainPID")), lambda: {"idle": []}
+        )
         self.api: Optional[str] = self.kept.get("api")
 
     def connect(self) -> HTTPConnection:

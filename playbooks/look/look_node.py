@@ -21,7 +21,13 @@ DISK_WARNINGS = ["disk_space", "data_disk"]
 
 def fact(message: str = "", cause: str = "", patience: float = 0, **fields: Any) -> Fact:
     """`patience` is for a fault that may pass by itself: it is reported only when it has lasted so many seconds."""
-    return dict(fields, healthy=not message, message=message, cause=cause if message else "", patience=patience if message else 0)
+    return dict(
+        fields,
+        healthy=not message,
+        message=message,
+        cause=cause if message else "",
+        patience=patience if message else 0,
+    )
 
 
 class Fault(Problem):
@@ -49,6 +55,7 @@ def stamp_of(paths: Iterable[str]) -> List[Any]:
 
 def side_by_side(function: Callable[[Any], Any], items: List[Any]) -> List[Any]:
     from concurrent.futures import ThreadPoolExecutor  # Most looks do without it, and its import takes time.
+
     with ThreadPoolExecutor(max(1, len(items))) as pool:
         return list(pool.map(function, items))
 
@@ -86,7 +93,9 @@ class Node:
     def recent(self, name: str, ask: Callable[[], Any]) -> Any:
         """Threads that ask the same question at the same moment share one answer, or one error."""
         with self.locks.setdefault(name, threading.Lock()):
-            if name not in self.answers or self.answers[name][0] < max(self.changed_at, time.monotonic() - RECENT_SECONDS):
+            if name not in self.answers or self.answers[name][0] < max(
+                self.changed_at, time.monotonic() - RECENT_SECONDS
+            ):
                 try:
                     answer = ask()
                 except Exception as error:  # pylint: disable=broad-except
@@ -110,8 +119,14 @@ class Node:
 
     def run_command(self, words: List[str], data: str = "") -> Tuple[int, str, str]:
         try:
-            done = subprocess.run([self.get_bin_path(words[0]) or words[0]] + words[1:], input=data.encode(), stdout=subprocess.PIPE,
-                                  stderr=subprocess.PIPE, timeout=self.left(), check=False)
+            done = subprocess.run(
+                [self.get_bin_path(words[0]) or words[0]] + words[1:],
+                input=data.encode(),
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                timeout=self.left(),
+                check=False,
+            )
         except subprocess.TimeoutExpired:
             raise Fault("%s does not answer in time" % words[0], "slow", 15) from None
         except OSError as error:
@@ -122,14 +137,21 @@ class Node:
         return self.http_get(url, {}, 3)[0]
 
     def http_get(self, url: str, headers: Dict[str, str], seconds: float) -> Tuple[int, bytes]:
-        """Returns the status, or 0 if nothing answers, and the start of the body. It uses no proxy, and leaves the certificate to `verify`."""
+        """Returns the status, or 0 if nothing answers, and the start of the body.
+
+        It uses no proxy, and leaves the certificate to `verify`.
+        """
         import http.client  # Most looks do without these, and their import takes time.
         import ssl
+
         scheme, _slashes, place, path = (url + "/").split("/", 3)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        connection = (http.client.HTTPSConnection(place, timeout=self.left(seconds), context=context) if scheme == "https:"
-                      else http.client.HTTPConnection(place, timeout=self.left(seconds)))
+        connection = (
+            http.client.HTTPSConnection(place, timeout=self.left(seconds), context=context)
+            if scheme == "https:"
+            else http.client.HTTPConnection(place, timeout=self.left(seconds))
+        )
         try:
             connection.request("GET", "/" + path[:-1], headers=headers)
             answer = connection.getresponse()
@@ -144,7 +166,9 @@ class Node:
         names = self.units if name in self.units else [name]
         states, error = self.recent(" ".join(names), lambda: show_all(self, names))
         if error is not None:
-            raise Fault("systemd does not tell the state of the units", patience=15)  # It is silent while a package restarts it.
+            raise Fault(
+                "systemd does not tell the state of the units", patience=15
+            )  # It is silent while a package restarts it.
         self.states.update(states)
         self.memory.setdefault("enabled", {}).update((unit, states[unit].get("UnitFileState", "")) for unit in names)
         return dict(states[name])

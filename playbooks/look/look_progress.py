@@ -27,7 +27,11 @@ def is_slow(node: Node, unit: str, stopped_hangs: bool = False) -> bool:
     states, switches = set(re.findall(r"^State:\s+(\w)", threads, re.M)), re.findall(r"ctxt_switches:\s+(\d+)", threads)
     if state.get("ActiveState") != "active" or not states:
         return False
-    first: Dict[str, Any] = {"since": now, "switches": switches, "moved": now - STILL_SECONDS if stopped_hangs and states <= {"T", "t"} else now}
+    first: Dict[str, Any] = {
+        "since": now,
+        "switches": switches,
+        "moved": now - STILL_SECONDS if stopped_hangs and states <= {"T", "t"} else now,
+    }
     silence = node.remembered(("silence", unit), state.get("InvocationID"), lambda: first)
     if switches != silence["switches"] or states & {"R", "D"}:
         silence.update(switches=switches, moved=now)

@@ -1,4 +1,7 @@
-"""Finds out what takes the space on a node's disks. It needs neither free space nor a running engine, and it deletes nothing."""
+"""Finds out what takes the space on a node's disks.
+
+It needs neither free space nor a running engine, and it deletes nothing.
+"""
 
 import collections
 import glob
@@ -27,8 +30,11 @@ CONTAINERD_DATA = "/var/lib/containerd"
 PRUNE = "clusterctl node prune"
 STORES = {"/etc/etcd/etcd.yml": "data of etcd", "/etc/clusterctl-volplugin/etcd.yml": "data of volplugin's store"}
 # Each row has a folder, what it holds, and a command that frees it.
-KNOWN_FOLDERS = (("/var/log/journal", "journal", "journalctl --vacuum-size=100M"), ("/var/cache/apt", "downloaded packages", "apt-get clean"),
-                 ("/var/cache/dnf", "downloaded packages", "dnf clean all"))
+KNOWN_FOLDERS = (
+    ("/var/log/journal", "journal", "journalctl --vacuum-size=100M"),
+    ("/var/cache/apt", "downloaded packages", "apt-get clean"),
+    ("/var/cache/dnf", "downloaded packages", "dnf clean all"),
+)
 
 Row = Tuple[str, int, str]  # It holds what takes the space, its bytes, and a command that frees them.
 
@@ -43,7 +49,11 @@ class Entry:
     def largest(self, least: int) -> List["Entry"]:
         """Returns its big parts if they explain most of its size, or else itself."""
         big = [child for child in self.children if child.size >= least]
-        return [part for child in big for part in child.largest(least)] if sum(child.size for child in big) * 3 > self.size * 2 else [self]
+        return (
+            [part for child in big for part in child.largest(least)]
+            if sum(child.size for child in big) * 3 > self.size * 2
+            else [self]
+        )
 
 
 class Walk:
@@ -101,7 +111,12 @@ def mount_of(folder: str) -> str:
 
 def disk(mount: str) -> Dict[str, Any]:
     found = os.statvfs(mount)
-    return {"mount": mount, "size_mb": found.f_blocks * found.f_frsize // MB, "free_mb": found.f_bavail * found.f_frsize // MB, "free_inodes": found.f_favail}
+    return {
+        "mount": mount,
+        "size_mb": found.f_blocks * found.f_frsize // MB,
+        "free_mb": found.f_bavail * found.f_frsize // MB,
+        "free_inodes": found.f_favail,
+    }
 
 
 def is_tight(one: Dict[str, Any]) -> bool:
@@ -134,9 +149,15 @@ def image_rows(walk: Walk, folders: List[str]) -> List[Row]:
         size = sum(walk.measure(folder, 0, 0.5).size for folder in folders)
         return [("images, build cache and files of containers", size, PRUNE)]
     walk.counted.update(folders)
-    return [("images", used.get("LayersSize") or 0, PRUNE),
-            ("build cache", sum(one.get("Size", 0) for one in used.get("BuildCache") or [] if not one.get("Shared")), "docker builder prune --all"),
-            ("files that containers have written", sum(one.get("SizeRw") or 0 for one in used.get("Containers") or []), "")]
+    return [
+        ("images", used.get("LayersSize") or 0, PRUNE),
+        (
+            "build cache",
+            sum(one.get("Size", 0) for one in used.get("BuildCache") or [] if not one.get("Shared")),
+            "docker builder prune --all",
+        ),
+        ("files that containers have written", sum(one.get("SizeRw") or 0 for one in used.get("Containers") or []), ""),
+    ]
 
 
 def engine_rows(walk: Walk, root: str, mounts: List[str]) -> List[Row]:
@@ -145,7 +166,9 @@ def engine_rows(walk: Walk, root: str, mounts: List[str]) -> List[Row]:
     for folder in work_folders(root):
         layers += filter(os.path.isdir, (os.path.join(folder, name) for name in IMAGE_ENTRIES + ("buildkit",)))
         if mount_of(folder + "/containers") in mounts:
-            rows += each_part(walk.measure(folder + "/containers", 1, 0.2), container_log, "logs of the other containers")
+            rows += each_part(
+                walk.measure(folder + "/containers", 1, 0.2), container_log, "logs of the other containers"
+            )
         if mount_of(folder + "/volumes") in mounts:
             rows += each_part(walk.measure(folder + "/volumes", 1, 0.3), volume, "the other volumes")
     layers = [folder for folder in layers if mount_of(folder) in mounts]
@@ -154,7 +177,11 @@ def engine_rows(walk: Walk, root: str, mounts: List[str]) -> List[Row]:
 
 def store_folders() -> List[Tuple[str, str, str]]:
     """Returns rows like those of KNOWN_FOLDERS."""
-    return [(os.path.realpath(applied_places(config)[0]), what, "") for config, what in STORES.items() if applied_places(config)[0]]
+    return [
+        (os.path.realpath(applied_places(config)[0]), what, "")
+        for config, what in STORES.items()
+        if applied_places(config)[0]
+    ]
 
 
 def data_mounts() -> List[str]:
@@ -168,18 +195,31 @@ def usage(node: Node) -> Dict[str, Any]:
     disks = [disk(mount) for mount in data_mounts()]
     # Disks that have room are left out, because their files would hide the answer.
     mounts = [one["mount"] for one in sorted(list(filter(is_tight, disks)) or disks, key=lambda one: one["free_mb"])]
-    rows = [(what, walk.measure(folder, 0, 0.1).size, hint) for folder, what, hint in stores + list(KNOWN_FOLDERS) if mount_of(folder) in mounts]
+    rows = [
+        (what, walk.measure(folder, 0, 0.1).size, hint)
+        for folder, what, hint in stores + list(KNOWN_FOLDERS)
+        if mount_of(folder) in mounts
+    ]
     rows += engine_rows(walk, root, mounts)
     for number, mount in enumerate(mounts):
         top = walk.measure(mount, DEPTH, 1 / (len(mounts) - number))
         least = max(MB, top.size // 20)
         parts = [part for child in top.children if child.size >= MB for part in child.largest(least)]
-        rows += [(part.path, part.size, "") for part in parts] + [("files directly in " + mount, top.size - sum(child.size for child in top.children), "")]
+        rows += [(part.path, part.size, "") for part in parts] + [
+            ("files directly in " + mount, top.size - sum(child.size for child in top.children), "")
+        ]
     largest = sorted((row for row in rows if row[1] >= MB), key=lambda row: (-row[1], row[0]))[:MOST_ROWS]
-    return {"disks": disks, "complete": walk.complete,
-            "largest": [{"what": printable(what), "size_mb": size // MB, "hint": printable(hint)} for what, size, hint in largest]}
+    return {
+        "disks": disks,
+        "complete": walk.complete,
+        "largest": [
+            {"what": printable(what), "size_mb": size // MB, "hint": printable(hint)} for what, size, hint in largest
+        ],
+    }
 
 
 def printable(text: str) -> str:
     """A file's name may hold any bytes."""
-    return "".join(one if one.isprintable() else "?" for one in text.encode("utf-8", "surrogateescape").decode("utf-8", "replace"))
+    return "".join(
+        one if one.isprintable() else "?" for one in text.encode("utf-8", "surrogateescape").decode("utf-8", "replace")
+    )

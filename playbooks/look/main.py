@@ -1,4 +1,5 @@
-"""The first line of a quick look (docs/look-contract.md). It imports the other files from memory and writes nothing to disk.
+"""The first line of a quick look (docs/look-contract.md). It imports the other files from memory and writes nothing to
+disk.
 
 This file has to be ASCII, because Python reads it in whatever encoding the login has.
 """
@@ -24,7 +25,9 @@ to_native = to_text
 
 class Importer:
     def __init__(self, files: Dict[str, str]) -> None:
-        self.files = {PREFIX + name: text for name, text in dict(files, **{"common.text.converters": CONVERTERS}).items()}
+        self.files = {
+            PREFIX + name: text for name, text in dict(files, **{"common.text.converters": CONVERTERS}).items()
+        }
         self.packages = {name[:end] for name in self.files for end, letter in enumerate(name) if letter == "."}
 
     def find_spec(self, name: str, _path: Any, _target: Any = None) -> Any:
@@ -36,7 +39,9 @@ class Importer:
         """Leaves the creation to Python."""
 
     def exec_module(self, module: Any) -> None:
-        exec(compile(self.files.get(module.__name__, ""), module.__name__, "exec"), module.__dict__)  # pylint: disable=exec-used
+        exec(
+            compile(self.files.get(module.__name__, ""), module.__name__, "exec"), module.__dict__
+        )  # pylint: disable=exec-used
 
 
 def decoded(line: str) -> Dict[str, Any]:

@@ -1,4 +1,7 @@
-"""Ansible's POSIX shell, but every module first passes the node's gate (gate.sh). Ansible finds shell plugins only beside the playbooks."""
+"""Ansible's POSIX shell, but every module first passes the node's gate (gate.sh).
+
+Ansible finds shell plugins only beside the playbooks.
+"""
 
 import pathlib
 import shlex
@@ -27,14 +30,21 @@ options:
 def in_one_line(script: str) -> str:
     """Some login shells accept no line break in a quoted word, and sudo logs the whole command."""
     lines = (line.strip() for line in script.splitlines())
-    return " ".join(line if line.endswith(("{", "(", "then", "else", " do")) else line + ";" for line in lines if line and not line.startswith("#"))
+    return " ".join(
+        line if line.endswith(("{", "(", "then", "else", " do")) else line + ";"
+        for line in lines
+        if line and not line.startswith("#")
+    )
 
 
 SCRIPT = in_one_line(pathlib.Path(__file__).with_name("gate.sh").read_text(encoding="ascii"))
 
 
 def gate_command(gate: str) -> str:
-    """Returns the words that go before a command. The mark is set before the gate is read, so a newer term finds all that have passed."""
+    """Returns the words that go before a command.
+
+    The mark is set before the gate is read, so a newer term finds all that have passed.
+    """
     mode, term, holder, *_ = words = gate.split()
     mark = "CLUSTERCTL_TERM=%s " % shlex.quote(term + "." + holder) if mode == "claim" else ""
     return mark + shlex.join(["/bin/sh", "-c", SCRIPT, "sh", *words])

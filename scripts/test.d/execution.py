@@ -1,4 +1,7 @@
-"""Runs tasks side by side, each in a thread that waits for its process, and reports their results. A failed task stops no other."""
+"""Runs tasks side by side, each in a thread that waits for its process, and reports their results.
+
+A failed task stops no other.
+"""
 
 import contextlib
 import os
@@ -33,13 +36,17 @@ class Result(NamedTuple):
 
 
 def judge(task: Task, code: int, minutes: float) -> Result:
-    counted = subprocess.run([sys.executable, "scripts/test.d/count", RESULTS / task.name], stdout=subprocess.PIPE, text=True)
+    counted = subprocess.run(
+        [sys.executable, "scripts/test.d/count", RESULTS / task.name], stdout=subprocess.PIPE, text=True
+    )
     numbers, *notes = counted.stdout.splitlines() or ["0 1 0"]
     passed, failed, skipped = map(int, numbers.split())
     if code or counted.returncode or not passed:
         failed = failed or 1  # A failed build or a suite that died has no failed test to show.
     incomplete = task.scope == "full" and any(note.startswith("skipped: ") for note in notes)
-    return Result("FAILED" if failed else "PARTIAL" if incomplete else "ok", passed, failed, skipped, minutes, notes[:30])
+    return Result(
+        "FAILED" if failed else "PARTIAL" if incomplete else "ok", passed, failed, skipped, minutes, notes[:30]
+    )
 
 
 def end_group(pid: int) -> None:
@@ -60,8 +67,11 @@ class Execution:
         with self.mutex, (RESULTS / task.name / "log").open("a") as log:
             if self.stopping:
                 return 1
-            # With a session of its own, a suite can lower its share of the processors (give_way in scripts/test.d/suite).
-            process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+            # With a session of its own, a suite can lower its share of the processors (give_way in
+            # scripts/test.d/suite).
+            process = subprocess.Popen(
+                command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
+            )
             self.pids.add(process.pid)
         code = process.wait()
         with self.mutex:
@@ -76,10 +86,19 @@ class Execution:
             try:
                 code = self.engine.start(lambda command: self.call(task, command))
             except OSError as error:
-                return Result("FAILED", 0, 1, 0, 0, [f"failed: the lab cannot use {error.filename}: {error.strerror}; run the tests as root"])
+                return Result(
+                    "FAILED",
+                    0,
+                    1,
+                    0,
+                    0,
+                    [f"failed: the lab cannot use {error.filename}: {error.strerror}; run the tests as root"],
+                )
             removed += self.engine.remove_stale_nodes()
         began = time.monotonic()
-        code = code or self.call(task, ["scripts/test.d/suite", task.kind, str(RESULTS / task.name), task.scope, *task.arguments])
+        code = code or self.call(
+            task, ["scripts/test.d/suite", task.kind, str(RESULTS / task.name), task.scope, *task.arguments]
+        )
         if nodes:
             removed += self.engine.remove_stale_nodes()
         result = judge(task, code, (time.monotonic() - began) / 60)

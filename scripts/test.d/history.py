@@ -11,11 +11,21 @@ from typing import NamedTuple
 import parts
 
 TABLE = pathlib.Path("scripts/test.d/last-green.txt")
-HEAD = "# scripts/test writes this table. The columns are the part; the commit, time and minutes of its last green run; and its latest result.\n"
+HEAD = (
+    "# scripts/test writes this table. The columns are the part; the commit, time and minutes of its last green run;"
+    " and its latest result.\n"
+)
 ROW = re.compile(r"([\w.-]+)\s+([0-9a-f]{7,64}|-)\s+(\S+)\s+(\d+(?:\.\d+)?)\s+(passed|failed)\s*")
 # With one of these variables, a part runs other tests or another program than its row says.
-OVERRIDES = ("PYTEST_ADDOPTS", "GTEST_FILTER", "CLUSTERCTL_BIN", "CLUSTERCTL_FUZZ_SECONDS", "CLUSTERCTL_TEST_RELEASE", "CLUSTERCTL_TEST_SERVICES",
-             "CLUSTERCTL_LAB_RELEASES")
+OVERRIDES = (
+    "PYTEST_ADDOPTS",
+    "GTEST_FILTER",
+    "CLUSTERCTL_BIN",
+    "CLUSTERCTL_FUZZ_SECONDS",
+    "CLUSTERCTL_TEST_RELEASE",
+    "CLUSTERCTL_TEST_SERVICES",
+    "CLUSTERCTL_LAB_RELEASES",
+)
 
 
 class Entry(NamedTuple):
@@ -73,7 +83,11 @@ def changed_since(commit: str) -> set[str] | None:
 def code_changed_since(commit: str) -> list[str] | None:
     """Returns the changed files without the documentation, or None if this clone does not have the commit."""
     changed = changed_since(commit)
-    return None if changed is None else sorted(path for path in changed if not path.startswith("docs/") and not path.endswith(".md"))
+    return (
+        None
+        if changed is None
+        else sorted(path for path in changed if not path.startswith("docs/") and not path.endswith(".md"))
+    )
 
 
 def version_at(commit: str) -> list[str]:
@@ -81,7 +95,10 @@ def version_at(commit: str) -> list[str]:
 
 
 def unproven(candidates: list[parts.Part]) -> dict[parts.Part, str]:
-    """Returns the parts that a release still needs, each with the reason. A pass with this version counts until a change affects the part."""
+    """Returns the parts that a release still needs, each with the reason.
+
+    A pass with this version counts until a change affects the part.
+    """
     changes, version = functools.cache(code_changed_since), functools.cache(version_at)
 
     def reason(part: parts.Part) -> str:
@@ -100,7 +117,10 @@ def changes_text(paths: list[str]) -> str:
 
 
 def by_urgency(candidates: list[parts.Part]) -> dict[parts.Part, str]:
-    """Returns the parts with a reason for each: failed ones first, then affected ones, then the others. In each group the oldest leads."""
+    """Returns the parts with a reason for each: failed ones first, then affected ones, then the others.
+
+    In each group the oldest leads.
+    """
     changes = functools.cache(changed_since)
 
     def urgency(part: parts.Part) -> tuple[int, str]:
@@ -108,7 +128,9 @@ def by_urgency(candidates: list[parts.Part]) -> dict[parts.Part, str]:
         if entry.latest == "failed":
             return 0, "its latest run failed"
         if (changed := changes(entry.commit)) is None:
-            return 1, "no green run is recorded" if entry.commit == "-" else f"this clone lacks its commit {entry.commit}"
+            return 1, (
+                "no green run is recorded" if entry.commit == "-" else f"this clone lacks its commit {entry.commit}"
+            )
         if covered := parts.covered_by(part, changed):
             return 1, changes_text(covered)
         return 2, f"it passed on {entry.date[:10]}"

@@ -22,7 +22,9 @@ def start_time(pid: int) -> str | None:
 
 
 def has_ended(run: str) -> bool:
-    """A node's label names the suite that made it, as PID-tSTART (leftovers.sh) or in older trees as PID-RANDOM. A demo's label is empty."""
+    """A node's label names the suite that made it, as PID-tSTART (leftovers.sh) or in older trees as PID-RANDOM. A
+    demo's label is empty.
+    """
     label = re.fullmatch(r"(\d+)-(t?)(\d+)", run)
     if not label:
         return False
@@ -60,10 +62,15 @@ class Engine:
         return pid if words[0].endswith("dockerd") and self.folder / "dockerd.pid" in map(pathlib.Path, words) else None
 
     def docker(self, *arguments: str) -> list[str] | None:
-        """Returns the lines of the output, or None after a failure. As in scripts/lab, the machine's engine serves if the lab has none."""
+        """Returns the lines of the output, or None after a failure.
+
+        As in scripts/lab, the machine's engine serves if the lab has none.
+        """
         host = {"DOCKER_HOST": f"unix://{self.folder}/docker.sock"} if self.pid() else {}
         try:
-            return subprocess.check_output(["docker", *arguments], env=os.environ | host, stderr=subprocess.DEVNULL, text=True, timeout=600).splitlines()
+            return subprocess.check_output(
+                ["docker", *arguments], env=os.environ | host, stderr=subprocess.DEVNULL, text=True, timeout=600
+            ).splitlines()
         except (OSError, subprocess.SubprocessError):
             return None
 
@@ -83,7 +90,10 @@ class Engine:
     def remove_stale_nodes(self) -> int:
         """Removes the nodes and networks of test runs that have ended, and returns the number of nodes."""
         with self.mutex:
-            lines = self.docker("ps", "-a", "--format", '{{.ID}}|{{.Label "clusterctl.lab"}}|{{.Label "clusterctl.run"}}') or []
+            lines = (
+                self.docker("ps", "-a", "--format", '{{.ID}}|{{.Label "clusterctl.lab"}}|{{.Label "clusterctl.run"}}')
+                or []
+            )
             nodes = [line.split("|", 2) for line in lines]
             stale = {node: lab for node, lab, run in nodes if has_ended(run)}
             if not stale or self.docker("rm", "-fv", *stale) is None:
@@ -93,7 +103,10 @@ class Engine:
             return len(stale)
 
     def stop(self) -> None:
-        """Stops the engine if this run started it and nobody else uses it. Its images stay, because they take minutes to build."""
+        """Stops the engine if this run started it and nobody else uses it.
+
+        Its images stay, because they take minutes to build.
+        """
         if self.in_use:
             self.in_use.close()
         if not self.started or self.pid() != self.started:
@@ -101,7 +114,11 @@ class Engine:
         own_lock = self.folder / "engine.lock"
         with own_lock.open("w") as lock:
             # A lab that is coming up has no nodes yet, but holds a lock.
-            if not try_lock(lock) or any(map(is_locked, set(self.folder.glob("*.lock")) - {own_lock})) or self.docker("ps", "-aq") != []:
+            if (
+                not try_lock(lock)
+                or any(map(is_locked, set(self.folder.glob("*.lock")) - {own_lock}))
+                or self.docker("ps", "-aq") != []
+            ):
                 return
             os.kill(self.started, signal.SIGTERM)
             deadline = time.monotonic() + 30

@@ -1,4 +1,7 @@
-"""Shows how far the running tasks are. A terminal gets one line that is redrawn, and a log gets a line every half minute."""
+"""Shows how far the running tasks are.
+
+A terminal gets one line that is redrawn, and a log gets a line every half minute.
+"""
 
 import pathlib
 import re
@@ -28,10 +31,18 @@ class Log:
             file.seek(self.offset)
             data = file.read()
         if not ended:
-            data = data[:data.rfind(b"\n") + 1]
+            data = data[: data.rfind(b"\n") + 1]
         self.offset += len(data)
         lines = data.decode(errors="replace").splitlines()
-        self.state = next((found.expand(state) for line in reversed(lines) for sign, state in SIGNS if (found := re.match(sign, line))), self.state)
+        self.state = next(
+            (
+                found.expand(state)
+                for line in reversed(lines)
+                for sign, state in SIGNS
+                if (found := re.match(sign, line))
+            ),
+            self.state,
+        )
         return lines
 
 
@@ -54,9 +65,11 @@ class Display:
         self.write("scripts/test: " + text)
 
     def status(self, done: int, total: int, states: dict[str, str]) -> None:
-        text = f"{self.minutes():.1f} min, {done} of {total} done" + "".join(f"; {name}: {state}" for name, state in states.items())
+        text = f"{self.minutes():.1f} min, {done} of {total} done" + "".join(
+            f"; {name}: {state}" for name, state in states.items()
+        )
         if sys.stdout.isatty():
-            print(self.erase + text[:shutil.get_terminal_size().columns - 1], end="", flush=True)
+            print(self.erase + text[: shutil.get_terminal_size().columns - 1], end="", flush=True)
             self.erase = "\r\033[K"
         elif time.monotonic() - self.last_status >= 30:
             self.last_status = time.monotonic()

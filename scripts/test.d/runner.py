@@ -1,4 +1,7 @@
-"""Reads the arguments of scripts/test, chooses the tasks, runs them and prints the final table. It runs in the top folder of the tree."""
+"""Reads the arguments of scripts/test, chooses the tasks, runs them and prints the final table.
+
+It runs in the top folder of the tree.
+"""
 
 import argparse
 import os
@@ -65,9 +68,17 @@ class Parser(argparse.ArgumentParser):
         raise ValueError(message + "; see scripts/test --help")
 
     def format_help(self) -> str:
-        rows = [f"  {part.name:<16} {part.suite:<6} {max(history.minutes_of(part), 1):>3.0f}  {part.about}" for part in PARTS]
-        return USAGE.format(suites="\n".join(f"  {'*' if suite.fast else ' '} {suite.name:<7} {suite.about}" for suite in SUITES),
-                            parts="\n".join(textwrap.fill(row, 80, subsequent_indent=" " * 31) for row in rows)) + "\n"
+        rows = [
+            f"  {part.name:<16} {part.suite:<6} {max(history.minutes_of(part), 1):>3.0f}  {part.about}"
+            for part in PARTS
+        ]
+        return (
+            USAGE.format(
+                suites="\n".join(f"  {'*' if suite.fast else ' '} {suite.name:<7} {suite.about}" for suite in SUITES),
+                parts="\n".join(textwrap.fill(row, 80, subsequent_indent=" " * 31) for row in rows),
+            )
+            + "\n"
+        )
 
 
 def read_options() -> argparse.Namespace:
@@ -78,11 +89,16 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--due")
     parser.add_argument("suites", nargs="*")
     options = parser.parse_intermixed_args()
-    for what, names, known in (("suite", options.suites, set(SUITE_BY_NAME)), ("part", options.part, set(PART_BY_NAME))):
+    for what, names, known in (
+        ("suite", options.suites, set(SUITE_BY_NAME)),
+        ("part", options.part, set(PART_BY_NAME)),
+    ):
         if unknown := [name for name in names if name not in known]:
             name = unknown[0]
             if name in SUITE_BY_NAME or name in PART_BY_NAME:
-                raise ValueError(f"{name} is no {what}; run scripts/test {'--full' if what == 'part' else '--part'} {name}")
+                raise ValueError(
+                    f"{name} is no {what}; run scripts/test {'--full' if what == 'part' else '--part'} {name}"
+                )
             parser.error(f"unknown {what} {name!r}")
     for name, (pattern, meaning) in VARIABLES.items():
         if os.environ.get(name) and not re.fullmatch(pattern, os.environ[name]):
@@ -93,7 +109,9 @@ def read_options() -> argparse.Namespace:
         raise ValueError("name either suites or parts, not both")
     soaks = options.soak or os.environ.get("CLUSTERCTL_TEST_SOAK") == "1"
     if options.release and soaks:
-        raise ValueError("--release skips what has passed, even without all repetitions; use --soak with --full or --part")
+        raise ValueError(
+            "--release skips what has passed, even without all repetitions; use --soak with --full or --part"
+        )
     if options.due and soaks:
         raise ValueError("--due does not know how long all repetitions take; use --soak with --full or --part")
     if options.release and any((options.full, options.rest, options.part, options.due, options.suites)):
@@ -135,23 +153,48 @@ def choose_release() -> dict[Task, str]:
 def report_release(display: Display) -> bool:
     """Says whether the set is complete. A part that has skipped a test is not recorded, so it is still missing."""
     left = [part.name for part in left_for_release()]
-    display.write(*(f"{name:<18} passed on {history.entry_of(PART_BY_NAME[name]).commit}" for name in RELEASE_SET if name not in left))
-    display.say("a release still needs " + ", ".join(left) if left else f"all parts that a release of {history.head()} needs have passed")
+    display.write(
+        *(
+            f"{name:<18} passed on {history.entry_of(PART_BY_NAME[name]).commit}"
+            for name in RELEASE_SET
+            if name not in left
+        )
+    )
+    display.say(
+        "a release still needs " + ", ".join(left)
+        if left
+        else f"all parts that a release of {history.head()} needs have passed"
+    )
     return not left
 
 
 def choose_parts(options: argparse.Namespace) -> dict[Task, str]:
     """Returns the tasks, each with its text for --plan."""
-    suites = {"lab" if name == "trixie" else name for name in options.suites}  # The parts of lab include the tests of trixie.
-    parts = [PART_BY_NAME[name] for name in options.part] or [part for part in PARTS if not suites or part.suite in suites]
+    suites = {
+        "lab" if name == "trixie" else name for name in options.suites
+    }  # The parts of lab include the tests of trixie.
+    parts = [PART_BY_NAME[name] for name in options.part] or [
+        part for part in PARTS if not suites or part.suite in suites
+    ]
     reasons = history.by_urgency(parts)
     tasks = [schedule.of_part(part, history.minutes_of(part)) for part in (list(reasons) if options.due else parts)]
     if options.due:
         fitting = schedule.fit(tasks, int(options.due))
         if not fitting:
-            raise ValueError(f"no part fits into --due {options.due}; the shortest takes {min(task.minutes for task in tasks):g} minutes")
+            raise ValueError(
+                f"no part fits into --due {options.due}; the shortest takes"
+                f" {min(task.minutes for task in tasks):g} minutes"
+            )
         if left_out := [task.name for task in tasks if task not in fitting]:
-            print(textwrap.fill("scripts/test: there is no time for " + ", ".join(left_out), 80, subsequent_indent="  ", break_on_hyphens=False), flush=True)
+            print(
+                textwrap.fill(
+                    "scripts/test: there is no time for " + ", ".join(left_out),
+                    80,
+                    subsequent_indent="  ",
+                    break_on_hyphens=False,
+                ),
+                flush=True,
+            )
         tasks = fitting
     return {task: f"{task.minutes:5.1f} min  {reasons[PART_BY_NAME[task.name]]}" for task in tasks}
 
@@ -169,7 +212,14 @@ def print_table(results: dict[str, Result], display: Display) -> Result:
     display.write("", "%-18s %-8s %7s %7s %8s %8s" % ("suite", "result", "passed", "failed", "skipped", "minutes"))
     display.write(*("%-18s %-8s %7d %7d %8d %8.1f" % (name, *result[:5]) for name, result in results.items()))
     rows = results.values()
-    total = Result("", sum(row.passed for row in rows), sum(row.failed for row in rows), sum(row.skipped for row in rows), display.minutes(), [])
+    total = Result(
+        "",
+        sum(row.passed for row in rows),
+        sum(row.failed for row in rows),
+        sum(row.skipped for row in rows),
+        display.minutes(),
+        [],
+    )
     display.say(str(total))
     return total
 
@@ -189,20 +239,26 @@ def run(tasks: list[Task], options: argparse.Namespace, display: Display) -> boo
     for name in ("program-built", "total"):
         (RESULTS / name).unlink(missing_ok=True)
     install(tasks, options.full, display)
-    seed = os.environ["CLUSTERCTL_TEST_SEED"] = os.environ.get("CLUSTERCTL_TEST_SEED") or str(random.randrange(10**9) if options.full else 0)
+    seed = os.environ["CLUSTERCTL_TEST_SEED"] = os.environ.get("CLUSTERCTL_TEST_SEED") or str(
+        random.randrange(10**9) if options.full else 0
+    )
     if options.soak:
         os.environ["CLUSTERCTL_TEST_SOAK"] = "1"
     if options.full:
         display.say(f"the seed is {seed}; set CLUSTERCTL_TEST_SEED to repeat it")
     results = Execution(display, options.v).run(tasks, record)
     total = print_table({task.name: results[task] for task in tasks}, display)
-    (RESULTS / "total").write_text(f"{total.passed} {total.failed} {total.skipped}\n")  # .ci/run adds up its steps from this file.
+    (RESULTS / "total").write_text(
+        f"{total.passed} {total.failed} {total.skipped}\n"
+    )  # .ci/run adds up its steps from this file.
     return report_release(display) if options.release else not total.failed
 
 
 def exit_on_signals() -> None:
     """Only the first signal ends the run, so that a second one cannot cut the cleanup short."""
-    numbers = [signal.SIGINT, signal.SIGTERM] + ([] if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN else [signal.SIGHUP])
+    numbers = [signal.SIGINT, signal.SIGTERM] + (
+        [] if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN else [signal.SIGHUP]
+    )
 
     def leave(received: int, _frame: object) -> None:
         for number in numbers:
@@ -218,7 +274,9 @@ def main() -> int:
     display = Display()
     try:
         options = read_options()
-        tasks = choose_release() if options.release else choose_parts(options) if options.full else choose_suites(options)
+        tasks = (
+            choose_release() if options.release else choose_parts(options) if options.full else choose_suites(options)
+        )
     except ValueError as error:
         print("scripts/test:", *str(error).splitlines(), file=sys.stderr)
         return 64
@@ -227,7 +285,10 @@ def main() -> int:
     if options.plan or options.due:
         display.write(*(f"{task.name:<18} {text}".rstrip() for task, text in tasks.items()))
     if options.full and not options.soak:
-        display.say(f"this should take about {schedule.expected_minutes(list(tasks)):.0f} min, with {schedule.at_a_time()} at a time")
+        display.say(
+            f"this should take about {schedule.expected_minutes(list(tasks)):.0f} min, with {schedule.at_a_time()} at a"
+            " time"
+        )
     if options.plan and not options.full:
         display.say("tests with the mark 'full' are left out, and many files have no others")
     if options.plan:

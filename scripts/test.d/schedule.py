@@ -9,7 +9,9 @@ import suites
 
 
 class Kind(NamedTuple):
-    computes: bool = False  # It keeps all cores busy, mostly with niced compilers. The others wait for much of their time.
+    computes: bool = (
+        False  # It keeps all cores busy, mostly with niced compilers. The others wait for much of their time.
+    )
     nodes: bool = False  # It needs the lab's engine.
     build: str = ""  # Two tasks that use the same build folder never run together.
 

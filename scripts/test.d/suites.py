@@ -1,4 +1,6 @@
-"""The suites that CI runs, and how each is divided between the fast tier (scripts/test) and CI's second step (scripts/test --rest)."""
+"""The suites that CI runs, and how each is divided between the fast tier (scripts/test) and CI's second step
+(scripts/test --rest).
+"""
 
 import fnmatch
 import pathlib
@@ -11,8 +13,8 @@ class Suite(NamedTuple):
     name: str  # It runs as the function suite_<name> of scripts/test.d/suite.
     about: str
     paths: str = ""  # They are written as those of a part.
-    # These patterns choose what the fast tier runs: rooms for the suite unit, and otherwise test files, without "test_" and ".py". A pattern
-    # that begins with ! takes names out again. The second step runs everything else.
+    # These patterns choose what the fast tier runs: rooms for the suite unit, and otherwise test files, without "test_"
+    # and ".py". A pattern that begins with ! takes names out again. The second step runs everything else.
     fast: str = ""
     release: str = ""  # This is the default of CLUSTERCTL_TEST_RELEASE.
     rest_in: str = ""  # The suite of this name runs the same tests, so CI's second step leaves this suite out.
@@ -24,17 +26,33 @@ SUITES = [
     Suite("tour", "the life of one cluster with Debian 13, under load", "tour/", release="trixie"),
     Suite("lint", "all linters; tests of the architecture, the manual and this runner", "unit/"),
     Suite("lab", "commissions and decommissions on real nodes", "lab/ contract/", fast="product"),
-    Suite("trixie", "Debian 13 nodes and their Ansible: a drain; tests of the lab itself", "lab/test_rolling.py lab/test_lab.py"),
+    Suite(
+        "trixie",
+        "Debian 13 nodes and their Ansible: a drain; tests of the lab itself",
+        "lab/test_rolling.py lab/test_lab.py",
+    ),
     Suite("asan", "unit tests with the address and undefined-behaviour sanitizers"),
     Suite("tsan", "unit tests of the smaller rooms, with the thread sanitizer"),
     Suite("unit", "unit tests of the release build", fast="base fleet catalog plan job health store", rest_in="asan"),
     Suite("web", "the page's types, lint and format; the page in Chromium", "web/"),
-    Suite("roles", "static tests of roles and playbooks; plugins and modules", "unit-ansible/ roles/test_static.py",
-          fast="* !bmc_makers !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !other_versions !packages !packing !turns"),
+    Suite(
+        "roles",
+        "static tests of roles and playbooks; plugins and modules",
+        "unit-ansible/ roles/test_static.py",
+        fast=(
+            "* !bmc_makers !bmc_protocols !bmc_rules !bundle !ca !check_doors !events !other_versions !packages"
+            " !packing !turns"
+        ),
+    ),
     Suite("storm", "services and their data on real engines; a few seeds of the storm", "engines/"),
-    Suite("api", "the daemon and the CLI against a stand-in for ansible-playbook", "api/",
-          fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health import init jobs join maintenance
-                  membership meta nodes page_files plan recover released_state rolling rotate service_upgrade tokens"""),
+    Suite(
+        "api",
+        "the daemon and the CLI against a stand-in for ansible-playbook",
+        "api/",
+        fast="""access adopt apply audit backup cli cluster_backup cluster_restore compat empty_values globals health
+        import init jobs join maintenance membership meta nodes page_files plan recover released_state rolling rotate
+        service_upgrade tokens""",
+    ),
     Suite("fuzz", "each fuzz target for a few seconds, with the sanitizers of asan", "fuzz/"),
 ]
 

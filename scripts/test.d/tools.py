@@ -1,4 +1,7 @@
-"""Installs the programs that parts of the full tier need and Debian does not have. They come from conda-forge, into build/tools."""
+"""Installs the programs that parts of the full tier need and Debian does not have.
+
+They come from conda-forge, into build/tools.
+"""
 
 import os
 import pathlib
@@ -17,8 +20,14 @@ def provide(program: str) -> str:
     folder = pathlib.Path("build/tools", package.replace("=", "-")).absolute()
     if not (folder / "bin" / program).exists():
         if not shutil.which("micromamba"):
-            return f"{program} is missing; put it on the PATH, or install micromamba, which fetches {package} from conda-forge"
+            return (
+                f"{program} is missing; put it on the PATH, or install micromamba, which fetches {package} from"
+                " conda-forge"
+            )
         shutil.rmtree(folder, ignore_errors=True)  # An interrupted installation may have left it.
-        subprocess.run(["micromamba", "create", "-qy", "-p", folder, "--override-channels", "-c", "conda-forge", package], stdin=subprocess.DEVNULL)
+        subprocess.run(
+            ["micromamba", "create", "-qy", "-p", folder, "--override-channels", "-c", "conda-forge", package],
+            stdin=subprocess.DEVNULL,
+        )
     os.environ["PATH"] += f":{folder}/bin"  # It comes last, so that its other programs replace none of Debian's.
     return "" if shutil.which(program) else f"micromamba could not install {package}; put {program} on the PATH"

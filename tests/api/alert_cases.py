@@ -1,4 +1,7 @@
-"""Stories for `promtool test rules`. Each says what the daemon reports over time, and which alerts fire at which minute."""
+"""Stories for `promtool test rules`.
+
+Each says what the daemon reports over time, and which alerts fire at which minute.
+"""
 
 from typing import NamedTuple
 
@@ -19,8 +22,13 @@ OWN_LABELS = {
 
 def report(verdict="ok", **values):
     """Returns the series that are not 0. A check is given as Code=nodes, or as Code_muted or Code_folded."""
-    gauges = {"round": "clusterctl_looks_round_seconds", "waited": "clusterctl_job_queue_oldest_wait_seconds", "runs": "clusterctl_runs_running",
-              "allocated": 'clusterctl_nodes{lifecycle="Allocated"}', "maintained": 'clusterctl_nodes{lifecycle="Maintenance"}'}
+    gauges = {
+        "round": "clusterctl_looks_round_seconds",
+        "waited": "clusterctl_job_queue_oldest_wait_seconds",
+        "runs": "clusterctl_runs_running",
+        "allocated": 'clusterctl_nodes{lifecycle="Allocated"}',
+        "maintained": 'clusterctl_nodes{lifecycle="Maintenance"}',
+    }
     series = {'clusterctl_health{verdict="%s"}' % verdict: 1}
     for name, value in {"round": 240, "allocated": 50, **values}.items():
         code, _, state = name.partition("_")
@@ -30,7 +38,8 @@ def report(verdict="ok", **values):
 
 class Story(NamedTuple):
     reports: dict  # Each holds from its minute on.
-    firing: dict  # The alerts of each value fire from its minute on, and no others. None leaves the time of a change open.
+    # The alerts of each value fire from its minute on, and no others. None leaves the time of a change open.
+    firing: dict
     causes: str = ""  # These end the story, in the words of the alert.
 
 
@@ -42,33 +51,71 @@ STARTING = report("unknown", NotSeen=1000)
 STORIES = {
     "all is well": Story({0: OK}, {0: ""}),
     "forty nodes vanish one after another": Story(
-        {0: OK, 15: report("warning", Disappeared=3), 16: report("warning", Disappeared=40, ReplicasMissing_folded=40, NotSeen_folded=12)},
-        {0: "", 16: "ClusterWarning"}, "Disappeared (40)"),
-    "two faults are one alert": Story({0: OK, 15: report("warning", EngineDown=1, DiskFull=2)}, {0: "", 16: "ClusterWarning"}, "DiskFull (2), EngineDown (1)"),
+        {
+            0: OK,
+            15: report("warning", Disappeared=3),
+            16: report("warning", Disappeared=40, ReplicasMissing_folded=40, NotSeen_folded=12),
+        },
+        {0: "", 16: "ClusterWarning"},
+        "Disappeared (40)",
+    ),
+    "two faults are one alert": Story(
+        {0: OK, 15: report("warning", EngineDown=1, DiskFull=2)},
+        {0: "", 16: "ClusterWarning"},
+        "DiskFull (2), EngineDown (1)",
+    ),
     "a fault is mended": Story({0: OK, 15: ENGINE_DOWN, 20: OK}, {0: "", 16: "ClusterWarning", 20: ""}),
     "a fault passes at once": Story({0: OK, 15: ENGINE_DOWN, 15.5: OK}, {0: ""}),
-    "the majority is lost": Story({0: OK, 15: ENGINE_DOWN, 15.5: MAJORITY_LOST}, {0: "", 15.5: "ClusterCritical"}, "MajorityLost (2)"),
-    "a warning becomes critical": Story({0: OK, 15: ENGINE_DOWN, 20: MAJORITY_LOST, 25: OK}, {0: "", 16: "ClusterWarning", 20: "ClusterCritical", 25: ""}),
-    "a warning is muted until the mute ends": Story({0: OK, 15: ENGINE_DOWN, 20: report(EngineDown_muted=1), 35: ENGINE_DOWN},
-                                                    {0: "", 16: "ClusterWarning", 20: "", 36: "ClusterWarning"}),
-    "a critical check is muted": Story({0: MAJORITY_LOST, 20: report(MajorityLost_muted=2, EngineDown_folded=2)}, {0: "ClusterCritical", 20: ""}),
-    "a mute does not hide another fault": Story({0: report("warning", EngineDown_muted=1, DiskFull=1)}, {0: "", 1: "ClusterWarning"}, "DiskFull (1)"),
-    "a variable is set and a long update follows": Story({0: OK, 5: report("warning", Drifted=50), 13: report(runs=1, waited=7200)}, {0: ""}),
+    "the majority is lost": Story(
+        {0: OK, 15: ENGINE_DOWN, 15.5: MAJORITY_LOST}, {0: "", 15.5: "ClusterCritical"}, "MajorityLost (2)"
+    ),
+    "a warning becomes critical": Story(
+        {0: OK, 15: ENGINE_DOWN, 20: MAJORITY_LOST, 25: OK},
+        {0: "", 16: "ClusterWarning", 20: "ClusterCritical", 25: ""},
+    ),
+    "a warning is muted until the mute ends": Story(
+        {0: OK, 15: ENGINE_DOWN, 20: report(EngineDown_muted=1), 35: ENGINE_DOWN},
+        {0: "", 16: "ClusterWarning", 20: "", 36: "ClusterWarning"},
+    ),
+    "a critical check is muted": Story(
+        {0: MAJORITY_LOST, 20: report(MajorityLost_muted=2, EngineDown_folded=2)}, {0: "ClusterCritical", 20: ""}
+    ),
+    "a mute does not hide another fault": Story(
+        {0: report("warning", EngineDown_muted=1, DiskFull=1)}, {0: "", 1: "ClusterWarning"}, "DiskFull (1)"
+    ),
+    "a variable is set and a long update follows": Story(
+        {0: OK, 5: report("warning", Drifted=50), 13: report(runs=1, waited=7200)}, {0: ""}
+    ),
     "a new machine is accepted soon": Story({0: OK, 15: report("warning", WaitingForAcceptance=1), 23: OK}, {0: ""}),
-    "drift stays": Story({0: OK, 15: report("warning", Drifted=50)}, {0: "", 25: None, 26: "ClusterWarning"}, "Drifted (50)"),
+    "drift stays": Story(
+        {0: OK, 15: report("warning", Drifted=50)}, {0: "", 25: None, 26: "ClusterWarning"}, "Drifted (50)"
+    ),
     "the only node is in maintenance": Story({0: report("unknown", allocated=0, maintained=1)}, {0: ""}),
     "the daemon restarts with 1,000 nodes": Story({0: OK, 15: DOWN, 16: STARTING, 22: OK}, {0: ""}),
-    "a restart does not repeat a warning": Story({0: ENGINE_DOWN, 15: DOWN, 16: report("unknown", NotSeen=999, EngineDown=1), 22: ENGINE_DOWN},
-                                                 {0: "", 1: "ClusterWarning"}, "EngineDown (1)"),
-    "a restart does not repeat a critical alert": Story({0: MAJORITY_LOST, 15: DOWN, 16: MAJORITY_LOST}, {0: "ClusterCritical"}),
+    "a restart does not repeat a warning": Story(
+        {0: ENGINE_DOWN, 15: DOWN, 16: report("unknown", NotSeen=999, EngineDown=1), 22: ENGINE_DOWN},
+        {0: "", 1: "ClusterWarning"},
+        "EngineDown (1)",
+    ),
+    "a restart does not repeat a critical alert": Story(
+        {0: MAJORITY_LOST, 15: DOWN, 16: MAJORITY_LOST}, {0: "ClusterCritical"}
+    ),
     "the daemon dies and comes back": Story({0: OK, 15: DOWN, 30: OK}, {0: "", 17: "ClusterctlDown", 30: ""}),
-    "the daemon dies during an incident": Story({0: MAJORITY_LOST, 15: DOWN}, {0: "ClusterCritical", 16.5: None, 17: "ClusterctlDown"}),
-    "nodes refuse the login": Story({0: OK, 15: report("unknown", NotSeen=3, maintained=1)}, {0: "", 25: "ClusterUnknown"}),
-    "nodes that are not seen are muted": Story({0: STARTING, 20: report("unknown", NotSeen_muted=1000)}, {0: "", 10: "ClusterUnknown", 20: ""}),
+    "the daemon dies during an incident": Story(
+        {0: MAJORITY_LOST, 15: DOWN}, {0: "ClusterCritical", 16.5: None, 17: "ClusterctlDown"}
+    ),
+    "nodes refuse the login": Story(
+        {0: OK, 15: report("unknown", NotSeen=3, maintained=1)}, {0: "", 25: "ClusterUnknown"}
+    ),
+    "nodes that are not seen are muted": Story(
+        {0: STARTING, 20: report("unknown", NotSeen_muted=1000)}, {0: "", 10: "ClusterUnknown", 20: ""}
+    ),
     "the controller has no cluster": Story({0: report("unknown", allocated=0)}, {0: "", 10: "ClusterUnknown"}),
     "looks are off": Story({0: report("unknown", NotSeen=50, round=0)}, {0: "", 10: "ClusterctlLooksOff"}),
-    "a job waits behind a paused one": Story({0: report(waited=3000), 15: report(waited=3900), 30: report(waited=4800, runs=1)},
-                                             {0: "", 25: "ClusterctlJobsWait", 30: ""}),
+    "a job waits behind a paused one": Story(
+        {0: report(waited=3000), 15: report(waited=3900), 30: report(waited=4800, runs=1)},
+        {0: "", 25: "ClusterctlJobsWait", 30: ""},
+    ),
 }
 
 
@@ -93,24 +140,47 @@ def input_series(story):
 
 
 def firing_at(minute, alerts, target):
-    samples = [{"labels": labelled("ALERTS", dict(target, alertname=name, alertstate="firing", **OWN_LABELS[name])), "value": 1} for name in alerts.split()]
+    samples = [
+        {
+            "labels": labelled("ALERTS", dict(target, alertname=name, alertstate="firing", **OWN_LABELS[name])),
+            "value": 1,
+        }
+        for name in alerts.split()
+    ]
     return {"expr": 'ALERTS{alertstate="firing"}', "eval_time": "%ds" % (minute * 60), "exp_samples": samples}
 
 
 def promtool_case(name, story):
     """Compares the firing alerts twice a minute."""
     moments = {half / 2: at(story.firing, half / 2) for half in range(2 * MINUTES + 1)}
-    case = {"name": name, "interval": "%ds" % (60 / SCRAPES_A_MINUTE), "input_series": input_series(story),
-            "promql_expr_test": [firing_at(minute, alerts, TARGET) for minute, alerts in moments.items() if alerts is not None]}
+    case = {
+        "name": name,
+        "interval": "%ds" % (60 / SCRAPES_A_MINUTE),
+        "input_series": input_series(story),
+        "promql_expr_test": [
+            firing_at(minute, alerts, TARGET) for minute, alerts in moments.items() if alerts is not None
+        ],
+    }
     if story.causes:
         alert = moments[MINUTES]
         summary = "These checks fail: %s, and `clusterctl health` shows the fix." % story.causes
-        case["alert_rule_test"] = [{"eval_time": "%dm" % MINUTES, "alertname": alert,
-                                    "exp_alerts": [{"exp_labels": dict(TARGET, **OWN_LABELS[alert]), "exp_annotations": {"summary": summary}}]}]
+        case["alert_rule_test"] = [
+            {
+                "eval_time": "%dm" % MINUTES,
+                "alertname": alert,
+                "exp_alerts": [
+                    {"exp_labels": dict(TARGET, **OWN_LABELS[alert]), "exp_annotations": {"summary": summary}}
+                ],
+            }
+        ]
     return case
 
 
 def promtool_cases():
-    no_target = {"name": "the scrape configuration lacks the job", "interval": "15s", "input_series": [{"series": 'up{job="other"}', "values": "1+0x20"}],
-                 "promql_expr_test": [firing_at(1, "", {}), firing_at(3, "ClusterctlDown", {"job": "clusterctl"})]}
+    no_target = {
+        "name": "the scrape configuration lacks the job",
+        "interval": "15s",
+        "input_series": [{"series": 'up{job="other"}', "values": "1+0x20"}],
+        "promql_expr_test": [firing_at(1, "", {}), firing_at(3, "ClusterctlDown", {"job": "clusterctl"})],
+    }
     return [promtool_case(name, story) for name, story in STORIES.items()] + [no_target]

@@ -1,4 +1,7 @@
-"""Bare machines for the tests of discover. They exist only in a stand-in for ssh; tests/lab/test_discover.py has real ones."""
+"""Bare machines for the tests of discover.
+
+They exist only in a stand-in for ssh; tests/lab/test_discover.py has real ones.
+"""
 
 import base64
 import hashlib
@@ -18,22 +21,37 @@ def fingerprint(number):
 
 
 class Bare:
-    """Machine N has the address 127.0.1.N, and lets ops in by key unless it has a password. Make this before the daemon starts."""
+    """Machine N has the address 127.0.1.N, and lets ops in by key unless it has a password.
+
+    Make this before the daemon starts.
+    """
 
     def __init__(self, daemon):
         self.daemon, self.machines = daemon, {}
         self.folder = daemon.directory / "bare"
         self.folder.mkdir()
-        (self.folder / "config").write_text(f"UserKnownHostsFile {self.folder}/known_hosts\nGlobalKnownHostsFile /dev/null\n")
+        (self.folder / "config").write_text(
+            f"UserKnownHostsFile {self.folder}/known_hosts\nGlobalKnownHostsFile /dev/null\n"
+        )
         (self.folder / "log").touch()
         (self.folder / "machines.json").write_text("{}")
         self.env = {"CLUSTERCTL_BARE_DIR": str(self.folder), "PATH": f"{STAND_IN.parent}:{os.environ['PATH']}"}
-        daemon.config["ansible"]["env"].update(CLUSTERCTL_BARE_DIR=str(self.folder), ANSIBLE_SSH_EXECUTABLE=str(STAND_IN))
+        daemon.config["ansible"]["env"].update(
+            CLUSTERCTL_BARE_DIR=str(self.folder), ANSIBLE_SSH_EXECUTABLE=str(STAND_IN)
+        )
 
     def put(self, *numbers, facts=None, **more):
         for number in numbers:
-            usual = {"host_name": f"n{number}", "serial": f"FCH{number}", "mac": f"00:25:b5:00:00:{number:02x}", "cpus": 8, "memory_kb": 33554432,
-                     "os": "debian", "os_version": "12", "python": "yes"}
+            usual = {
+                "host_name": f"n{number}",
+                "serial": f"FCH{number}",
+                "mac": f"00:25:b5:00:00:{number:02x}",
+                "cpus": 8,
+                "memory_kb": 33554432,
+                "os": "debian",
+                "os_version": "12",
+                "python": "yes",
+            }
             self.machines[f"127.0.1.{number}"] = {"key": host_key(number), "facts": {**usual, **(facts or {})}, **more}
         (self.folder / "new").write_text(json.dumps(self.machines))
         (self.folder / "new").rename(self.folder / "machines.json")

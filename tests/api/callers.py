@@ -9,7 +9,9 @@ import threading
 from harness import UnixConnection
 
 SOURCES = (f"127.77.{n // 250}.{n % 250 + 1}" for n in itertools.count())
-SYS_SETGROUPS, SYS_SETRESUID, SYS_SETRESGID = {"x86_64": (116, 117, 119), "aarch64": (159, 147, 149)}[os.uname().machine]
+SYS_SETGROUPS, SYS_SETRESUID, SYS_SETRESGID = {"x86_64": (116, 117, 119), "aarch64": (159, 147, 149)}[
+    os.uname().machine
+]
 
 
 class Holder:
@@ -22,7 +24,9 @@ class Holder:
         headers = {"Authorization": "Bearer " + self.token} if self.token else {}
         if value is not None:
             headers["Content-Type"] = "application/json"
-        return self.daemon.ask(method, path, None if value is None else json.dumps(value), headers, via="tcp", source=self.source)
+        return self.daemon.ask(
+            method, path, None if value is None else json.dumps(value), headers, via="tcp", source=self.source
+        )
 
     def get(self, path):
         return self.send("GET", path)
@@ -34,7 +38,9 @@ class Holder:
         file = self.daemon.directory / f"{self.source}.token"
         file.touch(mode=0o600)
         file.write_text(self.token)
-        return self.daemon.cli("--server", f"http://127.0.0.1:{self.daemon.port}", "--token-file", str(file), *arguments)
+        return self.daemon.cli(
+            "--server", f"http://127.0.0.1:{self.daemon.port}", "--token-file", str(file), *arguments
+        )
 
 
 def holder(daemon, name, role=None, **settings):
@@ -50,13 +56,18 @@ class User:
         daemon.directory.chmod(0o711)
 
     def connect(self):
-        """The system calls change only the calling thread, whereas the functions of the C library would change the whole test."""
+        """The system calls change only the calling thread, whereas the functions of the C library would change the
+        whole test.
+        """
         connection, failures = UnixConnection(self.daemon.socket, 60), []
 
         def as_user():
             call = ctypes.CDLL(None).syscall
             assert call(SYS_SETGROUPS, len(self.groups), (ctypes.c_uint * len(self.groups))(*self.groups)) == 0
-            assert call(SYS_SETRESGID, self.uid, self.uid, self.uid) == 0 and call(SYS_SETRESUID, self.uid, self.uid, self.uid) == 0
+            assert (
+                call(SYS_SETRESGID, self.uid, self.uid, self.uid) == 0
+                and call(SYS_SETRESUID, self.uid, self.uid, self.uid) == 0
+            )
             try:
                 connection.connect()
             except OSError as error:

@@ -102,8 +102,16 @@ def edit_store(daemon, statement):
 def lose(daemon: Daemon):
     """Destroys all that the controller has, and returns the options with which `restore` puts it back."""
     daemon.power_cut()
-    subprocess.run(["rm", "-r", daemon.state_dir, daemon.config_file, *(daemon.directory / name for name in ("sealing.key", "token", "id_ed25519"))],
-                   check=True)
+    subprocess.run(
+        [
+            "rm",
+            "-r",
+            daemon.state_dir,
+            daemon.config_file,
+            *(daemon.directory / name for name in ("sealing.key", "token", "id_ed25519")),
+        ],
+        check=True,
+    )
     return ["--config", daemon.config_file, "--state-dir", daemon.state_dir]
 
 

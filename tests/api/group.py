@@ -1,4 +1,5 @@
-"""A group of real controllers with their etcds, made by the real command line. They share one stand-in of ansible-playbook.
+"""A group of real controllers with their etcds, made by the real command line. They share one stand-in of
+ansible-playbook.
 
     with group.running(lease_seconds=6) as three:
         three.add("n1")                 # The group has the methods of a Daemon, and its leader answers them.
@@ -41,7 +42,16 @@ class Controller(Daemon):
 
     def seat(self):
         """Returns the options of `controller enable` and `controller join`."""
-        return ["--name", self.name, "--address", self.address, "--client-port", str(self.client_port), "--peer-port", str(self.peer_port)]
+        return [
+            "--name",
+            self.name,
+            "--address",
+            self.address,
+            "--client-port",
+            str(self.client_port),
+            "--peer-port",
+            str(self.peer_port),
+        ]
 
     def succeed(self, *arguments):
         done = self.cli(*arguments)
@@ -77,8 +87,13 @@ class Controller(Daemon):
         folder = self.state_dir / "group"
         context = ssl.create_default_context(cafile=str(folder / "ca.crt"))
         context.load_cert_chain(folder / "member.crt", folder / "member.key")
-        body = {name: base64.b64encode(text.encode()).decode() for name, text in (("key", "records/" + key), ("value", value))}
-        with contextlib.closing(http.client.HTTPSConnection(self.address, self.client_port, context=context)) as connection:
+        body = {
+            name: base64.b64encode(text.encode()).decode()
+            for name, text in (("key", "records/" + key), ("value", value))
+        }
+        with contextlib.closing(
+            http.client.HTTPSConnection(self.address, self.client_port, context=context)
+        ) as connection:
             connection.request("POST", "/v3/kv/put", json.dumps(body))
             assert connection.getresponse().status == 200
 
@@ -128,8 +143,21 @@ class Group(Daemon):
     def join(self, controller, invitation=None):
         invitation = invitation or self.invitation()
         controller.write_config()
-        controller.succeed("controller", "join", invitation["url"], "--token", invitation["token"], "--fingerprint", invitation["fingerprint"],
-                           *controller.seat(), "--config", str(controller.config_file), "--state-dir", str(controller.state_dir), "--no-start")
+        controller.succeed(
+            "controller",
+            "join",
+            invitation["url"],
+            "--token",
+            invitation["token"],
+            "--fingerprint",
+            invitation["fingerprint"],
+            *controller.seat(),
+            "--config",
+            str(controller.config_file),
+            "--state-dir",
+            str(controller.state_dir),
+            "--no-start",
+        )
         controller.start()
         self.wait_whole([one for one in self.controllers if one.process])
 
@@ -140,8 +168,15 @@ class Group(Daemon):
         def is_whole():
             views = [controller.view() for controller in controllers]
             leaders = {view.get("leader") for view in views}
-            ready = ({one["name"] for one in view["controllers"] if one["voter"] and one["role"] in ("leader", "standby")} for view in views)
-            if len(leaders) == 1 and all(leaders) and all(names >= {one.name for one in controllers} for names in ready):
+            ready = (
+                {one["name"] for one in view["controllers"] if one["voter"] and one["role"] in ("leader", "standby")}
+                for view in views
+            )
+            if (
+                len(leaders) == 1
+                and all(leaders)
+                and all(names >= {one.name for one in controllers} for names in ready)
+            ):
                 return True
             time.sleep(0.2)
             return False
@@ -175,11 +210,15 @@ class Group(Daemon):
     def ask_one(self, controller, method, path, body=None, headers=None):
         """Returns None if that controller's port is closed or silent, or if it says that it does not lead."""
         if not self.credentials:
-            self.credentials = ssl.create_default_context(cafile=str(self.ca_file)), {"Authorization": "Bearer " + self.token()}
+            self.credentials = ssl.create_default_context(cafile=str(self.ca_file)), {
+                "Authorization": "Bearer " + self.token()
+            }
         context, bearer = self.credentials
         try:
             # A frozen daemon accepts connections, so the handshake gets little time.
-            with contextlib.closing(http.client.HTTPSConnection(controller.address, controller.port, timeout=1 + SLOW / 3, context=context)) as connection:
+            with contextlib.closing(
+                http.client.HTTPSConnection(controller.address, controller.port, timeout=1 + SLOW / 3, context=context)
+            ) as connection:
                 connection.connect()
                 connection.sock.settimeout(10 * SLOW)
                 connection.request(method, path, body=body, headers={**bearer, **(headers or {})})
@@ -210,7 +249,10 @@ class Group(Daemon):
 
 @contextlib.contextmanager
 def prepared(size=3, lease_seconds=None):
-    """Yields a group that has not been started. The folder's name is short, because the path of a Unix socket is limited."""
+    """Yields a group that has not been started.
+
+    The folder's name is short, because the path of a Unix socket is limited.
+    """
     group = Group(pathlib.Path(tempfile.mkdtemp(prefix="g")), size, lease_seconds)
     try:
         yield group

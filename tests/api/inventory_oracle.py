@@ -8,15 +8,25 @@ import pathlib
 import subprocess
 import sys
 
-ENVIRONMENT = {"LC_ALL": "C.UTF-8", "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "true", "ANSIBLE_TRANSFORM_INVALID_GROUP_CHARS": "ignore",
-               "ANSIBLE_INVENTORY_IGNORE": "~,.bak,.md"}  # Before 2.19, the default includes .ini.
+ENVIRONMENT = {
+    "LC_ALL": "C.UTF-8",
+    "ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED": "true",
+    "ANSIBLE_TRANSFORM_INVALID_GROUP_CHARS": "ignore",
+    "ANSIBLE_INVENTORY_IGNORE": "~,.bak,.md",
+}  # Before 2.19, the default includes .ini.
 
 
 class Oracle:
     def __init__(self, home: pathlib.Path):
         self.answer = home / "oracle.json"
-        self.process = subprocess.Popen([sys.executable, __file__], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd=home,
-                                        env=dict(ENVIRONMENT, HOME=str(home), PATH=os.environ["PATH"]))
+        self.process = subprocess.Popen(
+            [sys.executable, __file__],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            cwd=home,
+            env=dict(ENVIRONMENT, HOME=str(home), PATH=os.environ["PATH"]),
+        )
 
     def listing(self, *arguments):
         """What `ansible-inventory --list ARGUMENTS` prints, or None if it fails."""
@@ -33,6 +43,7 @@ def serve():
     from ansible import constants
     from ansible.cli import inventory
     from ansible.plugins import loader
+
     assert all(loader.inventory_loader.get(name) for name in constants.config.get_config_value("INVENTORY_ENABLED"))
     assert list(loader.vars_loader.all())
     for line in sys.stdin:

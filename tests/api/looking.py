@@ -4,19 +4,49 @@ import json
 
 from harness import TOP, wait_for
 
-WEB = {"name": "web", "mode": "replicated", "image": "nginx:1.27", "running": 2, "wanted": 2, "updating": False, "reason": "",
-       "stack": "shop", "ports": ["443:8443"], "mounts": ["/etc/ssl:/etc/ssl:ro"], "constraints": ["node.labels.zone == dmz"]}
+WEB = {
+    "name": "web",
+    "mode": "replicated",
+    "image": "nginx:1.27",
+    "running": 2,
+    "wanted": 2,
+    "updating": False,
+    "reason": "",
+    "stack": "shop",
+    "ports": ["443:8443"],
+    "mounts": ["/etc/ssl:/etc/ssl:ro"],
+    "constraints": ["node.labels.zone == dmz"],
+}
 NO_PLACE = "no suitable node (scheduling constraints not satisfied on 4 nodes)"
-DB = {"name": "db", "mode": "replicated", "image": "postgres:16", "running": 0, "wanted": 1, "updating": False, "reason": NO_PLACE}
+DB = {
+    "name": "db",
+    "mode": "replicated",
+    "image": "postgres:16",
+    "running": 0,
+    "wanted": 1,
+    "updating": False,
+    "reason": NO_PLACE,
+}
 
 
 def task(service, slot, node, state="running", desired="running", message="started"):
-    return {"id": "%s%d%s" % (service, slot, node), "service": service, "slot": slot, "node": node, "state": state, "desired": desired, "message": message,
-            "since": "2026-01-02T03:04:05.000Z"}
+    return {
+        "id": "%s%d%s" % (service, slot, node),
+        "service": service,
+        "slot": slot,
+        "node": node,
+        "state": state,
+        "desired": desired,
+        "message": message,
+        "since": "2026-01-02T03:04:05.000Z",
+    }
 
 
 # One service is whole, and the other has a task that finds no node.
-WORKLOADS = {"services": [WEB, DB], "tasks": [task("web", 1, "m1"), task("web", 2, "w1"), task("db", 1, "", "pending", message=NO_PLACE)]}
+WORKLOADS = {
+    "services": [WEB, DB],
+    "tasks": [task("web", 1, "m1"), task("web", 2, "w1"), task("db", 1, "", "pending", message=NO_PLACE)],
+}
 
 
 def outlook(name, outcome, why, cure="", kind="service"):
@@ -25,23 +55,57 @@ def outlook(name, outcome, why, cure="", kind="service"):
 
 PIN = "docker service update --detach --constraint-add node.hostname==w1 --label-add clusterctl.accept-downtime=true db"
 # This is what a manager adds about data: db is not pinned, and w1 has a plain container.
-DATA = {"reboot": [outlook("db", "waits", "its volume data is on w1"), outlook("vpn", "waits", "it stops with Docker", "make it a service", "container"),
-                   outlook("web", "stays_up", "its other replicas serve")],
-        "risks": [{"kind": "unpinned", "service": "db", "nodes": ["w1"], "message": "db has its volume data on w1", "command": PIN}],
-        "containers": [{"name": "vpn", "node": "w1", "restarts": True}], "unseen": "w2"}
+DATA = {
+    "reboot": [
+        outlook("db", "waits", "its volume data is on w1"),
+        outlook("vpn", "waits", "it stops with Docker", "make it a service", "container"),
+        outlook("web", "stays_up", "its other replicas serve"),
+    ],
+    "risks": [
+        {
+            "kind": "unpinned",
+            "service": "db",
+            "nodes": ["w1"],
+            "message": "db has its volume data on w1",
+            "command": PIN,
+        }
+    ],
+    "containers": [{"name": "vpn", "node": "w1", "restarts": True}],
+    "unseen": "w2",
+}
 # The database has a volume. It runs, is down with w1, or has started empty on w2.
-SHOP_DB = {"name": "shop_db", "mode": "replicated", "image": "redis:7", "running": 1, "wanted": 1, "stack": "shop", "mounts": ["shop_data:/data"]}
+SHOP_DB = {
+    "name": "shop_db",
+    "mode": "replicated",
+    "image": "redis:7",
+    "running": 1,
+    "wanted": 1,
+    "stack": "shop",
+    "mounts": ["shop_data:/data"],
+}
 WAITING = {"services": [dict(SHOP_DB, running=0, waits_for=["w1"], reason="waits for w1, which has its data")]}
-EMPTY_START = {"kind": "strayed", "service": "shop_db", "nodes": ["w1"], "since": "2026-01-02T08:50:00Z",
-               "message": "shop_db started empty on w2 at 2026-01-02 08:50 UTC; its data is on w1", "command": "clusterctl workload pin shop_db --to w1",
-               "otherwise": "to keep the new copy instead, run clusterctl workload pin shop_db --to w2"}
-STARTED_EMPTY = {"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w2")], "risks": [EMPTY_START],
-                 "reboot": [dict(outlook("shop_db", "waits", "its volume shop_data is on w2"), nodes=["w2"], death="starts_empty")]}
+EMPTY_START = {
+    "kind": "strayed",
+    "service": "shop_db",
+    "nodes": ["w1"],
+    "since": "2026-01-02T08:50:00Z",
+    "message": "shop_db started empty on w2 at 2026-01-02 08:50 UTC; its data is on w1",
+    "command": "clusterctl workload pin shop_db --to w1",
+    "otherwise": "to keep the new copy instead, run clusterctl workload pin shop_db --to w2",
+}
+STARTED_EMPTY = {
+    "services": [SHOP_DB],
+    "tasks": [task("shop_db", 1, "w2")],
+    "risks": [EMPTY_START],
+    "reboot": [dict(outlook("shop_db", "waits", "its volume shop_data is on w2"), nodes=["w2"], death="starts_empty")],
+}
 
 
 def turn_looks_on(daemon, **settings):
     """Takes effect at the next start."""
-    daemon.config["looks"] = dict({"enabled": True, "manager_interval": 1, "node_interval": 2, "full_interval": 0, "per_minute": 600}, **settings)
+    daemon.config["looks"] = dict(
+        {"enabled": True, "manager_interval": 1, "node_interval": 2, "full_interval": 0, "per_minute": 600}, **settings
+    )
     daemon.config["ansible"]["env"]["ANSIBLE_SSH_EXECUTABLE"] = str(TOP / "tests/doubles/ssh")
     return daemon
 
@@ -89,7 +153,14 @@ def lose_majority(daemon):
     """Stops the engine and etcd on m2 and m3, and waits until the looks at all three managers have reported it.
 
     Each manager has its own looks. Before those of m3, the health passes through states in which m1 only misses it."""
-    daemon.double.orders(quick=["stopped:%s:%s" % (name, service) for name in ("m2", "m3") for service in ("docker", "etcd")])
+    daemon.double.orders(
+        quick=["stopped:%s:%s" % (name, service) for name in ("m2", "m3") for service in ("docker", "etcd")]
+    )
     folded = [("EngineDown", "m[2-3]"), ("Unhealthy", "m[2-3]")]
-    wait_for(lambda: [[(one["code"], one["range"]) for one in row["folded"]] for row in health(daemon)["checks"]] == [folded], "the looks at m2 and m3", 60)
+    wait_for(
+        lambda: [[(one["code"], one["range"]) for one in row["folded"]] for row in health(daemon)["checks"]]
+        == [folded],
+        "the looks at m2 and m3",
+        60,
+    )
     wait_for(lambda: not daemon.node("m1")["status"]["services"]["etcd"]["healthy"], "the look at m1", 60)

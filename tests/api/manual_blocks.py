@@ -8,10 +8,17 @@ from typing import NamedTuple
 from harness import TOP
 from terminal import InTerminal
 
-PAGES = sorted(str(path.relative_to(TOP)) for pattern in ("README.md", "docs/**/*.md", "roles/*/README.md") for path in TOP.glob(pattern))
+PAGES = sorted(
+    str(path.relative_to(TOP))
+    for pattern in ("README.md", "docs/**/*.md", "roles/*/README.md")
+    for path in TOP.glob(pattern)
+)
 NOT_RUN = "Not run by a test"
 ANSWERS = {"[y/N": "y\n", "(yes/no/[fingerprint])?": "yes\n"}
-PARTS = re.compile(r"^#+ (?P<heading>[^\n]+)$|^(?:<!-- (?P<mark>[^\n]*) -->\n)?```(?P<language>[^\n]*)\n(?P<text>.*?)^```$", re.M | re.S)
+PARTS = re.compile(
+    r"^#+ (?P<heading>[^\n]+)$|^(?:<!-- (?P<mark>[^\n]*) -->\n)?```(?P<language>[^\n]*)\n(?P<text>.*?)^```$",
+    re.M | re.S,
+)
 
 
 class Block(NamedTuple):
@@ -33,7 +40,7 @@ def blocks(page):
         if part["heading"]:
             heading = part["heading"]
             continue
-        file = re.search(r"(?:Save th\w+ as|[Aa]dd th\w+ to) `([^`]+)`[^`\n]*:\n\n\Z", content[:part.start()])
+        file = re.search(r"(?:Save th\w+ as|[Aa]dd th\w+ to) `([^`]+)`[^`\n]*:\n\n\Z", content[: part.start()])
         found.append(Block(page, heading, part["language"], part["text"], file[1] if file else "", part["mark"] or ""))
     return found
 
@@ -45,7 +52,9 @@ def write_file(path, text):
 
 def script_of(commands, codes=()):
     """The script ends at the first command whose exit code is neither 0 nor among `codes`."""
-    head = f"set -o pipefail; trap 'code=$?; [[ \" {' '.join(map(str, codes))} \" == *\" $code \"* ]] || exit $code' ERR\n"
+    head = (
+        f"set -o pipefail; trap 'code=$?; [[ \" {' '.join(map(str, codes))} \" == *\" $code \"* ]] || exit $code' ERR\n"
+    )
     return head + "".join(f"echo '=== next block'\n{command}" for command in commands) + "exit 0\n"
 
 
@@ -69,7 +78,11 @@ def run_in_terminal(command, env, seconds=300):
 
 
 def assert_shown(printed, shown):
-    """Each line that the manual prints must have been on the screen. "…" and numbers stand for anything of their kind."""
+    """Each line that the manual prints must have been on the screen. "…" and numbers stand for anything of
+    their kind.
+    """
     for line in filter(None, map(str.strip, printed.splitlines())):
-        pattern = re.sub(r"\d+", r"\\d+", r"\s+".join(".*".join(map(re.escape, word.split("…"))) for word in line.split()))
+        pattern = re.sub(
+            r"\d+", r"\\d+", r"\s+".join(".*".join(map(re.escape, word.split("…"))) for word in line.split())
+        )
         assert re.search(pattern, shown), f"the manual prints {line!r}, but the screen showed:\n{shown}"

@@ -21,7 +21,13 @@ class Background:
         self.file = daemon.directory / f"{name}.out"
         with open(self.file, "wb") as out:
             self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-                list(map(str, command)), env=dict(daemon.environment(), **env), cwd=daemon.directory, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+                list(map(str, command)),
+                env=dict(daemon.environment(), **env),
+                cwd=daemon.directory,
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+            )
 
     @property
     def said(self):
@@ -32,6 +38,7 @@ class Background:
             ended = self.process.poll() is not None
             assert text in self.said or not ended, self.said
             return text in self.said
+
         wait_for(has_it, f"{text!r} in {self.file.name}", 90)
 
     def ends(self, code=0):
@@ -57,7 +64,12 @@ class Recipe:
         (daemon.directory / "fleet.yml").write_text(PLAYBOOK)
 
     def start(self, *options):
-        return background(self.daemon, "recipe", ["ansible-playbook", "fleet.yml", "-e", json.dumps(self.variables), *options], PYTHONUNBUFFERED="1")
+        return background(
+            self.daemon,
+            "recipe",
+            ["ansible-playbook", "fleet.yml", "-e", json.dumps(self.variables), *options],
+            PYTHONUNBUFFERED="1",
+        )
 
     def recap_of(self, running):
         """Returns the numbers of changed and of failed tasks."""
@@ -76,7 +88,11 @@ class Recipe:
 def curl_wait(daemon, job, api, ca_file):
     """Runs the page's function wait_for_job with another address, CA and token."""
     functions = "".join(block.text for block in BLOCKS if re.search(r"^\w+\(\) \{$", block.text, re.M))
-    for printed, own in {"https://127.0.0.1:9007/v1": api, "/var/lib/clusterctl/api-pki/ca.crt": ca_file, "/var/lib/clusterctl/token": "token"}.items():
+    for printed, own in {
+        "https://127.0.0.1:9007/v1": api,
+        "/var/lib/clusterctl/api-pki/ca.crt": ca_file,
+        "/var/lib/clusterctl/token": "token",
+    }.items():
         assert printed in functions
         functions = functions.replace(printed, str(own))
     return background(daemon, "curl", ["bash", "-c", f"set -eo pipefail\n{functions}wait_for_job {job}"])

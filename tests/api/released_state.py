@@ -14,9 +14,28 @@ from typing import Any, Dict
 
 from harness import TOP, Daemon, wait_for
 
-ROUTES = ["/v1/nodes", "/v1/jobs", "/v1/join-tokens", "/v1/plans", "/v1/revisions", "/v1/globals", "/v1/cluster", "/v1/tokens", "/v1/status",
-          "/v1/events", "/v1/managers", "/v1/services", "/v1/inventory", "/v1/notifications"]
-KEYED_REQUEST = ("POST", "/v1/jobs", {"kind": "drain", "nodes": ["w1"], "selector": ""}, {"Idempotency-Key": "build-42"})
+ROUTES = [
+    "/v1/nodes",
+    "/v1/jobs",
+    "/v1/join-tokens",
+    "/v1/plans",
+    "/v1/revisions",
+    "/v1/globals",
+    "/v1/cluster",
+    "/v1/tokens",
+    "/v1/status",
+    "/v1/events",
+    "/v1/managers",
+    "/v1/services",
+    "/v1/inventory",
+    "/v1/notifications",
+]
+KEYED_REQUEST = (
+    "POST",
+    "/v1/jobs",
+    {"kind": "drain", "nodes": ["w1"], "selector": ""},
+    {"Idempotency-Key": "build-42"},
+)
 
 
 def save(daemon: Daemon, folder: pathlib.Path) -> None:
@@ -31,7 +50,9 @@ def save(daemon: Daemon, folder: pathlib.Path) -> None:
     runs: Dict[str, Dict[str, str]] = {}
     for path in sorted((daemon.state_dir / "runs").rglob("*")):
         if path.is_file():
-            runs.setdefault(path.parent.name, {})[path.name] = path.read_text().replace(str(daemon.directory), "/DIRECTORY").replace(str(TOP), "/SOURCE")
+            runs.setdefault(path.parent.name, {})[path.name] = (
+                path.read_text().replace(str(daemon.directory), "/DIRECTORY").replace(str(TOP), "/SOURCE")
+            )
     (folder / "runs.json").write_text(json.dumps(runs, indent=1) + "\n")
 
 
@@ -81,14 +102,24 @@ def save_backup_of_cluster(daemon: Daemon, folder: pathlib.Path) -> None:
 
 
 def make(folder: pathlib.Path) -> None:
-    """A fleet with some of everything that is stored: work that succeeded, failed and was undone, members, settings, tokens, a machine that waits."""
+    """A fleet with some of everything that is stored: work that succeeded, failed and was undone, members, settings,
+    tokens, a machine that waits.
+    """
     daemon = Daemon(pathlib.Path(tempfile.mkdtemp(prefix="d")))
-    del daemon.config["ssh"]["private_key"], daemon.config["listen"]["tcp"], daemon.config["auth"]  # The store would keep their keys.
+    del (
+        daemon.config["ssh"]["private_key"],
+        daemon.config["listen"]["tcp"],
+        daemon.config["auth"],
+    )  # The store would keep their keys.
     daemon.start()
     daemon.add("m1", "service-master")
     daemon.add("w1", "service-worker", vars={"rack": "a"}, labels={"row": "7"})
     daemon.add("w2", "service-worker")
-    daemon.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100", "some_password": "S3cret-global", "ucarp_secret": "S3cret-vip"}}).ok()
+    daemon.send(
+        "PATCH",
+        "/v1/globals",
+        {"vars": {"service_vip": "192.0.2.100", "some_password": "S3cret-global", "ucarp_secret": "S3cret-vip"}},
+    ).ok()
     daemon.commission("m1", "w1")
     daemon.double.orders(site="fail:2")
     daemon.commission("w2", state="failed")

@@ -39,31 +39,59 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def refuse(self, status, code):
-        self.answer(status, f"<Error><Code>{code}</Code><Message>the reason</Message><Endpoint>other.example.com</Endpoint></Error>".encode())
+        self.answer(
+            status,
+            f"<Error><Code>{code}</Code><Message>the reason</Message><Endpoint>other.example.com</Endpoint></Error>".encode(),
+        )
 
     def fault_of_signature(self, path, query, body):
         """Builds the canonical request from the parsed one, as Amazon's specification does."""
         key, scope, names, signature = AUTHORIZATION.fullmatch(self.headers["Authorization"]).groups()
         digest = self.headers["x-amz-content-sha256"]
-        canonical = "\n".join([self.command, urllib.parse.quote(path), "&".join(f"{quoted(k)}={quoted(v)}" for k, v in sorted(query.items())),
-                               "".join(f"{name}:{self.headers[name]}\n" for name in names.split(";")), names, str(digest)])
+        canonical = "\n".join(
+            [
+                self.command,
+                urllib.parse.quote(path),
+                "&".join(f"{quoted(k)}={quoted(v)}" for k, v in sorted(query.items())),
+                "".join(f"{name}:{self.headers[name]}\n" for name in names.split(";")),
+                names,
+                str(digest),
+            ]
+        )
         signing = ("AWS4" + self.server.secret_key).encode()
         for part in scope.split("/"):
             signing = hmac.digest(signing, part.encode(), "sha256")
-        text = "\n".join(["AWS4-HMAC-SHA256", self.headers["x-amz-date"], scope, hashlib.sha256(canonical.encode()).hexdigest()])
-        faults = {"InvalidAccessKeyId": key != ACCESS_KEY, "AuthorizationHeaderMalformed": scope.split("/")[1] != self.server.region,
-                  "SignatureDoesNotMatch": hmac.new(signing, text.encode(), "sha256").hexdigest() != signature,
-                  "XAmzContentSHA256Mismatch": digest != hashlib.sha256(body).hexdigest()}
+        text = "\n".join(
+            ["AWS4-HMAC-SHA256", self.headers["x-amz-date"], scope, hashlib.sha256(canonical.encode()).hexdigest()]
+        )
+        faults = {
+            "InvalidAccessKeyId": key != ACCESS_KEY,
+            "AuthorizationHeaderMalformed": scope.split("/")[1] != self.server.region,
+            "SignatureDoesNotMatch": hmac.new(signing, text.encode(), "sha256").hexdigest() != signature,
+            "XAmzContentSHA256Mismatch": digest != hashlib.sha256(body).hexdigest(),
+        }
         return next((code for code, found in faults.items() if found), "")
 
     def listing(self, query):
         prefix = query.get("prefix", "")
-        names = {prefix + "".join(key[len(prefix):].partition("/")[:2]) for key in list(self.server.objects) if key.startswith(prefix)}
+        names = {
+            prefix + "".join(key[len(prefix) :].partition("/")[:2])
+            for key in list(self.server.objects)
+            if key.startswith(prefix)
+        }
         rest = sorted(name for name in names if name + " +=" > query.get("continuation-token", ""))
-        entries = [f"<CommonPrefixes><Prefix>{escape(name)}</Prefix></CommonPrefixes>" if name.endswith("/") else
-                   f"<Contents><Key>{escape(name)}</Key><Size>{len(self.server.objects[name])}</Size></Contents>" for name in rest[:PAGE]]
+        entries = [
+            (
+                f"<CommonPrefixes><Prefix>{escape(name)}</Prefix></CommonPrefixes>"
+                if name.endswith("/")
+                else f"<Contents><Key>{escape(name)}</Key><Size>{len(self.server.objects[name])}</Size></Contents>"
+            )
+            for name in rest[:PAGE]
+        ]
         if len(rest) > PAGE:
-            entries.append(f"<IsTruncated>true</IsTruncated><NextContinuationToken>{rest[PAGE - 1]} +=</NextContinuationToken>")
+            entries.append(
+                f"<IsTruncated>true</IsTruncated><NextContinuationToken>{rest[PAGE - 1]} +=</NextContinuationToken>"
+            )
         return f"<ListBucketResult>{''.join(entries)}</ListBucketResult>".encode()
 
     def serve(self):
@@ -82,7 +110,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.refuse(404, "NoSuchBucket")
         elif self.server.next_answers.get(self.command):
             self.refuse(*self.server.next_answers[self.command].pop())
-        elif self.command == "PUT" and self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+        elif (
+            self.command == "PUT"
+            and self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode()
+        ):
             self.refuse(400, "InvalidRequest")
         elif self.command == "PUT":
             objects[key] = body[::-1] if self.server.garbles else body
@@ -110,8 +141,28 @@ class Server(http.server.ThreadingHTTPServer):
         self.secret_key, self.region = SECRET_KEY, "us-east-1"
         self.hangs_on, self.hanging = "", threading.Event()  # a pattern for "METHOD KEY"
         self.ca_file, key = directory / "s3.crt", directory / "s3.key"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=s3",
-                        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", self.ca_file], check=True, capture_output=True)
+        subprocess.run(
+            [
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "ec",
+                "-pkeyopt",
+                "ec_paramgen_curve:P-256",
+                "-nodes",
+                "-subj",
+                "/CN=s3",
+                "-addext",
+                "subjectAltName=IP:127.0.0.1",
+                "-keyout",
+                key,
+                "-out",
+                self.ca_file,
+            ],
+            check=True,
+            capture_output=True,
+        )
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.ca_file, key)
         self.socket = context.wrap_socket(self.socket, server_side=True)

@@ -20,9 +20,16 @@ def test_a_reboot_that_does_not_finish_leaves_a_way_back(cluster):
 
     cluster.double.orders(reboot="fail-host:m1:base:the reboot is inhibited")
     job = ended(cluster, "reboot", ["m1", "m2"])
-    assert job["warnings"][-1] == {"code": "stays_in_maintenance", "node": "m1", "message": "m1 stays in maintenance, because the reboot did not finish",
-                                   "hint": "`clusterctl node maintenance exit m1` puts it back into service"}
-    assert [node["message"] for node in job["nodes"]] == ["the reboot is inhibited", "the job stopped because m1 failed"]
+    assert job["warnings"][-1] == {
+        "code": "stays_in_maintenance",
+        "node": "m1",
+        "message": "m1 stays in maintenance, because the reboot did not finish",
+        "hint": "`clusterctl node maintenance exit m1` puts it back into service",
+    }
+    assert [node["message"] for node in job["nodes"]] == [
+        "the reboot is inhibited",
+        "the job stopped because m1 failed",
+    ]
     assert job["hint"] == f"`clusterctl job resume {job['id']}` continues once the cause is fixed"
     ended(cluster, "maintenance-exit", ["m1"], "succeeded")
     assert cluster.lifecycle("m1") == "Allocated"
@@ -42,8 +49,18 @@ def test_the_cures_for_disk_and_clock_reach_every_node_of_their_row(workers, tmp
     for name in ("clusterctl", "ssh"):
         (tmp_path / name).write_text('#!/bin/sh\necho "$@"\n')
         (tmp_path / name).chmod(0o755)
-    called = [subprocess.run(["/bin/sh", "-c", row["remedies"][-1]["command"]], env={"PATH": str(tmp_path)}, capture_output=True, text=True,
-                             check=True).stdout.splitlines() for row in rows]
+    called = [
+        subprocess.run(
+            ["/bin/sh", "-c", row["remedies"][-1]["command"]],
+            env={"PATH": str(tmp_path)},
+            capture_output=True,
+            text=True,
+            check=True,
+        ).stdout.splitlines()
+        for row in rows
+    ]
     assert rows[0]["remedies"][0]["command"] == "clusterctl node prune w1", "it cannot help the root disk of w3"
-    assert called == [["node disk w1", "node disk w3"],
-                      [workers.node(name)["spec"]["addr"] + " sudo timedatectl set-ntp true" for name in ("w2", "w4")]]
+    assert called == [
+        ["node disk w1", "node disk w3"],
+        [workers.node(name)["spec"]["addr"] + " sudo timedatectl set-ntp true" for name in ("w2", "w4")],
+    ]

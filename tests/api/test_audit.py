@@ -20,7 +20,9 @@ def audit(daemon, query=""):
 
 def hash_of(record):
     rest = {key: value for key, value in record.items() if key != "hash"}
-    return hashlib.sha256(json.dumps(rest, sort_keys=True, separators=(",", ":"), ensure_ascii=False).encode()).hexdigest()
+    return hashlib.sha256(
+        json.dumps(rest, sort_keys=True, separators=(",", ":"), ensure_ascii=False).encode()
+    ).hexdigest()
 
 
 def test_who_decommissioned_node7(cluster):
@@ -41,12 +43,25 @@ def test_who_decommissioned_node7(cluster):
     cluster.start()
 
     done = holder(cluster, "eve", "auditor").cli("audit", "--node", "node7", "--act", "decommission", "-o", "json")
-    told = [(one["outcome"], one["who"], one["token"], one["role"], one["from"], one["job"], one["reason"]) for one in json.loads(done.stdout)]
-    assert told == [(outcome, "token:ci", ann.id, "admin", ann.source, job, "its disk failed") for outcome in ("succeeded", "queued")]
+    told = [
+        (one["outcome"], one["who"], one["token"], one["role"], one["from"], one["job"], one["reason"])
+        for one in json.loads(done.stdout)
+    ]
+    assert told == [
+        (outcome, "token:ci", ann.id, "admin", ann.source, job, "its disk failed")
+        for outcome in ("succeeded", "queued")
+    ]
     assert ann.id != heir.id and {one["act"] for one in audit(cluster, "who=" + ann.id)} == {"decommission"}
-    assert [(one["act"], one["who"], one["from"]) for one in audit(cluster, "node=node7")][-1] == ("node-remove", "uid:0", "socket")
+    assert [(one["act"], one["who"], one["from"]) for one in audit(cluster, "node=node7")][-1] == (
+        "node-remove",
+        "uid:0",
+        "socket",
+    )
     screen = cluster.cli("audit", "--node", "node7", "--act", "decommission", env={"COLUMNS": "80"}).stdout
-    assert all(part in screen for part in (ann.id, ann.source, "its disk failed")) and max(map(len, screen.splitlines())) <= 80
+    assert (
+        all(part in screen for part in (ann.id, ann.source, "its disk failed"))
+        and max(map(len, screen.splitlines())) <= 80
+    )
 
 
 def test_each_change_has_one_record_without_values_and_reads_have_none(cluster):
@@ -60,25 +75,54 @@ def test_each_change_has_one_record_without_values_and_reads_have_none(cluster):
     token = new_token(cluster)
     cluster.send("POST", "/v1/join", announcement(token["token"], 5), via="tcp").ok()
     for _ in range(2):
-        cluster.send("POST", "/v1/monitor/event", {"name": "discovered", "nodes": [{"name": "n9", "serial": "S9", "addr": "192.0.2.209"}]}).ok()
+        cluster.send(
+            "POST",
+            "/v1/monitor/event",
+            {"name": "discovered", "nodes": [{"name": "n9", "serial": "S9", "addr": "192.0.2.209"}]},
+        ).ok()
     cluster.wait(cluster.submit("backup")["id"], "succeeded")
     with contextlib.closing(cluster.connection()) as connection:
         connection.request("GET", f"/v1/backups/{cluster.get('/v1/backups').ok()['backups'][0]['id']}/archive")
         assert connection.getresponse().status == 200
     records = audit(cluster, f"after={start}")
     assert [(one["act"], one["outcome"]) for one in records] == [
-        ("global-set", "done"), ("node-add", "done"), ("node-rename", "done"), ("node-reject", "done"), ("verify", "queued"), ("verify", "succeeded"),
-        ("join-token-create", "done"), ("join", "done"), ("monitor-report", "done"), ("backup", "queued"), ("backup", "succeeded"), ("backup-fetch", "done")]
-    assert records[0]["what"].endswith("vars.a_password set; vars.dsn set") and "vars.dsn set" in records[1]["what"] and "vars=dsn" in records[4]["what"]
+        ("global-set", "done"),
+        ("node-add", "done"),
+        ("node-rename", "done"),
+        ("node-reject", "done"),
+        ("verify", "queued"),
+        ("verify", "succeeded"),
+        ("join-token-create", "done"),
+        ("join", "done"),
+        ("monitor-report", "done"),
+        ("backup", "queued"),
+        ("backup", "succeeded"),
+        ("backup-fetch", "done"),
+    ]
+    assert (
+        records[0]["what"].endswith("vars.a_password set; vars.dsn set")
+        and "vars.dsn set" in records[1]["what"]
+        and "vars=dsn" in records[4]["what"]
+    )
     assert (records[7]["who"], records[7]["from"]) == ("join:" + token["id"], "127.0.0.1")
     assert "hunter22" not in json.dumps(records) and token["token"] not in json.dumps(records)
-    assert [one["act"] for one in audit(cluster, "node=n2")] == ["node-add", "node-rename", "node-reject"], "it is the same node under both names"
-    assert all(one["hash"] == hash_of(one) for one in records) and all(a["hash"] == b["previous"] for a, b in zip(records, records[1:]))
+    assert [one["act"] for one in audit(cluster, "node=n2")] == [
+        "node-add",
+        "node-rename",
+        "node-reject",
+    ], "it is the same node under both names"
+    assert all(one["hash"] == hash_of(one) for one in records) and all(
+        a["hash"] == b["previous"] for a, b in zip(records, records[1:])
+    )
 
 
 def test_a_record_says_what_changed(daemon):
     daemon.add("n1", labels={"rack": "a", "old": "1"}, vars={"dsn": "hunter22"})
-    daemon.send("PATCH", "/v1/nodes/n1", {"spec": {"addr": "192.0.2.55", "labels": {"rack": "b", "old": None}, "vars": {"dsn": {"a": "hunter23"}}}}).ok()
+    daemon.send(
+        "PATCH",
+        "/v1/nodes/n1",
+        {"spec": {"addr": "192.0.2.55", "labels": {"rack": "b", "old": None}, "vars": {"dsn": {"a": "hunter23"}}}},
+    ).ok()
     daemon.send("POST", "/v1/nodes/n1/rename", {"name": "n2"}).ok()
     daemon.send("PATCH", "/v1/cluster", {"drift_policy": "auto"}).ok()
     daemon.send("PATCH", "/v1/backups/policy", {"keep": 3}).ok()
@@ -94,7 +138,9 @@ def test_a_record_says_what_changed_of_a_bmc(daemon):
             daemon.wait(daemon.send("PATCH", "/v1/bmcs/dom1", change).ok()["job"])
         user, moved = (one["what"] for one in audit(daemon, "act=bmc-update"))
         assert user.endswith("; user: ops → root") and "hunter22" not in moved
-        assert moved.endswith(f"; authority set; fingerprint removed; url: {first.url} → {second.url}; password changed")
+        assert moved.endswith(
+            f"; authority set; fingerprint removed; url: {first.url} → {second.url}; password changed"
+        )
 
 
 def test_each_refused_act_of_a_colleague_has_its_record(cluster):
@@ -110,7 +156,9 @@ def test_the_nodes_of_a_failed_job_keep_their_own_outcomes(workers):
     workers.double.orders(down=["w2"])
     job = workers.wait(workers.submit("verify", nodes=["w1", "w2"])["id"], "failed")
     ends = {one["outcome"]: one["nodes"] for one in audit(workers, "job=" + job["id"])}
-    assert ends == {"queued": ["w1", "w2"], **{node["state"]: [node["name"]] for node in job["nodes"]}} and len(ends) == 3
+    assert (
+        ends == {"queued": ["w1", "w2"], **{node["state"]: [node["name"]] for node in job["nodes"]}} and len(ends) == 3
+    )
 
 
 def test_refused_attempts_are_counted_for_each_address(daemon):
@@ -124,17 +172,25 @@ def test_refused_attempts_are_counted_for_each_address(daemon):
     daemon.restart()
     refused = audit(daemon, "outcome=refused")
     strangers = [one for one in refused if one["who"] == "nobody"]
-    assert sum(one["count"] for one in strangers) == 30 and {(one["from"], one["token"]) for one in strangers} == {(gone.source, gone.id)}
+    assert sum(one["count"] for one in strangers) == 30 and {(one["from"], one["token"]) for one in strangers} == {
+        (gone.source, gone.id)
+    }
     assert [(one["act"], one["token"]) for one in refused if one["who"] == "token:ann"] == [("node-remove", viewer.id)]
     assert gone.token[-40:] not in json.dumps(refused)
 
 
 TAMPERING = {
-    "altered": ("UPDATE record SET value = replace(value, 'uid:0', 'uid:7') WHERE key = 'audit/000000000002'", "record 2 was altered"),
+    "altered": (
+        "UPDATE record SET value = replace(value, 'uid:0', 'uid:7') WHERE key = 'audit/000000000002'",
+        "record 2 was altered",
+    ),
     "garbled": ("UPDATE record SET value = '{' WHERE key = 'audit/000000000002'", "record 2 was altered"),
     "middle": ("DELETE FROM record WHERE key = 'audit/000000000002'", "record 2 is missing"),
     "first": ("DELETE FROM record WHERE key = 'audit/000000000001'", "record 1 is missing"),
-    "last": ("DELETE FROM record WHERE key IN ('audit/000000000003', 'audit/000000000004')", "records 3 to 4 are missing"),
+    "last": (
+        "DELETE FROM record WHERE key IN ('audit/000000000003', 'audit/000000000004')",
+        "records 3 to 4 are missing",
+    ),
     "all": ("DELETE FROM record WHERE key LIKE 'audit/%'", "record 4 does not exist"),
 }
 
@@ -160,13 +216,17 @@ def test_a_receiver_gets_the_whole_audit_in_order(daemon):
     secret = daemon.directory / "secret"
     secret.touch(mode=0o600)
     secret.write_text(SECRET)
-    daemon.config["notifications"] = [{"url": receiver.url, "secret_file": str(secret), "events": ["audit", "node.added"]}]
+    daemon.config["notifications"] = [
+        {"url": receiver.url, "secret_file": str(secret), "events": ["audit", "node.added"]}
+    ]
     try:
         daemon.restart()
         daemon.add("after")
         Holder(daemon, "wrong").get("/v1/nodes").problem(401)
         wait_for(lambda: len(receiver.accepted()) == 4, "three records and one event")
-        assert [one["json"]["audit"] for one in receiver.accepted() if one["headers"]["Clusterctl-Event"] == "audit"] == audit(daemon)
+        assert [
+            one["json"]["audit"] for one in receiver.accepted() if one["headers"]["Clusterctl-Event"] == "audit"
+        ] == audit(daemon)
     finally:
         receiver.end()
 
@@ -174,10 +234,24 @@ def test_a_receiver_gets_the_whole_audit_in_order(daemon):
 def test_filters_and_pages_of_the_command(daemon):
     for number in range(5):
         daemon.add(f"n{number}")
-    for arguments, numbers in {"--limit 2": "5 4", "--after 3": "4 5", "--after 0 --all": "1 2 3 4 5", "--since 1h --node N1": "2", "--until 2001-01-01": "",
-                               "--who uid:0 --from socket --act node-add --outcome done --limit 1": "5", "--who uid": ""}.items():
+    for arguments, numbers in {
+        "--limit 2": "5 4",
+        "--after 3": "4 5",
+        "--after 0 --all": "1 2 3 4 5",
+        "--since 1h --node N1": "2",
+        "--until 2001-01-01": "",
+        "--who uid:0 --from socket --act node-add --outcome done --limit 1": "5",
+        "--who uid": "",
+    }.items():
         assert daemon.cli("audit", "-q", *arguments.split()).stdout.split() == numbers.split(), arguments
-    for arguments in (("--since", "yesterday"), ("verify", "--anchor", "7"), ("--all", "--limit", "1"), ("--outcome", "good"),
-                      ("--act", "decomission"), ("--from", "nowhere"), ("--since", "1d", "--until", "2d")):
+    for arguments in (
+        ("--since", "yesterday"),
+        ("verify", "--anchor", "7"),
+        ("--all", "--limit", "1"),
+        ("--outcome", "good"),
+        ("--act", "decomission"),
+        ("--from", "nowhere"),
+        ("--since", "1d", "--until", "2d"),
+    ):
         done = daemon.cli("audit", *arguments)
         assert done.returncode in (64, 65) and not done.stdout, arguments

@@ -1,4 +1,6 @@
-"""`clusterctl backup` and `restore`: a backup is consistent under load, a trial copy disturbs nothing, and a refusal changes nothing."""
+"""`clusterctl backup` and `restore`: a backup is consistent under load, a trial copy disturbs nothing, and a refusal
+changes nothing.
+"""
 
 import concurrent.futures
 import contextlib
@@ -54,7 +56,9 @@ def saved():
 
 
 def run(daemon, command, archive, *more):
-    return daemon.cli(command, str(archive), "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), *more)
+    return daemon.cli(
+        command, str(archive), "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), *more
+    )
 
 
 def succeeds(done):
@@ -68,8 +72,12 @@ def backup(daemon, *more, name="backup.tar"):
 
 
 def start_restored(daemon):
-    """Keeps the restored configuration, except for the socket and the stand-in of Ansible, which belong to the machine."""
-    daemon.config = dict(yaml.safe_load(daemon.config_file.read_text()), listen=daemon.config["listen"], ansible=daemon.config["ansible"])
+    """Keeps the restored configuration, except for the socket and the stand-in of Ansible, which belong to the
+    machine.
+    """
+    daemon.config = dict(
+        yaml.safe_load(daemon.config_file.read_text()), listen=daemon.config["listen"], ansible=daemon.config["ansible"]
+    )
     return daemon.start()
 
 
@@ -91,9 +99,20 @@ def members(archive):
 
 
 def repacked(archive, changes):
-    """Returns the archive with other members and correct checksums. None removes a member, and a text makes it a link."""
-    files = {name: content for name, content in {**members(archive), **changes, "SHA256SUMS": None}.items() if content is not None}
-    sums = ["%s  %s\n" % (hashlib.sha256(content).hexdigest(), name) for name, content in files.items() if isinstance(content, bytes)]
+    """Returns the archive with other members and correct checksums.
+
+    None removes a member, and a text makes it a link.
+    """
+    files = {
+        name: content
+        for name, content in {**members(archive), **changes, "SHA256SUMS": None}.items()
+        if content is not None
+    }
+    sums = [
+        "%s  %s\n" % (hashlib.sha256(content).hexdigest(), name)
+        for name, content in files.items()
+        if isinstance(content, bytes)
+    ]
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w", format=tarfile.USTAR_FORMAT) as tar:
         for name, content in dict(files, SHA256SUMS="".join(sums).encode()).items():
@@ -151,7 +170,11 @@ def test_the_store_is_consistent_while_it_is_written(daemon, tmp_path):
     def write():
         while not stop.is_set():
             number = len(acknowledged)
-            acknowledged.append(daemon.add("n%d" % number, addr="127.1.%d.%d" % (number // 200, number % 200 + 1), vars={"ballast": "x" * 9000})["id"])
+            acknowledged.append(
+                daemon.add(
+                    "n%d" % number, addr="127.1.%d.%d" % (number // 200, number % 200 + 1), vars={"ballast": "x" * 9000}
+                )["id"]
+            )
 
     def log_header():
         with open(daemon.state_dir / "clusterctl.db-wal", "rb") as log:
@@ -185,11 +208,19 @@ def test_a_trial_copy_disturbs_nothing(daemon, other):
         # Only the copy reads these settings, so a connection to `outside` can only come from it.
         daemon.config["listen"]["tcp"] = "127.0.0.1:%d" % daemon.port
         daemon.config["monitor"] = {"interval": 1}
-        daemon.config["notifications"] = [{"name": "ops", "url": "http://127.9.5.1:%d/" % port, "events": ["node.added"],
-                                           "secret_file": str(daemon.directory / "token")}]
+        daemon.config["notifications"] = [
+            {
+                "name": "ops",
+                "url": "http://127.9.5.1:%d/" % port,
+                "events": ["node.added"],
+                "secret_file": str(daemon.directory / "token"),
+            }
+        ]
         daemon.write_config()
         (daemon.state_dir / "notifications.json").write_text('{"format": 1, "cursors": {"ops": 0}}')
-        told = json.loads(succeeds(other.cli("restore", str(backup(daemon)), "--trial", str(other.directory / "t"), "-o", "json")))
+        told = json.loads(
+            succeeds(other.cli("restore", str(backup(daemon)), "--trial", str(other.directory / "t"), "-o", "json"))
+        )
         other.config_file, other.state_dir = pathlib.Path(told["config"]), pathlib.Path(told["state_dir"])
         other.config, other.socket = yaml.safe_load(other.config_file.read_text()), other.state_dir / "trial.sock"
         other.launch()
@@ -238,16 +269,27 @@ def test_tar_reads_a_backup_and_everything_is_private(saved, other, tmp_path):
 
 
 def test_a_backup_waits_for_an_authority_and_leaves_out_the_rest(daemon):
-    for name in ("pki/etcd/ca.key", "pki/etcd/.new-1/ca.key", "playbooks/0123/site.yml", "runs/1/output.log", "runs/1/run.json"):
+    for name in (
+        "pki/etcd/ca.key",
+        "pki/etcd/.new-1/ca.key",
+        "playbooks/0123/site.yml",
+        "runs/1/output.log",
+        "runs/1/run.json",
+    ):
         (daemon.state_dir / name).parent.mkdir(parents=True, exist_ok=True)
         (daemon.state_dir / name).write_text("text")
     with concurrent.futures.ThreadPoolExecutor() as pool, open(daemon.state_dir / "pki/etcd/.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         waiting = pool.submit(backup, daemon)
-        assert concurrent.futures.wait([waiting], timeout=1.5).not_done and not (daemon.directory / "backup.tar").exists()
+        assert (
+            concurrent.futures.wait([waiting], timeout=1.5).not_done and not (daemon.directory / "backup.tar").exists()
+        )
         (daemon.state_dir / "pki/etcd/ca.crt").write_text("text")
     keys = ["state/pki/etcd/ca.crt", "state/pki/etcd/ca.key"]
-    for archive, expected in ((waiting.result(), keys + ["state/runs/1/output.log"]), (backup(daemon, "--no-logs", name="small.tar"), keys)):
+    for archive, expected in (
+        (waiting.result(), keys + ["state/runs/1/output.log"]),
+        (backup(daemon, "--no-logs", name="small.tar"), keys),
+    ):
         assert [name for name, content in members(archive.read_bytes()).items() if content == b"text"] == expected
 
 
@@ -259,14 +301,16 @@ def newer_store(archive):
 def with_manifest(archive, **changes):
     """None removes a field."""
     manifest = {**json.loads(members(archive)[MANIFEST]), **changes}
-    return repacked(archive, {MANIFEST: json.dumps({key: value for key, value in manifest.items() if value is not None}).encode()})
+    return repacked(
+        archive, {MANIFEST: json.dumps({key: value for key, value in manifest.items() if value is not None}).encode()}
+    )
 
 
 BAD_ARCHIVES = {
     "empty": (lambda good: b"", "is not a backup"),
     "foreign": (lambda good: repacked(good, {MANIFEST: None}), "is not a backup"),
-    "cut": (lambda good: good[:len(good) // 2], "cut off"),
-    "cut-between-members": (lambda good: good[:good.index(b"SHA256SUMS")], "cut off"),
+    "cut": (lambda good: good[: len(good) // 2], "cut off"),
+    "cut-between-members": (lambda good: good[: good.index(b"SHA256SUMS")], "cut off"),
     "changed-content": (lambda good: good.replace(b"PRIVATE", b"PRIVATe", 1), "checksums"),
     "changed-header": (lambda good: good.replace(b"keys/", b"keyz/", 1), "tar header"),
     "parent-path": (lambda good: repacked(good, {"state/pki/../../../../x": b"x"}), "does not belong"),
@@ -277,7 +321,10 @@ BAD_ARCHIVES = {
     "no-time": (lambda good: with_manifest(good, created=None), "created"),
     "no-path-of-the-configuration": (lambda good: with_manifest(good, config=None), '"config" is missing'),
     "no-state-directory": (lambda good: with_manifest(good, state_dir=None), "state_dir"),
-    "no-checksum-of-a-cluster-backup": (lambda good: with_manifest(good, cluster_archives=[{"file": "a.tar"}]), "sha256"),
+    "no-checksum-of-a-cluster-backup": (
+        lambda good: with_manifest(good, cluster_archives=[{"file": "a.tar"}]),
+        "sha256",
+    ),
     "newer-store": (newer_store, "newer clusterctl"),
     "no-store": (lambda good: repacked(good, {STORE: None}), "no store"),
     "damaged-store": (lambda good: repacked(good, {STORE: b"x" * 8192}), "fails the check"),
@@ -309,7 +356,12 @@ def test_damaged_accept_policy_stops_the_daemon_until_a_backup_is_restored(stopp
     archive = backup(daemon)
     daemon.stop()
     with contextlib.closing(sqlite3.connect(daemon.directory / STORE, isolation_level=None)) as store:
-        assert store.execute("""UPDATE record SET value = replace(value, '"manual"', '7') WHERE key = 'cluster'""").rowcount == 1
+        assert (
+            store.execute(
+                """UPDATE record SET value = replace(value, '"manual"', '7') WHERE key = 'cluster'"""
+            ).rowcount
+            == 1
+        )
         before = list(store.iterdump())
     _, told = daemon.fails_to_start()
     assert 'the record cluster is damaged: "accept_policy" must be a string' in told
@@ -358,7 +410,12 @@ def test_no_backup_is_made_without_the_key_or_of_a_damaged_store(daemon):
 
 def test_a_full_disk_changes_nothing(saved, daemon, other):
     other.state_dir.mkdir()
-    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=16k", "none", other.state_dir], capture_output=True).returncode != 0:
+    if (
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", "size=16k", "none", other.state_dir], capture_output=True
+        ).returncode
+        != 0
+    ):
         pytest.skip("no file system can be mounted here")
     try:
         refused(daemon, "backup", other.state_dir / "b.tar", "the disk is full", code=69)
@@ -370,7 +427,9 @@ def test_a_full_disk_changes_nothing(saved, daemon, other):
 
 
 def test_no_variable_brings_a_backup_to_a_node(daemon):
-    daemon.send("PATCH", "/v1/globals", {"vars": {"registry_ca_file": "/var/backups/clusterctl/b.tar"}}).problem(400, "bad_value")
+    daemon.send("PATCH", "/v1/globals", {"vars": {"registry_ca_file": "/var/backups/clusterctl/b.tar"}}).problem(
+        400, "bad_value"
+    )
 
 
 def test_a_verb_is_not_taken_as_a_file_name(daemon, tmp_path):

@@ -1,4 +1,6 @@
-"""The backups of cluster and controller are copied to a folder or to S3, fetched by a backup host, and restored from there."""
+"""The backups of cluster and controller are copied to a folder or to S3, fetched by a backup host, and restored from
+there.
+"""
 
 import contextlib
 import os
@@ -12,7 +14,23 @@ import group
 import s3_double
 from callers import holder
 from conftest import add_fleet
-from copying import COPY, POLICY, back_up_and_copy, check_of, copy_to, lose, make_key, names, progress, recipient, run, s3_options, settled, start_backup, trial
+from copying import (
+    COPY,
+    POLICY,
+    back_up_and_copy,
+    check_of,
+    copy_to,
+    lose,
+    make_key,
+    names,
+    progress,
+    recipient,
+    run,
+    s3_options,
+    settled,
+    start_backup,
+    trial,
+)
 from copying import empty_folder, key_file, s3_server  # pylint: disable=unused-import
 from harness import BINARY, Daemon, wait_for
 
@@ -26,12 +44,25 @@ def test_controller_and_cluster_come_back_from_s3_alone(cluster, s3, key):
     s3.objects.update({"site/a & b": b"", "site/notes/1": b"", "site/z": b""})
     access = [s3.url + "/site/", *s3_options(s3), "--region", "eu-west-1"]
     run(cluster, 0, *POLICY, "--every", "1h", *recipient(key), "--to", *access)
-    made, = wait_for(lambda: progress(cluster)["backups"], "the scheduled backup to be copied")
-    assert all(data.startswith(b"age-encryption.org/v1") for name, data in s3.objects.items() if data and not name.endswith(".json"))
-    seen = "".join(cluster.get(path).body for path in ("/v1/backups/policy", "/v1/audit", "/v1/events?since=1", "/v1/globals")) + cluster.log()
+    (made,) = wait_for(lambda: progress(cluster)["backups"], "the scheduled backup to be copied")
+    assert all(
+        data.startswith(b"age-encryption.org/v1")
+        for name, data in s3.objects.items()
+        if data and not name.endswith(".json")
+    )
+    seen = (
+        "".join(
+            cluster.get(path).body for path in ("/v1/backups/policy", "/v1/audit", "/v1/events?since=1", "/v1/globals")
+        )
+        + cluster.log()
+    )
     assert s3_double.SECRET_KEY not in seen and "secret key changed" in seen and "backup.copied" in seen
-    assert not [path for path in cluster.state_dir.glob("clusterctl.db*") if s3_double.SECRET_KEY.encode() in path.read_bytes()]
-    with pytest.raises(sqlite3.OperationalError, match="locked"), contextlib.closing(sqlite3.connect(cluster.state_dir / "clusterctl.db", 0)) as store:
+    assert not [
+        path for path in cluster.state_dir.glob("clusterctl.db*") if s3_double.SECRET_KEY.encode() in path.read_bytes()
+    ]
+    with pytest.raises(sqlite3.OperationalError, match="locked"), contextlib.closing(
+        sqlite3.connect(cluster.state_dir / "clusterctl.db", 0)
+    ) as store:
         store.execute("SELECT 1 FROM record")
 
     paths = lose(cluster)
@@ -41,7 +72,19 @@ def test_controller_and_cluster_come_back_from_s3_alone(cluster, s3, key):
     assert cluster.get("/v1/backups/latest").ok()["state"] == "ok"
     assert [job["state"] for job in cluster.get("/v1/jobs?kind=backup").ok()["jobs"]] == ["succeeded"]
     (cluster.state_dir / "cluster-backups" / f"{made}.tar.age").unlink()
-    said = run(cluster, 0, "cluster", "recover", "--from-backup", "latest", "n[1-3]", "--identity", key, "--i-have-powered-it-off", "--yes")
+    said = run(
+        cluster,
+        0,
+        "cluster",
+        "recover",
+        "--from-backup",
+        "latest",
+        "n[1-3]",
+        "--identity",
+        key,
+        "--i-have-powered-it-off",
+        "--yes",
+    )
     assert "is fetched from " + s3.url in said and sorted(cluster.double.members()) == ["n1", "n2", "n3", "w1"]
     assert f"backup {made} belongs to it" in run(cluster, 0, *COPY)
 
@@ -52,12 +95,19 @@ def test_a_place_that_does_not_work_is_refused_and_changes_nothing(daemon, s3, k
     assert "always encrypted" in run(daemon, 65, *POLICY, "--to", s3.url, *good)
     s3.refuses["DELETE"] = "AccessDenied"
     for code, words, options in [
-            (65, "right secret key", [s3.url, *s3_options(s3, "hunter2")]), (65, "--s3-ca", [s3.url, *good[:4]]),
-            (65, "create the bucket", [s3.url + "x", *good]), (65, "bucket's region", [s3.url, *good, "--region", "x"]),
-            (65, "--keep-copies all", [s3.url, *good, "--keep", "3"]), (64, "needs an access key", [s3.url]),
-            (64, "cannot be read", [s3.url, *good[:3], "hunter2"]), (64, "must not hold keys", [s3.url.replace("//", "//a:hunter2@")]),
-            (65, "own disk", [place]), (65, "in its memory", ["/dev/shm"]),
-            (65, "create the folder", [place / "none", "--allow-same-disk"]), (64, "full path", ["here"])]:
+        (65, "right secret key", [s3.url, *s3_options(s3, "hunter2")]),
+        (65, "--s3-ca", [s3.url, *good[:4]]),
+        (65, "create the bucket", [s3.url + "x", *good]),
+        (65, "bucket's region", [s3.url, *good, "--region", "x"]),
+        (65, "--keep-copies all", [s3.url, *good, "--keep", "3"]),
+        (64, "needs an access key", [s3.url]),
+        (64, "cannot be read", [s3.url, *good[:3], "hunter2"]),
+        (64, "must not hold keys", [s3.url.replace("//", "//a:hunter2@")]),
+        (65, "own disk", [place]),
+        (65, "in its memory", ["/dev/shm"]),
+        (65, "create the folder", [place / "none", "--allow-same-disk"]),
+        (64, "full path", ["here"]),
+    ]:
         said = run(daemon, code, *POLICY, *recipient(key), "--to", *options)
         assert words in said and "hunter2" not in said
     assert "create the bucket" in run(daemon, 65, *POLICY, *recipient(key), "--to", s3.url + "x", *good, "--plan")
@@ -77,7 +127,7 @@ def test_old_copies_expire_and_those_of_others_stay(cluster, key, place, tmp_pat
     finally:
         other.end()
     ours = place / copy_to(cluster, key, place, "--allow-same-disk", "--keep-copies", "2")
-    foreign, = names(theirs)
+    (foreign,) = names(theirs)
     shutil.copy(theirs / foreign, ours / foreign)
     first = back_up_and_copy(cluster)
     (ours / (first[0] + ".partial-abc")).write_text("what a killed daemon has left")
@@ -89,7 +139,9 @@ def test_old_copies_expire_and_those_of_others_stay(cluster, key, place, tmp_pat
     assert "2 clusters" in said and str(ours) in said and str(theirs) in said
     assert "data: present" in said and "data: none" in said and said.count("newest: ") == 2
     assert kept[2][:26] in trial(cluster, 0, ours, "--identity", key)
-    assert run(cluster, 0, "restore", ours, "--list", "-q").split() == [name[:26] for name in (kept[3], kept[1], foreign)]
+    assert run(cluster, 0, "restore", ours, "--list", "-q").split() == [
+        name[:26] for name in (kept[3], kept[1], foreign)
+    ]
     assert kept[0][:26] in trial(cluster, 0, ours, "--identity", key, "--backup", kept[1][:12])
     make_key(tmp_path / "wrong.txt")
     assert str(ours / kept[3]) in trial(cluster, 65, ours, "--identity", tmp_path / "wrong.txt")
@@ -109,7 +161,11 @@ def test_a_failed_copy_is_a_health_check_until_its_remedy_has_run(cluster, s3, k
     assert "free some space" in run(cluster, 65, *COPY) and check_of(cluster.restart())
     s3.refuses.clear()
     run(cluster, 0, *COPY)
-    assert not check_of(cluster) and progress(cluster)["backups"] == [made] and "BackupTooOld" not in cluster.get("/v1/health").body
+    assert (
+        not check_of(cluster)
+        and progress(cluster)["backups"] == [made]
+        and "BackupTooOld" not in cluster.get("/v1/health").body
+    )
     s3.objects.clear()
     cluster.restart()
     wait_for(lambda: len(s3.objects) == 3, "the lost files to be written again")
@@ -119,8 +175,11 @@ def test_a_busy_server_is_asked_again_and_other_answers_are_explained(daemon, s3
     copy_to(daemon, key, s3.url, *s3_options(s3))
     s3.next_answers = {"PUT": [(503, "SlowDown"), (500, "InternalError")], "GET": [(503, "SlowDown")]}
     assert "warning: none of the cluster's data" in run(daemon, 0, *COPY) and not any(s3.next_answers.values())
-    for answers, words in [([(503, "SlowDown")] * 4, "overloaded"), ([(307, "TemporaryRedirect")], "to other.example.com"),
-                           ([(400, "Novel")], "400 Novel: the reason")]:
+    for answers, words in [
+        ([(503, "SlowDown")] * 4, "overloaded"),
+        ([(307, "TemporaryRedirect")], "to other.example.com"),
+        ([(400, "Novel")], "400 Novel: the reason"),
+    ]:
         s3.next_answers["PUT"] = answers
         assert words in run(daemon, 65, *COPY)
 
@@ -148,10 +207,14 @@ def test_a_backup_host_fetches_only_encrypted_backups(cluster, key, place):
     public = recipient(key)[1]
     admin.send("PATCH", "/v1/backups/policy", {"recipients": [public], "controller": True}).problem(403, "not_by_token")
     assert "backed up too" in run(cluster, 0, *POLICY, "--every", "1h", "--recipient", public)
-    admin.send("PATCH", "/v1/backups/policy", {"recipients": [make_key(place.with_name("theirs"))]}).problem(403, "not_by_token")
+    admin.send("PATCH", "/v1/backups/policy", {"recipients": [make_key(place.with_name("theirs"))]}).problem(
+        403, "not_by_token"
+    )
     admin.send("PATCH", "/v1/globals", {"vars": {"backup_passphrase": "theirs"}}).problem(403, "not_by_token")
     admin.send("PATCH", "/v1/backups/policy", {"keep": 3}).ok()
-    made, = wait_for(lambda: host.get("/v1/backups/controller").json.get("cluster_backups"), "the controller's backup")
+    (made,) = wait_for(
+        lambda: host.get("/v1/backups/controller").json.get("cluster_backups"), "the controller's backup"
+    )
     settled(cluster)
     place = place / "new folder"
     for _ in range(2):
@@ -169,11 +232,18 @@ def test_archives_go_to_standard_output(cluster, key):
     own = f"{BINARY} backup - --config {cluster.config_file} --state-dir {cluster.state_dir}"
 
     def shell(line):
-        return subprocess.run(["bash", "-o", "pipefail", "-c", line], capture_output=True, text=True, check=False, cwd=key.parent)
+        return subprocess.run(
+            ["bash", "-o", "pipefail", "-c", line], capture_output=True, text=True, check=False, cwd=key.parent
+        )
 
     assert "state/clusterctl.db" in shell(f"{own} {' '.join(recipient(key))} | age -d -i {key} | tar t").stdout
     assert shell(f"{own} >own.tar").returncode == 0 and "restored" in trial(cluster, 0, key.with_name("own.tar"))
-    assert "etcd/data" in shell(f"{BINARY} --server unix:{cluster.socket} cluster backups fetch --to - | age -d -i {key} | tar t").stdout
+    assert (
+        "etcd/data"
+        in shell(
+            f"{BINARY} --server unix:{cluster.socket} cluster backups fetch --to - | age -d -i {key} | tar t"
+        ).stdout
+    )
     for line in (f"{own} >/dev/full", f"{own} | true", f"{own} -o json"):
         assert "error: " in shell(line).stderr
     assert not list(cluster.state_dir.glob(".clusterctl-partial*")) and not key.with_name("-").exists()
@@ -182,7 +252,12 @@ def test_archives_go_to_standard_output(cluster, key):
 
 @contextlib.contextmanager
 def mounted(folder):
-    if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4m", "none", folder], capture_output=True, check=False).returncode != 0:
+    if (
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", "size=4m", "none", folder], capture_output=True, check=False
+        ).returncode
+        != 0
+    ):
         pytest.skip("no file system can be mounted here")
     try:
         yield
@@ -240,10 +315,17 @@ def test_the_next_leader_finishes_the_copy_and_expires_those_of_the_last(s3, key
         s3.hangs_on = "PUT"
         made = start_backup(three)
         assert s3.hanging.wait(60)
-        wait_for(lambda: all(list(one.state_dir.glob(f"cluster-backups/{made}*")) for one in three.controllers), "the standbys' copies", 120)
+        wait_for(
+            lambda: all(list(one.state_dir.glob(f"cluster-backups/{made}*")) for one in three.controllers),
+            "the standbys' copies",
+            120,
+        )
         three.leader().power_cut()
         s3.hangs_on = ""
         wait_for(lambda: progress(three)["backups"] == [made], "the next leader's copy", 120)
         own = three.get("/v1/backups/controller").ok()["file"]
-        wait_for(lambda: set(s3.objects) == {f"{folder}/{name}" for name in (made + ".tar.age", own, own[:26] + ".json")}, "the old copies to go")
+        wait_for(
+            lambda: set(s3.objects) == {f"{folder}/{name}" for name in (made + ".tar.age", own, own[:26] + ".json")},
+            "the old copies to go",
+        )
         assert made in trial(three.leader(), 0, s3.url, *s3_options(s3), "--identity", key)

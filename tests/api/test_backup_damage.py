@@ -33,8 +33,13 @@ def cut_off(file):
 def files_of_newest_set(daemon, there):
     own, here = daemon.get("/v1/backups/controller").ok(), daemon.state_dir / "cluster-backups"
     data = own["cluster_backups"][0] + ".tar.age"
-    return {"data here": here / data, "data there": there / data, "controller here": here / "controller" / own["file"],
-            "controller there": there / own["file"], "index": there / (own["id"] + ".json")}
+    return {
+        "data here": here / data,
+        "data there": there / data,
+        "controller here": here / "controller" / own["file"],
+        "controller there": there / own["file"],
+        "index": there / (own["id"] + ".json"),
+    }
 
 
 def assert_restores(daemon, place, key, made):
@@ -47,11 +52,20 @@ def assert_restores(daemon, place, key, made):
     shutil.rmtree(folder)
 
 
-@pytest.mark.parametrize("damage", [flip_bit, pytest.param(cut_off, marks=pytest.mark.full), pytest.param(os.unlink, marks=pytest.mark.full)])
+@pytest.mark.parametrize(
+    "damage", [flip_bit, pytest.param(cut_off, marks=pytest.mark.full), pytest.param(os.unlink, marks=pytest.mark.full)]
+)
 def test_whenever_check_says_good_the_restore_works(cluster, key, place, damage):
     there = place / copy_to(cluster, key, place, "--allow-same-disk")
     older, made = (back_up_and_copy(cluster)[0][:26] for _ in range(2))
-    for parts in (["data there"], ["controller there"], ["index"], ["controller here"], ["data here"], ["controller there", "controller here"]):
+    for parts in (
+        ["data there"],
+        ["controller there"],
+        ["index"],
+        ["controller here"],
+        ["data here"],
+        ["controller there", "controller here"],
+    ):
         files = files_of_newest_set(cluster, there)
         for part in parts:
             damage(files[part])
@@ -76,7 +90,9 @@ def test_the_daemon_finds_and_replaces_a_decayed_copy(cluster, key, place):
     for file in files:
         flip_bit(file)
     cluster.start()
-    wait_for(lambda: all(file.read_bytes() == content for file, content in files.items()), "the copies to be written again")
+    wait_for(
+        lambda: all(file.read_bytes() == content for file, content in files.items()), "the copies to be written again"
+    )
     assert "backup.damaged" in cluster.get("/v1/events?since=1&limit=1000").body
 
 
@@ -113,14 +129,20 @@ def test_a_copy_that_cannot_be_read_back_displaces_no_good_one(cluster, key, s3)
     run(cluster, 0, *BACKUPS, "check", "--no-copy")
     assert settled(cluster)["trouble"] and all(f"{folder}/{name}" in s3.objects for name in good)
     s3.refuses.clear()
-    assert made in trial(cluster, 0, s3.url, *s3_options(s3), "--identity", key), "a key that may only write still gets its copies"
+    assert made in trial(
+        cluster, 0, s3.url, *s3_options(s3), "--identity", key
+    ), "a key that may only write still gets its copies"
 
 
 def replace_store(archive, store):
     """Gives the archive right digests, as an earlier release would have."""
     with tarfile.open(archive) as tar:
-        members = {one.name: tar.extractfile(one).read() for one in tar if one.name != "SHA256SUMS"} | {STORE: store.read_bytes()}
-    members["SHA256SUMS"] = "".join(f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in members.items()).encode()
+        members = {one.name: tar.extractfile(one).read() for one in tar if one.name != "SHA256SUMS"} | {
+            STORE: store.read_bytes()
+        }
+    members["SHA256SUMS"] = "".join(
+        f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in members.items()
+    ).encode()
     with tarfile.open(archive, "w", format=tarfile.USTAR_FORMAT) as tar:
         for name, content in members.items():
             info = tarfile.TarInfo(name)
@@ -128,17 +150,33 @@ def replace_store(archive, store):
             tar.addfile(info, io.BytesIO(content))
 
 
-@pytest.mark.parametrize("words, statement", [
-    ("lifecycle", "UPDATE record SET value = json_set(value, '$.status.lifecycle', 'odd') WHERE key LIKE 'nodes/%'"),
-    ('"scope" is missing', "UPDATE record SET value = json_remove(value, '$.scope') WHERE key LIKE 'tokens/%'"),
-    ('"role" is missing', "UPDATE record SET value = json_remove(value, '$.role') WHERE key LIKE 'tokens/%' AND value NOT LIKE '%scope%'"),
-    ("record cluster", "DELETE FROM record WHERE key = 'cluster'")], ids=["node", "scope", "role", "cluster"])
+@pytest.mark.parametrize(
+    "words, statement",
+    [
+        (
+            "lifecycle",
+            "UPDATE record SET value = json_set(value, '$.status.lifecycle', 'odd') WHERE key LIKE 'nodes/%'",
+        ),
+        ('"scope" is missing', "UPDATE record SET value = json_remove(value, '$.scope') WHERE key LIKE 'tokens/%'"),
+        (
+            '"role" is missing',
+            (
+                "UPDATE record SET value = json_remove(value, '$.role') WHERE key LIKE 'tokens/%' AND value NOT LIKE"
+                " '%scope%'"
+            ),
+        ),
+        ("record cluster", "DELETE FROM record WHERE key = 'cluster'"),
+    ],
+    ids=["node", "scope", "role", "cluster"],
+)
 def test_backup_and_restore_name_a_record_that_the_daemon_would_refuse(daemon, tmp_path, words, statement):
     daemon.add("n1")
     daemon.send("POST", "/v1/tokens", {"name": "ann", "role": "operator", "scope": {"selector": "rack=r1"}}).ok(201)
     daemon.send("POST", "/v1/tokens", {"name": "bob", "role": "backup"}).ok(201)
     daemon.stop()
-    edit_store(daemon, "UPDATE record SET value = json_remove(value, '$.limited_by') WHERE key LIKE 'tokens/%'")  # as released
+    edit_store(
+        daemon, "UPDATE record SET value = json_remove(value, '$.limited_by') WHERE key LIKE 'tokens/%'"
+    )  # as released
     daemon.start().stop()
     paths, archive = ["--config", daemon.config_file, "--state-dir", daemon.state_dir], tmp_path / "earlier.tar"
     run(daemon, 0, "backup", archive, *paths)
@@ -151,7 +189,7 @@ def test_backup_and_restore_name_a_record_that_the_daemon_would_refuse(daemon, t
 
 def test_health_warns_of_a_damaged_last_backup_until_the_schedule_has_replaced_it(cluster):
     run(cluster, 0, "cluster", "backup-policy", "--every", "7d")
-    made, = wait_for(lambda: cluster.get("/v1/backups").ok()["backups"], "the first backup")
+    (made,) = wait_for(lambda: cluster.get("/v1/backups").ok()["backups"], "the first backup")
     wait_for(lambda: cluster.get("/v1/jobs/" + made["job"]).ok()["state"] == "succeeded", "the end of its job")
     cluster.double.orders(backup="gate:new:swarm")
     flip_bit(cluster.state_dir / "cluster-backups" / made["file"])

@@ -21,7 +21,11 @@ def test_a_machine_that_may_not_boot_stays_in_service_unless_the_check_is_skippe
     refused = cluster.cli("node", "reboot", "w1", "--force", "--allow-outage")
     assert refused.returncode == 65 and "w1 may not boot" in said(refused) and "--skip-boot-check" in said(refused)
     job = do(cluster, "reboot", "w1", force=True, state="failed")
-    assert stages_run(job) == ["check-boot"] and job["nodes"][0]["code"] == "cannot_boot" and "--skip-boot-check" in job["hint"]
+    assert (
+        stages_run(job) == ["check-boot"]
+        and job["nodes"][0]["code"] == "cannot_boot"
+        and "--skip-boot-check" in job["hint"]
+    )
     in_service(cluster, "w1")
     assert not conditions(cluster, "w1") and not rebooted(cluster)
     assert cluster.cli("node", "reboot", "w1", "--skip-boot-check").returncode == 0 and rebooted(cluster) == ["w1"]
@@ -42,12 +46,16 @@ def test_only_a_graceful_power_cycle_checks_the_boot(cluster, ucs):
     do(cluster, "power-cycle", "w1", cut_power=True)
 
 
-@pytest.mark.parametrize("kind", ["reboot", *(pytest.param(kind, marks=pytest.mark.full) for kind in ("patch", "power-cycle", "power-off"))])
+@pytest.mark.parametrize(
+    "kind", ["reboot", *(pytest.param(kind, marks=pytest.mark.full) for kind in ("patch", "power-cycle", "power-off"))]
+)
 def test_a_node_that_was_activated_during_its_maintenance_is_drained_first(cluster, ucs, kind):
     do(cluster, "maintenance-enter", "w1")
     activate_by_hand(cluster, "w1")
     cluster.double.orders(**{"*": ["updates:w1:linux-image-amd64", "pinned:w1:db"]})
-    assert stages_run(do(cluster, kind, "w1", state="failed"))[-1] == "drain" and not rebooted(cluster) and not ucs.orders
+    assert (
+        stages_run(do(cluster, kind, "w1", state="failed"))[-1] == "drain" and not rebooted(cluster) and not ucs.orders
+    )
     do(cluster, kind, "w1", accept_downtime=True)
     assert (availability(cluster, "w1"), cluster.lifecycle("w1")) == ("drain", "Maintenance")
     assert told(cluster, "availability")["clusterctl_job_returns"] is False

@@ -36,17 +36,39 @@ def test_a_bmc_is_added_accepted_and_shown(cluster, ucs):
     password.write_text(ucs.password + "\r\n")
     ucs.servers[3].faults = [("F0185", "major", "DIMM A1 is inoperable")]
     first = cluster.cli("bmc", "add", "dom1", ucs.url, "--user", "ops", "--password", f"@{password}")
-    assert first.returncode == 1 and f"bmc update dom1 --fingerprint {ucs.fingerprint} --password @FILE" in first.stderr and not ucs.requests
+    assert (
+        first.returncode == 1
+        and f"bmc update dom1 --fingerprint {ucs.fingerprint} --password @FILE" in first.stderr
+        and not ucs.requests
+    )
     assert "dom1" in checks(cluster)["ScanFailed"]["detail"] and "failed" in cluster.cli("bmc", "ls").stdout
-    assert cluster.cli("bmc", "update", "dom1", "--fingerprint", ucs.fingerprint, "--password", f"@{password}").returncode == 0
-    assert {serial: one["node"] for serial, one in machines(cluster).items()} == {"S-m1": "m1", "S-m2": "m2", "S-m3": "m3", "S-w1": "w1", "S-n1": ""}
+    assert (
+        cluster.cli("bmc", "update", "dom1", "--fingerprint", ucs.fingerprint, "--password", f"@{password}").returncode
+        == 0
+    )
+    assert {serial: one["node"] for serial, one in machines(cluster).items()} == {
+        "S-m1": "m1",
+        "S-m2": "m2",
+        "S-m3": "m3",
+        "S-w1": "w1",
+        "S-n1": "",
+    }
     assert "S-n1" in cluster.cli("bmc", "machines").stdout
     shown = " ".join(cluster.cli("node", "inspect", "w1").stdout.split())
-    for words in ("BMC: dom1", "UCSB-B200-M4 (blade)", "FOX-w1", "Slot: 4", "Power: on, read 20", "major F0185: DIMM A1 is inoperable"):
+    for words in (
+        "BMC: dom1",
+        "UCSB-B200-M4 (blade)",
+        "FOX-w1",
+        "Slot: 4",
+        "Power: on, read 20",
+        "major F0185: DIMM A1 is inoperable",
+    ):
         assert words in shown
     assert "ScanFailed" not in checks(cluster) and checks(cluster)["HardwareFault"]["nodes"] == ["w1"]
     assert not cluster.get("/v1/status").ok()["failed_jobs"], "a good scan mends the first one"
-    assert not any(node["status"]["conditions"] for node in cluster.get("/v1/nodes").ok()["nodes"]), "a password is no variable, so nothing drifts"
+    assert not any(
+        node["status"]["conditions"] for node in cluster.get("/v1/nodes").ok()["nodes"]
+    ), "a password is no variable, so nothing drifts"
     assert cluster.cli("bmc", "rm", "dom1").returncode == 0
     assert not machine_of(cluster, "w1") and not machines(cluster) and "HardwareFault" not in checks(cluster)
 
@@ -57,7 +79,10 @@ def test_a_repeated_request_with_its_key_adds_the_bmc_once(cluster, ucs):
     assert again.ok(201)["job"] == first.ok(201)["job"] and again.headers["Idempotency-Replayed"] == "true"
     cluster.wait(first.json["job"])
     assert cluster.send("POST", "/v1/bmcs", body).json["code"] == "name_taken"
-    assert cluster.send("POST", "/v1/bmcs", dict(body, name="dom2"), {"Idempotency-Key": "once"}).json["code"] == "idempotency_key"
+    assert (
+        cluster.send("POST", "/v1/bmcs", dict(body, name="dom2"), {"Idempotency-Key": "once"}).json["code"]
+        == "idempotency_key"
+    )
 
 
 @pytest.mark.full
@@ -65,7 +90,11 @@ def test_only_nodes_with_the_same_faults_share_a_row(cluster, ucs):
     for server, text in zip(ucs.servers, ("fan 1", "fan 1", "fan 2")):
         server.faults = [("F0373", "major", text)]
     add_bmc(cluster, ucs)
-    rows = [(row["nodes"], row["detail"]) for row in cluster.get("/v1/health").ok()["checks"] if row["code"] == "HardwareFault"]
+    rows = [
+        (row["nodes"], row["detail"])
+        for row in cluster.get("/v1/health").ok()["checks"]
+        if row["code"] == "HardwareFault"
+    ]
     assert sorted(rows) == [(["m1", "m2"], "major F0373: fan 1"), (["m3"], "major F0373: fan 2")]
 
 
@@ -114,7 +143,11 @@ def test_a_uuid_alone_counts_only_without_a_serial(daemon):
     with Imc([server]) as imc:
         add_bmc(daemon, imc)
         assert machine_of(daemon, "n1")
-        for server.serial, server.uuid, matches in (("OTHER1", UUID, False), ("s-N1", UUID[:-1] + "3", False), ("s-N1", "", True)):
+        for server.serial, server.uuid, matches in (
+            ("OTHER1", UUID, False),
+            ("s-N1", UUID[:-1] + "3", False),
+            ("s-N1", "", True),
+        ):
             daemon.wait(daemon.submit("scan")["id"], "succeeded")
             assert bool(machine_of(daemon, "n1")) == matches, server
 
@@ -132,7 +165,9 @@ def test_a_dell_that_was_stored_with_the_number_of_its_board_matches_without_a_n
         assert machines(daemon)["SRV1234"]["node"] == "n1"
         daemon.stop()
         with contextlib.closing(sqlite3.connect(daemon.state_dir / "clusterctl.db")) as store:
-            for key, value in store.execute("SELECT key, value FROM record WHERE key LIKE 'nodes/%' OR key LIKE 'machines/%'").fetchall():
+            for key, value in store.execute(
+                "SELECT key, value FROM record WHERE key LIKE 'nodes/%' OR key LIKE 'machines/%'"
+            ).fetchall():
                 record = json.loads(value)
                 record.get("status", {}).pop("machine", None)
                 for machine in record.get("machines", []):
@@ -143,7 +178,10 @@ def test_a_dell_that_was_stored_with_the_number_of_its_board_matches_without_a_n
         assert machines(daemon)[board]["node"] == "n1" and machine_of(daemon, "n1") and not machine_of(daemon, "n2")
         daemon.send("POST", "/v1/jobs", {"kind": "power-off", "nodes": ["n2"]}).problem(409, "no_bmc")
         imc.changes[system]["SKU"] = "SRV9999"
-        assert daemon.wait(daemon.submit("power-off", nodes=["n1"])["id"], "failed")["nodes"][0]["code"] == "wrong_machine" and not imc.orders
+        assert (
+            daemon.wait(daemon.submit("power-off", nodes=["n1"])["id"], "failed")["nodes"][0]["code"] == "wrong_machine"
+            and not imc.orders
+        )
         imc.changes[system]["SKU"] = "SRV1234"
         daemon.wait(daemon.submit("power-off", nodes=["n1"])["id"], "succeeded")
         assert imc.orders == [("SRV1234", "shutdown")]
@@ -157,7 +195,9 @@ def test_a_scan_goes_on_when_one_bmc_fails(cluster, ucs):
         ucs.password, imc.servers[0].power = "changed", "off"
         job = cluster.wait(cluster.submit("scan")["id"], "failed")
         assert job["reason"] == "bmc_login" and "bmc update dom1" in job["hint"] and ucs.refused_logins == 1
-        assert machines(cluster)["WZP1"]["power"] == "off" and machine_of(cluster, "w1"), "a failed scan keeps the machines"
+        assert machines(cluster)["WZP1"]["power"] == "off" and machine_of(
+            cluster, "w1"
+        ), "a failed scan keeps the machines"
         assert [one["state"] for one in cluster.get("/v1/bmcs").ok()["bmcs"]] == ["failed", "scanned"]
         assert cluster.get("/v1/health").ok()["verdict"] != "ok" and "ScanFailed" in checks(cluster)
         cluster.send("PATCH", "/v1/bmcs/dom1", {"password": "changed"}).ok()
@@ -187,12 +227,20 @@ def test_a_fault_that_is_found_during_an_upgrade_does_not_stop_it(cluster, ucs):
 def test_the_stored_password_goes_to_no_other_host(daemon, ucs):
     add_bmc(daemon, ucs)
     with UcsManager([]) as other:
-        for change in ({"url": other.url}, {"fingerprint": other.fingerprint}, {"fingerprint": ""}, {"ca": other.ca}, {"old_tls": True},
-                       {"url": "ipmi://127.0.0.1:1"}):
+        for change in (
+            {"url": other.url},
+            {"fingerprint": other.fingerprint},
+            {"fingerprint": ""},
+            {"ca": other.ca},
+            {"old_tls": True},
+            {"url": "ipmi://127.0.0.1:1"},
+        ):
             daemon.send("PATCH", "/v1/bmcs/dom1", change).problem(400, "needs_password")
         assert not other.requests and len(daemon.get("/v1/jobs").ok()["jobs"]) == 1
         daemon.send("PATCH", "/v1/globals", {"vars": {"mine": {"secret": "bmc.dom1"}}}).problem(400, "no_such_secret")
-        moved = daemon.send("PATCH", "/v1/bmcs/dom1", {"url": other.url, "ca": other.ca, "password": other.password}).ok()
+        moved = daemon.send(
+            "PATCH", "/v1/bmcs/dom1", {"url": other.url, "ca": other.ca, "password": other.password}
+        ).ok()
         assert (moved["machines"], moved["fingerprint"], moved["state"]) == (0, "", "unknown")
         daemon.wait(moved["job"], "succeeded")
 
@@ -205,7 +253,9 @@ def test_a_scan_with_earlier_settings_is_dropped(daemon, ucs):
     first = daemon.send("POST", "/v1/bmcs", settings_of(ucs)).ok(201)["job"]
     assert asked.wait(300)
     daemon.double.orders()
-    daemon.wait(daemon.send("PATCH", "/v1/bmcs/dom1", {"url": "ucsm://127.0.0.1:1", "password": "other"}).ok()["job"], "failed")
+    daemon.wait(
+        daemon.send("PATCH", "/v1/bmcs/dom1", {"url": "ucsm://127.0.0.1:1", "password": "other"}).ok()["job"], "failed"
+    )
     go_on.set()
     daemon.wait(first, "succeeded")
     assert not machines(daemon) and daemon.get("/v1/bmcs/dom1").ok()["state"] == "failed"
@@ -213,11 +263,26 @@ def test_a_scan_with_earlier_settings_is_dropped(daemon, ucs):
 
 def test_bad_input_gets_one_line_without_the_password(daemon, ucs):
     good = dict(settings_of(ucs), password="sesame-1")
-    for change in ({"name": "Dom 1"}, {"url": "https://127.0.0.1"}, {"url": "ucsm://ops:sesame-1@127.0.0.1"}, {"url": "ucsm://127.0.0.1/nuova"},
-                   {"url": "ucsm://127.0.0.1:0"}, {"url": "ucsm://"}, {"user": "-x"}, {"user": ""}, {"password": "abc"}, {"password": "sesame-1\n"},
-                   {"password": ["sesame-1"]}, {"fingerprint": "12"}, {"ca": ucs.ca}, {"fingerprint": "", "ca": "sesame-1"}, {"cipher_suite": 3},
-                   {"url": "ipmi://127.0.0.1"}, {"url": "ipmi://127.0.0.1", "fingerprint": "", "cipher_suite": 0},
-                   {"url": "ipmi://127.0.0.1", "fingerprint": "", "password": "sesame-1" * 3}):
+    for change in (
+        {"name": "Dom 1"},
+        {"url": "https://127.0.0.1"},
+        {"url": "ucsm://ops:sesame-1@127.0.0.1"},
+        {"url": "ucsm://127.0.0.1/nuova"},
+        {"url": "ucsm://127.0.0.1:0"},
+        {"url": "ucsm://"},
+        {"user": "-x"},
+        {"user": ""},
+        {"password": "abc"},
+        {"password": "sesame-1\n"},
+        {"password": ["sesame-1"]},
+        {"fingerprint": "12"},
+        {"ca": ucs.ca},
+        {"fingerprint": "", "ca": "sesame-1"},
+        {"cipher_suite": 3},
+        {"url": "ipmi://127.0.0.1"},
+        {"url": "ipmi://127.0.0.1", "fingerprint": "", "cipher_suite": 0},
+        {"url": "ipmi://127.0.0.1", "fingerprint": "", "password": "sesame-1" * 3},
+    ):
         answer = daemon.send("POST", "/v1/bmcs", dict(good, **change))
         assert answer.problem(400, "bad_bmc") and "sesame" not in answer.body, change
     for password in ("sesame-1", "@/nonexistent/sesame-1"):

@@ -16,10 +16,17 @@ from joining import new_token
 
 # Each secret has the word "planted", so that one search finds any of them.
 VARIABLES = {
-    "registry_password": "planted-registry", "swarm_unlock_key": "SWMKEY-1-planted/unlock", "harmless_name": "planted-unknown", "pin": 918273645,
-    "backup_passphrase": "planted-passphrase-of-the-backups", "quoted": 'a"b\\planted',
-    "env": {"https_proxy": "http://ann:planted-proxy@proxy.example.com:3128"}, "notes": ["planted-list"],
-    "registry_storage_settings": {"bucket": "images", "accesskey": "planted-access", "secretkey": "planted-s3"}, "docker_version": "20.10"}
+    "registry_password": "planted-registry",
+    "swarm_unlock_key": "SWMKEY-1-planted/unlock",
+    "harmless_name": "planted-unknown",
+    "pin": 918273645,
+    "backup_passphrase": "planted-passphrase-of-the-backups",
+    "quoted": 'a"b\\planted',
+    "env": {"https_proxy": "http://ann:planted-proxy@proxy.example.com:3128"},
+    "notes": ["planted-list"],
+    "registry_storage_settings": {"bucket": "images", "accesskey": "planted-access", "secretkey": "planted-s3"},
+    "docker_version": "20.10",
+}
 JOURNAL = r"""
 db_pass=planted-former license_key: planted-licence {"DB_PASS": "a\"planted"} harmless_name=planted-changed
 curl -u admin:planted-curl ["curl", "--user", "admin:planted-listed"] said "a\"b\\planted" twice
@@ -47,7 +54,14 @@ def report(daemon, *words, journal="started as usual\n"):
     (programs / "journal").write_text(journal)
     (programs / "journalctl").write_text(f"#!/bin/sh\ncat {programs}/journal\n")
     (programs / "journalctl").chmod(0o755)
-    done = daemon.cli("bug-report", "--config", str(daemon.config_file), *words, cwd=daemon.directory, env={"PATH": f"{programs}:{os.environ['PATH']}"})
+    done = daemon.cli(
+        "bug-report",
+        "--config",
+        str(daemon.config_file),
+        *words,
+        cwd=daemon.directory,
+        env={"PATH": f"{programs}:{os.environ['PATH']}"},
+    )
     assert done.returncode == 0 and "names, addresses" in done.stdout, done
     path = daemon.directory / re.match(r"wrote (\S+)", done.stdout)[1]
     files = unpacked(path)
@@ -60,7 +74,9 @@ def test_a_report_has_the_failure_and_none_of_the_planted_secrets(cluster):
     hook_secret = cluster.directory / "hook.secret"
     hook_secret.touch(0o600)
     hook_secret.write_text("planted-signing-secret")
-    cluster.config["notifications"] = [{"url": "http://127.0.0.1:1/hooks/planted-hook", "secret_file": str(hook_secret)}]
+    cluster.config["notifications"] = [
+        {"url": "http://127.0.0.1:1/hooks/planted-hook", "secret_file": str(hook_secret)}
+    ]
     cluster.config["ansible"]["env"]["ANYTHING"] = "planted-environment"
     cluster.restart()
     with open(cluster.config_file, "a", encoding="utf-8") as file:
@@ -76,18 +92,37 @@ def test_a_report_has_the_failure_and_none_of_the_planted_secrets(cluster):
     with UcsManager(blades("w1")) as ucs:
         add_bmc(cluster, ucs)
         bmc_password = settings_of(ucs)["password"]
-    tokens = [cluster.token(), new_token(cluster)["token"], cluster.send("POST", "/v1/tokens", {"name": "ci"}).ok(201)["token"]]
+    tokens = [
+        cluster.token(),
+        new_token(cluster)["token"],
+        cluster.send("POST", "/v1/tokens", {"name": "ci"}).ok(201)["token"],
+    ]
     key = (cluster.directory / "id_ed25519").read_text()
 
     files = report(cluster, journal=JOURNAL + " ".join(tokens) + "\n" + key + "the last line\n")
 
-    for secret in ["planted", "918273645", bmc_password, s3_double.ACCESS_KEY, s3_double.SECRET_KEY, key.splitlines()[2], *(token[-20:] for token in tokens)]:
+    for secret in [
+        "planted",
+        "918273645",
+        bmc_password,
+        s3_double.ACCESS_KEY,
+        s3_double.SECRET_KEY,
+        key.splitlines()[2],
+        *(token[-20:] for token in tokens),
+    ]:
         assert [line for text in files.values() for line in text.splitlines() if secret.lower() in line.lower()] == []
-    assert "missing" not in files["README"] and "started as usual" in files["journal.txt"] and "the last line" in files["journal.txt"]
+    assert (
+        "missing" not in files["README"]
+        and "started as usual" in files["journal.txt"]
+        and "the last line" in files["journal.txt"]
+    )
     assert "the mirror is gone" in files[f"job-{job}.json"] and "of_the_job" in files[f"job-{job}.log"]
     documents = {name[:-5]: json.loads(text) for name, text in files.items() if name.endswith(".json")}
     assert {"status", "health", "events", "jobs", "controllers", "client", "daemon", "bmcs"} < set(documents)
-    assert documents["globals"]["vars"]["docker_version"] == "20.10" and documents["system"]["kernel"] == os.uname().release
+    assert (
+        documents["globals"]["vars"]["docker_version"] == "20.10"
+        and documents["system"]["kernel"] == os.uname().release
+    )
     assert documents["configuration"]["ssh"] == cluster.config["ssh"] and len(documents["nodes"]) == 5
 
 
@@ -98,13 +133,23 @@ def test_a_report_lists_what_a_viewer_or_a_stopped_daemon_cannot_give(cluster):
     token.touch(0o600)
     token.write_text(cluster.send("POST", "/v1/tokens", {"name": "ann", "role": "viewer"}).ok(201)["token"])
     files = report(cluster, "--server", f"http://127.0.0.1:{cluster.port}", "--token-file", str(token))
-    assert "status.json" in files and f"job-{job}.log" not in files and re.search(f"missing: job-{job}.log: .*lacks the right", files["README"])
+    assert (
+        "status.json" in files
+        and f"job-{job}.log" not in files
+        and re.search(f"missing: job-{job}.log: .*lacks the right", files["README"])
+    )
     cluster.stop()
     files = report(cluster)
-    assert {"journal.txt", "configuration.json", "system.json", "client.json"} < set(files) and re.search("missing: .*status.json", files["README"])
+    assert {"journal.txt", "configuration.json", "system.json", "client.json"} < set(files) and re.search(
+        "missing: .*status.json", files["README"]
+    )
     cluster.config_file.write_text("ansible: {env: [planted-secret\n")
     files = report(cluster, journal="")
-    assert "configuration.json: " in files["README"] and "journal.txt: " in files["README"] and "planted" not in "".join(files.values())
+    assert (
+        "configuration.json: " in files["README"]
+        and "journal.txt: " in files["README"]
+        and "planted" not in "".join(files.values())
+    )
 
 
 def test_a_log_whose_secrets_cannot_be_known_is_left_out(cluster):
@@ -116,7 +161,11 @@ def test_a_log_whose_secrets_cannot_be_known_is_left_out(cluster):
     token.touch(0o600)
     token.write_text(cluster.send("POST", "/v1/tokens", {"name": "ann", "role": "operator"}).ok(201)["token"])
     files = report(cluster, "--server", f"http://127.0.0.1:{cluster.port}", "--token-file", str(token))
-    assert "planted" not in "".join(files.values()) and "read-variables" in files["README"] and "Secrets are left out" not in files["README"]
+    assert (
+        "planted" not in "".join(files.values())
+        and "read-variables" in files["README"]
+        and "Secrets are left out" not in files["README"]
+    )
     cluster.send("PATCH", "/v1/globals", {"vars": {"docker_version": "20.10"}}).ok()
     assert f"job-{job}.log" in report(cluster)
     cluster.send("PATCH", "/v1/globals", {"vars": {"licence": "another"}}).ok()
@@ -128,19 +177,30 @@ def test_a_report_overwrites_nothing(daemon):
     kept, link = daemon.directory / "kept.tar", daemon.directory / "link.tar"
     kept.write_text("mine")
     link.symlink_to(daemon.directory / "elsewhere")
-    assert [daemon.cli("bug-report", str(path)).returncode for path in (kept, link, daemon.directory / "ls")] == [65, 65, 64]
+    assert [daemon.cli("bug-report", str(path)).returncode for path in (kept, link, daemon.directory / "ls")] == [
+        65,
+        65,
+        64,
+    ]
     assert kept.read_text() == "mine" and not link.exists()
 
 
 @pytest.mark.full
 def test_a_report_of_a_thousand_nodes_and_a_long_log_stays_small(cluster):
-    nodes = [{"name": f"n{n}", "spec": {"addr": f"198.18.{n // 250}.{n % 250 + 1}", "host_group": "worker"}} for n in range(1000)]
+    nodes = [
+        {"name": f"n{n}", "spec": {"addr": f"198.18.{n // 250}.{n % 250 + 1}", "host_group": "worker"}}
+        for n in range(1000)
+    ]
     cluster.send("POST", "/v1/inventory/import", {"nodes": nodes}).ok()
     cluster.double.orders(check=["longline:3000000", "flood:100000", "fail:2"])
     job = cluster.wait(cluster.submit("check", all=True)["id"], "failed")["id"]
     files = report(cluster, journal="a long line of the journal\n" * 100000)
     assert max(map(len, files.values())) < 600_000 and sum(map(len, files.values())) < 4_000_000
-    assert "n999 " in files["nodes.txt"] and "line 100000" in files[f"job-{job}.log"] and "more are left out" in files[f"job-{job}.json"]
+    assert (
+        "n999 " in files["nodes.txt"]
+        and "line 100000" in files[f"job-{job}.log"]
+        and "more are left out" in files[f"job-{job}.json"]
+    )
 
 
 def test_the_version_names_the_commit(daemon):
@@ -148,5 +208,8 @@ def test_the_version_names_the_commit(daemon):
     commit = shown["daemon"]["commit"]
     assert commit == shown["client"]["commit"] and shown["daemon"]["package"] == ""
     if (TOP / ".git").exists():
-        assert subprocess.check_output(["git", "-C", TOP, "cat-file", "-t", commit.removesuffix("-dirty")], text=True) == "commit\n"
+        assert (
+            subprocess.check_output(["git", "-C", TOP, "cat-file", "-t", commit.removesuffix("-dirty")], text=True)
+            == "commit\n"
+        )
         assert daemon.cli("version").stdout.count(commit) == 2 and commit in daemon.cli("controller", "ls").stdout

@@ -12,9 +12,19 @@ from contiv import enable
 from joining import announcement
 
 TABLE = pathlib.Path(__file__).with_name("callers.txt")
-CONTIV = ["GET /info/nodes", "GET /info/node/{name}", "GET /info/globals", "GET /info/job/{label}", "GET /info/logs/{label}", "GET /config", "POST /config",
-          "POST /globals", "POST /discover/nodes", "POST /monitor/event",
-          *(f"POST /{kind}/{what}" for kind in ("commission", "decommission", "update") for what in ("nodes", "node/{name}"))]
+CONTIV = [
+    "GET /info/nodes",
+    "GET /info/node/{name}",
+    "GET /info/globals",
+    "GET /info/job/{label}",
+    "GET /info/logs/{label}",
+    "GET /config",
+    "POST /config",
+    "POST /globals",
+    "POST /discover/nodes",
+    "POST /monitor/event",
+    *(f"POST /{kind}/{what}" for kind in ("commission", "decommission", "update") for what in ("nodes", "node/{name}")),
+]
 RACK = {"selector": "rack=a"}
 DSN = "postgres://app:hunter22@db"
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as other users")
@@ -26,15 +36,28 @@ def gid(name):
 
 def restart_with_groups(daemon):
     daemon.stop()
-    daemon.config["listen"].update(unix_group="staff", unix_roles={"operator": "operator", "users": "viewer", "backup": "enroller"})
+    daemon.config["listen"].update(
+        unix_group="staff", unix_roles={"operator": "operator", "users": "viewer", "backup": "enroller"}
+    )
     return enable(daemon).start()
 
 
 def all_callers(daemon):
-    out = {"socket": User(daemon, 4001, gid("staff")), "file": Holder(daemon, daemon.token()), "no role": holder(daemon, "writer"),
-           "read-only": holder(daemon, "reader", read_only=True)}
-    out.update({role: holder(daemon, role, role) for role in ("viewer", "auditor", "operator", "enroller", "backup", "admin")})
-    out.update({role + " of a rack": holder(daemon, role + "-a", role, scope=RACK) for role in ("operator", "enroller", "admin")})
+    out = {
+        "socket": User(daemon, 4001, gid("staff")),
+        "file": Holder(daemon, daemon.token()),
+        "no role": holder(daemon, "writer"),
+        "read-only": holder(daemon, "reader", read_only=True),
+    }
+    out.update(
+        {role: holder(daemon, role, role) for role in ("viewer", "auditor", "operator", "enroller", "backup", "admin")}
+    )
+    out.update(
+        {
+            role + " of a rack": holder(daemon, role + "-a", role, scope=RACK)
+            for role in ("operator", "enroller", "admin")
+        }
+    )
     for name in ("operator", "socket"):
         code = out[name].send("POST", "/v1/sign-in-codes").ok(201)["code"]
         out["session of " + name] = Holder(daemon, daemon.send("POST", "/v1/sessions", {"code": code}).ok(201)["token"])
@@ -55,18 +78,31 @@ def route_rows(daemon, callers):
     for route in sorted(routes, key=lambda one: one.split()[::-1]) + CONTIV:
         method, path = route.split()
         target = re.sub(r"\{\w+\}", "none", path)
-        yield route, [cell(one.send(method, target, None if method == "GET" else {"nodes": 7, "unknown": 1})) for one in callers.values()]
+        yield route, [
+            cell(one.send(method, target, None if method == "GET" else {"nodes": 7, "unknown": 1}))
+            for one in callers.values()
+        ]
 
 
 def job_rows(daemon, callers):
-    fields = {"replace": {"with": "w2"}, "service-upgrade": {"services": ["docker"], "version": "28.1"}, "adopt": {"adoption": "none"},
-              "restore": {"from_backup": "none"}, "workload-move": {"workloads": ["db"], "from": "w1", "to": "w2"},
-              "workload-pin": {"workloads": ["db"], "to": "w1"}, "workload-start-empty": {"workloads": ["db"]},
-              "workload-restore": {"workloads": ["db"], "to": "w1"}}
+    fields = {
+        "replace": {"with": "w2"},
+        "service-upgrade": {"services": ["docker"], "version": "28.1"},
+        "adopt": {"adoption": "none"},
+        "restore": {"from_backup": "none"},
+        "workload-move": {"workloads": ["db"], "from": "w1", "to": "w2"},
+        "workload-pin": {"workloads": ["db"], "to": "w1"},
+        "workload-start-empty": {"workloads": ["db"]},
+        "workload-restore": {"workloads": ["db"], "to": "w1"},
+    }
     kinds = daemon.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]
     requests = {kind: {"kind": kind, **fields.get(kind, {})} for kind in kinds}
-    requests.update({"update with a variable": {"kind": "update", "vars": {"docker_version": "28.1"}},
-                     "update to another group": {"kind": "update", "host_group": "service-master"}})
+    requests.update(
+        {
+            "update with a variable": {"kind": "update", "vars": {"docker_version": "28.1"}},
+            "update to another group": {"kind": "update", "host_group": "service-master"},
+        }
+    )
     for name, request in requests.items():
         body = dict(request, dry_run=True, nodes=["w1"])
         if daemon.send("POST", "/v1/jobs", body).status == 400:
@@ -81,9 +117,17 @@ def test_the_table_of_routes_and_callers(workers, request):
     daemon = restart_with_groups(workers)
     callers = all_callers(daemon)
     before = daemon.get("/v1/revisions").body, daemon.get("/v1/jobs").body
-    lines = ["test_callers.py makes this table from real requests. \"-\" is a refusal with 401 or 403, and \"y\" any other answer.", ""]
+    lines = [
+        (
+            'test_callers.py makes this table from real requests. "-" is a refusal with 401 or 403, and "y" any other'
+            " answer."
+        ),
+        "",
+    ]
     lines += ["| " * column + name for column, name in enumerate(callers)]
-    lines += [" ".join(cells) + "  " + name for name, cells in [*route_rows(daemon, callers), *job_rows(daemon, callers)]]
+    lines += [
+        " ".join(cells) + "  " + name for name, cells in [*route_rows(daemon, callers), *job_rows(daemon, callers)]
+    ]
     if request.config.getoption("--update-golden"):
         TABLE.write_text("\n".join(lines) + "\n", encoding="utf-8")
     assert lines == TABLE.read_text(encoding="utf-8").splitlines()
@@ -120,27 +164,62 @@ def test_a_viewer_finds_no_value_of_a_variable_in_any_answer(cluster, role):
     plan = daemon.send("POST", "/v1/plans", {"changes": {"globals": {"dsn": DSN + "2"}}}).ok(201)["id"]
     assert DSN in daemon.get("/v1/status").body, "the cure of the failed commission has its variables"
     caller = holder(daemon, "ann", role)
-    paths = [path for path, item in daemon.get("/openapi.json").ok()["paths"].items() if "get" in item] + [one[4:] for one in CONTIV if one[0] == "G"]
-    paths += ["/v1/nodes?fields=spec.vars.own_dsn", "/v1/nodes?find=w1", "/v1/jobs/{id}?wait=1s", "/v1/jobs/{id}/events?follow=true"]
+    paths = [path for path, item in daemon.get("/openapi.json").ok()["paths"].items() if "get" in item] + [
+        one[4:] for one in CONTIV if one[0] == "G"
+    ]
+    paths += [
+        "/v1/nodes?fields=spec.vars.own_dsn",
+        "/v1/nodes?find=w1",
+        "/v1/jobs/{id}?wait=1s",
+        "/v1/jobs/{id}/events?follow=true",
+    ]
     for path in paths:
-        target = re.sub(r"\{(n|name)\}", "w1", path).replace("{label}", "last").replace("{id}", plan if "/plans/" in path else job)
+        target = (
+            re.sub(r"\{(n|name)\}", "w1", path)
+            .replace("{label}", "last")
+            .replace("{id}", plan if "/plans/" in path else job)
+        )
         assert "hunter22" not in caller.get(re.sub(r"\{\w+\}", "x", target)).body, path
-    for changes in ({"remove": ["w2"]}, {"nodes": [{"name": "w2", "spec": {"vars": None}}]}, {"nodes": [{"name": "w2", "spec": {"labels": {"a": "b"}}}]}):
-        assert "hunter22" not in caller.send("POST", "/v1/plans", {"changes": changes, "dry_run": True, "work": False}).body
+    for changes in (
+        {"remove": ["w2"]},
+        {"nodes": [{"name": "w2", "spec": {"vars": None}}]},
+        {"nodes": [{"name": "w2", "spec": {"labels": {"a": "b"}}}]},
+    ):
+        assert (
+            "hunter22"
+            not in caller.send("POST", "/v1/plans", {"changes": changes, "dry_run": True, "work": False}).body
+        )
     assert caller.get("/v1/nodes/w1").ok()["spec"]["vars"] == {"own_dsn": "(hidden)"}
     assert holder(daemon, "bob", "auditor").get("/v1/nodes/w1").ok()["spec"]["vars"] == {"own_dsn": DSN}
 
 
 def test_an_operator_does_the_daily_work_on_the_command_line(workers):
     ann = holder(workers, "ann", "operator")
-    for command in ("status", "node ls", "node inspect w1", "node drain w1", "node activate w1", "node maintenance enter w1 --yes",
-                    "node maintenance exit w1", "node reboot w2 --yes", "node patch w2 --yes", "node update w3 --yes", "node verify w4", "job logs last",
-                    "job inspect last", "manager ls --refresh"):
+    for command in (
+        "status",
+        "node ls",
+        "node inspect w1",
+        "node drain w1",
+        "node activate w1",
+        "node maintenance enter w1 --yes",
+        "node maintenance exit w1",
+        "node reboot w2 --yes",
+        "node patch w2 --yes",
+        "node update w3 --yes",
+        "node verify w4",
+        "job logs last",
+        "job inspect last",
+        "manager ls --refresh",
+    ):
         done = ann.cli(*command.split())
         assert done.returncode == 0, (command, done.stderr)
     assert workers.get("/v1/audit?outcome=refused").ok()["records"] == []
     done = ann.cli("node", "decommission", "w1", "--yes")
-    assert done.returncode == 77 and "lacks the right change-members" in done.stderr and "only the role admin has it" in done.stderr
+    assert (
+        done.returncode == 77
+        and "lacks the right change-members" in done.stderr
+        and "only the role admin has it" in done.stderr
+    )
 
 
 def test_a_viewer_waits_for_a_job_without_its_log(cluster):
@@ -156,13 +235,25 @@ def test_a_viewer_waits_for_a_job_without_its_log(cluster):
 def test_an_operator_sets_no_variable_and_deletes_nothing_through_the_work_of_others(workers):
     ann = holder(workers, "ann", "operator")
     workers.double.orders(site="fail:1")
-    with_variable = workers.wait(workers.submit("update", nodes=["w1"], always=True, vars={"dsn": DSN})["id"], "failed")["id"]
+    with_variable = workers.wait(
+        workers.submit("update", nodes=["w1"], always=True, vars={"dsn": DSN})["id"], "failed"
+    )["id"]
     workers.double.orders(cleanup="gate:go")
     leaving = workers.submit("decommission", nodes=["w2"])["id"]
-    plans = [workers.send("POST", "/v1/plans", body).ok(201)["id"]
-             for body in ({"changes": {"globals": {"dsn": DSN}}, "work": False}, {"job": {"kind": "decommission", "nodes": ["w3"]}})]
-    for path in (f"/v1/jobs/{with_variable}/retry", f"/v1/jobs/{with_variable}/resume", f"/v1/jobs/{leaving}/cancel", f"/v1/jobs/{leaving}/pause",
-                 *(f"/v1/plans/{plan}/apply" for plan in plans)):
+    plans = [
+        workers.send("POST", "/v1/plans", body).ok(201)["id"]
+        for body in (
+            {"changes": {"globals": {"dsn": DSN}}, "work": False},
+            {"job": {"kind": "decommission", "nodes": ["w3"]}},
+        )
+    ]
+    for path in (
+        f"/v1/jobs/{with_variable}/retry",
+        f"/v1/jobs/{with_variable}/resume",
+        f"/v1/jobs/{leaving}/cancel",
+        f"/v1/jobs/{leaving}/pause",
+        *(f"/v1/plans/{plan}/apply" for plan in plans),
+    ):
         ann.send("POST", path, {}).problem(403, "missing_right")
     for body in ({"document": {"nodes": []}, "prune": True}, {"to_revision": 1}, {"changes": {"remove": ["w3"]}}):
         ann.send("POST", "/v1/plans", dict(body, dry_run=True)).problem(403, "missing_right")
@@ -186,9 +277,13 @@ def test_an_enroller_brings_machines_in_and_leaves_members_alone(cluster):
     assert eve.cli("node", "add", "n1", "--addr", "192.0.2.77", "--host-group", "service-worker").returncode == 0
     assert eve.cli("node", "label", "n1", "rack=a", "--plan").returncode == 0
     assert eve.cli("node", "label", "n1", "rack=a").returncode == 0
-    for method, path, body in (("PATCH", "/v1/nodes/m1", {"spec": {"addr": "192.0.2.78"}}), ("POST", "/v1/nodes/m1/forget-hostkey", {}),
-                               ("PATCH", "/v1/nodes/n1", {"spec": {"vars": {"dsn": DSN}}}), ("DELETE", "/v1/nodes/n1", None),
-                               ("POST", "/v1/nodes", {"name": "n2", "spec": {"addr": "192.0.2.79", "vars": {"dsn": DSN}}})):
+    for method, path, body in (
+        ("PATCH", "/v1/nodes/m1", {"spec": {"addr": "192.0.2.78"}}),
+        ("POST", "/v1/nodes/m1/forget-hostkey", {}),
+        ("PATCH", "/v1/nodes/n1", {"spec": {"vars": {"dsn": DSN}}}),
+        ("DELETE", "/v1/nodes/n1", None),
+        ("POST", "/v1/nodes", {"name": "n2", "spec": {"addr": "192.0.2.79", "vars": {"dsn": DSN}}}),
+    ):
         eve.send(method, path, body).problem(403, "missing_right")
     made = eve.send("POST", "/v1/join-tokens", {"expires": "30d", "uses": 2}).ok(201)
     assert made["expires"] == eve.get("/v1/me").ok()["expires"]
@@ -197,12 +292,21 @@ def test_an_enroller_brings_machines_in_and_leaves_members_alone(cluster):
     cluster.send("POST", "/v1/join", announcement(made["token"], 6)).problem(401, "join_token_revoked")
 
 
-@pytest.mark.parametrize("body, code", [
-    ({"role": "boss"}, "unknown_role"), ({"role": ""}, "unknown_role"), ({"role": "viewer", "read_only": True}, "bad_role"), ({"scope": RACK}, "bad_scope"),
-    ({"role": "viewer", "scope": RACK}, "bad_scope"), ({"role": "admin", "scope": {}}, "bad_scope"),
-    ({"role": "admin", "scope": {"selector": " "}}, "bad_scope"),
-    ({"role": "admin", "scope": {"selector": "a b"}}, "bad_selector"), ({"role": "admin", "scope": {"host_group": "service-master"}}, "bad_scope"),
-    ({"role": "admin", "scope": {"host_group": "none"}}, "unknown_host_group")])
+@pytest.mark.parametrize(
+    "body, code",
+    [
+        ({"role": "boss"}, "unknown_role"),
+        ({"role": ""}, "unknown_role"),
+        ({"role": "viewer", "read_only": True}, "bad_role"),
+        ({"scope": RACK}, "bad_scope"),
+        ({"role": "viewer", "scope": RACK}, "bad_scope"),
+        ({"role": "admin", "scope": {}}, "bad_scope"),
+        ({"role": "admin", "scope": {"selector": " "}}, "bad_scope"),
+        ({"role": "admin", "scope": {"selector": "a b"}}, "bad_selector"),
+        ({"role": "admin", "scope": {"host_group": "service-master"}}, "bad_scope"),
+        ({"role": "admin", "scope": {"host_group": "none"}}, "unknown_host_group"),
+    ],
+)
 def test_a_bad_role_or_scope_makes_no_token(daemon, body, code):
     daemon.send("POST", "/v1/tokens", dict(body, name="ann")).problem(400, code)
     assert daemon.get("/v1/tokens").ok()["tokens"] == []
@@ -215,11 +319,17 @@ def test_what_a_viewer_has_read_cannot_replace_variables(contiv):
     hidden, nodes = spec["vars"], [{"name": "n1", "spec": spec}]
     job = {"kind": "check", "nodes": ["n1"], "vars": hidden}
     for method, path, body in (
-            ("PATCH", "nodes/n1", {"spec": spec}), ("POST", "nodes", {"name": "n2", "spec": dict(spec, addr="192.0.2.92")}),
-            ("PUT", "globals", {"vars": hidden}), ("PATCH", "globals", {"vars": {"dsn": {"__clusterctl_secret": "(hidden)"}}}),
-            ("POST", "jobs", job), ("POST", "plans", {"job": job}), ("POST", "inventory/import", {"nodes": nodes}),
-            ("POST", "inventory/import", {"globals": hidden}), ("POST", "plans", {"document": {"nodes": nodes}}),
-            ("POST", "plans", {"changes": {"globals": hidden}})):
+        ("PATCH", "nodes/n1", {"spec": spec}),
+        ("POST", "nodes", {"name": "n2", "spec": dict(spec, addr="192.0.2.92")}),
+        ("PUT", "globals", {"vars": hidden}),
+        ("PATCH", "globals", {"vars": {"dsn": {"__clusterctl_secret": "(hidden)"}}}),
+        ("POST", "jobs", job),
+        ("POST", "plans", {"job": job}),
+        ("POST", "inventory/import", {"nodes": nodes}),
+        ("POST", "inventory/import", {"globals": hidden}),
+        ("POST", "plans", {"document": {"nodes": nodes}}),
+        ("POST", "plans", {"changes": {"globals": hidden}}),
+    ):
         contiv.send(method, "/v1/" + path, body).problem(400, "hidden_value")
     assert contiv.send("POST", "/globals", {"extra_vars": '{"dsn": "(hidden)"}'}).status == 400
     assert contiv.node("n1") == before and contiv.get("/v1/globals").ok()["vars"] == {}
@@ -231,6 +341,8 @@ def test_an_enroller_cannot_add_a_node_as_the_controllers_host(daemon, scope):
     spec = {"addr": "192.0.2.91", "host_group": "service-worker"}
     node = {"name": "n1", "spec": dict(spec, labels={"controller-host": "true"})}
     eve.send("POST", "/v1/nodes", node).problem(403, "guarded_label")
-    eve.send("POST", "/v1/plans", {"changes": {"nodes": [node]}, "work": False, "dry_run": True}).problem(403, "guarded_label")
+    eve.send("POST", "/v1/plans", {"changes": {"nodes": [node]}, "work": False, "dry_run": True}).problem(
+        403, "guarded_label"
+    )
     eve.send("POST", "/v1/inventory/import", {"nodes": [node]}).problem(403)
     eve.send("POST", "/v1/nodes", {"name": "n1", "spec": spec}).ok(201)

@@ -1,4 +1,5 @@
-"""Capabilities place a node that has no host group, by every way in. A host group overrules them, and the plan says so."""
+"""Capabilities place a node that has no host group, by every way in. A host group overrules them, and the plan says so.
+"""
 
 import pytest
 
@@ -21,11 +22,16 @@ def ok(daemon, *words):
 
 
 def placed(daemon, *names):
-    return [(node["role"], node["spec"]["host_group"], node["status"]["applied"]["host_group"]) for node in map(daemon.node, names)]
+    return [
+        (node["role"], node["spec"]["host_group"], node["status"]["applied"]["host_group"])
+        for node in map(daemon.node, names)
+    ]
 
 
 def inventory(daemon, capabilities):
-    hosts = {name: {"ansible_host": ADDRESSES[name], "clusterctl_capabilities": [one]} for name, one in capabilities.items()}
+    hosts = {
+        name: {"ansible_host": ADDRESSES[name], "clusterctl_capabilities": [one]} for name, one in capabilities.items()
+    }
     return write(daemon, {"all": {"hosts": hosts}})
 
 
@@ -40,7 +46,10 @@ def by_import(daemon):
 
 def by_list(daemon):
     path = daemon.directory / "machines.csv"
-    path.write_text("name,address,capabilities\n" + "".join(f"{name},{ADDRESSES[name]},{one}\n" for name, one in CAPABILITIES.items()))
+    path.write_text(
+        "name,address,capabilities\n"
+        + "".join(f"{name},{ADDRESSES[name]},{one}\n" for name, one in CAPABILITIES.items())
+    )
     ok(daemon, "inventory", "import", str(path))
 
 
@@ -82,8 +91,12 @@ def test_discover_names_the_commission_that_fits_the_capabilities(stopped):
     bare = Bare(stopped)
     stopped.start()
     bare.put(11, 12)
-    assert "discover --host-group manager" in bare.cli("discover", "ops@127.0.1.11", "--capabilities", "service-worker", "--yes")
-    assert "node commission --host-group=manager" in bare.cli("discover", "ops@127.0.1.12", "--capabilities", "ucp-controller", "--yes")
+    assert "discover --host-group manager" in bare.cli(
+        "discover", "ops@127.0.1.11", "--capabilities", "service-worker", "--yes"
+    )
+    assert "node commission --host-group=manager" in bare.cli(
+        "discover", "ops@127.0.1.12", "--capabilities", "ucp-controller", "--yes"
+    )
     assert stopped.node("n12")["status"]["requested"]["host_group"] == MANAGER
     assert bare.cli("node", "commission", "--host-group=manager", "--plan", "-q").split() == ["n12"]
 
@@ -105,15 +118,20 @@ def test_the_host_group_overrules_a_capability_and_the_node_can_still_be_repaire
     cluster.commission("n", host_group=WORKER)
     do(cluster, "update", "n", always=True)
     assert placed(cluster, "n") == [("worker", WORKER, WORKER)] and not cluster.node("n")["status"]["conditions"]
-    assert warnings_of(plan_of(cluster, "update", nodes=["m3"], capabilities=["service-worker"]), "capability_overruled") == [
-        "m3 has the capability service-worker, but its host group makes it a manager"]
+    assert warnings_of(
+        plan_of(cluster, "update", nodes=["m3"], capabilities=["service-worker"]), "capability_overruled"
+    ) == ["m3 has the capability service-worker, but its host group makes it a manager"]
 
 
 def test_an_adoption_keeps_the_roles_of_the_swarm_and_the_capabilities_that_fit(daemon):
     addresses = {"m1": "198.51.100.1", "w1": "198.51.100.2", "w2": "198.51.100.3"}
-    put_members(daemon, {name: member(name, addr, host_key=host_key(i + 1)) for i, (name, addr) in enumerate(addresses.items())})
+    put_members(
+        daemon, {name: member(name, addr, host_key=host_key(i + 1)) for i, (name, addr) in enumerate(addresses.items())}
+    )
     daemon.add("w1", addr=addresses["w1"], capabilities=["ucp-controller"])
     daemon.add("w2", addr=addresses["w2"], capabilities=["service-worker", "storage"])
-    assert "its capabilities ask for a manager, but it stays a worker" in ok(daemon, "cluster", "adopt", addresses["m1"], "--yes")
+    assert "its capabilities ask for a manager, but it stays a worker" in ok(
+        daemon, "cluster", "adopt", addresses["m1"], "--yes"
+    )
     assert placed(daemon, "w1", "w2") == [("worker", WORKER, WORKER)] * 2
     assert daemon.node("w2")["spec"]["capabilities"] == ["service-worker", "storage"]

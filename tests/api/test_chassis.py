@@ -9,7 +9,16 @@ from harness import BINARY, SLOW, wait_for
 from looking import health, start_looking, turn_looks_on, wait_for_checks
 from terminal import InTerminal
 
-BLADES = {"m1": "FOX1", "m2": "FOX1", "m3": "FOX2", "w1": "FOX1", "w2": "FOX3", "w3": "FOX1", "w4": "FOX3", "w5": "Not Specified"}
+BLADES = {
+    "m1": "FOX1",
+    "m2": "FOX1",
+    "m3": "FOX2",
+    "w1": "FOX1",
+    "w2": "FOX3",
+    "w3": "FOX1",
+    "w4": "FOX3",
+    "w5": "Not Specified",
+}
 SHARED = "the failure domain FOX1 holds 2 of 3 managers (m1, m2), so the majority fails with it"
 
 
@@ -19,7 +28,12 @@ def hardware(blades: Dict[str, str]) -> Dict[str, Any]:
 
 def typed(daemon: Any, line: str, code: int = 0) -> str:
     """Runs a command in a terminal, and returns what it has shown as one line."""
-    environment = {**daemon.environment(), "CLUSTERCTL_SERVER": f"unix:{daemon.socket}", "NO_COLOR": "1", "PAGER": "cat"}
+    environment = {
+        **daemon.environment(),
+        "CLUSTERCTL_SERVER": f"unix:{daemon.socket}",
+        "NO_COLOR": "1",
+        "PAGER": "cat",
+    }
     terminal = InTerminal([str(BINARY), *line.split()], environment, columns=80, lines=50)
     try:
         assert terminal.end(120 * SLOW) == code, terminal.said
@@ -50,7 +64,9 @@ def test_managers_in_one_chassis_are_named_until_the_advice_is_followed(daemon: 
     shown = typed(daemon, "node commission m[1-3] w[1-5] --yes")
     assert SHARED in shown and "make w2 a manager instead of m2" in shown
     assert "Domain: FOX1 (the chassis serial from DMI)" in typed(daemon, "node inspect m1")
-    domains = {node["name"]: node.get("failure_domain", {}).get("name") for node in daemon.get("/v1/nodes").ok()["nodes"]}
+    domains = {
+        node["name"]: node.get("failure_domain", {}).get("name") for node in daemon.get("/v1/nodes").ok()["nodes"]
+    }
     assert domains == {**BLADES, "w5": None}
     assert "holds 3 of 4 managers" in typed(daemon, "node promote w1 --plan")
     assert batches(daemon, "update") == batches(daemon, "reboot") == [["w1", "w3"], ["w2", "w4"], ["w5"]]
@@ -87,7 +103,12 @@ def test_a_shared_chassis_that_appears_during_an_upgrade_stops_nothing_and_can_b
 
 @pytest.mark.full
 def test_a_registry_in_one_chassis_is_named_until_the_advice_is_followed(cluster: Any) -> None:
-    variables = {"registry_provider": "distribution", "registry_address": "10.0.0.101:5000", "registry_vip": "10.0.0.101", "dtr_storage": "nfs"}
+    variables = {
+        "registry_provider": "distribution",
+        "registry_address": "10.0.0.101:5000",
+        "registry_vip": "10.0.0.101",
+        "dtr_storage": "nfs",
+    }
     cluster.send("PATCH", "/v1/globals", {"vars": variables}).ok()
     cluster.double.orders(hardware=hardware({"r1": "FOX1", "r2": "FOX1"}))
     cluster.add("r1", "service-worker", capabilities=["dtr-controller"])

@@ -1,4 +1,6 @@
-"""These tests make, check, fetch and expire backups of the cluster's data, by hand, on a schedule and before an upgrade."""
+"""These tests make, check, fetch and expire backups of the cluster's data, by hand, on a schedule and before an
+upgrade.
+"""
 
 import json
 import shutil
@@ -45,7 +47,11 @@ def stages(plan):
 
 
 def events(daemon, kind):
-    return [event["message"] for event in daemon.get("/v1/events?since=1&limit=1000").ok()["events"] if event["type"] == kind]
+    return [
+        event["message"]
+        for event in daemon.get("/v1/events?since=1&limit=1000").ok()["events"]
+        if event["type"] == kind
+    ]
 
 
 def policy(daemon, **patch):
@@ -59,7 +65,9 @@ def says(daemon, code, *words):
 
 
 def with_modes(daemon, **modes):
-    return with_own_catalog(daemon, lambda services: [services[name].update(backup=mode) for name, mode in modes.items()])
+    return with_own_catalog(
+        daemon, lambda services: [services[name].update(backup=mode) for name, mode in modes.items()]
+    )
 
 
 def assert_nodes_are_as_before(daemon):
@@ -81,7 +89,10 @@ def test_a_backup_is_one_plain_tar_that_can_be_checked_and_fetched(cluster):
     assert "volumes are not included" in says(cluster, 0, "backup")
     (backup,) = listed(cluster)
     assert (backup["state"], backup["cause"], backup["encrypted"]) == ("ok", "manual", False)
-    assert {name: saved["node"] for name, saved in backup["services"].items()} == {"etcd": "m2", "swarm": "m2"}, "m1 leads"
+    assert {name: saved["node"] for name, saved in backup["services"].items()} == {
+        "etcd": "m2",
+        "swarm": "m2",
+    }, "m1 leads"
     assert files(cluster) == [backup["id"] + ".tar"] and len(events(cluster, "backup.made")) == 1
     assert backup["id"] in says(cluster, 0, "backups") and "is intact" in says(cluster, 0, "backups", "check")
 
@@ -93,14 +104,20 @@ def test_a_backup_is_one_plain_tar_that_can_be_checked_and_fetched(cluster):
     out.mkdir()
     subprocess.run(f"tar -xf {copy} && sha256sum -c SHA256SUMS", shell=True, cwd=out, check=True, capture_output=True)
     manifest = json.loads((out / "manifest.json").read_text())
-    assert (manifest["format"], manifest["id"], [m["name"] for m in manifest["members"]]) == (1, backup["id"], ["m1", "m2", "m3"])
+    assert (manifest["format"], manifest["id"], [m["name"] for m in manifest["members"]]) == (
+        1,
+        backup["id"],
+        ["m1", "m2", "m3"],
+    )
     assert (out / "swarm/data").read_bytes().startswith(b"the secrets of swarm on m2")
 
     token = cluster.send("POST", "/v1/tokens", {"name": "reader", "read_only": True}).ok(201)["token"]
     reader = {"headers": {"Authorization": "Bearer " + token}, "via": "tcp"}
     assert cluster.get("/v1/backups", **reader).ok()["backups"] == listed(cluster)
     cluster.get("/v1/backups/latest/archive", **reader).problem(403)
-    cluster.send("PATCH", "/v1/globals", {"vars": {"registry_ca_file": str(folder(cluster) / backup["file"])}}).problem(400)
+    cluster.send("PATCH", "/v1/globals", {"vars": {"registry_ca_file": str(folder(cluster) / backup["file"])}}).problem(
+        400
+    )
 
     damaged = bytearray(copy.read_bytes())
     damaged[400000] ^= 1
@@ -118,8 +135,14 @@ def test_bad_requests_change_nothing(cluster):
     plan_of(cluster, services=["ucarp"]).problem(400, "unknown_service")
     assert planned(cluster, nodes=["m1"], services=["etcd"])["title"] == "back up etcd from m1, without volumes"
     before = cluster.get("/v1/backups/policy").ok()
-    for patch in ({"every": "soon"}, {"every": "6h", "at": "02:00"}, {"every": "1d", "at": "25:00"}, {"keep": -1}, {"kepp": 1},
-                  {"recipients": ["AGE-SECRET-KEY-1ABC"]}):
+    for patch in (
+        {"every": "soon"},
+        {"every": "6h", "at": "02:00"},
+        {"every": "1d", "at": "25:00"},
+        {"keep": -1},
+        {"kepp": 1},
+        {"recipients": ["AGE-SECRET-KEY-1ABC"]},
+    ):
         assert "AGE-SECRET" not in json.dumps(policy(cluster, **patch).problem(400))
     assert cluster.get("/v1/backups/policy").ok() == before
     for words in (["rm"], ["rm", "latest", "--keep", "1"], ["expire"], ["ls", "x"]):
@@ -134,7 +157,17 @@ def test_bad_requests_change_nothing(cluster):
 def test_a_failed_backup_leaves_nothing_and_can_be_resumed(cluster):
     with_modes(cluster, swarm="stops_member", etcd="live")
     plan = planned(cluster)
-    assert stages(plan) == ["backup", "observe", "handover", "drain", "observe", "offline-backup", "verify", "takeback", "restore"]
+    assert stages(plan) == [
+        "backup",
+        "observe",
+        "handover",
+        "drain",
+        "observe",
+        "offline-backup",
+        "verify",
+        "takeback",
+        "restore",
+    ]
     assert "The engine on m2 stops" in plan["notes"][0]
     for order in ("lost-file", "nofacts", "fail-host:m2:swarm:no space left"):
         cluster.double.orders(backup=order)
@@ -192,7 +225,13 @@ def test_the_program_age_opens_a_backup_and_a_copy_is_listed(cluster):
     key, other = cluster.directory / "key.txt", cluster.directory / "other.txt"
     for path in (key, other):
         subprocess.run(["age-keygen", "-o", path], check=True, capture_output=True)
-    says(cluster, 0, "backup-policy", "--recipient", subprocess.check_output(["age-keygen", "-y", key], text=True).strip())
+    says(
+        cluster,
+        0,
+        "backup-policy",
+        "--recipient",
+        subprocess.check_output(["age-keygen", "-y", key], text=True).strip(),
+    )
     backup = back_up(cluster)
     path = folder(cluster) / backup["file"]
     assert files(cluster) == [backup["id"] + ".tar.age"] and b"the secrets" not in path.read_bytes()
@@ -228,10 +267,17 @@ def test_the_passphrase_stays_on_the_controller(cluster):
 @full
 def test_old_backups_expire_and_the_controllers_backup_omits_them(cluster):
     made = [back_up(cluster)["id"] for _ in range(2)] + [back_up(cluster, services=["etcd"])["id"]]
-    assert says(cluster, 0, "backups", "expire", "--keep", "1", "--plan", "-q").split() == made[:1], "the second is the swarm's newest"
+    assert (
+        says(cluster, 0, "backups", "expire", "--keep", "1", "--plan", "-q").split() == made[:1]
+    ), "the second is the swarm's newest"
     assert len(files(cluster)) == 3
     own = cluster.directory / "own.tar"
-    assert cluster.cli("backup", str(own), "--config", str(cluster.config_file), "--state-dir", str(cluster.state_dir)).returncode == 0
+    assert (
+        cluster.cli(
+            "backup", str(own), "--config", str(cluster.config_file), "--state-dir", str(cluster.state_dir)
+        ).returncode
+        == 0
+    )
     with tarfile.open(own) as archive:
         assert not [name for name in archive.getnames() if "cluster-backups" in name]
     policy(cluster, keep=1).ok()
@@ -247,7 +293,9 @@ def test_the_schedule_causes_no_outage_and_says_what_it_skips(cluster):
     policy(cluster, every="1h").ok()
     wait_for(lambda: listed(cluster), "the scheduled backup")
     assert [(one["cause"], list(one["services"])) for one in listed(cluster)] == [("schedule", ["swarm"])]
-    assert events(cluster, "backup.skipped") == ["etcd cannot be backed up: etcd stops during its backup, and the schedule allows no outage"]
+    assert events(cluster, "backup.skipped") == [
+        "etcd cannot be backed up: etcd stops during its backup, and the schedule allows no outage"
+    ]
     assert "etcd has no backup" in cluster.cli("health").stdout
     assert 'clusterctl_backup_timestamp_seconds{service="etcd"} 0\n' in cluster.get("/metrics").body
     cluster.wait(listed(cluster)[0]["job"])
@@ -274,11 +322,23 @@ def test_a_failing_schedule_starts_one_job_and_is_a_health_check(cluster):
 def test_an_upgrade_begins_with_a_backup(cluster):
     with_modes(cluster, swarm="live", etcd="live")
     upgrade = {"services": ["docker"], "version": "24.0.7"}
-    assert stages(planned(cluster, "service-upgrade", **upgrade))[:6] == ["check", "fetch", "backup", "observe", "handover", "drain"]
-    assert "backup" not in cluster.cli("service", "upgrade", "docker", "--version", "24.0.7", "--skip-backup", "--plan").stdout
+    assert stages(planned(cluster, "service-upgrade", **upgrade))[:6] == [
+        "check",
+        "fetch",
+        "backup",
+        "observe",
+        "handover",
+        "drain",
+    ]
+    assert (
+        "backup"
+        not in cluster.cli("service", "upgrade", "docker", "--version", "24.0.7", "--skip-backup", "--plan").stdout
+    )
     cluster.double.orders(backup="fail-host:m2:swarm:the disk is full")
     job = cluster.wait(cluster.submit("service-upgrade", max_failures=3, **upgrade)["id"], "failed")
-    assert "nothing was upgraded" in job["error"] and "the disk is full" in job["error"] and "--skip-backup" in job["hint"]
+    assert (
+        "nothing was upgraded" in job["error"] and "the disk is full" in job["error"] and "--skip-backup" in job["hint"]
+    )
     assert not cluster.double.calls("upgrade") and files(cluster) == []
     assert_nodes_are_as_before(cluster)
 

@@ -37,7 +37,17 @@ def test_fresh_machines_take_over(lost):
     lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore", vars={})).problem(409, "backup_key_missing")
     job = lost.wait(lost.submit("restore", **REQUEST)["id"], "succeeded")
     assert [stage["name"] for stage in job["stages"]] == [
-        "check", "engine", "redirect", "load-backup", "site", "verify", "reconnect", "site", "verify", "release-services"]
+        "check",
+        "engine",
+        "redirect",
+        "load-backup",
+        "site",
+        "verify",
+        "reconnect",
+        "site",
+        "verify",
+        "release-services",
+    ]
     assert_restored(lost)
     lost.send("POST", "/v1/jobs", dict(REQUEST, kind="restore")).problem(409, "majority_answers")
 
@@ -73,7 +83,11 @@ def test_a_failed_restore_keeps_the_old_records_and_is_resumed(lost):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("orders", [{"site": "fail-host:n3:etcd:no space"}, {"reconnect": "fail-host:w1:swarm:no engine"}], ids=["manager", "worker"])
+@pytest.mark.parametrize(
+    "orders",
+    [{"site": "fail-host:n3:etcd:no space"}, {"reconnect": "fail-host:w1:swarm:no engine"}],
+    ids=["manager", "worker"],
+)
 def test_a_node_that_fails_later_holds_up_no_other(lost, orders):
     lost.double.orders(down=OLD, **orders)
     job = lost.wait(lost.submit("restore", **REQUEST)["id"], "failed")

@@ -39,7 +39,9 @@ def test_with_nothing_to_do_there_is_one_run(cluster):
 
 
 def test_differences_are_named(cluster):
-    cluster.double.orders(check=["differs:m2:etcd:wrote /etc/a", "differs:m2:etcd:restarted etcd", "differs:m3:base:wrote /etc/b"])
+    cluster.double.orders(
+        check=["differs:m2:etcd:wrote /etc/a", "differs:m2:etcd:restarted etcd", "differs:m3:base:wrote /etc/b"]
+    )
     out = cluster.cli("node", "update", "--yes").stdout
     assert "m2: differs: etcd: wrote /etc/a" in out and "up to date: m1, w1" in out
     cluster.restart()
@@ -59,19 +61,24 @@ def test_every_node_is_converged_on_request(cluster, option):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("findings, drain, drained", [
-    (["differs:w1:docker:x"], "auto", True),
-    (["differs:w1:docker:x"], "never", False),
-    (["differs:w1:base:x"], "auto", False),
-    (["unhealthy:w1:docker", "unhealthy:w1:swarm"], "auto", False),
-])
+@pytest.mark.parametrize(
+    "findings, drain, drained",
+    [
+        (["differs:w1:docker:x"], "auto", True),
+        (["differs:w1:docker:x"], "never", False),
+        (["differs:w1:base:x"], "auto", False),
+        (["unhealthy:w1:docker", "unhealthy:w1:swarm"], "auto", False),
+    ],
+)
 def test_a_running_engine_that_differs_is_drained(cluster, findings, drain, drained):
     job = update(cluster, *findings, drain=drain)
     assert targets(job, "site") == [["w1"]] and targets(job, "drain") == [["w1"]] * drained
 
 
 def test_the_remaining_nodes_share_batches(workers):
-    assert targets(update(workers, "differs:w1:base:x", "differs:w4:base:x", max_unavailable=2), "site") == [["w1", "w4"]]
+    assert targets(update(workers, "differs:w1:base:x", "differs:w4:base:x", max_unavailable=2), "site") == [
+        ["w1", "w4"]
+    ]
 
 
 def test_unhealthy_findings_do_not_block_the_repair(workers):

@@ -1,4 +1,6 @@
-"""The life of a group of controllers: founding, joining, handing over, removing and ending it, with real daemons and real etcds."""
+"""The life of a group of controllers: founding, joining, handing over, removing and ending it, with real daemons and
+real etcds.
+"""
 
 import contextlib
 import hashlib
@@ -57,7 +59,9 @@ def test_a_single_controller_refuses_what_needs_a_group(daemon):
     for path in ("tokens", "step-down", "disable"):
         daemon.send("POST", "/v1/controllers/" + path, {}).problem(409, "no_group")
     daemon.ask("DELETE", "/v1/controllers/c1").problem(409, "no_group")
-    daemon.send("POST", "/v1/controllers/join", {}, {"Authorization": "Bearer CCTC-1-0"}, via="tcp").problem(401, "wrong_token")
+    daemon.send("POST", "/v1/controllers/join", {}, {"Authorization": "Bearer CCTC-1-0"}, via="tcp").problem(
+        401, "wrong_token"
+    )
     daemon.send("POST", "/v1/controllers/enable", {}).problem(422, "no_tls")
     daemon.get("/v1/copies/sealing-keys").problem(403, "only_by_standby")
     assert not (daemon.state_dir / "group").exists()
@@ -66,10 +70,15 @@ def test_a_single_controller_refuses_what_needs_a_group(daemon):
 def test_a_seat_that_cannot_work_is_refused_and_changes_nothing():
     with group.prepared(size=1) as one, socket.create_server(("127.0.0.1", 0)) as taken:
         first = one.first.start()
-        for seat, status, code in (({"name": "No Name"}, 400, "bad_value"), ({"address": "203.0.113.9"}, 400, "bad_value"),
-                                   ({"address": "0.0.0.0"}, 400, "bad_value"), ({"peer_port": 9008}, 400, "bad_value"),
-                                   ({"client_port": 70000}, 400, "bad_value"), ({"adress": "x"}, 400, "unknown_key"),
-                                   ({"client_port": taken.getsockname()[1]}, 409, "in_use")):
+        for seat, status, code in (
+            ({"name": "No Name"}, 400, "bad_value"),
+            ({"address": "203.0.113.9"}, 400, "bad_value"),
+            ({"address": "0.0.0.0"}, 400, "bad_value"),
+            ({"peer_port": 9008}, 400, "bad_value"),
+            ({"client_port": 70000}, 400, "bad_value"),
+            ({"adress": "x"}, 400, "unknown_key"),
+            ({"client_port": taken.getsockname()[1]}, 409, "in_use"),
+        ):
             first.send("POST", "/v1/controllers/enable", {"name": "c1", **seat}).problem(status, code)
         assert not (first.state_dir / "group").exists()
 
@@ -97,7 +106,9 @@ def test_a_running_job_goes_on_while_the_state_moves_to_etcd_and_back():
         job = first.submit("commission", nodes=["m1"])
         one.double.wait_gate("go")
         one.enable()
-        with contextlib.closing(sqlite3.connect(f"file:{first.state_dir}/clusterctl.db?immutable=1", uri=True)) as store:
+        with contextlib.closing(
+            sqlite3.connect(f"file:{first.state_dir}/clusterctl.db?immutable=1", uri=True)
+        ) as store:
             assert store.execute("SELECT count(*) FROM record").fetchone() == (0,)
         assert "one of three" in wait_for_row(one, "StandbyMissing")
         first.succeed("controller", "disable", "--yes")
@@ -126,7 +137,7 @@ def test_a_released_state_goes_to_etcd_and_comes_back_whole(state):
         assert stored() == before
         first.succeed("controller", "disable", "--yes")
         assert stored() == before
-        assert first.get("/v1/events").ok()["events"][:len(events)] == events
+        assert first.get("/v1/events").ok()["events"][: len(events)] == events
         first.commission("w2")
 
 
@@ -139,7 +150,10 @@ def test_the_new_leader_sends_the_notification_that_the_lost_one_could_not_deliv
             configure(controller, receiver, events=["job.ended"])
         three.start()
         delivered = commission_manager(three)
-        wait_for(lambda: three.get("/v1/notifications").ok()["receivers"][0]["state"] == "idle" and receiver.accepted(), "the first notification")
+        wait_for(
+            lambda: three.get("/v1/notifications").ok()["receivers"][0]["state"] == "idle" and receiver.accepted(),
+            "the first notification",
+        )
         receiver.answers = [503] * 1000
         owed = three.wait(three.submit("verify", nodes=["m1"])["id"], "succeeded")
         three.leader().power_cut()
@@ -238,7 +252,11 @@ def test_a_damaged_record_keeps_all_controllers_from_leading_and_each_names_it()
         leader = two.leader()
         leader.put_record("globals", "{")
         leader.send("POST", "/v1/controllers/step-down", {}).ok(202)
-        wait_for(lambda: all("cannot lead" in one.log() and one.view() for one in two.controllers), "the attempts of both", 60)
+        wait_for(
+            lambda: all("cannot lead" in one.log() and one.view() for one in two.controllers),
+            "the attempts of both",
+            60,
+        )
         for one in two.controllers:
             wait_for(lambda one=one: "no controller can lead" in one.get("/v1/nodes").body, "the refusal", 60)
             assert "the record globals is damaged" in one.get("/v1/nodes").problem(503, "not_leader")["detail"]
@@ -270,7 +288,9 @@ def test_without_a_majority_the_former_leader_shows_its_memory_as_old_and_comes_
     leader, standbys = three.leader(), three.standbys()
     for standby in standbys:
         standby.power_cut()
-    wait_for(lambda: "lost its lease" in leader.log() and leader.view().get("majority") is False, "the leader to stop", 60)
+    wait_for(
+        lambda: "lost its lease" in leader.log() and leader.view().get("majority") is False, "the leader to stop", 60
+    )
     answer = leader.get("/v1/nodes/m1")
     assert answer.ok()["name"] == "m1" and answer.headers["Clusterctl-Stale"] == "1"
     assert leader.get("/v1/health").ok()["verdict"] == "critical"
@@ -310,7 +330,9 @@ def test_the_only_survivor_of_three_becomes_a_single_controller_with_everything(
     view = survivor.view()
     assert "failure" not in view and view["term"] > term + 1000
     assert survivor.token() == token
-    wait_for(lambda: f"{survivor.name} was forced out of its group by uid:" in survivor.get("/v1/events").body, "the event")
+    wait_for(
+        lambda: f"{survivor.name} was forced out of its group by uid:" in survivor.get("/v1/events").body, "the event"
+    )
     survivor.add("w1", "service-worker", "192.0.2.77")
     survivor.commission("w1")
     assert three.double.variables("site")["w1"]["db_password"] == SECRET
@@ -334,11 +356,17 @@ def test_a_new_sealing_key_reaches_all_controllers_first_and_etcd_holds_no_secre
     for controller in three.controllers:
         files = [path for path in (controller.state_dir / "group/etcd").rglob("*") if path.is_file()]
         assert any(b"records/secrets/" in path.read_bytes() for path in files)
-        assert not any(text.encode() in path.read_bytes() for path in files for text in (SECRET, three.token(), "PRIVATE KEY"))
+        assert not any(
+            text.encode() in path.read_bytes() for path in files for text in (SECRET, three.token(), "PRIVATE KEY")
+        )
 
 
 def pass_of_a_standby(controller):
-    content = json.dumps({"kind": "controller", "who": "c9", "issuer": "c9", "expires": "2999-01-01T00:00:00Z"}).encode().hex()
+    content = (
+        json.dumps({"kind": "controller", "who": "c9", "issuer": "c9", "expires": "2999-01-01T00:00:00Z"})
+        .encode()
+        .hex()
+    )
     secret = (controller.state_dir / "group/secret").read_bytes()
     return f"CCTP-1-{content}-{hmac.new(secret, ('CCTP-1-' + content).encode(), hashlib.sha256).hexdigest()}"
 
@@ -359,7 +387,13 @@ def test_the_routes_of_a_group_answer_as_described():
         bearer = {"Authorization": "Bearer " + first.send("POST", "/v1/controllers/tokens", {}).ok(201)["token"]}
 
         def join(**fields):
-            return first.send("POST", "/v1/controllers/join", {"client_port": second.client_port, "peer_port": second.peer_port, **fields}, bearer, via="tls")
+            return first.send(
+                "POST",
+                "/v1/controllers/join",
+                {"client_port": second.client_port, "peer_port": second.peer_port, **fields},
+                bearer,
+                via="tls",
+            )
 
         join(name="c1").problem(409, "duplicate")
         join(name="c8", version="0.0.1").problem(409, "controllers_differ")
@@ -372,7 +406,10 @@ def test_the_routes_of_a_group_answer_as_described():
         join(name="c7").problem(401, "wrong_token")
         standby = {"Authorization": "Bearer " + pass_of_a_standby(first)}
         name = first.get("/v1/copies?all=true", headers=standby, via="tls").ok()["files"][0]["name"]
-        assert first.get("/v1/copies/file?name=" + name, headers=standby, via="tls").body in first.get(f"/v1/jobs/{job['id']}/log").body
+        assert (
+            first.get("/v1/copies/file?name=" + name, headers=standby, via="tls").body
+            in first.get(f"/v1/jobs/{job['id']}/log").body
+        )
         first.get("/v1/copies/file?name=group/secret", headers=standby, via="tls").problem(404)
         assert first.get("/v1/copies/sealing-keys", headers=standby, via="tls").status == 200
         two.join(second)
@@ -381,5 +418,12 @@ def test_the_routes_of_a_group_answer_as_described():
         first.ask("DELETE", "/v1/controllers/c2").ok()
         first.send("POST", "/v1/controllers/disable", {}).ok(202)
         assert sorted(set(faults)) == []
-        assert [answer for answer in contract.answers_never_seen() if " /v1/controllers/" in answer or " /v1/copies" in answer] == []
-        assert [name for name in contract.fields_never_seen() if name.startswith("Controller")] == ["Controllers.failure", "ControllerToken.install_pin"]
+        assert [
+            answer
+            for answer in contract.answers_never_seen()
+            if " /v1/controllers/" in answer or " /v1/copies" in answer
+        ] == []
+        assert [name for name in contract.fields_never_seen() if name.startswith("Controller")] == [
+            "Controllers.failure",
+            "ControllerToken.install_pin",
+        ]

@@ -1,4 +1,7 @@
-"""The node of a database loses power. The mails, `status` and `health` name the service, and give no all-clear while it lacks its data."""
+"""The node of a database loses power.
+
+The mails, `status` and `health` name the service, and give no all-clear while it lacks its data.
+"""
 
 from typing import Any, Iterator
 
@@ -6,7 +9,18 @@ import pytest
 from mail_server import MailServer
 
 from harness import wait_for
-from looking import EMPTY_START, SHOP_DB, STARTED_EMPTY, WAITING, health, outlook, start_looking, task, wait_for_checks, wait_for_looks
+from looking import (
+    EMPTY_START,
+    SHOP_DB,
+    STARTED_EMPTY,
+    WAITING,
+    health,
+    outlook,
+    start_looking,
+    task,
+    wait_for_checks,
+    wait_for_looks,
+)
 from test_data_health import in_terminal
 
 START_EMPTY = "to start shop_db empty on purpose, run clusterctl workload start-empty shop_db"
@@ -20,7 +34,11 @@ def mail_server(workers: Any, tmp_path: Any) -> Iterator[MailServer]:
 
 
 def set_presence(daemon: Any, name: str, presence: str) -> None:
-    daemon.send("POST", "/v1/monitor/event", {"name": presence, "nodes": [{"name": name, "addr": daemon.node(name)["spec"]["addr"]}]}).ok()
+    daemon.send(
+        "POST",
+        "/v1/monitor/event",
+        {"name": presence, "nodes": [{"name": name, "addr": daemon.node(name)["spec"]["addr"]}]},
+    ).ok()
 
 
 def cut_power(daemon: Any, name: str, workloads: dict[str, Any]) -> None:
@@ -34,15 +52,22 @@ def body_of_mail(server: MailServer, subject: str) -> list[str]:
 
 
 def all_clears(daemon: Any) -> list[str]:
-    return [one["message"] for one in daemon.get("/v1/events?limit=1000").ok()["events"] if one["type"] == "health.cleared"]
+    return [
+        one["message"] for one in daemon.get("/v1/events?limit=1000").ok()["events"] if one["type"] == "health.cleared"
+    ]
 
 
-def test_an_empty_start_is_mailed_and_gets_no_all_clear_until_the_service_has_its_data(workers: Any, mail: MailServer) -> None:
+def test_an_empty_start_is_mailed_and_gets_no_all_clear_until_the_service_has_its_data(
+    workers: Any, mail: MailServer
+) -> None:
     cut_power(start_looking(workers), "w1", {})
     body_of_mail(mail, "w1: no answer (warning, cluster default, incident ")
     workers.double.orders(down=["w1"], workloads=STARTED_EMPTY)
-    assert {f"Found: {EMPTY_START['message']}", f"Run: {EMPTY_START['command']}", f"Or: {EMPTY_START['otherwise']}"} <= set(
-        body_of_mail(mail, "shop_db has started without its data (critical, "))
+    assert {
+        f"Found: {EMPTY_START['message']}",
+        f"Run: {EMPTY_START['command']}",
+        f"Or: {EMPTY_START['otherwise']}",
+    } <= set(body_of_mail(mail, "shop_db has started without its data (critical, "))
     for command in ("status", "health"):
         shown = " ".join(workers.cli(command).stdout.split())
         assert shown.startswith("CRITICAL: shop_db") and str(EMPTY_START["message"]) in shown
@@ -63,7 +88,15 @@ def test_an_empty_start_is_mailed_and_gets_no_all_clear_until_the_service_has_it
     assert health(workers)["checks"][0]["detail"] == EMPTY_START["message"] and not all_clears(workers)
 
     workers.double.orders(workloads={"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w1")]})
-    wait_for(lambda: [one["Subject"] for one in mail.mails if one["Subject"].startswith("over after") and "shop_db" in one["Subject"]], "the all-clear", 60)
+    wait_for(
+        lambda: [
+            one["Subject"]
+            for one in mail.mails
+            if one["Subject"].startswith("over after") and "shop_db" in one["Subject"]
+        ],
+        "the all-clear",
+        60,
+    )
 
 
 def test_the_alarm_of_a_dead_node_names_the_service_that_is_down_with_it(workers: Any, mail: MailServer) -> None:
@@ -74,7 +107,11 @@ def test_the_alarm_of_a_dead_node_names_the_service_that_is_down_with_it(workers
     assert "start-empty" not in str(health(workers)["checks"][0]["remedies"])
     for command in ("status", "health"):
         shown = " ".join(workers.cli(command).stdout.split())
-        assert shown.count("shop_db is down until w1 returns") == 2 and "services lack replicas: shop_db" in shown and "or: " + START_EMPTY in shown
+        assert (
+            shown.count("shop_db is down until w1 returns") == 2
+            and "services lack replicas: shop_db" in shown
+            and "or: " + START_EMPTY in shown
+        )
 
 
 def test_a_node_that_is_out_of_the_swarm_is_not_said_to_have_the_data(workers: Any) -> None:
@@ -82,7 +119,10 @@ def test_a_node_that_is_out_of_the_swarm_is_not_said_to_have_the_data(workers: A
     wait_for(lambda: "out of the swarm; shop_db is down" in health(workers)["summary"], "the alarm")
     for path in ("/v1/workloads", "/v1/workloads/tasks?service=shop_db"):
         shown = workers.get(path).body
-        assert "waits for w1, which is out of the swarm; clusterctl health says what to do" in shown and "has its data" not in shown
+        assert (
+            "waits for w1, which is out of the swarm; clusterctl health says what to do" in shown
+            and "has its data" not in shown
+        )
 
 
 def test_the_alarm_of_the_only_manager_names_what_ran_on_it(fleet: Any) -> None:
@@ -95,11 +135,17 @@ def test_the_alarm_of_the_only_manager_names_what_ran_on_it(fleet: Any) -> None:
 
 
 def test_the_table_of_services_says_what_the_death_of_a_node_does(cluster: Any) -> None:
-    long_row = dict(outlook("a_service_with_a_long_name", "waits", "it is pinned"), nodes=["first-worker", "second-worker"], death="waits")
+    long_row = dict(
+        outlook("a_service_with_a_long_name", "waits", "it is pinned"),
+        nodes=["first-worker", "second-worker"],
+        death="waits",
+    )
     cluster.double.orders(workloads=dict(STARTED_EMPTY, risks=[]))
     start_looking(cluster)
     assert cluster.cli("workload", "ls", "--reboot").stdout.splitlines()[:2] == [
-        "SERVICE  OUTCOME             NODES  IF ITS NODE DIES", "shop_db  waits for its node  w2     starts empty"]
+        "SERVICE  OUTCOME             NODES  IF ITS NODE DIES",
+        "shop_db  waits for its node  w2     starts empty",
+    ]
     cluster.double.orders(workloads={"services": [SHOP_DB], "reboot": [long_row]})
     wait_for(lambda: cluster.get("/v1/workloads").ok()["reboot"] == [long_row], "the next look")
     assert "if its node dies: \x1b[33mwaits for it" in in_terminal(cluster, "workload", "ls", "--reboot")
@@ -116,8 +162,16 @@ def test_the_table_of_services_names_a_missing_guard_only_if_guards_are_on(clust
 
 def test_the_offered_command_turns_guards_on_and_ends_the_offer(cluster: Any) -> None:
     assert cluster.cli("cluster", "update", "--guards", "off").returncode == 0
-    risks = [{"kind": "unpinned", "service": name, "message": "it has a volume", "command": "clusterctl workload pin " + name, "guardable": True}
-             for name in ("db", "queue")]
+    risks = [
+        {
+            "kind": "unpinned",
+            "service": name,
+            "message": "it has a volume",
+            "command": "clusterctl workload pin " + name,
+            "guardable": True,
+        }
+        for name in ("db", "queue")
+    ]
     cluster.double.orders(workloads={"risks": risks})
     start_looking(cluster)
     wait_for(lambda: "notes" in health(cluster), "the notes")

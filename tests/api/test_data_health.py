@@ -8,20 +8,40 @@ from looking import DATA, DB, PIN, WEB, health, looks, start_looking, task, wait
 from terminal import InTerminal
 
 RECORD = """'record={"for":["0123456789012345678901234","1234567890123456789012345"]}'"""
-STRAYED = {"kind": "strayed", "service": "db", "nodes": ["w1"], "message": "a deploy has ended the wait",
-           "command": f"docker service update --label-add {RECORD} db"}
-SPLIT = {"kind": "split", "service": "files", "nodes": ["w1"], "message": "w1 has a copy", "first": "compare the copies", "command": "ssh w1 sudo mv a b"}
+STRAYED = {
+    "kind": "strayed",
+    "service": "db",
+    "nodes": ["w1"],
+    "message": "a deploy has ended the wait",
+    "command": f"docker service update --label-add {RECORD} db",
+}
+SPLIT = {
+    "kind": "split",
+    "service": "files",
+    "nodes": ["w1"],
+    "message": "w1 has a copy",
+    "first": "compare the copies",
+    "command": "ssh w1 sudo mv a b",
+}
 
 
 def in_terminal(daemon, *words):
-    with contextlib.closing(InTerminal([str(BINARY), *words], {**daemon.environment(), "CLUSTERCTL_SERVER": f"unix:{daemon.socket}"}, columns=80)) as terminal:
+    with contextlib.closing(
+        InTerminal(
+            [str(BINARY), *words], {**daemon.environment(), "CLUSTERCTL_SERVER": f"unix:{daemon.socket}"}, columns=80
+        )
+    ) as terminal:
         terminal.end()
         return terminal.said
 
 
 def volumes_sent(daemon, name):
-    return [json.loads(one["storage"])["volumes"] for look in looks(daemon) for one in look["request"].get("members", [])
-            if one["name"] == name and "storage" in one]
+    return [
+        json.loads(one["storage"])["volumes"]
+        for look in looks(daemon)
+        for one in look["request"].get("members", [])
+        if one["name"] == name and "storage" in one
+    ]
 
 
 def test_a_new_task_brings_the_storage_of_its_node_to_the_manager_once(cluster):
@@ -46,16 +66,27 @@ def test_a_service_that_is_not_pinned_is_named_and_the_cluster_stays_healthy(clu
 def test_the_workloads_say_what_a_reboot_would_do_and_keep_their_redirected_table(cluster):
     cluster.double.orders(workloads=dict(DATA, services=[dict(DB, running=1), WEB]))
     start_looking(cluster)
-    assert [cluster.get("/v1/workloads" + query).ok().get("reboot") for query in ("?limit=1", "?after=db")] == [None, DATA["reboot"]]
+    assert [cluster.get("/v1/workloads" + query).ok().get("reboot") for query in ("?limit=1", "?after=db")] == [
+        None,
+        DATA["reboot"],
+    ]
     assert [line.split()[0] for line in cluster.cli("workload", "ls").stdout.splitlines()] == ["NAME", "db", "web"]
     table = cluster.cli("workload", "ls", "--reboot")
     assert "vpn (container)  waits for its node  w1" in table.stdout and "w2 have not been seen" in table.stderr
     assert "fix:  make it a service" in in_terminal(cluster, "workload", "ls")
-    assert ["plain containers: vpn" in cluster.cli("node", "inspect", name).stdout for name in ("w1", "m1")] == [True, False]
+    assert ["plain containers: vpn" in cluster.cli("node", "inspect", name).stdout for name in ("w1", "m1")] == [
+        True,
+        False,
+    ]
 
 
 def test_a_terminal_shows_where_a_service_runs_and_what_ties_it_there(cluster):
-    cluster.double.orders(workloads={"services": [WEB], "tasks": [task("web", 1, "m1"), task("web", 2, "w1"), task("web", 2, "m2", desired="shutdown")]})
+    cluster.double.orders(
+        workloads={
+            "services": [WEB],
+            "tasks": [task("web", 1, "m1"), task("web", 2, "w1"), task("web", 2, "m2", desired="shutdown")],
+        }
+    )
     start_looking(cluster)
     assert cluster.get("/v1/workloads").ok()["workloads"] == [dict(WEB, nodes=["m1", "w1"])]
     assert "m1, w1  443:8443" in in_terminal(cluster, "workload", "ls")
@@ -73,7 +104,7 @@ def test_dangers_that_appear_during_a_rolling_job_do_not_stop_it(workers):
     assert RECORD in in_terminal(workers, "health")
     (workers.double.directory / "go").touch()
     workers.wait(job["id"], "succeeded")
-    remedy, = wait_for_checks(workers, "DataLeftBehind", "DataSplit")["checks"][1]["remedies"]
+    (remedy,) = wait_for_checks(workers, "DataLeftBehind", "DataSplit")["checks"][1]["remedies"]
     assert (remedy["after"], remedy["command"]) == (SPLIT["first"], SPLIT["command"])
 
 

@@ -1,4 +1,6 @@
-"""The documented fleet of examples/datacenter, and the refusals that concern UCP, its registry, storage and ports where these are in use."""
+"""The documented fleet of examples/datacenter, and the refusals that concern UCP, its registry, storage and ports where
+these are in use.
+"""
 
 import json
 import shutil
@@ -25,7 +27,9 @@ def services(site, name):
 
 def test_the_documented_folder_is_the_fleet_that_it_promises(site):
     common = ["base", "docker", "registry"]
-    assert {tuple(services(site, name)) for name in CONTROLLERS} == {(*common, "etcd", "volplugin", "ucarp", "swarm", "ucp")}
+    assert {tuple(services(site, name)) for name in CONTROLLERS} == {
+        (*common, "etcd", "volplugin", "ucarp", "swarm", "ucp")
+    }
     assert {tuple(services(site, name)) for name in CARRIERS} == {(*common, "swarm", "ucp", "dtr")}
     assert services(site, "node7") == [*common, "volplugin", "swarm", "ucp"]
     again = site.cli("plan", "-f", str(FOLDER))
@@ -67,11 +71,31 @@ REFUSALS = [
     (422, "second_dtr_controller", "a second registry", commission("dtr-controller")),
     (422, "dtr_twice", "registry-replica", commission("dtr-controller", "dtr-replica")),
     (422, "storage_differs", "registry_storage", commission("dtr-replica", dtr_storage="s3")),
-    (422, "registry_contradiction", "dtr_bootstrap_node_name", commission("dtr-replica", dtr_bootstrap_node_name="node8")),
-    (422, "unknown_bootstrap_node", "dtr_bootstrap_node_name", commission("dtr-replica", dtr_bootstrap_node_name="node9")),
+    (
+        422,
+        "registry_contradiction",
+        "dtr_bootstrap_node_name",
+        commission("dtr-replica", dtr_bootstrap_node_name="node8"),
+    ),
+    (
+        422,
+        "unknown_bootstrap_node",
+        "dtr_bootstrap_node_name",
+        commission("dtr-replica", dtr_bootstrap_node_name="node9"),
+    ),
     (422, "port_conflict", "7946", commission("dtr-replica", dtr_http_port=7946)),
-    (422, "version_too_old", "needs ucp 3.6 or newer", commission("dtr-replica", dtr_version="2.10.0", ucp_version="3.5.1")),
-    (422, "version_too_old", "needs ucp 3.8.11 or newer", commission("dtr-replica", docker_version="29.2.1", ucp_version="3.8.8")),
+    (
+        422,
+        "version_too_old",
+        "needs ucp 3.6 or newer",
+        commission("dtr-replica", dtr_version="2.10.0", ucp_version="3.5.1"),
+    ),
+    (
+        422,
+        "version_too_old",
+        "needs ucp 3.8.11 or newer",
+        commission("dtr-replica", docker_version="29.2.1", ucp_version="3.8.8"),
+    ),
     (422, "version_unsupported", "choose a version of ucp before 4", commission("dtr-replica", ucp_version="4.1.0")),
     (422, "ucp_address_range", "is not a network", commission("dtr-replica", ucp_pod_cidr="pods")),
     (409, "minor_left_out", "skips 3.9", upgrade("ucp", "3.10.1")),
@@ -88,14 +112,24 @@ def as_words(request):
         return ["service", "upgrade", *request["services"], "--version", request["version"], "--yes"]
     if request["kind"] == "decommission":
         return ["node", "decommission", *request["nodes"], "--force", "--yes"]
-    return ["node", "commission", *request["nodes"], "--capabilities", ",".join(request["capabilities"]),
-            *["--var=%s=%s" % pair for pair in request["vars"].items()]]
+    return [
+        "node",
+        "commission",
+        *request["nodes"],
+        "--capabilities",
+        ",".join(request["capabilities"]),
+        *["--var=%s=%s" % pair for pair in request["vars"].items()],
+    ]
 
 
 @pytest.mark.full
 def test_each_refusal_comes_before_anything_runs(site):
     def state():
-        return site.cli("node", "ls", "-o", "json").stdout, site.get("/v1/jobs?limit=100").body, len(site.double.calls())
+        return (
+            site.cli("node", "ls", "-o", "json").stdout,
+            site.get("/v1/jobs?limit=100").body,
+            len(site.double.calls()),
+        )
 
     before = state()
     for status, code, text, request in REFUSALS:
@@ -109,7 +143,10 @@ def test_each_refusal_comes_before_anything_runs(site):
 @pytest.mark.full
 def test_only_an_upgrade_changes_the_version_of_ucp(site):
     newer = {"kind": "update", "nodes": ["node7"], "vars": {"ucp_version": "3.8.12"}}
-    assert "service upgrade ucp --version 3.8.12" in site.send("POST", "/v1/jobs", newer).problem(409, "version_differs")["hint"]
+    assert (
+        "service upgrade ucp --version 3.8.12"
+        in site.send("POST", "/v1/jobs", newer).problem(409, "version_differs")["hint"]
+    )
     site.double.orders(upgrade="everywhere")
     assert site.cli(*as_words(upgrade("ucp", "3.8.12")), timeout=120).returncode == 0
     forgotten = site.cli("plan", "-f", str(FOLDER))

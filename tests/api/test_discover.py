@@ -1,4 +1,7 @@
-"""`discover` on the command line, in REST and by contiv's route. The tests share one daemon, and each has its own machines."""
+"""`discover` on the command line, in REST and by contiv's route.
+
+The tests share one daemon, and each has its own machines.
+"""
 
 import json
 import pathlib
@@ -38,13 +41,27 @@ def test_confirmed_machines_become_nodes_in_one_commit_and_a_repeat_logs_in_nowh
     assert "--fingerprints" in bare.cli("discover", "ops@127.0.1.11-13", code=64)
     assert fingerprint(12) in bare.cli("discover", "ops@127.0.1.12", "--plan") and not bare.seen(11, 12, 13)
     shown = bare.cli("discover", "ops@127.0.1.11-15", "-g", "service-master", "--label", "rack=r1", "--yes")
-    for words in ("silent: 127.0.1.14-15 (connection refused)", "127.0.1.11-13: created the user clusterctl", "userdel -r clusterctl",
-                  "next: clusterctl global set service_vip=ADDRESS\nnext: clusterctl node commission --host-group=manager\n"):
+    for words in (
+        "silent: 127.0.1.14-15 (connection refused)",
+        "127.0.1.11-13: created the user clusterctl",
+        "userdel -r clusterctl",
+        "next: clusterctl global set service_vip=ADDRESS\nnext: clusterctl node commission --host-group=manager\n",
+    ):
         assert words in shown
     node = bare.daemon.node("n13")
-    assert [node["spec"][key] for key in ("acceptance", "host_group", "labels", "vars")] == ["accepted", "service-master", {"rack": "r1"}, {}]
+    assert [node["spec"][key] for key in ("acceptance", "host_group", "labels", "vars")] == [
+        "accepted",
+        "service-master",
+        {"rack": "r1"},
+        {},
+    ]
     assert [node["spec"]["ssh"][key] for key in ("user", "host_key")] == ["clusterctl", host_key(13)]
-    assert [node["status"]["hardware"][key] for key in ("serial", "series", "cpus", "memory_mb")] == ["FCH13", "c-series", 8, 32768]
+    assert [node["status"]["hardware"][key] for key in ("serial", "series", "cpus", "memory_mb")] == [
+        "FCH13",
+        "c-series",
+        8,
+        32768,
+    ]
     assert node["status"]["requested"]["capabilities"] == ["storage", "ucp-controller"]
     assert bare.daemon.get("/v1/revisions").ok()["revisions"][0]["what"] == "discover 3 nodes"
     assert "known: n[11-13]" in bare.cli("discover", "127.0.1.11-13")
@@ -64,14 +81,24 @@ def test_only_the_chosen_machines_get_the_password_which_is_typed_once(bare):
     assert "s3cret" not in terminal.said + bare.daemon.log() and terminal.said.count("Password of") == 2
     assert not bare.seen(22) and {"n21", "n22", "n23"} & names(bare) == {"n21", "n23"}
     assert sorted(one for one in bare.seen(21, 23) if one[0] in ("password", "sudo")) == (
-        [("password", "s3cret pass")] * 2 + [("password", "wrong")] + [("sudo", "s3cret pass")] * 2)
+        [("password", "s3cret pass")] * 2 + [("password", "wrong")] + [("sudo", "s3cret pass")] * 2
+    )
 
 
 def test_a_wrong_password_reaches_one_machine_once(bare):
     bare.put(*range(31, 37), password="right")
-    tried = subprocess.run([str(BINARY), "discover", "ops@127.0.1.31-36", "--yes", "--password-stdin"], input="wrong\n", env=bare.full_env(),
-                           capture_output=True, text=True, timeout=120, check=False)
-    assert tried.returncode == 1 and tried.stderr.count("error: ") == 2 and "refuses the password" in tried.stderr, tried
+    tried = subprocess.run(
+        [str(BINARY), "discover", "ops@127.0.1.31-36", "--yes", "--password-stdin"],
+        input="wrong\n",
+        env=bare.full_env(),
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
+    assert (
+        tried.returncode == 1 and tried.stderr.count("error: ") == 2 and "refuses the password" in tried.stderr
+    ), tried
     assert [value for what, value in bare.seen(*range(31, 37)) if what == "password"] == ["wrong"]
     assert "--password-stdin" in bare.cli("discover", "ops@127.0.1.31", "--yes", code=1)
 
@@ -83,10 +110,19 @@ def test_a_key_that_contradicts_any_record_gets_no_login(bare):
     (bare.folder / "known_hosts").write_text(f"127.0.1.42 {host_key(99)}\n127.0.1.45 {host_key(45)}\n")
     subprocess.run(["ssh-keygen", "-H", "-f", bare.folder / "known_hosts"], check=True, capture_output=True)
     (bare.folder / "keys").write_text("".join(fingerprint(number) + "\n" for number in (41, 42, 43, 45)))
-    found = bare.daemon.cli("discover", "ops@127.0.1.41-45", "--fingerprints", str(bare.folder / "keys"), "-o", "json", env=bare.env)
-    assert found.returncode == 1 and "node forget-hostkey n41" in found.stderr and "-R '127.0.1.42'" in found.stderr, found
+    found = bare.daemon.cli(
+        "discover", "ops@127.0.1.41-45", "--fingerprints", str(bare.folder / "keys"), "-o", "json", env=bare.env
+    )
+    assert (
+        found.returncode == 1 and "node forget-hostkey n41" in found.stderr and "-R '127.0.1.42'" in found.stderr
+    ), found
     assert {row["addr"][-2:]: row.get("code", row["finding"]) for row in json.loads(found.stdout)["machines"]} == {
-        "41": "host_key_changed", "42": "host_key_changed", "43": "host_key_changed", "44": "unconfirmed", "45": "new"}
+        "41": "host_key_changed",
+        "42": "host_key_changed",
+        "43": "host_key_changed",
+        "44": "unconfirmed",
+        "45": "new",
+    }
     assert not bare.seen(41, 42, 43, 44)
 
 
@@ -95,7 +131,10 @@ def test_no_machine_is_renamed_unasked(bare):
     bare.put(53, 54, facts={"host_name": "localhost.localdomain"})
     assert 'keeps its host name "debian"' in bare.cli("discover", "ops@127.0.1.51-53", "--yes")
     assert "a commission renames it" in bare.cli("discover", "ops@127.0.1.54", "--yes", "--rename")
-    kept = [bare.daemon.node(name)["spec"]["vars"] for name in ("debian-127-0-1-51", "debian-127-0-1-52", "node-127-0-1-53", "node-127-0-1-54")]
+    kept = [
+        bare.daemon.node(name)["spec"]["vars"]
+        for name in ("debian-127-0-1-51", "debian-127-0-1-52", "node-127-0-1-53", "node-127-0-1-54")
+    ]
     assert kept == [{"base_set_host_name": False}] * 3 + [{}]
 
 
@@ -103,18 +142,34 @@ def test_node_add_makes_the_first_contact_and_discover_completes_a_node_without_
     bare.put(61, 62)
     add = ("node", "add", "db1", "--addr", "127.0.1.61", "--login", "ops", "--yes", "--var", "mtu=1400")
     assert "host name db1" in bare.cli(*add)
-    assert (bare.daemon.node("db1")["spec"]["vars"], bare.daemon.node("db1")["status"]["hardware"]["serial"]) == ({"mtu": 1400}, "FCH61")
+    assert (bare.daemon.node("db1")["spec"]["vars"], bare.daemon.node("db1")["status"]["hardware"]["serial"]) == (
+        {"mtu": 1400},
+        "FCH61",
+    )
     assert "--known ops@db1" in bare.cli(*add, code=65)
     bare.daemon.add("db2", addr="127.0.1.62")
     bare.cli("discover", "ops@127.0.1.62", "--yes")
-    assert [bare.daemon.node("db2")["spec"]["ssh"][key] for key in ("user", "host_key")] == ["clusterctl", host_key(62)] and "n62" not in names(bare)
+    assert [bare.daemon.node("db2")["spec"]["ssh"][key] for key in ("user", "host_key")] == [
+        "clusterctl",
+        host_key(62),
+    ] and "n62" not in names(bare)
 
 
-@pytest.mark.parametrize("name, content", [
-    ("list", "# rack 7\r\n127.0.1.71  # the first\r\n\r\nops@127.0.1.72\r\n".encode("utf-16")),
-    ("hosts", b"127.0.1.71 n71 n71.example.com\n127.0.1.72\tn72\n"),
-    ("one-column.csv", b'\xef\xbb\xbf"IP address";\n"127.0.1.71";\n"127.0.1.72";\n'),
-    ("hosts.yml", b"all:\n  hosts:\n    a: {ansible_host: 127.0.1.71}\n    b: {ansible_host: 127.0.1.72, ansible_user: ops}\n")])
+@pytest.mark.parametrize(
+    "name, content",
+    [
+        ("list", "# rack 7\r\n127.0.1.71  # the first\r\n\r\nops@127.0.1.72\r\n".encode("utf-16")),
+        ("hosts", b"127.0.1.71 n71 n71.example.com\n127.0.1.72\tn72\n"),
+        ("one-column.csv", b'\xef\xbb\xbf"IP address";\n"127.0.1.71";\n"127.0.1.72";\n'),
+        (
+            "hosts.yml",
+            (
+                b"all:\n  hosts:\n    a: {ansible_host: 127.0.1.71}\n    b: {ansible_host: 127.0.1.72, ansible_user:"
+                b" ops}\n"
+            ),
+        ),
+    ],
+)
 def test_targets_come_from_files(bare, name, content):
     bare.put(71, 72)
     (bare.folder / name).write_bytes(content)
@@ -124,13 +179,21 @@ def test_targets_come_from_files(bare, name, content):
 
 def test_bad_input_gets_one_line_before_any_contact(bare):
     (bare.folder / "typo").write_text("127.0.1.71\n127.0.1.300\n")
-    for words, said in ((["127.0.0.0/16"], "more than 1,024"), (["127.0.1.13-11"], "lowest"), ([str(bare.folder / "typo")], "typo:2: "),
-                        (["missing.txt"], "missing.txt"), (["127.0.1.71", "-g", "masters"], "masters"), ([], "name the machines")):
+    for words, said in (
+        (["127.0.0.0/16"], "more than 1,024"),
+        (["127.0.1.13-11"], "lowest"),
+        ([str(bare.folder / "typo")], "typo:2: "),
+        (["missing.txt"], "missing.txt"),
+        (["127.0.1.71", "-g", "masters"], "masters"),
+        ([], "name the machines"),
+    ):
         shown = bare.cli("discover", *words, "--yes", code=64)
         assert said in shown and shown.count("error: ") == 1
     # This one is the real ssh, at a port that nothing serves.
     silent = bare.daemon.cli("discover", "127.0.0.1:1")
-    assert silent.returncode == 65 and "no SSH server answers at 127.0.0.1:1 (connection refused)" in silent.stderr, silent
+    assert (
+        silent.returncode == 65 and "no SSH server answers at 127.0.0.1:1 (connection refused)" in silent.stderr
+    ), silent
 
 
 def test_a_capability_given_at_the_acceptance_overrules_the_suggested_group(bare):
@@ -144,14 +207,24 @@ def test_what_rest_finds_waits_for_acceptance(bare):
     bare.put(81, has_key_for="root")
     bare.put(82)
     found = bare.search(targets=["127.0.1.80/29"], labels={"rack": "r8"})
-    assert [(row["finding"], row["node"], row.get("code")) for row in found["machines"]] == [("new", "n81", None), ("failed", "", "login_refused")]
+    assert [(row["finding"], row["node"], row.get("code")) for row in found["machines"]] == [
+        ("new", "n81", None),
+        ("failed", "", "login_refused"),
+    ]
     assert found["silent"] == ["127.0.1.83-86"] and "id_ed25519.pub" in found["machines"][1]["hint"]
     assert [bare.daemon.node("n81")["spec"][key] for key in ("acceptance", "labels")] == ["pending", {"rack": "r8"}]
-    assert "next: clusterctl node accept n81" in bare.cli("discover", "--controller-key", "127.0.1.81") and len(bare.seen(81)) == 1
+    assert (
+        "next: clusterctl node accept n81" in bare.cli("discover", "--controller-key", "127.0.1.81")
+        and len(bare.seen(81)) == 1
+    )
     bare.cli("node", "accept", "n81", "--as-requested", "-g", "service-master")
     assert bare.daemon.node("n81")["spec"]["capabilities"] == [], "the suggestion was for a worker"
-    for body, code in (({"targets": "127.0.0.0/8"}, "too_many_targets"), ({}, "bad_targets"), ({"targets": ["-oProxyCommand=x"]}, "bad_targets"),
-                       ({"machines": [{"addr": "127.0.1.81"}]}, "bad_host_key")):
+    for body, code in (
+        ({"targets": "127.0.0.0/8"}, "too_many_targets"),
+        ({}, "bad_targets"),
+        ({"targets": ["-oProxyCommand=x"]}, "bad_targets"),
+        ({"machines": [{"addr": "127.0.1.81"}]}, "bad_host_key"),
+    ):
         bare.daemon.send("POST", "/v1/discoveries", body).problem(400, code)
     bare.daemon.get("/v1/discoveries/none").problem(404, "no_such_discovery")
 
@@ -173,7 +246,11 @@ def test_a_node_in_service_gets_only_its_login_back(bare):
     assert "known: lost" in bare.cli("discover", "ops@lost")
     assert "next:" not in bare.cli("discover", "--known", "ops@lost", "--yes", "-g", "service-worker")
     node = bare.daemon.node("lost")
-    assert (node["spec"]["ssh"]["user"], node["spec"]["host_group"], node["status"]["requested"]) == ("clusterctl", "service-master", None)
+    assert (node["spec"]["ssh"]["user"], node["spec"]["host_group"], node["status"]["requested"]) == (
+        "clusterctl",
+        "service-master",
+        None,
+    )
 
 
 def test_only_four_run_at_a_time_and_none_holds_up_the_daemons_end(bare):
@@ -188,20 +265,41 @@ def test_only_four_run_at_a_time_and_none_holds_up_the_daemons_end(bare):
 def test_fingerprints_are_read_as_people_save_them_and_pin_a_monitors_key(bare):
     daemon, file = bare.daemon, bare.folder / "fingerprints"
     daemon.send("PATCH", "/v1/cluster", {"accept_policy": "manual"}).ok()
-    daemon.send("POST", "/v1/monitor/event", {"name": "discovered", "nodes": [{"name": "seen", "addr": "127.0.1.99", "host_key": host_key(98)}]}).ok()
+    daemon.send(
+        "POST",
+        "/v1/monitor/event",
+        {"name": "discovered", "nodes": [{"name": "seen", "addr": "127.0.1.99", "host_key": host_key(98)}]},
+    ).ok()
     other, own = fingerprint(97), fingerprint(98)
-    for content in (f"\ufeff{own}\r\n".encode(), f"{other}\r{own}\r".encode(), f"{own}\r\n".encode("utf-16"), f"seen,{own}\n".encode(),
-                    f'Rack 3;\n;\nName;Fingerprint\n"séen";"{own}"\n'.encode("latin-1"), f"seen\t{host_key(98)}\n".encode()):
+    for content in (
+        f"\ufeff{own}\r\n".encode(),
+        f"{other}\r{own}\r".encode(),
+        f"{own}\r\n".encode("utf-16"),
+        f"seen,{own}\n".encode(),
+        f'Rack 3;\n;\nName;Fingerprint\n"séen";"{own}"\n'.encode("latin-1"),
+        f"seen\t{host_key(98)}\n".encode(),
+    ):
         file.write_bytes(content)
         assert "seen" in bare.cli("node", "accept", "--fingerprints", str(file), "seen", "--plan", "-q")
     bare.cli("node", "accept", "--fingerprints", str(file))
-    assert (daemon.node("seen")["spec"]["acceptance"], daemon.node("seen")["spec"]["ssh"]["host_key"]) == ("accepted", host_key(98))
+    assert (daemon.node("seen")["spec"]["acceptance"], daemon.node("seen")["spec"]["ssh"]["host_key"]) == (
+        "accepted",
+        host_key(98),
+    )
     file.write_text(f"{own}\nseen,SHA256:short\n")
     assert "fingerprints:2: " in bare.cli("node", "accept", "--fingerprints", str(file), code=64)
 
 
 def test_init_sets_the_virtual_address_and_asks_before_a_rename(bare, machine):
-    init = ("cluster", "init", "--config", str(bare.daemon.config_file), "--state-dir", str(bare.daemon.state_dir), "--no-start")
+    init = (
+        "cluster",
+        "init",
+        "--config",
+        str(bare.daemon.config_file),
+        "--state-dir",
+        str(bare.daemon.state_dir),
+        "--no-start",
+    )
     assert "next: clusterctl discover " in bare.cli(*init, "--vip", "192.0.2.100")
     assert bare.daemon.get("/v1/globals").ok()["vars"] == {"service_vip": "192.0.2.100"}
     assert "192.0.2.100" in bare.cli(*init, "--vip", "192.0.2.101", code=65)

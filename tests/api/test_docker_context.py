@@ -1,4 +1,7 @@
-"""`docker-context` with the real docker and the real parser of ssh. A script takes the place of each login, so nothing is contacted."""
+"""`docker-context` with the real docker and the real parser of ssh.
+
+A script takes the place of each login, so nothing is contacted.
+"""
 
 import itertools
 import json
@@ -18,7 +21,7 @@ from callers import holder
 ROLE = pathlib.Path(__file__).resolve().parents[2] / "roles/registry"
 VIP = "192.0.2.100"
 MANAGERS = ["m1", "m2", "m3"]
-PASSWORD = "it's $(a) \"secret\""
+PASSWORD = 'it\'s $(a) "secret"'
 CA = "-----BEGIN CERTIFICATE-----\nQUJD\n-----END CERTIFICATE-----\n"
 REGISTRY = {"registry_provider": "distribution", "registry_address": "192.0.2.4:5000"}
 # ssh takes the place of its settings from the account, and not from HOME.
@@ -58,11 +61,23 @@ class Workstation:
         config.unlink(missing_ok=True)
         config.write_text(settings)
         config.chmod(mode)
-        shell = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override", "sh"] if os.geteuid() == 0 else ["sh"]
-        return subprocess.run(shell, input=self.run("--script").stdout, env=self.env, check=False, capture_output=True, text=True)
+        shell = (
+            ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override", "sh"]
+            if os.geteuid() == 0
+            else ["sh"]
+        )
+        return subprocess.run(
+            shell, input=self.run("--script").stdout, env=self.env, check=False, capture_output=True, text=True
+        )
 
     def docker(self, *arguments):
-        return subprocess.run([shutil.which("docker", path=self.env["PATH"]), *arguments], env=self.env, check=True, capture_output=True, text=True).stdout
+        return subprocess.run(
+            [shutil.which("docker", path=self.env["PATH"]), *arguments],
+            env=self.env,
+            check=True,
+            capture_output=True,
+            text=True,
+        ).stdout
 
     def url(self, name):
         return json.loads(self.docker("context", "inspect", name))[0]["Endpoints"]["docker"]["Host"]
@@ -93,7 +108,9 @@ def test_the_context_leads_to_the_virtual_address_and_trusts_only_the_managers(d
     keys = desk.home / f".ssh/clusterctl/{VIP}.keys"
     found = subprocess.check_output(["ssh-keygen", "-F", VIP, "-f", keys], text=True)
     assert [host_key(number) in found for number in range(1, 5)] == [True, True, True, False]
-    settings = subprocess.check_output(["ssh", "-G", "-F", keys.with_suffix(".conf"), VIP], text=True, stderr=subprocess.DEVNULL)
+    settings = subprocess.check_output(
+        ["ssh", "-G", "-F", keys.with_suffix(".conf"), VIP], text=True, stderr=subprocess.DEVNULL
+    )
     assert f"ssh_known_hosts2 {keys}\n" in settings
 
 
@@ -112,15 +129,20 @@ def test_the_users_settings_for_all_hosts_do_not_reach_the_context(desk):
     for settings in (general, general + "Include clusterctl/*.conf\n", "Host other\nInclude clusterctl/*.conf\n"):
         desk.run_with(settings)
         used = subprocess.check_output([desk.home / "bin/ssh", "-G", VIP, "docker"], env=desk.env, text=True)
-        assert "\nport 22\n" in used and "tmux" not in used and "requesttty auto" in used and f"{VIP}.keys" in used, settings
+        assert (
+            "\nport 22\n" in used and "tmux" not in used and "requesttty auto" in used and f"{VIP}.keys" in used
+        ), settings
 
 
 def test_a_failure_names_the_line_to_add_or_move(desk):
     for settings, mode, code, words in (
-            ("Host m2\n  IdentityFile ~/.ssh/work\n", 0o600, 69, f"Host {VIP}\n    IdentityFile ~/.ssh/work\n"),
-            (f"Host {VIP}\n  IdentityFile ~/.ssh/work\n", 0o600, 69, "ssh-copy-id"), ("Include ~/.ssh/clusterctl/*.conf\n", 0o400, 69, "ssh-copy-id"),
-            ("Host other\nInclude clusterctl/*.conf\n", 0o400, 74, "the Include in line 2"), ("", 0o400, 74, "make this its first line"),
-            ("Prot 22\n", 0o600, 65, "line 1: Bad configuration option")):
+        ("Host m2\n  IdentityFile ~/.ssh/work\n", 0o600, 69, f"Host {VIP}\n    IdentityFile ~/.ssh/work\n"),
+        (f"Host {VIP}\n  IdentityFile ~/.ssh/work\n", 0o600, 69, "ssh-copy-id"),
+        ("Include ~/.ssh/clusterctl/*.conf\n", 0o400, 69, "ssh-copy-id"),
+        ("Host other\nInclude clusterctl/*.conf\n", 0o400, 74, "the Include in line 2"),
+        ("", 0o400, 74, "make this its first line"),
+        ("Prot 22\n", 0o600, 65, "line 1: Bad configuration option"),
+    ):
         done = desk.run_with(settings, mode)
         assert done.returncode == code and words in done.stderr, (settings, done.stderr)
 
@@ -189,10 +211,18 @@ def test_only_an_admin_gets_the_password_and_the_audit_records_it(desk):
 @pytest.mark.usefixtures("registry")
 def test_the_login_follows_the_variables_but_never_leaves_for_a_foreign_registry(desk):
     set_globals(desk.cluster, registry_username="robot", registry_password="given")
-    assert desk.cluster.ask("POST", "/v1/registry-login").ok() == {"address": REGISTRY["registry_address"], "username": "robot", "password": "given"}
+    assert desk.cluster.ask("POST", "/v1/registry-login").ok() == {
+        "address": REGISTRY["registry_address"],
+        "username": "robot",
+        "password": "given",
+    }
     set_globals(desk.cluster, registry_provider="external")
     desk.cluster.ask("POST", "/v1/registry-login").problem(409, "no_registry_login")
-    assert desk.cluster.get("/v1/docker-context").ok()["registry"] == {"address": REGISTRY["registry_address"], "ca": "", "has_login": False}
+    assert desk.cluster.get("/v1/docker-context").ok()["registry"] == {
+        "address": REGISTRY["registry_address"],
+        "ca": "",
+        "has_login": False,
+    }
 
 
 def variables_of_the_role(given):
@@ -200,10 +230,18 @@ def variables_of_the_role(given):
     jinja = NativeEnvironment()
     jinja.tests["file"] = lambda path: os.path.isfile(path or "")
     jinja.filters["clusterctl_stored_secret"] = lambda path: pathlib.Path(path).read_text().rstrip()
-    known = {**yaml.safe_load((ROLE / "defaults/main.yml").read_text()), **given, "lookup": lambda _, path: pathlib.Path(path).read_text()}
+    known = {
+        **yaml.safe_load((ROLE / "defaults/main.yml").read_text()),
+        **given,
+        "lookup": lambda _, path: pathlib.Path(path).read_text(),
+    }
 
     def evaluated(value):
-        return {key: evaluated(one) for key, one in value.items()} if isinstance(value, dict) else jinja.from_string(value).render(known) or ""
+        return (
+            {key: evaluated(one) for key, one in value.items()}
+            if isinstance(value, dict)
+            else jinja.from_string(value).render(known) or ""
+        )
 
     for name, value in yaml.safe_load((ROLE / "vars/main.yml").read_text()).items():
         known[name] = evaluated(value)
@@ -215,16 +253,29 @@ def test_the_controller_gives_the_address_ca_and_login_that_the_role_gives_the_n
     pki = cluster.state_dir / "pki"
     (pki / "registry/ca.crt").write_text(CA)
     (tmp_path / "given.crt").write_text(CA.replace("QUJD", "REVG"))
-    choices = {"scheduler_provider": ["swarm-mode", "ucp-swarm"], "registry_provider": ["distribution", "dtr", "external", "none"],
-               "registry_ca_file": ["", str(tmp_path / "given.crt")], "registry_username": ["", "robot"], "registry_password": ["", "given"]}
+    choices = {
+        "scheduler_provider": ["swarm-mode", "ucp-swarm"],
+        "registry_provider": ["distribution", "dtr", "external", "none"],
+        "registry_ca_file": ["", str(tmp_path / "given.crt")],
+        "registry_username": ["", "robot"],
+        "registry_password": ["", "given"],
+    }
     for values in itertools.product(*choices.values()):
         given = dict(REGISTRY, **dict(zip(choices, values)))
         set_globals(cluster, **given)
         role = variables_of_the_role(dict(given, clusterctl_pki_dir=str(pki)))
         settings = role["registry_settings"]
-        login = {"address": settings["address"], "username": settings["username"], "password": role["registry_login_password"]}
+        login = {
+            "address": settings["address"],
+            "username": settings["username"],
+            "password": role["registry_login_password"],
+        }
         has_login = bool(role["registry_own"]) and all(login.values())
-        wanted_registry = {"address": settings["address"], "ca": settings["authority"], "has_login": has_login} if settings["address"] else None
+        wanted_registry = (
+            {"address": settings["address"], "ca": settings["authority"], "has_login": has_login}
+            if settings["address"]
+            else None
+        )
         assert cluster.get("/v1/docker-context").ok()["registry"] == wanted_registry, given
         if has_login:
             assert cluster.ask("POST", "/v1/registry-login").ok() == login, given

@@ -25,12 +25,18 @@ def test_a_drain_shows_what_is_left_until_it_is_over(cluster):
         return (cluster.get(f"/v1/jobs/{job}/timeline").ok()["current"] or {}).get("remaining")
 
     with contextlib.ExitStack() as stack:
-        redirected = stack.enter_context(subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=stack.enter_context(log.open("w"))))
+        redirected = stack.enter_context(
+            subprocess.Popen(
+                command, env=environment, stdin=subprocess.DEVNULL, stdout=stack.enter_context(log.open("w"))
+            )
+        )
         stack.callback(redirected.kill)
         terminal = stack.enter_context(contextlib.closing(InTerminal(command, environment, columns=80)))
 
         assert wait_for(remaining, "the first report") == [{"node": "w1", "lines": [PENDING, STOPPING], "more": 0}]
-        assert f"Still waiting for: w1: {PENDING} w1: {STOPPING}" in unwrapped(cluster.cli("job", "inspect", job).stdout)
+        assert f"Still waiting for: w1: {PENDING} w1: {STOPPING}" in unwrapped(
+            cluster.cli("job", "inspect", job).stdout
+        )
         terminal.wait_for(lambda text: f"{PENDING} {STOPPING}" in unwrapped(text), "the reasons")
         wait_for(lambda: STOPPING in log.read_text(), "the reasons in the redirected output")
 
@@ -41,6 +47,9 @@ def test_a_drain_shows_what_is_left_until_it_is_over(cluster):
 
     assert "db.1" not in terminal.said.rpartition("\x1b[J")[2], "the block is erased"
     text = log.read_text()
-    assert [unwrapped(text).count(part) for part in (PENDING, STOPPING, "w1: still waiting for 1 task", "w1: nothing is left to wait for")] == [1] * 4
+    assert [
+        unwrapped(text).count(part)
+        for part in (PENDING, STOPPING, "w1: still waiting for 1 task", "w1: nothing is left to wait for")
+    ] == [1] * 4
     assert max(len(line) for line in text.splitlines() if line.startswith(" ")) <= 80
     assert remaining() is None and "Still waiting" not in cluster.cli("job", "inspect", job).stdout

@@ -25,7 +25,9 @@ def conditions(daemon, name):
 
 
 def test_a_changed_engine_is_converged_with_the_swarm_and_the_node_has_no_drift_left(cluster):
-    cluster.send("PATCH", "/v1/globals", {"vars": {"docker_log_max_files": 5, "etcd_log_level": "info", "note": "new"}}).ok()
+    cluster.send(
+        "PATCH", "/v1/globals", {"vars": {"docker_log_max_files": 5, "etcd_log_level": "info", "note": "new"}}
+    ).ok()
     job = update(cluster, ["differs:m2:docker:x", "differs:m3:etcd:x", "differs:w1:base:x"])
     assert limits(cluster, "site", 3) == [["docker", "swarm"], ["etcd"], None]
     assert "verify" not in runs(job) and {stage["state"] for stage in job["stages"]} == {"succeeded"}
@@ -74,7 +76,9 @@ def test_a_service_that_has_stopped_since_the_check_is_verified_although_it_is_n
 
 def test_an_upgrade_is_verified_by_its_own_run(cluster):
     cluster.double.orders(upgrade="verify")
-    job = cluster.wait(cluster.submit("service-upgrade", nodes=["w1"], services=["docker"], version="20.10.25")["id"], "succeeded")
+    job = cluster.wait(
+        cluster.submit("service-upgrade", nodes=["w1"], services=["docker"], version="20.10.25")["id"], "succeeded"
+    )
     assert "upgrade" in runs(job) and "verify" not in runs(job)
 
 

@@ -15,15 +15,28 @@ def ansible(daemon, program, *words, token=None):
     script = daemon.directory / "share/inventory/clusterctl"
     script.parent.mkdir(parents=True, exist_ok=True)
     shutil.copy(TOP / "inventory/clusterctl", script)
-    env = {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "HOME": str(daemon.directory), "LC_ALL": "C.UTF-8",
-           "CLUSTERCTL_SERVER": f"unix:{daemon.socket}", "ANSIBLE_INVENTORY_UNPARSED_FAILED": "true"}
+    env = {
+        "PATH": f"{BINARY.parent}:{os.environ['PATH']}",
+        "HOME": str(daemon.directory),
+        "LC_ALL": "C.UTF-8",
+        "CLUSTERCTL_SERVER": f"unix:{daemon.socket}",
+        "ANSIBLE_INVENTORY_UNPARSED_FAILED": "true",
+    }
     if token:
         file = daemon.directory / "reader.token"
         file.touch(mode=0o600)
         file.write_text(token)
         env.update(CLUSTERCTL_SERVER=f"http://127.0.0.1:{daemon.port}", CLUSTERCTL_TOKEN_FILE=str(file))
-    done = subprocess.run([program, "-i", script, *words], env={**daemon.environment(), **env}, cwd=daemon.directory, stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(
+        [program, "-i", script, *words],
+        env={**daemon.environment(), **env},
+        cwd=daemon.directory,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
     assert done.returncode == 0, done
     return done.stdout
 
@@ -38,11 +51,23 @@ def test_ansible_gets_groups_by_label_and_state(workers):
     assert members["state_allocated"] == members["availability_active"] == ["m1", "m2", "m3", "w1", "w3", "w4"]
     assert members["manager"] == members["service-master"] == ["m1", "m2", "m3"]
     w2 = listed["_meta"]["hostvars"]["w2"]
-    assert (w2["clusterctl_state"], w2["clusterctl_availability"], w2["clusterctl_labels"]["rack"]) == ("Maintenance", "drain", "r-7")
+    assert (w2["clusterctl_state"], w2["clusterctl_availability"], w2["clusterctl_labels"]["rack"]) == (
+        "Maintenance",
+        "drain",
+        "r-7",
+    )
     assert len(members["clusterctl_targets"]) == 7 and "service_vip" in w2
     # The module debug contacts no host.
-    shown = ansible(workers, "ansible", "label_rack_r_7:!state_maintenance", "-m", "debug", "-a", "msg={{clusterctl_labels.note}}",
-                    token=holder(workers, "eve", "viewer").token)
+    shown = ansible(
+        workers,
+        "ansible",
+        "label_rack_r_7:!state_maintenance",
+        "-m",
+        "debug",
+        "-a",
+        "msg={{clusterctl_labels.note}}",
+        token=holder(workers, "eve", "viewer").token,
+    )
     assert "w1 | SUCCESS" in shown and "w2" not in shown and LABELS["note"] in shown
 
 
@@ -64,5 +89,9 @@ def test_readers_get_the_groups_but_no_variables(cluster):
     for role in ("viewer", "operator"):
         answer = holder(cluster, role, role).get("/v1/inventory")
         assert set(whole.json) - set(answer.ok()) == {"all", "clusterctl_targets"}
-        assert all(name.startswith(("ansible_", "clusterctl_")) for host in answer.json["_meta"]["hostvars"].values() for name in host)
+        assert all(
+            name.startswith(("ansible_", "clusterctl_"))
+            for host in answer.json["_meta"]["hostvars"].values()
+            for name in host
+        )
         assert "-value" not in answer.body and "(hidden)" not in answer.body

@@ -1,4 +1,6 @@
-"""A node for which a service waits is activated in its verification, and a job looks at the managers only where it has not just seen them."""
+"""A node for which a service waits is activated in its verification, and a job looks at the managers only where it has
+not just seen them.
+"""
 
 import pytest
 
@@ -14,7 +16,11 @@ def told(daemon, playbook, name):
 
 def state_of(daemon, name):
     status = daemon.node(name)["status"]
-    return status["lifecycle"], status["applied"]["availability"], daemon.double.members()[name].get("availability", "active")
+    return (
+        status["lifecycle"],
+        status["applied"]["availability"],
+        daemon.double.members()[name].get("availability", "active"),
+    )
 
 
 def codes(job):
@@ -25,7 +31,11 @@ def test_a_reboot_names_only_the_node_for_which_a_service_waits(workers):
     workers.double.orders(availability="waits:w1:db")
     ended(workers, "reboot", ["w1"])
     assert told(workers, "reboot", "clusterctl_awaited") == told(workers, "verify", "clusterctl_awaited") == ["w1"]
-    assert told(workers, "verify", "clusterctl_has_restarted") and state_of(workers, "w1") == ("Allocated", "active", "active")
+    assert told(workers, "verify", "clusterctl_has_restarted") and state_of(workers, "w1") == (
+        "Allocated",
+        "active",
+        "active",
+    )
     ended(workers, "reboot", ["w2"])
     assert told(workers, "reboot", "clusterctl_awaited") is told(workers, "verify", "clusterctl_awaited") is None
 
@@ -55,12 +65,16 @@ def test_a_node_that_comes_back_with_a_cut_overlay_stays_drained_unless_the_cut_
     ended(workers, "maintenance-exit", ["w1"])
 
 
-@pytest.mark.parametrize("fault, state, after", [([], "succeeded", "Allocated"), (["unhealthy:w1:base"], "failed", "Maintenance")])
+@pytest.mark.parametrize(
+    "fault, state, after", [([], "succeeded", "Allocated"), (["unhealthy:w1:base"], "failed", "Maintenance")]
+)
 def test_the_end_of_a_maintenance_activates_the_node_in_its_verification(workers, fault, state, after):
     workers.double.orders(availability="waits:w1:db", verify=fault)
     ended(workers, "maintenance-enter", ["w1"])
     job = ended(workers, "maintenance-exit", ["w1"], state)
-    assert told(workers, "verify", "clusterctl_awaited") == ["w1"] and not told(workers, "verify", "clusterctl_has_restarted")
+    assert told(workers, "verify", "clusterctl_awaited") == ["w1"] and not told(
+        workers, "verify", "clusterctl_has_restarted"
+    )
     assert state_of(workers, "w1") == (after, "active", "active") and ("runs_tasks" in codes(job)) == bool(fault)
 
 
@@ -68,7 +82,10 @@ def test_a_node_that_a_failed_exit_has_left_active_is_not_rebooted_without_a_dra
     workers.double.orders(availability="waits:w1:db", verify="unhealthy:w1:base")
     ended(workers, "maintenance-enter", ["w1"])
     ended(workers, "maintenance-exit", ["w1"], "failed")
-    assert "maintenance enter w1" in workers.send("POST", "/v1/jobs", {"kind": "reboot", "nodes": ["w1"]}).problem(409, "in_service")["hint"]
+    assert (
+        "maintenance enter w1"
+        in workers.send("POST", "/v1/jobs", {"kind": "reboot", "nodes": ["w1"]}).problem(409, "in_service")["hint"]
+    )
     workers.double.orders(availability="waits:w1:db")
     ended(workers, "maintenance-enter", ["w1"])
     ended(workers, "reboot", ["w1"])
@@ -94,25 +111,40 @@ def test_a_known_closed_port_of_etcd_does_not_hide_a_cut_overlay(cluster):
 def test_an_update_activates_the_node_in_the_run_that_changes_it(workers):
     workers.double.orders(availability="waits:w1:db", site="verify")
     ended(workers, "update", ["w1"], drain="always")
-    assert told(workers, "site", "clusterctl_awaited") == ["w1"] and state_of(workers, "w1") == ("Allocated", "active", "active")
+    assert told(workers, "site", "clusterctl_awaited") == ["w1"] and state_of(workers, "w1") == (
+        "Allocated",
+        "active",
+        "active",
+    )
 
 
 def test_a_verification_of_its_own_expects_the_availability_that_the_update_has_set(workers):
     workers.double.orders(availability="waits:w1:db", site=["verify", "unhealthy:w1:base"])
     ended(workers, "update", ["w1"], drain="always")
-    assert workers.double.variables("verify")["w1"]["clusterctl_availability"] == "active" and told(workers, "verify", "clusterctl_awaited") is None
+    assert (
+        workers.double.variables("verify")["w1"]["clusterctl_availability"] == "active"
+        and told(workers, "verify", "clusterctl_awaited") is None
+    )
 
 
 def test_a_node_that_was_paused_is_not_activated(workers):
     ended(workers, "pause", ["w1"])
     workers.double.orders(availability="waits:w1:db")
     ended(workers, "reboot", ["w1"])
-    assert told(workers, "verify", "clusterctl_awaited") is None and state_of(workers, "w1") == ("Allocated", "pause", "pause")
+    assert told(workers, "verify", "clusterctl_awaited") is None and state_of(workers, "w1") == (
+        "Allocated",
+        "pause",
+        "pause",
+    )
 
 
 def observations(job):
     """Returns for each observation whether it had a run."""
-    return [bool(stage.get("run")) for stage in job["stages"] if stage["name"] == "observe" and stage["state"] == "succeeded"]
+    return [
+        bool(stage.get("run"))
+        for stage in job["stages"]
+        if stage["name"] == "observe" and stage["state"] == "succeeded"
+    ]
 
 
 def test_a_rolling_reboot_observes_once_before_each_manager_stops(cluster):

@@ -1,7 +1,7 @@
 """An empty, blank or null value never means "all nodes".
 
-Kinds, routes, fields and options come from openapi.json and from the program's table of commands. A field counts as a choice of nodes if
-one of SAMPLES narrows the answer, so a new one is covered without a change here.
+Kinds, routes, fields and options come from openapi.json and from the program's table of commands. A field counts as a
+choice of nodes if one of SAMPLES narrows the answer, so a new one is covered without a change here.
 """
 
 import itertools
@@ -24,9 +24,19 @@ NAME = re.compile(r"\b(?:[mwn]\[?\d|dom\d)\b")
 # These parameters choose no nodes. "job" takes a part of a random id, which may happen to hold one of SAMPLES.
 NO_CHOICES = ("after", "fields", "limit", "job")
 # A kind or a command is refused without these.
-NEEDED_FIELDS = {"service-upgrade": {"services": ["docker"], "version": "26.1"}, "unlock": {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}}}
-NEEDED_WORDS = {"node maintenance": "enter", "node power": "cycle", "node label": "a=b", "node allocate": "--as spare", "cluster rotate": "ssh-key",
-                "service upgrade": "docker --version 26.1", "node unlock": "--var swarm_unlock_key=SWMKEY-1-x"}
+NEEDED_FIELDS = {
+    "service-upgrade": {"services": ["docker"], "version": "26.1"},
+    "unlock": {"vars": {"swarm_unlock_key": "SWMKEY-1-x"}},
+}
+NEEDED_WORDS = {
+    "node maintenance": "enter",
+    "node power": "cycle",
+    "node label": "a=b",
+    "node allocate": "--as spare",
+    "cluster rotate": "ssh-key",
+    "service upgrade": "docker --version 26.1",
+    "node unlock": "--var swarm_unlock_key=SWMKEY-1-x",
+}
 
 
 @pytest.fixture(name="site")
@@ -48,7 +58,12 @@ def resolved(schema):
 
 
 def operations():
-    return [(method.upper(), path, one) for path, item in API["paths"].items() for method, one in item.items() if method != "parameters"]
+    return [
+        (method.upper(), path, one)
+        for path, item in API["paths"].items()
+        for method, one in item.items()
+        if method != "parameters"
+    ]
 
 
 def names_in(value):
@@ -82,7 +97,12 @@ def choices_of_jobs(daemon):
         usual = reach(daemon, request)
         for (field, schema), word in itertools.product(SCHEMAS["JobRequest"]["properties"].items(), SAMPLES):
             sample = {"string": word, "array": [word]}.get(str(schema.get("type")))
-            if sample and field not in found and "enum" not in schema and reach(daemon, {**request, field: sample}) not in (usual, set()):
+            if (
+                sample
+                and field not in found
+                and "enum" not in schema
+                and reach(daemon, {**request, field: sample}) not in (usual, set())
+            ):
                 found[field] = sample
     return found
 
@@ -93,7 +113,9 @@ def test_no_empty_field_widens_a_job_of_any_kind(site):
     for request, (field, sample) in itertools.product(job_requests(site), choices.items()):
         if plan_job(site, {**request, field: sample}).status == 400:  # The kind does not take it.
             continue
-        for beside, empty, route in itertools.product([{}, {"host_group": "service-worker"}, {"selector": "rack=a"}], EMPTIES, ["/v1/jobs", "/v1/plans"]):
+        for beside, empty, route in itertools.product(
+            [{}, {"host_group": "service-worker"}, {"selector": "rack=a"}], EMPTIES, ["/v1/jobs", "/v1/plans"]
+        ):
             if field not in beside and plan_job(site, {**request, **beside, field: empty}, route).status == 200:
                 found.add(f"{route} {field} {request['kind']}")
     report(found)
@@ -103,7 +125,9 @@ def test_empty_fields_beside_named_nodes_count_as_omitted(site):
     planned = 0
     for request, node, empty in itertools.product(job_requests(site), ["m1", "w1", "n1"], ["", None]):
         named = dict(request, nodes=[node])
-        plain, padded = plan_job(site, named), plan_job(site, {"selector": empty, "host_group": empty, "services": None, "bmcs": None, **named})
+        plain, padded = plan_job(site, named), plan_job(
+            site, {"selector": empty, "host_group": empty, "services": None, "bmcs": None, **named}
+        )
         assert (padded.status, padded.json.get("plan")) == (plain.status, plain.json.get("plan")), named
         planned += plain.status == 200
     assert planned > 40
@@ -116,22 +140,43 @@ def test_no_empty_filter_widens_a_list(site):
         answer = site.get(f"{path}?{urllib.parse.urlencode(query)}")
         return names_in(answer.json) if answer.status == 200 else set()
 
-    filters = [(path, one["name"]) for method, path, operation in operations() for one in map(resolved, operation.get("parameters", []))
-               if method == "GET" and "{" not in path and one["in"] == "query" and one["name"] not in NO_CHOICES]
-    choices = [(path, name) for path, name in filters
-               if path == "/v1/nodes" or any(set() < listed(path, **{name: word}) < listed(path) for word in SAMPLES)]
+    filters = [
+        (path, one["name"])
+        for method, path, operation in operations()
+        for one in map(resolved, operation.get("parameters", []))
+        if method == "GET" and "{" not in path and one["in"] == "query" and one["name"] not in NO_CHOICES
+    ]
+    choices = [
+        (path, name)
+        for path, name in filters
+        if path == "/v1/nodes" or any(set() < listed(path, **{name: word}) < listed(path) for word in SAMPLES)
+    ]
     assert set(choices) >= {("/v1/nodes", "selector"), ("/v1/jobs", "node"), ("/v1/audit", "node")}
-    report({f"{path} ?{name}" for (path, name), blank in itertools.product(choices, BLANKS) if listed(path, **{name: blank})})
+    report(
+        {
+            f"{path} ?{name}"
+            for (path, name), blank in itertools.product(choices, BLANKS)
+            if listed(path, **{name: blank})
+        }
+    )
 
 
-# Each other route whose body chooses nodes has valid requests here. Those that describe one node give it a group, and choose nothing.
+# Each other route whose body chooses nodes has valid requests here. Those that describe one node give it a group, and
+# choose nothing.
 BODIES = {
-    "/v1/plans": [{"document": {"nodes": [{"name": "w1"}]}, "prune": True, "dry_run": True},
-                  {"changes": {"nodes": [], "remove": []}, "prune": True, "dry_run": True}],
+    "/v1/plans": [
+        {"document": {"nodes": [{"name": "w1"}]}, "prune": True, "dry_run": True},
+        {"changes": {"nodes": [], "remove": []}, "prune": True, "dry_run": True},
+    ],
     "/v1/inventory/import": [{"nodes": [], "dry_run": True}],
     "/v1/monitor/event": [{"name": "disappeared", "nodes": [{"name": "x", "addr": "127.0.0.1"}]}],
-    "/v1/discoveries": [{"targets": ["127.0.0.1:1"], "dry_run": True}, {"machines": [{"addr": "127.0.0.1"}], "dry_run": True}],
-    "/v1/tokens": [{"name": "ann", "role": "operator", "scope": {"selector": "rack=a", "host_group": "service-worker"}}],
+    "/v1/discoveries": [
+        {"targets": ["127.0.0.1:1"], "dry_run": True},
+        {"machines": [{"addr": "127.0.0.1"}], "dry_run": True},
+    ],
+    "/v1/tokens": [
+        {"name": "ann", "role": "operator", "scope": {"selector": "rack=a", "host_group": "service-worker"}}
+    ],
 }
 ABOUT_ONE_NODE = {"/v1/nodes", "/v1/nodes/{n}", "/v1/nodes/{n}/accept", "/v1/join"}
 CHOOSING = {"nodes", "selector", "host_group", "remove", "targets", "machines", "scope", "document", "changes"}
@@ -150,8 +195,13 @@ def emptied(body):
 
 
 def test_no_empty_field_widens_another_route(workers):
-    choosing = {path for _, path, one in operations()
-                if has_choice(resolved(one.get("requestBody", {})).get("content", {}).get("application/json", {}).get("schema", {}))}
+    choosing = {
+        path
+        for _, path, one in operations()
+        if has_choice(
+            resolved(one.get("requestBody", {})).get("content", {}).get("application/json", {}).get("schema", {})
+        )
+    }
     assert choosing == {"/v1/jobs", "/v1/patch-policy", *BODIES, *ABOUT_ONE_NODE}
     before, found = contiv.everything(workers), set()
     for path, bodies in BODIES.items():
@@ -168,7 +218,9 @@ def test_no_empty_field_widens_another_route(workers):
 def test_only_null_widens_the_patch_policy(daemon):
     daemon.send("PATCH", "/v1/patch-policy", {"selector": "rack=a", "host_group": "service-worker"}).ok()
     for field, empty in itertools.product(["selector", "host_group"], EMPTIES):
-        assert daemon.send("PATCH", "/v1/patch-policy?dry_run=true", {field: empty}).status == (200 if empty is None else 400), (field, empty)
+        assert daemon.send("PATCH", "/v1/patch-policy?dry_run=true", {field: empty}).status == (
+            200 if empty is None else 400
+        ), (field, empty)
 
 
 def test_contivs_routes_refuse_empty_nodes(allocated):
@@ -177,7 +229,9 @@ def test_contivs_routes_refuse_empty_nodes(allocated):
         for empty in EMPTIES:
             assert contiv.post(allocated, f"/{kind}/nodes", nodes=empty, host_group=group).status >= 400, (kind, empty)
         for blank in BLANKS:
-            assert contiv.post(allocated, f"/{kind}/node/{urllib.parse.quote(blank)}", host_group=group).status >= 400, (kind, blank)
+            assert (
+                contiv.post(allocated, f"/{kind}/node/{urllib.parse.quote(blank)}", host_group=group).status >= 400
+            ), (kind, blank)
     assert contiv.everything(allocated) == before
 
 
@@ -191,19 +245,36 @@ def test_no_blank_option_or_argument_widens_a_command(site):
     tried, found = set(), set()
     for command, options in commands(json.loads(site.cli("__commands").stdout)):
         plans = any("--plan" in option["names"] for option in options)
-        if command in ("discover", "cluster adopt") or not (plans or command.endswith((" ls", " ps", " get", " inspect"))):
+        if command in ("discover", "cluster adopt") or not (
+            plans or command.endswith((" ls", " ps", " get", " inspect"))
+        ):
             continue  # These would contact machines, or change this one.
         for option in options:
-            if not re.search("NAME|NODE|SELECTOR|GROUP|SERVICE|OLD|NEW", option["value"]) or option["names"] == "--owner":
+            if (
+                not re.search("NAME|NODE|SELECTOR|GROUP|SERVICE|OLD|NEW", option["value"])
+                or option["names"] == "--owner"
+            ):
                 continue
             name = option["names"].split(",")[-1]
             tried.add(f"{command} {name}")
             for blank in ("", " \t", ","):
-                done = site.cli(*command.split(), *NEEDED_WORDS.get(command, "").split(), *[name] * name.startswith("-"), blank, *["--plan"] * plans)
+                done = site.cli(
+                    *command.split(),
+                    *NEEDED_WORDS.get(command, "").split(),
+                    *[name] * name.startswith("-"),
+                    blank,
+                    *["--plan"] * plans,
+                )
                 assert done.returncode in (0, 64, 65), done
                 if done.returncode == 0 and NAME.search(done.stdout):
                     found.add(f"{command} {name}")
-    assert tried >= {"node decommission --selector", "node patch NAMES", "node label --host-group", "bmc scan NAMES", "job ls --node"}
+    assert tried >= {
+        "node decommission --selector",
+        "node patch NAMES",
+        "node label --host-group",
+        "bmc scan NAMES",
+        "job ls --node",
+    }
     report(found)
 
 
@@ -213,9 +284,15 @@ def test_no_option_takes_the_next_option_as_its_value(cluster):
     for command, options in commands(json.loads(cluster.cli("__commands").stdout)):
         if not any("--plan" in option["names"] for option in options):
             continue
-        for name in (name for option in options if option["value"] for name in option["names"].split(",") if name.startswith("-")):
+        for name in (
+            name for option in options if option["value"] for name in option["names"].split(",") if name.startswith("-")
+        ):
             done = cluster.cli(*command.split(), *NEEDED_WORDS.get(command, "").split(), name, "--plan")
-            assert done.returncode == 64 and "needs a value, but the option --plan follows" in done.stderr, (command, name, done.stderr)
+            assert done.returncode == 64 and "needs a value, but the option --plan follows" in done.stderr, (
+                command,
+                name,
+                done.stderr,
+            )
             tried += 1
     assert tried > 100 and cluster.get("/v1/jobs").ok()["jobs"] == jobs
     for reason in (["--reason=--plan"], ["--reason", "--no-such-option"], ["--reason", "-5 degrees"]):
@@ -225,7 +302,9 @@ def test_no_option_takes_the_next_option_as_its_value(cluster):
 def test_a_condition_that_excludes_an_empty_value_is_refused(cluster):
     plan_job(cluster, {"kind": "decommission", "selector": "rack!= "}).problem(400, "bad_selector")
     cluster.get("/v1/nodes?selector=rack!%3D").problem(400, "bad_selector")
-    cluster.send("POST", "/v1/tokens", {"name": "ann", "role": "admin", "scope": {"selector": "rack!="}}).problem(400, "bad_selector")
+    cluster.send("POST", "/v1/tokens", {"name": "ann", "role": "admin", "scope": {"selector": "rack!="}}).problem(
+        400, "bad_selector"
+    )
     assert len(reach(cluster, {"kind": "verify", "selector": "rack!=a"})) == 4
 
 

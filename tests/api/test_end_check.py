@@ -12,14 +12,24 @@ SENTENCES = {"left_data": "A service has started without its data.", "volume_los
 def assert_blames_no_node(daemon, job, code):
     assert job["reason"] == code and job["error"].startswith("db has lost its data on w1"), job
     assert job["hint"].startswith("run clusterctl workload pin db") and outcomes(job)["w1"] == "succeeded"
-    assert not {"undo", "rebalance"} & set(stages_run(job)) and daemon.double.members()["w1"].get("availability", "active") == "active"
+    assert (
+        not {"undo", "rebalance"} & set(stages_run(job))
+        and daemon.double.members()["w1"].get("availability", "active") == "active"
+    )
     in_service(daemon, "w1")
     assert SENTENCES[code] in job["summary"]["text"] and "No service was down" not in job["summary"]["text"]
 
 
-@pytest.mark.parametrize("before, kind, fields, code", [
-    ("", "reboot", {}, "left_data"), ("", "patch", {}, "volume_lost"), ("", "update", UNDRAINED, "left_data"),
-    ("drain", "activate", {}, "volume_lost"), ("maintenance-enter", "maintenance-exit", {}, "left_data")])
+@pytest.mark.parametrize(
+    "before, kind, fields, code",
+    [
+        ("", "reboot", {}, "left_data"),
+        ("", "patch", {}, "volume_lost"),
+        ("", "update", UNDRAINED, "left_data"),
+        ("drain", "activate", {}, "volume_lost"),
+        ("maintenance-enter", "maintenance-exit", {}, "left_data"),
+    ],
+)
 def test_a_return_that_finds_data_left_fails_the_job_and_no_node(cluster, before, kind, fields, code):
     if before:
         do(cluster, before, "w1")
@@ -41,7 +51,9 @@ def test_rolling_work_begins_no_further_batch_and_names_the_data_first(workers):
 def test_the_command_line_says_the_finding_once(cluster):
     cluster.double.orders(availability="end-check:w1:left_data")
     done = cluster.cli("node", "reboot", "w1", "--yes")
-    assert done.returncode != 0 and said(done).count("db has lost its data on w1") == 1 and "workload pin db" in said(done), said(done)
+    assert (
+        done.returncode != 0 and said(done).count("db has lost its data on w1") == 1 and "workload pin db" in said(done)
+    ), said(done)
 
 
 def test_the_finding_stays_in_the_summary_if_another_node_fails(workers):

@@ -1,4 +1,5 @@
-"""Engines with known faults and managers without the swarm's data, with the stand-in for Ansible and made-up versions."""
+"""Engines with known faults and managers without the swarm's data, with the stand-in for Ansible and made-up versions.
+"""
 
 import json
 
@@ -45,7 +46,9 @@ def test_a_large_swarm_on_a_faulty_engine_takes_no_manager_but_every_upgrade(clu
     plan(cluster, "promote", nodes=["w1"]).problem(409, "faulty_engine")
     plan(cluster, "commission", nodes=["n1"], host_group="service-master").problem(409, "faulty_engine")
     plan(cluster, "replace", nodes=["m3"], **{"with": "n1"}).problem(409, "faulty_engine")
-    assert "encrypted_overlays" in warnings(plan(cluster, "commission", nodes=["n1"], host_group="service-worker", vars={"docker_version": "28.5"}))
+    assert "encrypted_overlays" in warnings(
+        plan(cluster, "commission", nodes=["n1"], host_group="service-worker", vars={"docker_version": "28.5"})
+    )
     assert "encrypted_overlays" in warnings(upgrade(cluster, "29.7.2")) - warnings(upgrade(cluster, "29"))
     assert "garbled_snapshots" not in warnings(upgrade(cluster, "29.4.3"))
 
@@ -66,7 +69,9 @@ def test_a_large_backup_is_restored_on_a_faulty_engine_only_with_one_manager(clu
     cluster.wait(cluster.submit("observe")["id"])
     for name in ("n1", "n2", "n3"):
         cluster.add(name)
-    plan(cluster, "restore", from_backup="latest", nodes=["n1", "n2", "n3"], vars={"docker_version": "29.1.3"}).problem(409, "faulty_engine")
+    plan(cluster, "restore", from_backup="latest", nodes=["n1", "n2", "n3"], vars={"docker_version": "29.1.3"}).problem(
+        409, "faulty_engine"
+    )
     plan(cluster, "restore", from_backup="latest", nodes=["n1", "n2", "n3"], vars={"docker_version": "29.5"}).ok()
     plan(cluster, "restore", from_backup="latest", nodes=["n1"], vars={"docker_version": "29.1.3"}).ok()
 

@@ -29,13 +29,18 @@ class Follower:
         self.out, self.err = (machine.directory / f"{name}.{end}" for end in ("out", "err"))
         with open(self.out, "wb") as out, open(self.err, "wb") as err:
             self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-                [str(BINARY), *arguments], env=dict(machine.environment(), CLUSTERCTL_SERVER=f"unix:{machine.socket}"),
-                stdin=subprocess.DEVNULL, stdout=out, stderr=err)
+                [str(BINARY), *arguments],
+                env=dict(machine.environment(), CLUSTERCTL_SERVER=f"unix:{machine.socket}"),
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=err,
+            )
 
     def shows(self, text):
         def has_it():
             assert self.process.poll() is None, self.err.read_text()
             return text in self.out.read_text()
+
         wait_for(has_it, f"{text!r} in {self.out.name}", 90)
 
     def succeeds(self):
@@ -52,15 +57,21 @@ def following(machine, name, *arguments):
 
 
 def remote_options(controllers):
-    """Names only the first controller, as a context from before the group does. A power cut ends whatever names that one's folder."""
-    token, authority = (shutil.copy(path, controllers.directory) for path in (controllers.first.directory / "token", controllers.ca_file))
+    """Names only the first controller, as a context from before the group does.
+
+    A power cut ends whatever names that one's folder.
+    """
+    token, authority = (
+        shutil.copy(path, controllers.directory)
+        for path in (controllers.first.directory / "token", controllers.ca_file)
+    )
     return ["--server", controllers.first.url, "--token-file", token, "--ca-file", authority]
 
 
 def has_every_event_once(follower, controllers, last_node):
     follower.shows(f'"{last_node}"')
     seen = [json.loads(line) for line in follower.out.read_text().split("\n")[:-1]]
-    assert seen == controllers.get("/v1/events").ok()["events"][:len(seen)]
+    assert seen == controllers.get("/v1/events").ok()["events"][: len(seen)]
 
 
 def test_commands_and_a_follower_go_with_the_lead():
@@ -103,9 +114,9 @@ def test_followers_of_a_job_end_with_its_continuation(three):
 def test_nobody_stays_with_a_frozen_leader(three):
     leader, standby, other = three.controllers
     three.add("before")
-    with following(standby, "local", "events", "-f", "-o", "json") as local, \
-            following(other, "remote", "events", "-f", "-o", "json", *remote_options(three)) as remote, \
-            following(other, "watch", "node", "ls", "--watch") as watch:
+    with following(standby, "local", "events", "-f", "-o", "json") as local, following(
+        other, "remote", "events", "-f", "-o", "json", *remote_options(three)
+    ) as remote, following(other, "watch", "node", "ls", "--watch") as watch:
         for follower in (local, remote, watch):
             follower.shows("before")
         leader.process.send_signal(signal.SIGSTOP)
@@ -118,12 +129,16 @@ def test_nobody_stays_with_a_frozen_leader(three):
 
 @pytest.mark.full
 def test_a_machine_joins_and_leaves_whoever_leads(three):
-    urls, _, token = three.first.succeed("cluster", "token", "create", "--join").split("clusterctl cluster join ")[1].split()[:3]
+    urls, _, token = (
+        three.first.succeed("cluster", "token", "create", "--join").split("clusterctl cluster join ")[1].split()[:3]
+    )
     assert set(urls.split(",")) == {one.url for one in three.controllers}
     three.first.power_cut()
     machine = joining.make_machine()
     try:
-        joined = joining.on(machine, three.controllers[1], "cluster", "join", urls, "--token", token, "--addr", "192.0.2.11")
+        joined = joining.on(
+            machine, three.controllers[1], "cluster", "join", urls, "--token", token, "--addr", "192.0.2.11"
+        )
         assert joined.returncode == 0 and three.node("n1"), joined.stderr
         three.leader().succeed("node", "rm", "n1")
         left = joining.on(machine, three.controllers[1], "cluster", "leave")
@@ -137,7 +152,11 @@ def test_without_a_majority_reads_warn_and_changes_fail(three):
     three.add("n1")
     for standby in three.standbys():
         standby.power_cut()
-    wait_for(lambda: "as a standby" in three.first.log() and three.first.view().get("majority") is False, "the leader to give up", 60)
+    wait_for(
+        lambda: "as a standby" in three.first.log() and three.first.view().get("majority") is False,
+        "the leader to give up",
+        60,
+    )
     listed = three.first.cli("status")
     assert listed.stderr.count("warning: this may be out of date") == 1, listed.stderr
     refused = three.first.cli("node", "rm", "n1")

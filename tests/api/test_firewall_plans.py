@@ -2,8 +2,12 @@
 
 
 def firewall_warnings(daemon, nodes, **request):
-    plan = daemon.send("POST", "/v1/jobs", dict(request, kind="commission", nodes=nodes, dry_run=True, look=True)).ok()["plan"]
-    return [(warning["code"], warning["message"]) for warning in plan["warnings"] if warning["code"].startswith("firewall_")]
+    plan = daemon.send("POST", "/v1/jobs", dict(request, kind="commission", nodes=nodes, dry_run=True, look=True)).ok()[
+        "plan"
+    ]
+    return [
+        (warning["code"], warning["message"]) for warning in plan["warnings"] if warning["code"].startswith("firewall_")
+    ]
 
 
 def test_the_plan_names_the_ports_of_the_role_that_the_node_gets(daemon):
@@ -20,7 +24,8 @@ def test_a_node_without_a_firewall_gets_no_warning_and_a_silent_one_is_unknown(d
     assert firewall_warnings(daemon, ["m1", "w1"]) == []
     daemon.double.orders(survey="unreachable:w1")
     assert firewall_warnings(daemon, ["m1", "w1"]) == [
-        ("firewall_unknown", "it is not known whether the commission opens ports in a firewall of w1")]
+        ("firewall_unknown", "it is not known whether the commission opens ports in a firewall of w1")
+    ]
 
 
 def test_a_commission_itself_starts_no_survey(daemon):

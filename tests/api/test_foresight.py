@@ -30,7 +30,11 @@ def test_a_version_that_is_not_offered_is_refused_before_the_question(cluster):
     assert terminal.end() == 65
     text = " ".join(terminal.read().split())
     terminal.close()
-    assert f"has docker 26.1; on offer: {NEW}, {OLD}" in text and "give --version one that is on offer" in text and "[y/N]" not in text
+    assert (
+        f"has docker 26.1; on offer: {NEW}, {OLD}" in text
+        and "give --version one that is on offer" in text
+        and "[y/N]" not in text
+    )
 
 
 def test_a_request_without_a_look_is_refused_only_if_the_nodes_confirm_their_old_lists(cluster):
@@ -44,8 +48,14 @@ def test_a_request_without_a_look_is_refused_only_if_the_nodes_confirm_their_old
     assert told(cluster, "survey")["clusterctl_upgrade"] == {"service": "docker", "version": "26.1", "nodes": ["w1"]}
 
 
-@pytest.mark.parametrize("kind, fields, orders", [
-    ("service-upgrade", UPGRADE, {"check": "problem:w1"}), ("promote", {}, {"check": "problem:w1"}), ("update", {}, {"check": "fail:2"})])
+@pytest.mark.parametrize(
+    "kind, fields, orders",
+    [
+        ("service-upgrade", UPGRADE, {"check": "problem:w1"}),
+        ("promote", {}, {"check": "problem:w1"}),
+        ("update", {}, {"check": "fail:2"}),
+    ],
+)
 def test_a_job_that_has_changed_nothing_marks_no_node(cluster, kind, fields, orders):
     cluster.double.orders(**orders)
     do(cluster, kind, "w1", state="failed", **fields)
@@ -85,9 +95,14 @@ def test_a_plan_without_a_survey_shows_the_last_table_and_the_drain_still_decide
     cluster.double.orders(survey="broken:4", availability="pinned:w1:db.1", workloads=dict(WORKLOADS, **DATA))
     plan = plan_of(cluster, "reboot", nodes=["w1"], look=True)
     assert [row["name"] for row in plan["services"]] == ["db", "vpn", "web"]
-    assert "the table of services is from " in next(one["message"] for one in plan["warnings"] if one["code"] == "tasks_unknown")
+    assert "the table of services is from " in next(
+        one["message"] for one in plan["warnings"] if one["code"] == "tasks_unknown"
+    )
     assert cluster.cli("node", "reboot", "w1", "--plan").stdout.splitlines()[1].startswith("SERVICE")
-    assert not any("services" in plan_of(cluster, kind, nodes=[node], look=True) for kind, node in (("reboot", "m1"), ("decommission", "w1")))
+    assert not any(
+        "services" in plan_of(cluster, kind, nodes=[node], look=True)
+        for kind, node in (("reboot", "m1"), ("decommission", "w1"))
+    )
     assert "db.1" in do(cluster, "reboot", "w1", state="failed", look=True)["error"]
 
 
@@ -102,18 +117,32 @@ def test_a_slow_survey_says_what_it_waits_for(cluster):
 
 def test_plans_and_the_preview_name_a_step_of_the_site_that_ansible_cannot_load(cluster):
     def problems(kind):
-        return [one["message"] for one in plan_of(cluster, kind, nodes=["w1"])["warnings"] if one["code"] == "site_steps_invalid"]
+        return [
+            one["message"]
+            for one in plan_of(cluster, kind, nodes=["w1"])["warnings"]
+            if one["code"] == "site_steps_invalid"
+        ]
 
     site = give_steps(cluster, ["before-leave"]).directory / "site"
     (cluster.double.directory / "real-syntax-check").touch()
     (site / "more.yml").write_text("- ansible.builtin.debug: {msg: '{{ inventory_hostname }}'}\n")
     (site / "before-leave.yml").write_text("- import_tasks: more.yml\n")
     assert problems("reboot") == []
-    for text, reason in (("- import_tasks: gone.yml\n", "gone.yml"), ("- name: a: planted\n", "line 1"), ("- no_such_balancer: {}\n", "no_such_balancer")):
+    for text, reason in (
+        ("- import_tasks: gone.yml\n", "gone.yml"),
+        ("- name: a: planted\n", "line 1"),
+        ("- no_such_balancer: {}\n", "no_such_balancer"),
+    ):
         (site / "more.yml").write_text(text)
-        problem, = problems("reboot")
+        (problem,) = problems("reboot")
         assert "before-leave.yml" in problem and reason in problem and "planted" not in problem
     assert problems("activate") == []
-    assert "no_such_balancer" in said(cluster.cli("cluster", "patch-policy", "--days", "fri-mon", "--window", "02:00-05:00", "--time-zone", "UTC", "--plan"))
-    done = cluster.cli("serve", "--config", str(cluster.config_file), "--state-dir", str(cluster.state_dir), "--check-config")
+    assert "no_such_balancer" in said(
+        cluster.cli(
+            "cluster", "patch-policy", "--days", "fri-mon", "--window", "02:00-05:00", "--time-zone", "UTC", "--plan"
+        )
+    )
+    done = cluster.cli(
+        "serve", "--config", str(cluster.config_file), "--state-dir", str(cluster.state_dir), "--check-config"
+    )
     assert done.returncode == 0 and "no_such_balancer" in done.stderr

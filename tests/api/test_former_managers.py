@@ -7,11 +7,17 @@ from harness import wait_for
 
 def report(daemon, name, event):
     node = daemon.node(name)
-    daemon.send("POST", "/v1/monitor/event", {"name": event, "nodes": [{"name": name, "addr": node["spec"]["addr"]}]}).ok()
+    daemon.send(
+        "POST", "/v1/monitor/event", {"name": event, "nodes": [{"name": name, "addr": node["spec"]["addr"]}]}
+    ).ok()
 
 
 def old_majority(daemon):
-    return [(row["severity"], row["nodes"]) for row in daemon.get("/v1/health").ok()["checks"] if row["code"] == "OldMajority"]
+    return [
+        (row["severity"], row["nodes"])
+        for row in daemon.get("/v1/health").ok()["checks"]
+        if row["code"] == "OldMajority"
+    ]
 
 
 def released(daemon):
@@ -24,7 +30,10 @@ def recovered(cluster):
     cluster.double.orders(down=["m2", "m3"])
     cluster.wait(cluster.submit("verify")["id"], "failed")
     for kind, request in (("drain", {}), ("decommission", {}), ("promote", {}), ("reboot", {})):
-        assert "clusterctl cluster recover" in cluster.send("POST", "/v1/jobs", dict(request, kind=kind, nodes=["w1"])).body, kind
+        assert (
+            "clusterctl cluster recover"
+            in cluster.send("POST", "/v1/jobs", dict(request, kind=kind, nodes=["w1"])).body
+        ), kind
     cluster.wait(cluster.submit("recover", powered_off=True, **{"from": "m1"})["id"], "succeeded")
     assert released(cluster) == []
     return cluster
@@ -48,7 +57,11 @@ def test_returning_managers_lose_the_address_and_two_are_critical(recovered):
 
 @pytest.mark.full
 def test_machines_that_were_installed_anew_are_no_old_majority(recovered):
-    recovered.double.orders(release=[f"unreachable:{name}:@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @" for name in ("m2", "m3")])
+    recovered.double.orders(
+        release=[
+            f"unreachable:{name}:@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @" for name in ("m2", "m3")
+        ]
+    )
     for name in ("m2", "m3"):
         report(recovered, name, "discovered")
     wait_for(lambda: released(recovered) == [("m2", "failed"), ("m3", "failed")], "both tries")

@@ -5,7 +5,22 @@ import shutil
 
 import pytest
 
-from copying import COPY, POLICY, back_up_and_copy, check_of, copy_to, edit_store, lose, make_key, names, progress, run, settled, start_backup, trial
+from copying import (
+    COPY,
+    POLICY,
+    back_up_and_copy,
+    check_of,
+    copy_to,
+    edit_store,
+    lose,
+    make_key,
+    names,
+    progress,
+    run,
+    settled,
+    start_backup,
+    trial,
+)
 from copying import empty_folder, key_file  # pylint: disable=unused-import
 from harness import wait_for
 
@@ -24,14 +39,18 @@ def test_a_backup_of_an_earlier_release_is_not_called_verified(cluster):
     start_backup(cluster)
     assert "made and verified" in backup_line(cluster)
     cluster.stop()
-    edit_store(cluster, "UPDATE record SET value = json_remove(value, '$.services.swarm.verified') WHERE key LIKE 'backups/%'")
-    assert "is not verified" in backup_line(cluster.start()) and "was not compared" in run(cluster, 0, "cluster", "backups", "check")
+    edit_store(
+        cluster, "UPDATE record SET value = json_remove(value, '$.services.swarm.verified') WHERE key LIKE 'backups/%'"
+    )
+    assert "is not verified" in backup_line(cluster.start()) and "was not compared" in run(
+        cluster, 0, "cluster", "backups", "check"
+    )
 
 
 def test_a_new_key_brings_a_whole_new_set(cluster, key, place, tmp_path):
     assert "swarm has no backup" in backup_line(cluster)
     copy_to(cluster, key, place, "--allow-same-disk", "--every", "7d")
-    former, = wait_for(lambda: progress(cluster)["backups"], "the first copy")
+    (former,) = wait_for(lambda: progress(cluster)["backups"], "the first copy")
     due = cluster.get("/v1/backups/policy").ok()["next"]
     cluster.double.orders(backup="gate:new:swarm")
     run(cluster, 0, *POLICY, "--recipient", make_key(tmp_path / "new.txt"))
@@ -127,4 +146,6 @@ def test_keep_counts_for_each_service_and_a_plan_names_what_goes(cluster, key, p
     settled(cluster)
     assert foreseen["sets"] and set(foreseen["sets"]) == before - {one["id"] for one in listed(cluster, place)}
     start_backup(cluster)
-    assert foreseen["backups"] and set(foreseen["backups"]) == set(here) - set(run(cluster, 0, "cluster", "backups", "-q").split())
+    assert foreseen["backups"] and set(foreseen["backups"]) == set(here) - set(
+        run(cluster, 0, "cluster", "backups", "-q").split()
+    )

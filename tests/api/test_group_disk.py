@@ -1,4 +1,6 @@
-"""A controller names its disk before it is full, and a group of controllers names a full disk and an etcd that does not fit."""
+"""A controller names its disk before it is full, and a group of controllers names a full disk and an etcd that does not
+fit.
+"""
 
 import contextlib
 import json
@@ -44,9 +46,14 @@ def test_a_group_refuses_an_older_etcd():
     with group.running(1) as one:
         wait_for((one.first.state_dir / "group/etcd.oldest").exists, "the version of the group's etcd")
         headers = {"Authorization": "Bearer " + one.invitation()["token"]}
-        refusal = one.first.send("POST", "/v1/controllers/join", {"name": "c2", "address": "127.0.0.1", "etcd_version": "3.3.25"}, headers)
+        refusal = one.first.send(
+            "POST", "/v1/controllers/join", {"name": "c2", "address": "127.0.0.1", "etcd_version": "3.3.25"}, headers
+        )
         refusal.problem(409, "controllers_differ")
-        assert "etcd 3.3.25 cannot run in a group that has etcd 3." in refusal.body and len(one.first.view()["controllers"]) == 1
+        assert (
+            "etcd 3.3.25 cannot run in a group that has etcd 3." in refusal.body
+            and len(one.first.view()["controllers"]) == 1
+        )
 
 
 @pytest.mark.full
@@ -54,7 +61,12 @@ def test_the_new_leader_names_the_full_disk_of_the_former_one():
     with first_on_own_disk(3) as three:
         three.start()
         run_out_of_space(three.first)
-        wait_for(lambda: f"c1 cannot run its etcd: the disk of {three.first.state_dir} is full" in json.dumps(three.get("/v1/health").json), "the cause", 90)
+        wait_for(
+            lambda: f"c1 cannot run its etcd: the disk of {three.first.state_dir} is full"
+            in json.dumps(three.get("/v1/health").json),
+            "the cause",
+            90,
+        )
 
 
 @pytest.mark.full
@@ -63,6 +75,11 @@ def test_a_group_of_one_names_its_full_disk_and_goes_on_when_there_is_room():
         first = one.start().first
         run_out_of_space(first)
         wait_for(lambda: not first.view().get("majority", True), "the end of the majority", 60)
-        wait_for(lambda: f"the disk of {first.state_dir} is full" in first.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).body, "the cause", 60)
+        wait_for(
+            lambda: f"the disk of {first.state_dir} is full"
+            in first.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).body,
+            "the cause",
+            60,
+        )
         (first.state_dir / "ballast").unlink()
         wait_for(lambda: first.view().get("leader") == "c1", "the lead", 90)

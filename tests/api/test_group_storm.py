@@ -1,4 +1,6 @@
-"""Three controllers are killed, frozen and cut off under concurrent work; an independent checker reads what really ran (tests/crash)."""
+"""Three controllers are killed, frozen and cut off under concurrent work; an independent checker reads what really ran
+(tests/crash).
+"""
 
 import functools
 import subprocess
@@ -14,7 +16,9 @@ pytestmark = pytest.mark.full
 
 @functools.cache
 def has_namespaces():
-    return subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "true"], capture_output=True).returncode == 0
+    return (
+        subprocess.run(["unshare", "--mount", "--net", "--pid", "--fork", "true"], capture_output=True).returncode == 0
+    )
 
 
 @pytest.fixture
@@ -24,8 +28,13 @@ def storm(capsys):
         pytest.skip("the storm needs root, for its namespaces")
 
     def run(*arguments, exit_code=0):
-        done = subprocess.run([sys.executable, TOP / "tests/crash/group_storm.py", *arguments, "--seed", str(SEED)], stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=1750)
+        done = subprocess.run(
+            [sys.executable, TOP / "tests/crash/group_storm.py", *arguments, "--seed", str(SEED)],
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=1750,
+        )
         with capsys.disabled():
             print("\n" + done.stdout, file=sys.stderr)
         assert done.returncode == exit_code, done.stdout

@@ -13,7 +13,9 @@ def test_the_hosts_files_follow_a_manager_that_moved(cluster):
     cluster.wait(cluster.submit("update", nodes=["w1"])["id"], "succeeded")
     assert cluster.cli("node", "move", "m3", "192.0.2.201").returncode == 0
     cluster.restart()
-    assert reasons(cluster, "Drifted") == dict.fromkeys(["m1", "m2", "w1"], "differs from what was applied: address of m3 in /etc/hosts")
+    assert reasons(cluster, "Drifted") == dict.fromkeys(
+        ["m1", "m2", "w1"], "differs from what was applied: address of m3 in /etc/hosts"
+    )
     cluster.wait(cluster.submit("update", nodes=["m1"], services=["etcd"])["id"], "succeeded")
     assert "m1" in reasons(cluster, "Drifted")
     job = cluster.wait(cluster.submit("update", nodes=["m1", "m2", "w1"])["id"], "succeeded")

@@ -11,7 +11,10 @@ def ending(days):
 def health(daemon):
     """What `node ls` says of each node, without the age that stands behind it."""
     lines = daemon.cli("node", "ls").stdout.splitlines()
-    found = {line.split()[1]: re.fullmatch(r"(.*) \((\d+m)?\d+s ago\)", line[lines[0].index("HEALTH"):]) for line in lines[1:]}
+    found = {
+        line.split()[1]: re.fullmatch(r"(.*) \((\d+m)?\d+s ago\)", line[lines[0].index("HEALTH") :])
+        for line in lines[1:]
+    }
     assert all(found.values()), lines
     return {name: match[1] for name, match in found.items()}
 

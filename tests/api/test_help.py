@@ -21,9 +21,15 @@ def entries(entry, path=""):
 
 def check_page(entry, page, columns):
     assert [line for line in page.splitlines() if len(line) > columns or line != line.rstrip()] == []
-    written = " ".join([entry["summary"], entry["details"], entry["notes"], *(option["help"] for option in entry["options"])])
+    written = " ".join(
+        [entry["summary"], entry["details"], entry["notes"], *(option["help"] for option in entry["options"])]
+    )
     assert set(written.split()) <= set(page.split())
-    pasted = [shlex.split(line, comments=True) for line in page.replace("\\\n", "").splitlines() if line.startswith("  clusterctl ")]
+    pasted = [
+        shlex.split(line, comments=True)
+        for line in page.replace("\\\n", "").splitlines()
+        if line.startswith("  clusterctl ")
+    ]
     for example in re.findall(r"^  clusterctl .*", entry["details"].replace("\\\n", ""), re.M):
         assert shlex.split(example, comments=True) in pasted
 
@@ -43,7 +49,13 @@ def test_every_help_fits_and_keeps_its_words_and_examples():
 
 def test_the_first_24_lines_show_how_to_start_or_adopt_and_the_common_commands():
     page = "\n".join(output("--help").splitlines()[:24])
-    assert re.findall(r"^  clusterctl ([a-z]+(?: [a-z]+)?)", page, re.M) == ["cluster init", "discover", "node commission", "cluster init", "cluster adopt"]
+    assert re.findall(r"^  clusterctl ([a-z]+(?: [a-z]+)?)", page, re.M) == [
+        "cluster init",
+        "discover",
+        "node commission",
+        "cluster init",
+        "cluster adopt",
+    ]
     assert "clusterctl serve" not in page
     assert re.findall(r"^  ([a-z]+)  ", page, re.M)[:6] == ["status", "node", "job", "service", "workload", "ui"]
 
@@ -51,10 +63,12 @@ def test_the_first_24_lines_show_how_to_start_or_adopt_and_the_common_commands()
 def test_each_command_but_config_is_listed_in_one_group():
     for path, entry in entries(json.loads(output("__commands"))):
         listed = [name for group in entry["groups"] for name in group["commands"]]
-        assert sorted(listed + ["config"] * (not path)) == sorted(command["name"] for command in entry["commands"]), path
+        assert sorted(listed + ["config"] * (not path)) == sorted(
+            command["name"] for command in entry["commands"]
+        ), path
         if listed:
             page = output(*path.split(), "--help")
-            lists = page[page.index(entry["groups"][0]["title"] + ":"):page.index("ptions:\n")]
+            lists = page[page.index(entry["groups"][0]["title"] + ":") : page.index("ptions:\n")]
             assert re.findall(r"^  ([a-z][a-z-]*)", lists, re.M) == listed
 
 

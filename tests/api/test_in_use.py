@@ -13,7 +13,9 @@ def given(daemon, playbook, node, *names):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("options, existing", [([], "refuse"), (["--keep-existing"], "keep"), (["--wipe", "--yes"], "wipe")])
+@pytest.mark.parametrize(
+    "options, existing", [([], "refuse"), (["--keep-existing"], "keep"), (["--wipe", "--yes"], "wipe")]
+)
 def test_only_a_commission_and_its_check_judge_what_a_machine_holds(daemon, options, existing):
     daemon.add("m1", "service-master")
     daemon.cli("node", "check", "m1", *options)
@@ -39,8 +41,13 @@ def test_the_undo_names_its_job_and_a_decommission_is_no_undo(daemon):
     assert given(daemon, "check", "m1", "returning", "controller_id") == [True, daemon.get("/v1/cluster").ok()["id"]]
 
 
-@pytest.mark.parametrize("request_fields, code", [
-    ({"kind": "commission", "wipe": True, "keep_existing": True}, "keep_and_wipe"), ({"kind": "update", "wipe": True}, "not_for_kind")])
+@pytest.mark.parametrize(
+    "request_fields, code",
+    [
+        ({"kind": "commission", "wipe": True, "keep_existing": True}, "keep_and_wipe"),
+        ({"kind": "update", "wipe": True}, "not_for_kind"),
+    ],
+)
 def test_options_that_do_not_fit_are_refused(daemon, request_fields, code):
     daemon.add("m1", "service-master")
     answer = daemon.send("POST", "/v1/jobs", dict(request_fields, nodes=["m1"]))
@@ -60,5 +67,7 @@ def test_the_plan_of_a_wipe_lists_what_goes(daemon):
     daemon.double.orders(survey="volume:m1:pgdata")
     shown = daemon.cli("node", "commission", "m1", "--wipe", "--plan")
     assert "m1: it holds pgdata" in shown.stdout + shown.stderr
-    unseen = daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1"], "wipe": True, "dry_run": True}).ok()
+    unseen = daemon.send(
+        "POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1"], "wipe": True, "dry_run": True}
+    ).ok()
     assert "data_unknown" in [warning["code"] for warning in unseen["plan"]["warnings"]]

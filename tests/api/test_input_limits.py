@@ -7,9 +7,17 @@ from callers import holder
 pytestmark = pytest.mark.speed  # A sanitizer cannot run within a limit of memory.
 LIMITED = ["prlimit", f"--data={768 << 20}"]
 FILES = {
-    "wide.csv": (lambda: "name," + ",".join(f"c{n}" for n in range(2000)) + "".join(f"\nn{n}" + ",x" * 2000 for n in range(5000)), "1000 columns"),
+    "wide.csv": (
+        lambda: "name,"
+        + ",".join(f"c{n}" for n in range(2000))
+        + "".join(f"\nn{n}" + ",x" * 2000 for n in range(5000)),
+        "1000 columns",
+    ),
     "wide-row.csv": (lambda: "name,address\nn1" + "," * 25_000_000 + "x\n", "1000 columns"),
-    "full.csv": (lambda: "name," + ",".join(f"c{n}" for n in range(900)) + "".join(f"\nn{n}" + ",x" * 900 for n in range(9000)), "1000000 values"),
+    "full.csv": (
+        lambda: "name," + ",".join(f"c{n}" for n in range(900)) + "".join(f"\nn{n}" + ",x" * 900 for n in range(9000)),
+        "1000000 values",
+    ),
     "long.csv": (lambda: "name,address\n" + "a remark\n" * 2_000_000, "100000 rows"),
     "hosts.json": (lambda: '{"all": {"vars": {"a": [' + "{}," * 5_000_000 + "{}]}}}", "2000000 lines"),
     "hosts.yml": (lambda: "all:\n  vars:\n    a: [" + "1," * 9_000_000 + "1]\n", "2000000 lines"),
@@ -35,7 +43,9 @@ def test_a_request_may_have_a_million_values_and_text_counts_once(daemon):
 
 
 def test_an_object_with_too_many_keys_is_refused(daemon):
-    daemon.send("POST", "/v1/inventory/import", {"globals": {f"v{n}": {} for n in range(150_001)}}).problem(413, "too_many_values")
+    daemon.send("POST", "/v1/inventory/import", {"globals": {f"v{n}": {} for n in range(150_001)}}).problem(
+        413, "too_many_values"
+    )
 
 
 @pytest.mark.parametrize("name", FILES)

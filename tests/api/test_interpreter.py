@@ -1,4 +1,6 @@
-"""The Python that was found on a node is named in later runs, so that Ansible need not look for it on a machine that is off."""
+"""The Python that was found on a node is named in later runs, so that Ansible need not look for it on a machine that is
+off.
+"""
 
 import json
 
@@ -48,7 +50,13 @@ def test_the_operators_choice_wins(found):
     assert named(found) == {}
 
 
-@pytest.mark.parametrize("words", ["/bin/sh: 1: /usr/bin/python3: not found", "Ansible requires Python 3.9 or newer on the target. Current version: 3.6.8"])
+@pytest.mark.parametrize(
+    "words",
+    [
+        "/bin/sh: 1: /usr/bin/python3: not found",
+        "Ansible requires Python 3.9 or newer on the target. Current version: 3.6.8",
+    ],
+)
 def test_a_python_that_cannot_be_used_is_forgotten(found, words):
     found.double.orders(verify="fail-host:m1:base:" + words)
     verify(found, "failed")
@@ -67,10 +75,21 @@ def test_a_job_names_the_python_of_its_own_nodes_only(found):
     assert "-e" not in found.double.calls("site")[-1]["argv"]
 
 
-@pytest.mark.parametrize("variables", [{NAME: "python3"}, {NAME: "/bin/sh -c id"}, {"etcd_through": "localhost"}, {"docker_files": []}, {"etcd_settings": {}}])
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {NAME: "python3"},
+        {NAME: "/bin/sh -c id"},
+        {"etcd_through": "localhost"},
+        {"docker_files": []},
+        {"etcd_settings": {}},
+    ],
+)
 def test_a_job_takes_no_variable_that_a_role_or_the_control_host_works_with(daemon, variables):
     daemon.add("m1", "service-master")
-    problem = daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1"], "vars": variables}).problem(400, "bad_variable")
+    problem = daemon.send("POST", "/v1/jobs", {"kind": "commission", "nodes": ["m1"], "vars": variables}).problem(
+        400, "bad_variable"
+    )
     assert next(iter(variables)) in problem["detail"] and problem["hint"]
     assert daemon.get("/v1/jobs").ok()["jobs"] == []
 

@@ -1,4 +1,5 @@
-"""Generated inventory folders mean the same to clusterctl and to the real ansible-inventory, or clusterctl tells the difference.
+"""Generated inventory folders mean the same to clusterctl and to the real ansible-inventory, or clusterctl tells the
+difference.
 
 All that is expected here comes from Ansible's answers. Run it with -s to see how the folders came out."""
 
@@ -39,8 +40,13 @@ def expected_node(listed, host):
     def setting(name, default=None):  # Ansible's ssh plugin takes the last name that is set.
         return variables.get("ansible_ssh_" + name, variables.get("ansible_" + name, default))
 
-    node = {"addr": setting("host", host.lower()), "ssh.user": setting("user"), "ssh.port": int(setting("port", 22)),
-            "host_group": next((group for group in HOST_GROUPS if host in members(listed, group)), None), **plain(variables)}
+    node = {
+        "addr": setting("host", host.lower()),
+        "ssh.user": setting("user"),
+        "ssh.port": int(setting("port", 22)),
+        "host_group": next((group for group in HOST_GROUPS if host in members(listed, group)), None),
+        **plain(variables),
+    }
     if "title" in node and "site" in node:
         node["title"] = re.sub(r"{{ ?site ?}}", node["site"], node["title"].replace("{{ inventory_hostname }}", host))
     return node
@@ -49,14 +55,24 @@ def expected_node(listed, host):
 def found_node(entry, found_globals):
     fields = {field["field"]: field["to"] for field in entry["fields"]}
     own = {name.removeprefix("vars."): value for name, value in fields.items() if name.startswith("vars.")}
-    return {"addr": fields["addr"], "ssh.user": fields.get("ssh.user"), "ssh.port": fields.get("ssh.port", 22), "host_group": fields.get("host_group"),
-            **plain({**found_globals, **own})}
+    return {
+        "addr": fields["addr"],
+        "ssh.user": fields.get("ssh.user"),
+        "ssh.port": fields.get("ssh.port", 22),
+        "host_group": fields.get("host_group"),
+        **plain({**found_globals, **own}),
+    }
 
 
 def differences(expected, found):
     def text(value):
         return json.dumps(value, sort_keys=True)
-    return {name: (expected.get(name), found.get(name)) for name in {*expected, *found} if text(expected.get(name)) != text(found.get(name))}
+
+    return {
+        name: (expected.get(name), found.get(name))
+        for name in {*expected, *found}
+        if text(expected.get(name)) != text(found.get(name))
+    }
 
 
 def compare(daemon, oracle, folder):
@@ -65,7 +81,9 @@ def compare(daemon, oracle, folder):
     if done.returncode != 0:
         line, *hint = done.stderr.splitlines()
         assert done.returncode == 65 and len(hint) <= 1 and re.match(r"error: \S+:\d+:", line), done.stderr
-        assert (folder.mistake and folder.mistake + ":" in line) or "beyond 64 bits" in line or "u[08:100]" in folder.hosts, line
+        assert (
+            (folder.mistake and folder.mistake + ":" in line) or "beyond 64 bits" in line or "u[08:100]" in folder.hosts
+        ), line
         return "refused in one line"
     if folder.mistake:
         assert folder.mistake + ":" in done.stderr and " is left out" in done.stderr, done.stderr
@@ -91,7 +109,11 @@ def compare(daemon, oracle, folder):
     return "agrees, through Ansible" if "read by ansible-inventory" in done.stderr else "agrees"
 
 
-@pytest.mark.parametrize("seeds", [range(4)] + [pytest.param(range(first, first + 80), marks=pytest.mark.full) for first in range(4, 324, 80)], ids=str)
+@pytest.mark.parametrize(
+    "seeds",
+    [range(4)] + [pytest.param(range(first, first + 80), marks=pytest.mark.full) for first in range(4, 324, 80)],
+    ids=str,
+)
 def test_folders_mean_what_they_mean_to_ansible(daemon, oracle, tmp_path, seeds):
     outcomes, failures = collections.Counter(), []
     for seed in seeds:

@@ -28,7 +28,13 @@ def names(daemon):
 # ---- several formats in one folder ---------------------------------------------------------------
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.full) for name in ("workers", "workers.ini", "more/workers.ini", "more/workers.yml")])
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=pytest.mark.full)
+        for name in ("workers", "workers.ini", "more/workers.ini", "more/workers.yml")
+    ],
+)
 def test_every_file_of_a_folder_counts(daemon, name):
     text = WORKER if not name.endswith(".yml") else "service-worker: {hosts: {w1: {ansible_host: 198.51.100.2}}}\n"
     folder = folder_with(daemon, name, text)
@@ -40,12 +46,17 @@ def test_every_file_of_a_folder_counts(daemon, name):
     assert daemon.lifecycle("w1") == "Allocated"
 
 
-@pytest.mark.parametrize("name, text, reader", [
-    ("workers", WORKER, "own"),
-    pytest.param("workers", "[service-worker:kids]\nw1\n", "auto", marks=pytest.mark.full),  # Ansible cannot read it either
-    ("workers.yml", "# emptied by accident\n", "auto"),
-    pytest.param("workers.ini", "; emptied by accident\n", "ansible", marks=pytest.mark.full),
-])
+@pytest.mark.parametrize(
+    "name, text, reader",
+    [
+        ("workers", WORKER, "own"),
+        pytest.param(
+            "workers", "[service-worker:kids]\nw1\n", "auto", marks=pytest.mark.full
+        ),  # Ansible cannot read it either
+        ("workers.yml", "# emptied by accident\n", "auto"),
+        pytest.param("workers.ini", "; emptied by accident\n", "ansible", marks=pytest.mark.full),
+    ],
+)
 def test_nothing_is_pruned_while_a_file_was_not_read(daemon, name, text, reader):
     daemon.add("m1", "service-master", "198.51.100.1")
     daemon.add("w1", "service-worker", "198.51.100.2")
@@ -81,9 +92,15 @@ def test_the_examples_leave_a_live_cluster_alone(daemon):
     demo["all"]["vars"] = {"service_vip": "198.51.100.100"}
     assert daemon.cli("apply", "-f", write(daemon, demo), "--yes", timeout=120).returncode == 0
     before = daemon.get("/v1/nodes").body + daemon.get("/v1/globals").body
-    for arguments in (["plan", "-f", str(TOP)], ["apply", "-f", str(TOP), "--prune", "--yes"], ["inventory", "import", str(TOP)]):
+    for arguments in (
+        ["plan", "-f", str(TOP)],
+        ["apply", "-f", str(TOP), "--prune", "--yes"],
+        ["inventory", "import", str(TOP)],
+    ):
         done = daemon.cli(*arguments)
-        assert done.returncode == (3 if arguments[0] == "plan" else 65) and "has no hosts" in done.stderr, done.stdout + done.stderr
+        assert done.returncode == (3 if arguments[0] == "plan" else 65) and "has no hosts" in done.stderr, (
+            done.stdout + done.stderr
+        )
     assert daemon.get("/v1/nodes").body + daemon.get("/v1/globals").body == before
 
 
@@ -92,7 +109,13 @@ def test_the_examples_leave_a_live_cluster_alone(daemon):
 
 def test_another_address_of_a_node_in_service_has_to_be_confirmed(daemon):
     def document(address):
-        return write(daemon, hosts(service_master={"m1": {"ansible_host": "198.51.100.1"}}, service_worker={"w1": {"ansible_host": address}}))
+        return write(
+            daemon,
+            hosts(
+                service_master={"m1": {"ansible_host": "198.51.100.1"}},
+                service_worker={"w1": {"ansible_host": address}},
+            ),
+        )
 
     assert daemon.cli("apply", "-f", document("198.51.100.2"), "--yes", timeout=120).returncode == 0
     moved = document("192.0.2.14")
@@ -113,14 +136,18 @@ def test_another_address_of_a_node_in_service_has_to_be_confirmed(daemon):
 
 def test_an_address_is_no_host_name_and_a_rename_is_said(daemon):
     daemon.double.orders(hardware={"192.0.2.31": {"host_name": "rack3-7"}, "w9": {"host_name": "debian"}})
-    path = write(daemon, hosts(service_master={"192.0.2.31": None}, service_worker={"w9": {"ansible_host": "192.0.2.32"}}))
+    path = write(
+        daemon, hosts(service_master={"192.0.2.31": None}, service_worker={"w9": {"ansible_host": "192.0.2.32"}})
+    )
     done = daemon.cli("apply", "-f", path, "--yes", timeout=120)
     assert done.returncode == 0 and "192.0.2.31 is named by address" in done.stderr, done.stderr
     job = daemon.get("/v1/jobs?kind=commission").ok()["jobs"][0]
     assert [(w["code"], w["node"]) for w in job["warnings"]] == [("renamed", "w9")], "it was not known before the check"
     assert "is called debian and gets the host name w9" in done.stderr
     again = {"kind": "update", "nodes": ["w9", "192.0.2.31"], "allow_outage": True, "dry_run": True}
-    assert [w["node"] for w in daemon.send("POST", "/v1/jobs", again).ok()["plan"]["warnings"] if w["code"] == "renamed"] == ["w9"]
+    assert [
+        w["node"] for w in daemon.send("POST", "/v1/jobs", again).ok()["plan"]["warnings"] if w["code"] == "renamed"
+    ] == ["w9"]
     again["vars"] = {"base_set_host_name": False}
     assert not [w for w in daemon.send("POST", "/v1/jobs", again).ok()["plan"]["warnings"] if w["code"] == "renamed"]
     assert daemon.get("/v1/nodes/192").status == 404, "an address has no short form"
@@ -140,8 +167,14 @@ def test_ansible_evaluates_nothing_of_an_export(daemon, output):
     exported = daemon.directory / ("exported." + output)
     exported.write_text(daemon.cli("inventory", "export", "-o", output).stdout)
     for variable in ("of_node", "of_all"):
-        seen = subprocess.run(["ansible", "m1", "-i", str(exported), "-m", "ansible.builtin.debug", "-a", "var=" + variable], check=True, capture_output=True,
-                              text=True, cwd=daemon.directory, env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "HOME": str(daemon.directory)})
+        seen = subprocess.run(
+            ["ansible", "m1", "-i", str(exported), "-m", "ansible.builtin.debug", "-a", "var=" + variable],
+            check=True,
+            capture_output=True,
+            text=True,
+            cwd=daemon.directory,
+            env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "HOME": str(daemon.directory)},
+        )
         assert text in seen.stdout and "42" not in seen.stdout, seen.stdout
     for reader in ("own", "ansible"):
         assert daemon.cli("plan", "-f", str(exported), "--records-only", "--reader", reader).returncode == 0, reader

@@ -1,4 +1,7 @@
-"""Every kind of job runs in the pause of every rolling kind. Neither undoes the other, and records and cluster agree at the end."""
+"""Every kind of job runs in the pause of every rolling kind.
+
+Neither undoes the other, and records and cluster agree at the end.
+"""
 
 import pathlib
 import shutil
@@ -15,8 +18,11 @@ from working import do, outcomes, pause_in, resume
 
 TARGETS = ["m2", "m3", "w1"]  # The job pauses after m2, so a manager and a worker are still due.
 VERSION = "26.1.5"
-ORDERS = {"*": [f"updates:{name}:linux-image" for name in TARGETS], "rotate_keys": "autolock",
-          "check": [f"differs:{name}:docker:a file" for name in TARGETS]}
+ORDERS = {
+    "*": [f"updates:{name}:linux-image" for name in TARGETS],
+    "rotate_keys": "autolock",
+    "check": [f"differs:{name}:docker:a file" for name in TARGETS],
+}
 # Each rolling kind has its request, its first playbook, and the playbook that does its work.
 ROLLING = {
     "update": ({}, "check", "site"),
@@ -35,6 +41,7 @@ def lose(*names):
     def step(daemon):
         daemon.double.orders(**ORDERS, down=names)
         daemon.wait(daemon.submit("observe")["id"])
+
     return step
 
 
@@ -55,14 +62,44 @@ ENTER = job("maintenance-enter", "w1")
 RECOVER = [lose("m1", "m3"), job("recover", **{"from": "m2"}, powered_off=True, skip_backup=True)]
 # These steps run each kind. Most of them work on a node that the paused job has yet to reach.
 MEANWHILE = {
-    **{kind: [job(kind, "w1")] for kind in ("decommission", "check", "verify", "drain", "pause", "maintenance-enter", "reboot", "patch",
-                                            "power-cycle", "locate", "prune", "promote")},
-    **{kind: [job(kind)] for kind in ("observe", "backup", "scan", "rebalance", "rotate-etcd-ca", "rotate-ssh-key", "rotate-join-tokens",
-                                      "rotate-swarm-ca", "rotate-unlock-key")},
+    **{
+        kind: [job(kind, "w1")]
+        for kind in (
+            "decommission",
+            "check",
+            "verify",
+            "drain",
+            "pause",
+            "maintenance-enter",
+            "reboot",
+            "patch",
+            "power-cycle",
+            "locate",
+            "prune",
+            "promote",
+        )
+    },
+    **{
+        kind: [job(kind)]
+        for kind in (
+            "observe",
+            "backup",
+            "scan",
+            "rebalance",
+            "rotate-etcd-ca",
+            "rotate-ssh-key",
+            "rotate-join-tokens",
+            "rotate-swarm-ca",
+            "rotate-unlock-key",
+        )
+    },
     "commission": [job("commission", "n1", host_group="service-master")],
     "activate": [job("activate", "m3")],
-    "update": [edit("/v1/globals", {"vars": {"docker_log_max_size": "9m"}}), edit("/v1/nodes/w1", {"spec": {"labels": {"rack": "b"}}}),
-               job("update", "w1")],
+    "update": [
+        edit("/v1/globals", {"vars": {"docker_log_max_size": "9m"}}),
+        edit("/v1/nodes/w1", {"spec": {"labels": {"rack": "b"}}}),
+        job("update", "w1"),
+    ],
     "demote": [job("demote", "m3")],
     "replace": [job("replace", "m3", **{"with": "n1"})],
     "restore": [job("backup"), lose("m1", "m2", "m3"), job("restore", "n1", from_backup="latest", powered_off=True)],
@@ -83,7 +120,9 @@ MEANWHILE = {
     "workload-restore": [leave_backup_of_db, job("workload-restore", workloads=["db"], to="w2")],
 }
 PAIRS = [(rolling, "between", other) for rolling in ROLLING for other in MEANWHILE]
-PAIRS += [(rolling, "before", other) for rolling in ROLLING for other in ("promote", "replace", "decommission", "drain")]
+PAIRS += [
+    (rolling, "before", other) for rolling in ROLLING for other in ("promote", "replace", "decommission", "drain")
+]
 
 
 @pytest.fixture(name="ucs", scope="module")
@@ -136,9 +175,17 @@ def what_must_stay(daemon, ucs):
         spec, status = node["spec"], node["status"]
         found["spec", name] = [spec[key] for key in ("host_group", "capabilities", "availability", "labels", "vars")]
         found["status", name] = [status["lifecycle"], status["maintenance"]]
-        found["applied", name] = status["applied"] and [status["applied"][key] for key in ("host_group", "availability", "services")]
+        found["applied", name] = status["applied"] and [
+            status["applied"][key] for key in ("host_group", "availability", "services")
+        ]
     for name, real in daemon.double.members().items():
-        found["cluster", name] = [real["role"], real["services"], real.get("availability", "active"), real.get("labels", {}), bool(real.get("aside"))]
+        found["cluster", name] = [
+            real["role"],
+            real["services"],
+            real.get("availability", "active"),
+            real.get("labels", {}),
+            bool(real.get("aside")),
+        ]
     return found
 
 
@@ -162,7 +209,13 @@ def test_the_pairs_cover_the_table_of_kinds(daemon):
     assert list(ROLLING) == [kind for kind, row in zip(kinds, rows, strict=True) if ".holds_batches = true" in row]
 
 
-@pytest.mark.parametrize("pair", [pytest.param(pair, id="-".join(pair), marks=() if pair in choose(1, PAIRS) else pytest.mark.full) for pair in PAIRS])
+@pytest.mark.parametrize(
+    "pair",
+    [
+        pytest.param(pair, id="-".join(pair), marks=() if pair in choose(1, PAIRS) else pytest.mark.full)
+        for pair in PAIRS
+    ],
+)
 def test_a_job_in_the_pause_of_another_is_not_undone(stopped, paused, ucs, pair):
     rolling, moment, other = pair
     for server in ucs.servers:
@@ -181,7 +234,9 @@ def test_a_job_in_the_pause_of_another_is_not_undone(stopped, paused, ucs, pair)
     assert what_must_stay(daemon, ucs) == before
     assert_records_agree_with_cluster(daemon)
     there = [name for name in TARGETS if before["applied", name] and before["power", "S-" + name] == "on"]
-    assert {name: outcomes(ended)[name] for name in due} == {name: "succeeded" if name in there else "untouched" for name in due}
+    assert {name: outcomes(ended)[name] for name in due} == {
+        name: "succeeded" if name in there else "untouched" for name in due
+    }
     if rolling == "service-upgrade":
         assert {daemon.double.members()[name]["versions"]["docker"] for name in there} == {VERSION}
     else:

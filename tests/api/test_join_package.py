@@ -1,4 +1,6 @@
-"""A new machine gets the package from its controller, whose key the pasted line pins. tests/lab/test_package.py installs it for real."""
+"""A new machine gets the package from its controller, whose key the pasted line pins. tests/lab/test_package.py
+installs it for real.
+"""
 
 import os
 import re
@@ -42,9 +44,14 @@ def piped(line):
     return re.sub(r"-o \S+ (\S+) && (\S+) sh \S+", r"\1 | \2 sh -s --", line)
 
 
-@pytest.mark.parametrize("form", [str, piped, "{} -s --".format], ids=["printed", "piped", "with-the-options-of-a-pipe"])
+@pytest.mark.parametrize(
+    "form", [str, piped, "{} -s --".format], ids=["printed", "piped", "with-the-options-of-a-pipe"]
+)
 def test_the_line_joins_with_the_options_behind_it(offering, machine, form):
-    done = paste(f"{form(pasted_line(offering))} --root {machine} --addr 192.0.2.11", f"{BINARY.parent}:{machine}/bin:{os.environ['PATH']}")
+    done = paste(
+        f"{form(pasted_line(offering))} --root {machine} --addr 192.0.2.11",
+        f"{BINARY.parent}:{machine}/bin:{os.environ['PATH']}",
+    )
     assert done.returncode == 0, done.stderr
     assert offering.node("n1")["spec"]["addr"] == "192.0.2.11"
 

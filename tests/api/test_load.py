@@ -24,8 +24,13 @@ def test_figures_are_shown_while_current_and_never_stored(workers):
     assert (load["current"], load["cpu"]["percent"], load["cpu"]["count"]) == (True, 80, 4)
     assert load["memory"] == {"percent": 50, "used_mb": 4096, "size_mb": 8192}
     assert load["disks"] == [{"mount": "/", "percent": 90, "used_mb": 92160, "free_mb": 10240}]
-    assert re.search(r"Processor: +80% of 4 CPUs, averaged over \d+s\nMemory: +50%, 4.0 GiB of 8.0 GiB\nDisk: +90% of /, 10.0 GiB free\nMeasured: +20",
-                     daemon.cli("node", "inspect", "w1").stdout)
+    assert re.search(
+        (
+            r"Processor: +80% of 4 CPUs, averaged over \d+s\nMemory: +50%, 4.0 GiB of 8.0 GiB\nDisk: +90% of /, 10.0"
+            r" GiB free\nMeasured: +20"
+        ),
+        daemon.cli("node", "inspect", "w1").stdout,
+    )
     assert (events(daemon), metric(daemon, "clusterctl_store_commit_duration_seconds_count")) == before
 
     daemon.double.orders(quick=["cut:m1"])

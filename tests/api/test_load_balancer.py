@@ -19,12 +19,20 @@ def cluster_with_haproxy(cluster):
 
 def test_work_takes_a_node_out_of_the_load_balancers_first(balanced):
     def planned(kind, **request):
-        plan = balanced.send("POST", "/v1/jobs", {"kind": kind, "nodes": ["w1"], "dry_run": True, **request}).ok()["plan"]
+        plan = balanced.send("POST", "/v1/jobs", {"kind": kind, "nodes": ["w1"], "dry_run": True, **request}).ok()[
+            "plan"
+        ]
         return [stage["name"] for stage in plan["stages"] if stage["changes"]]
 
     assert planned("maintenance-enter") == ["withdraw", "drain"]
     assert planned("reboot") == ["withdraw", "drain", "reboot", "takeback", "restore"]
-    assert planned("service-upgrade", services=["docker"], version="24.0") == ["withdraw", "drain", "upgrade", "takeback", "restore"]
+    assert planned("service-upgrade", services=["docker"], version="24.0") == [
+        "withdraw",
+        "drain",
+        "upgrade",
+        "takeback",
+        "restore",
+    ]
     assert planned("decommission") == ["move-data", "withdraw", "drain", "cleanup"]
 
 
@@ -34,7 +42,9 @@ def test_haproxy_is_removed_without_a_drain(balanced):
     job = balanced.wait(balanced.submit("update")["id"], "succeeded")
     stages = {stage["name"] for stage in job["stages"]}
     assert "cleanup" in stages and "drain" not in stages and reasons(balanced, "Drifted") == {}
-    assert not any(name.startswith("haproxy") for node in ALL for name in balanced.node(node)["status"]["applied"]["services"])
+    assert not any(
+        name.startswith("haproxy") for node in ALL for name in balanced.node(node)["status"]["applied"]["services"]
+    )
 
 
 @pytest.mark.full
@@ -48,8 +58,14 @@ def test_a_setting_of_the_engine_beside_the_removal_still_drains(balanced):
 def test_the_daemon_tells_the_load_balancers_of_a_new_node(balanced):
     balanced.add("w9", "service-worker")
     balanced.commission("w9")
-    wait_for(lambda: last_job(balanced)["initiator"] == "drift-policy" and last_job(balanced)["state"] == "succeeded", "the daemon's own update")
+    wait_for(
+        lambda: last_job(balanced)["initiator"] == "drift-policy" and last_job(balanced)["state"] == "succeeded",
+        "the daemon's own update",
+    )
     assert last_job(balanced)["request"]["services"] == ["haproxy"] and reasons(balanced, "Drifted") == {}
     inventory = (balanced.double.calls("site")[-1]["dir"] / "inventory.json").read_text()
-    assert [node["name"]["__ansible_unsafe"] for node in json.loads(inventory)["all"]["vars"]["clusterctl_carriers"]["haproxy_agent"]] == ALL + ["w9"]
+    assert [
+        node["name"]["__ansible_unsafe"]
+        for node in json.loads(inventory)["all"]["vars"]["clusterctl_carriers"]["haproxy_agent"]
+    ] == ALL + ["w9"]
     assert json.loads(inventory)["all"]["vars"]["clusterctl_unasked"]

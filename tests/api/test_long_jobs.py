@@ -1,10 +1,24 @@
-"""A rolling job may last for days: it holds only its batch, leaves out dead nodes, and shares the budget and the quorum with other jobs."""
+"""A rolling job may last for days: it holds only its batch, leaves out dead nodes, and shares the budget and the quorum
+with other jobs.
+"""
 
 import pytest
 
 from harness import wait_for
 from test_maintenance import availability, in_service, out_of_service
-from working import do, outcomes, plan_of, rebooted, resume, said, stages_run, told, wait_for_event, wait_for_pause, warnings_of
+from working import (
+    do,
+    outcomes,
+    plan_of,
+    rebooted,
+    resume,
+    said,
+    stages_run,
+    told,
+    wait_for_event,
+    wait_for_pause,
+    warnings_of,
+)
 
 WORKERS = ["w1", "w2", "w3", "w4"]
 KERNELS = {"*": [f"updates:{name}:linux-image" for name in WORKERS]}
@@ -25,7 +39,14 @@ def test_other_work_goes_on_beside_a_paused_patch_which_then_goes_on_too(workers
     patch = paused_patch(workers)
     assert rebooted(workers) == ["w1"]
     workers.add("w9", "service-worker")
-    for kind, *nodes in (["backup"], ["verify", "w1"], ["maintenance-enter", "w1"], ["maintenance-exit", "w1"], ["commission", "w9"], ["update", "m2"]):
+    for kind, *nodes in (
+        ["backup"],
+        ["verify", "w1"],
+        ["maintenance-enter", "w1"],
+        ["maintenance-exit", "w1"],
+        ["commission", "w9"],
+        ["update", "m2"],
+    ):
         do(workers, kind, *nodes)
     job = workers.wait(resume(workers.restart(), patch), "succeeded")
     assert rebooted(workers) == WORKERS and "w9" not in outcomes(job)
@@ -38,7 +59,9 @@ def test_a_paused_patch_respects_what_has_become_of_its_nodes(workers):
     do(workers, "pause", "w3")
     do(workers, "decommission", "w4")
     job = workers.wait(resume(workers, patch), "succeeded")
-    assert rebooted(workers) == ["w1", "w2", "w3"] and warnings_of(job, "left_out") == ["w4 has left the cluster and is left out"]
+    assert rebooted(workers) == ["w1", "w2", "w3"] and warnings_of(job, "left_out") == [
+        "w4 has left the cluster and is left out"
+    ]
     out_of_service(workers, "w1")
     out_of_service(workers, "w2")
     in_service(workers, "w3", "pause")
@@ -84,7 +107,10 @@ def test_a_patch_waits_for_the_worker_that_another_job_has_taken(workers):
 
 
 def paused_after_the_first_manager(daemon):
-    daemon.double.orders(fetch=[f"updates:{name}:linux-image" for name in ("m1", "m2")], patch=["updates:m1:linux-image", "updates:m2:linux-image"])
+    daemon.double.orders(
+        fetch=[f"updates:{name}:linux-image" for name in ("m1", "m2")],
+        patch=["updates:m1:linux-image", "updates:m2:linux-image"],
+    )
     return wait_for_pause(daemon, daemon.submit("patch", nodes=["m1", "m2"], canary=1))
 
 
@@ -136,8 +162,15 @@ def test_an_update_drains_for_a_variable_of_the_engine_that_was_set_after_its_ch
     assert "drain" in stages_run(cluster.wait(resume(cluster, job["id"]), "succeeded"))
 
 
-@pytest.mark.parametrize("words", [["patch"], pytest.param(["patch", "--no-reboot"], marks=pytest.mark.full), pytest.param(["reboot"], marks=pytest.mark.full)],
-                         ids=" ".join)
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["patch"],
+        pytest.param(["patch", "--no-reboot"], marks=pytest.mark.full),
+        pytest.param(["reboot"], marks=pytest.mark.full),
+    ],
+    ids=" ".join,
+)
 def test_a_dead_worker_is_left_out_and_named(workers, words):
     lose(workers, "w2")
     done = workers.cli("node", *words, "--all", "--yes")
@@ -161,31 +194,59 @@ def test_a_worker_that_dies_while_the_job_is_paused_is_left_out(workers):
 def test_the_plan_estimates_the_time_and_names_the_option_that_shortens_it(workers):
     shown = said(workers.cli("node", "reboot", "--all", "--plan"))
     assert "At usual speeds this takes about 34 minutes. --max-unavailable 2 would make it about 25 minutes." in shown
-    assert plan_of(workers, "reboot", all=True, max_unavailable=2)["estimated_seconds"] < plan_of(workers, "reboot", all=True)["estimated_seconds"]
+    assert (
+        plan_of(workers, "reboot", all=True, max_unavailable=2)["estimated_seconds"]
+        < plan_of(workers, "reboot", all=True)["estimated_seconds"]
+    )
 
 
 def test_all_is_refused_beside_a_choice_of_nodes_and_never_assumed(cluster):
-    for fields in ({}, {"all": False}, {"all": None}, {"all": ""}, {"all": " "}, {"all": True, "nodes": ["w1"]}, {"all": True, "selector": "rack=a"}):
+    for fields in (
+        {},
+        {"all": False},
+        {"all": None},
+        {"all": ""},
+        {"all": " "},
+        {"all": True, "nodes": ["w1"]},
+        {"all": True, "selector": "rack=a"},
+    ):
         cluster.send("POST", "/v1/jobs", {"kind": "reboot", "dry_run": True, **fields}).problem(400)
     assert cluster.cli("node", "reboot", "w1", "--all").returncode == 64
 
 
 def test_a_security_update_with_a_new_version_is_cured_by_an_upgrade(cluster):
-    cluster.double.orders(verify=["warning:w1:base:service_updates:docker.io", "offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
+    cluster.double.orders(
+        verify=["warning:w1:base:service_updates:docker.io", "offered:docker:24.0.7-1", "installed:docker:20.10.24-3"]
+    )
     do(cluster, "verify")
     row = next(row for row in cluster.get("/v1/health").ok()["checks"] if row["code"] == "ServiceUpdates")
     assert [remedy["command"] for remedy in row["remedies"]] == ["clusterctl service upgrade docker"]
 
 
 def test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure(cluster):
-    cluster.double.orders(verify=["warning:w1:base:service_updates:runc", "warning:m1:base:security_kept_back:libssl3",
-                                  "warning:m2:base:packages_unfinished:exim4"])
+    cluster.double.orders(
+        verify=[
+            "warning:w1:base:service_updates:runc",
+            "warning:m1:base:security_kept_back:libssl3",
+            "warning:m2:base:packages_unfinished:exim4",
+        ]
+    )
     do(cluster, "verify")
-    cures = {row["code"]: row["remedies"][0]["command"] for row in cluster.get("/v1/health").ok()["checks"] if row["nodes"] in (["w1"], ["m1"], ["m2"])}
-    assert cures == {"ServiceUpdates": "clusterctl node patch --with-services w1", "UpdatesKeptBack": "clusterctl node maintenance enter m1",
-                     "PackagesUnfinished": "clusterctl node patch m2"}
+    cures = {
+        row["code"]: row["remedies"][0]["command"]
+        for row in cluster.get("/v1/health").ok()["checks"]
+        if row["nodes"] in (["w1"], ["m1"], ["m2"])
+    }
+    assert cures == {
+        "ServiceUpdates": "clusterctl node patch --with-services w1",
+        "UpdatesKeptBack": "clusterctl node maintenance enter m1",
+        "PackagesUnfinished": "clusterctl node patch m2",
+    }
     cluster.double.orders(**KERNELS)
-    assert cluster.cli(*cures["ServiceUpdates"].split()[1:], "--yes").returncode == 0 and told(cluster, "reboot")["clusterctl_with_services"]
+    assert (
+        cluster.cli(*cures["ServiceUpdates"].split()[1:], "--yes").returncode == 0
+        and told(cluster, "reboot")["clusterctl_with_services"]
+    )
     wait_for(lambda: "ServiceUpdates" not in cluster.get("/v1/health").body, "the row to go")
     cluster.send("POST", "/v1/jobs", {"kind": "patch", "with_services": True, "no_reboot": True}).problem(400)
 
@@ -193,6 +254,6 @@ def test_what_a_patch_leaves_behind_is_a_health_check_with_a_cure(cluster):
 def test_the_cure_of_a_failed_patch_is_a_patch(cluster):
     cluster.double.orders(**{"*": "updates:w1:exim4"}, patch="fail-host:w1:base:its postinst has failed")
     do(cluster, "patch", "w1", state="failed")
-    row, = (row for row in cluster.get("/v1/health").ok()["checks"] if row["code"] == "Failed")
+    (row,) = (row for row in cluster.get("/v1/health").ok()["checks"] if row["code"] == "Failed")
     commands = [remedy["command"] for remedy in row["remedies"]]
     assert "clusterctl node patch w1" in commands and "clusterctl node update w1" not in commands

@@ -6,8 +6,14 @@ from harness import BINARY
 from terminal import InTerminal
 
 CONTENTS = ["volume:w1:pgdata", "container:w1:db"]
-DRAINING = ["node drain w1", "node maintenance enter w1", "node reboot w1 --force", "node update w1 --drain", "node decommission w1 -y",
-            "service upgrade docker --version 26.1 -y"]
+DRAINING = [
+    "node drain w1",
+    "node maintenance enter w1",
+    "node reboot w1 --force",
+    "node update w1 --drain",
+    "node decommission w1 -y",
+    "service upgrade docker --version 26.1 -y",
+]
 
 
 def plan_of(daemon, kind, **request):
@@ -22,30 +28,54 @@ def test_a_decommission_drains_and_names_what_goes(cluster):
     cluster.double.orders(survey=CONTENTS)
     plan = plan_of(cluster, "decommission", nodes=["w1"], look=True)
     assert [stage["name"] for stage in plan["stages"]] == ["move-data", "drain", "cleanup"]
-    assert plan["cleanup"] == {"level": "state", "nodes": [
-        {"name": "w1", "known": True, "volumes": ["pgdata"], "volume_count": 1, "containers": ["db"], "container_count": 1}]}
-    assert warnings_of(plan) == {"data_loss": "the cleanup (level state) of w1 deletes 1 volume (pgdata) and 1 container (db)",
-                                 "last_worker": "w1 is the last active worker, so only active managers can run tasks afterwards"}
+    assert plan["cleanup"] == {
+        "level": "state",
+        "nodes": [
+            {
+                "name": "w1",
+                "known": True,
+                "volumes": ["pgdata"],
+                "volume_count": 1,
+                "containers": ["db"],
+                "container_count": 1,
+            }
+        ],
+    }
+    assert warnings_of(plan) == {
+        "data_loss": "the cleanup (level state) of w1 deletes 1 volume (pgdata) and 1 container (db)",
+        "last_worker": "w1 is the last active worker, so only active managers can run tasks afterwards",
+    }
     kept = plan_of(cluster, "decommission", nodes=["w1"], look=True, level="membership", drain="never")
-    assert kept["cleanup"] == {"level": "membership", "nodes": []} and [stage["name"] for stage in kept["stages"]] == ["move-data", "cleanup"]
+    assert kept["cleanup"] == {"level": "membership", "nodes": []} and [stage["name"] for stage in kept["stages"]] == [
+        "move-data",
+        "cleanup",
+    ]
     assert not list(cluster.directory.glob("**/runs/survey-*"))
 
 
 def test_the_question_names_what_goes_within_the_width_of_the_terminal(cluster):
     cluster.double.orders(survey=CONTENTS)
-    terminal = InTerminal([str(BINARY), "node", "decommission", "w1"], {**cluster.environment(), "CLUSTERCTL_SERVER": f"unix:{cluster.socket}"}, columns=80)
+    terminal = InTerminal(
+        [str(BINARY), "node", "decommission", "w1"],
+        {**cluster.environment(), "CLUSTERCTL_SERVER": f"unix:{cluster.socket}"},
+        columns=80,
+    )
     said = terminal.wait_for(lambda text: "[y/N]" in text, "the question")
     terminal.press("n\n")
     assert terminal.end() == 65
     terminal.close()
-    assert " ".join(said.split()).endswith("The cleanup (level state) deletes 1 volume (pgdata) and 1 container (db); --level membership keeps them. "
-                                           "Decommission w1? [y/N]")
+    assert " ".join(said.split()).endswith(
+        "The cleanup (level state) deletes 1 volume (pgdata) and 1 container (db); --level membership keeps them. "
+        "Decommission w1? [y/N]"
+    )
     assert max(map(len, said.splitlines())) <= 80
 
 
 def declined(daemon, *words):
     """Runs a command on a terminal, answers its question with no, and returns what it has said as one line."""
-    terminal = InTerminal([str(BINARY), *words], {**daemon.environment(), "CLUSTERCTL_SERVER": f"unix:{daemon.socket}"}, columns=80)
+    terminal = InTerminal(
+        [str(BINARY), *words], {**daemon.environment(), "CLUSTERCTL_SERVER": f"unix:{daemon.socket}"}, columns=80
+    )
     said = terminal.wait_for(lambda text: "[y/N]" in text, "the question")
     terminal.press("n\n")
     assert terminal.end() == 65
@@ -67,7 +97,9 @@ def test_a_continued_decommission_looks_again_and_asks(cluster, verb):
 def test_a_repeated_wipe_lists_what_goes_now(daemon):
     daemon.add("m1", "service-master")
     daemon.double.orders(site="fail-host:m1:docker")
-    daemon.wait(daemon.submit("commission", nodes=["m1"], wipe=True, vars={"registry_password": "kept secret"})["id"], "failed")
+    daemon.wait(
+        daemon.submit("commission", nodes=["m1"], wipe=True, vars={"registry_password": "kept secret"})["id"], "failed"
+    )
     daemon.double.orders(survey="volume:m1:since")
     assert "it holds since" in declined(daemon, "job", "retry", "last")
     assert "it holds since" in declined(daemon, "job", "resume", "last")
@@ -82,8 +114,14 @@ def test_a_resume_that_builds_on_a_wiped_node_lists_nothing(daemon):
     assert "since" in daemon.cli("job", "retry", "last", "--plan").stdout
 
 
-@pytest.mark.parametrize("orders, look, why", [({}, False, "the node was not asked"), ({"down": ["w1"]}, True, "w1 does not answer"),
-                                               ({"survey": "broken:1"}, True, "asking the nodes failed")])
+@pytest.mark.parametrize(
+    "orders, look, why",
+    [
+        ({}, False, "the node was not asked"),
+        ({"down": ["w1"]}, True, "w1 does not answer"),
+        ({"survey": "broken:1"}, True, "asking the nodes failed"),
+    ],
+)
 def test_a_node_that_was_not_seen_is_not_called_empty(cluster, orders, look, why):
     cluster.double.orders(**orders)
     plan = plan_of(cluster, "decommission", nodes=["w1"], look=look)
@@ -97,7 +135,9 @@ def test_a_token_for_reading_starts_no_run(cluster):
         assert "data_unknown" in cluster.send("POST", path, body, {"Authorization": "Bearer " + token}, via="tcp").body
     cluster.double.orders(availability="blocked:w1")
     cluster.wait(cluster.submit("decommission", nodes=["w1"])["id"], "failed")
-    cluster.send("POST", "/v1/jobs/last/retry", {"dry_run": True, "look": True}, {"Authorization": "Bearer " + token}, via="tcp").ok()
+    cluster.send(
+        "POST", "/v1/jobs/last/retry", {"dry_run": True, "look": True}, {"Authorization": "Bearer " + token}, via="tcp"
+    ).ok()
     assert cluster.double.calls("survey") == []
 
 
@@ -105,7 +145,12 @@ def test_replace_and_prune_name_what_goes(cluster):
     cluster.add("n1", "service-worker")
     cluster.double.orders(survey=CONTENTS + ["pinned:w1:any.1"])
     said = cluster.cli("node", "replace", "w1", "--with", "n1", "--plan").stdout
-    assert "1 volume (pgdata)" in said and "--level membership" in said and "any.1" in said and "last active worker" not in said
+    assert (
+        "1 volume (pgdata)" in said
+        and "--level membership" in said
+        and "any.1" in said
+        and "last active worker" not in said
+    )
     cluster.double.orders(survey=CONTENTS + ["pinned:w1:pin.1:firm"])
     assert cluster.cli("node", "replace", "w1", "--with", "n1", "--plan").returncode == 65
     hosts = cluster.directory / "hosts.yml"
@@ -113,7 +158,9 @@ def test_replace_and_prune_name_what_goes(cluster):
     prune = ["apply", "-f", str(hosts), "--prune", "--plan"]
     assert "pin.1" in cluster.cli(*prune).stderr
     assert "1 volume (pgdata)" in cluster.cli(*prune, "--accept-downtime").stdout
-    assert "level membership keeps containers" in cluster.cli(*prune, "--accept-downtime", "--level", "membership").stdout
+    assert (
+        "level membership keeps containers" in cluster.cli(*prune, "--accept-downtime", "--level", "membership").stdout
+    )
 
 
 def test_a_task_that_cannot_move_refuses_every_drain_until_its_downtime_is_accepted(cluster):
@@ -158,6 +205,9 @@ def test_autolock_refuses_a_restart_until_the_key_is_set(cluster):
     assert cluster.cli("global", "set", "swarm_unlock_key=SWMKEY-1-abcdef").returncode == 0
     assert "abcdef" not in cluster.get("/v1/globals").body
     assert cluster.cli("node", "maintenance", "enter", "m1").returncode == 0
-    assert [stage["name"] for stage in plan_of(cluster, "maintenance-exit", nodes=["m1"])["stages"]][:2] == ["unlock", "verify"]
+    assert [stage["name"] for stage in plan_of(cluster, "maintenance-exit", nodes=["m1"])["stages"]][:2] == [
+        "unlock",
+        "verify",
+    ]
     assert cluster.cli("node", "unlock").returncode == 0
     assert cluster.double.calls("unlock")[0]["targets"] == ["m1", "m2", "m3"]

@@ -74,9 +74,15 @@ def running_postfix() -> Iterator[tuple[pathlib.Path, int]]:
             os.utime(folder / "etc" / file, (0, 0))  # Postfix waits for a file that has just changed.
         subprocess.run(["/usr/sbin/postfix", "-c", folder / "etc", "check"], check=True)
         probe.close()
-        with subprocess.Popen(["/usr/lib/postfix/sbin/master", "-c", folder / "etc", "-d"], start_new_session=True) as master:
+        with subprocess.Popen(
+            ["/usr/lib/postfix/sbin/master", "-c", folder / "etc", "-d"], start_new_session=True
+        ) as master:
             try:
-                wait_for(lambda: (folder / "log").exists() and "daemon started" in (folder / "log").read_text(), "Postfix", 60)
+                wait_for(
+                    lambda: (folder / "log").exists() and "daemon started" in (folder / "log").read_text(),
+                    "Postfix",
+                    60,
+                )
                 yield folder, port
             finally:
                 master.terminate()
@@ -96,7 +102,14 @@ def names_in(mails: list[Any]) -> list[str]:
 def test_postfix_with_postscreen_gets_each_mail_once_also_after_one_that_it_refuses(stopped: Any) -> None:
     with running_postfix() as (folder, port):
         stopped.config["notifications"] = [
-            {"url": f"smtp://127.0.0.1:{port}", "tls": False, "from": "cluster@example.com", "to": "root", "events": ["node.added"]}]
+            {
+                "url": f"smtp://127.0.0.1:{port}",
+                "tls": False,
+                "from": "cluster@example.com",
+                "to": "root",
+                "events": ["node.added"],
+            }
+        ]
         daemon = stopped.start()
         for name in ("n1", "spam", "n2"):
             daemon.add(name)
@@ -104,13 +117,21 @@ def test_postfix_with_postscreen_gets_each_mail_once_also_after_one_that_it_refu
         assert (state(daemon)["failures"], state(daemon)["dropped"]) == (1, 1)
         daemon.restart().add("n3")
         box = folder / "mail/box/new"
-        wait_for(lambda: len(list(box.glob("*"))) >= 3 and not state(daemon)["pending"], "three mails in the mailbox", 60)
-        assert sorted(names_in([email.message_from_bytes(one.read_bytes()) for one in box.iterdir()])) == ["n1", "n2", "n3"]
+        wait_for(
+            lambda: len(list(box.glob("*"))) >= 3 and not state(daemon)["pending"], "three mails in the mailbox", 60
+        )
+        assert sorted(names_in([email.message_from_bytes(one.read_bytes()) for one in box.iterdir()])) == [
+            "n1",
+            "n2",
+            "n3",
+        ]
         log = (folder / "log").read_text()
         assert "PASS NEW" in log and log.count("reject: header") == 1
 
 
-def test_a_mail_that_is_refused_for_good_is_dropped_and_one_that_is_put_off_is_sent_again(stopped: Any, tmp_path: pathlib.Path) -> None:
+def test_a_mail_that_is_refused_for_good_is_dropped_and_one_that_is_put_off_is_sent_again(
+    stopped: Any, tmp_path: pathlib.Path
+) -> None:
     with MailServer(tmp_path, tls="none", login=False) as server:
         server.refusals = ["554 5.7.1 spam", "451 4.3.0 try later"]
         stopped.config["notifications"] = [server.receiver(to="root", events=["node.added"])]
@@ -122,10 +143,15 @@ def test_a_mail_that_is_refused_for_good_is_dropped_and_one_that_is_put_off_is_s
         assert server.recipients == ["root", "root"] and all("." in name for name in server.greetings)
 
 
-def test_a_server_that_never_confirms_delays_nobody_and_gets_no_mail_twice(stopped: Any, tmp_path: pathlib.Path) -> None:
+def test_a_server_that_never_confirms_delays_nobody_and_gets_no_mail_twice(
+    stopped: Any, tmp_path: pathlib.Path
+) -> None:
     with MailServer(tmp_path, tls="none", login=False) as slow, MailServer(tmp_path, tls="none", login=False) as quick:
         slow.confirms = False
-        stopped.config["notifications"] = [slow.receiver(name="slow", events=["node.added"]), quick.receiver(events=["node.added"])]
+        stopped.config["notifications"] = [
+            slow.receiver(name="slow", events=["node.added"]),
+            quick.receiver(events=["node.added"]),
+        ]
         daemon = stopped.start()
         daemon.add("n1")
         wait_for(lambda: slow.raw, "the first mail")
@@ -141,7 +167,9 @@ def test_a_server_that_never_confirms_delays_nobody_and_gets_no_mail_twice(stopp
 
 def test_a_refused_login_shows_the_codes_of_the_reply_and_keeps_the_mail(stopped: Any, tmp_path: pathlib.Path) -> None:
     with MailServer(tmp_path) as server:
-        stopped.config["notifications"] = [server.receiver(password_file=private_file(tmp_path / "wrong", "wrong"), events=["node.added"])]
+        stopped.config["notifications"] = [
+            server.receiver(password_file=private_file(tmp_path / "wrong", "wrong"), events=["node.added"])
+        ]
         daemon = stopped.start()
         daemon.add("n1")
         wait_for(lambda: state(daemon)["failures"], "the refusal")

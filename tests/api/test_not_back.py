@@ -4,7 +4,11 @@ import pytest
 
 from working import do, inventory_of, outcomes, warnings_of
 
-KINDS = [("reboot", {}), ("patch", {}), ("service-upgrade", {"services": ["docker"], "version": "28.0.1", "skip_backup": True})]
+KINDS = [
+    ("reboot", {}),
+    ("patch", {}),
+    ("service-upgrade", {"services": ["docker"], "version": "28.0.1", "skip_backup": True}),
+]
 UPDATES = ["updates:m2:curl", "updates:m3:curl"]
 
 
@@ -28,7 +32,10 @@ def test_a_job_stops_after_the_node_and_a_resume_takes_the_next_only_when_the_se
     job = resumed(cluster, job, "failed")
     assert (job["reason"], outcomes(job)) == ("not_back", {"m3": "untouched"})
     assert [cluster.node(name)["status"]["lifecycle"] for name in ("m2", "m3")] == ["Allocated"] * 2
-    assert ["m2"] in [inventory_of(call)[1].get("clusterctl_asked_again") for call in cluster.double.calls("patch" if kind == "patch" else "availability")]
+    assert ["m2"] in [
+        inventory_of(call)[1].get("clusterctl_asked_again")
+        for call in cluster.double.calls("patch" if kind == "patch" else "availability")
+    ]
     let_die(cluster)
     assert outcomes(resumed(cluster, job, "succeeded")) == {"m3": "succeeded"}
 

@@ -28,7 +28,7 @@ def rows_of(said):
             if column == 80:
                 row, column = row + 1, 0
                 rows += [""] * (row + 1 - len(rows))
-            rows[row] = rows[row][:column].ljust(column) + piece + rows[row][column + 1:]
+            rows[row] = rows[row][:column].ljust(column) + piece + rows[row][column + 1 :]
             column += 1
         rows += [""] * (row + 1 - len(rows))
     return rows if rows[-1] else rows[:-1]
@@ -50,7 +50,10 @@ def screen_of(daemon, *words, code=0):
 def watch_late_and_detach(daemon, count):
     wait_for(lambda: (daemon.get("/v1/jobs/active/timeline").ok()["silence_ms"] or 0) > 1000, "a second of silence")
     with started(daemon, "job", "wait", "active") as terminal:
-        terminal.wait_for(lambda said: any(row.startswith(f"  worker[1-{count}]") for row in rows_of(said)) and "main docker" in said, "the live area")
+        terminal.wait_for(
+            lambda said: any(row.startswith(f"  worker[1-{count}]") for row in rows_of(said)) and "main docker" in said,
+            "the live area",
+        )
         assert len(rows_of(terminal.said)) <= 22 and "site  0s" not in terminal.said
         terminal.press("\x03")
         assert terminal.end() == 130
@@ -76,7 +79,7 @@ def test_a_large_commission_fits_the_screen(cluster, count):
         watch_late_and_detach(cluster, count)
         cluster.double.open_gate("go")
         assert terminal.end(600) == 1
-    rest = rows_of(terminal.said)[len(plan):]
+    rest = rows_of(terminal.said)[len(plan) :]
     text = "\n".join(rest)
     assert len(rest) <= 22 and text.count(CAUSE) == 1 and "main swarm" not in text, text
     assert f"{count - 1} succeeded: worker[1-16,18-{count}]" in rest
@@ -87,5 +90,7 @@ def test_a_large_commission_fits_the_screen(cluster, count):
     assert (redirected.stdout + redirected.stderr).count(CAUSE) == 1
 
     update = screen_of(cluster, "node", "update", "--plan", "--drain", "--max-unavailable", "5")
-    assert "m1, m2, m3 in 3 batches of 1: check quorum, divert traffic, drain, check quorum, set up" in " ".join(update.split())
+    assert "m1, m2, m3 in 3 batches of 1: check quorum, divert traffic, drain, check quorum, set up" in " ".join(
+        update.split()
+    )
     assert f"in {count // 5} batches of 5: drain, set up, verify, end drain" in " ".join(update.split())

@@ -14,13 +14,26 @@ from test_drift import reasons
 from test_maintenance import availability, in_service
 from working import do, inventory_of, outcomes, plan_of, said, stages_run, told, warnings_of
 
-VARIABLES = {"haproxy_on": "managers", "registry_provider": "distribution", "registry_address": "10.0.0.101:5000", "registry_vip": "10.0.0.101",
-             "dtr_storage": "nfs"}
+VARIABLES = {
+    "haproxy_on": "managers",
+    "registry_provider": "distribution",
+    "registry_address": "10.0.0.101:5000",
+    "registry_vip": "10.0.0.101",
+    "dtr_storage": "nfs",
+}
 PARTS = {"haproxy_agent": "balancer", "registry_vip": "registry's address", "ucarp": "managers' address"}
 DISRUPTIONS = ("reboot", "site", "upgrade", "cleanup", "boot")
 # A manager, a node of the registry and a plain worker leave and return by these steps.
-OUT = {"m2": ["balancer out", "managers' address out", "drain"], "r1": ["registry's address out", "balancer out", "drain"], "w1": ["balancer out", "drain"]}
-BACK = {"m2": ["managers' address in", "balancer in", "active"], "r1": ["registry's address in", "balancer in", "active"], "w1": ["balancer in", "active"]}
+OUT = {
+    "m2": ["balancer out", "managers' address out", "drain"],
+    "r1": ["registry's address out", "balancer out", "drain"],
+    "w1": ["balancer out", "drain"],
+}
+BACK = {
+    "m2": ["managers' address in", "balancer in", "active"],
+    "r1": ["registry's address in", "balancer in", "active"],
+    "w1": ["balancer in", "active"],
+}
 
 
 @pytest.fixture(scope="module", name="made")
@@ -68,17 +81,30 @@ def steps(daemon, node, jobs):
 
 
 def assert_steps(daemon, jobs, work, nodes=tuple(OUT), returns=True):
-    assert {node: steps(daemon, node, jobs) for node in nodes} == {node: OUT[node] + work + (BACK[node] if returns else []) for node in nodes}
+    assert {node: steps(daemon, node, jobs) for node in nodes} == {
+        node: OUT[node] + work + (BACK[node] if returns else []) for node in nodes
+    }
 
 
-@pytest.mark.parametrize("kind, fields, work", [
-    ("reboot", {}, "reboot"),
-    ("update", {}, "site"),
-    pytest.param("patch", {}, "reboot", marks=pytest.mark.full),
-    pytest.param("service-upgrade", {"services": ["docker"], "version": "24.0.7"}, "upgrade", marks=pytest.mark.full),
-])
+@pytest.mark.parametrize(
+    "kind, fields, work",
+    [
+        ("reboot", {}, "reboot"),
+        ("update", {}, "site"),
+        pytest.param("patch", {}, "reboot", marks=pytest.mark.full),
+        pytest.param(
+            "service-upgrade", {"services": ["docker"], "version": "24.0.7"}, "upgrade", marks=pytest.mark.full
+        ),
+    ],
+)
 def test_work_in_batches_takes_each_node_out_and_brings_it_back_in_order(site, kind, fields, work):
-    site.double.orders(**{"*": [order for node in OUT for order in (f"updates:{node}:linux-image", f"differs:{node}:docker:daemon.json")]})
+    site.double.orders(
+        **{
+            "*": [
+                order for node in OUT for order in (f"updates:{node}:linux-image", f"differs:{node}:docker:daemon.json")
+            ]
+        }
+    )
     assert_steps(site, [do(site, kind, *OUT, **fields)], [work])
     for node in OUT:
         in_service(site, node)
@@ -128,7 +154,10 @@ def test_a_drained_worker_stays_out_of_the_load_balancers_until_it_is_activated(
 def test_a_node_that_has_died_unnoticed_is_drained_all_the_same(site):
     site.double.orders(down=["w1"])
     job = do(site, "drain", "w1")
-    assert availability(site, "w1") == "drain" and "the stage withdraw on w1 has failed" in warnings_of(job, "stage_failed")[0]
+    assert (
+        availability(site, "w1") == "drain"
+        and "the stage withdraw on w1 has failed" in warnings_of(job, "stage_failed")[0]
+    )
 
 
 def test_a_refused_drain_puts_the_node_back_into_the_load_balancers(site):
@@ -155,13 +184,21 @@ def test_a_handover_that_fails_stops_a_reboot_but_no_removal(cluster):
 def test_plan_and_result_name_the_service_that_is_interrupted(cluster):
     cluster.double.orders(**{"*": "single:w1:db"})
     plan = said(cluster.cli("node", "reboot", "w1", "--plan"))
-    assert "a drain of w1 interrupts db" in plan and "Tasks leave a few at a time, and are spread again at the end." in plan
-    assert warnings_of(do(cluster, "reboot", "w1"), "will_interrupt") == ["a drain of w1 interrupts db (it has one replica)"]
+    assert (
+        "a drain of w1 interrupts db" in plan
+        and "Tasks leave a few at a time, and are spread again at the end." in plan
+    )
+    assert warnings_of(do(cluster, "reboot", "w1"), "will_interrupt") == [
+        "a drain of w1 interrupts db (it has one replica)"
+    ]
 
 
 def test_the_options_of_a_drain_reach_its_run(cluster):
     assert cluster.cli("node", "drain", "w1", "--abrupt", "--change-services", "--yes").returncode == 0
-    assert told(cluster, "availability")["clusterctl_abrupt"] and told(cluster, "availability")["clusterctl_change_services"]
+    assert (
+        told(cluster, "availability")["clusterctl_abrupt"]
+        and told(cluster, "availability")["clusterctl_change_services"]
+    )
     do(cluster, "activate", "w1")
     do(cluster, "drain", "w1")
     assert not {"clusterctl_abrupt", "clusterctl_change_services"} & set(told(cluster, "availability"))
@@ -177,11 +214,15 @@ def test_the_way_back_is_told_which_plain_containers_ran_before(cluster, kinds):
 
 
 def test_the_variables_of_a_registry_go_out_without_a_drain(cluster):
-    cluster.send("PATCH", "/v1/globals", {"vars": {"registry_address": "registry.example.com", "registry_provider": "external"}}).ok()
+    cluster.send(
+        "PATCH", "/v1/globals", {"vars": {"registry_address": "registry.example.com", "registry_provider": "external"}}
+    ).ok()
     assert "drain" not in [stage["name"] for stage in plan_of(cluster, "update")["stages"]]
     cluster.double.orders(check=[f"differs:{node}:registry:the login is missing" for node in ("m1", "m2", "m3", "w1")])
     assert set(stages_run(do(cluster, "update"))) == {"check", "site", "verify"} and reasons(cluster, "Drifted") == {}
-    cluster.send("PATCH", "/v1/globals", {"vars": {"registry_user": "ann", "registry_password": "a-long-password"}}).ok()
+    cluster.send(
+        "PATCH", "/v1/globals", {"vars": {"registry_user": "ann", "registry_password": "a-long-password"}}
+    ).ok()
     assert "drain" not in [stage["name"] for stage in plan_of(cluster, "update")["stages"]]
 
 
@@ -189,13 +230,18 @@ def test_the_installed_revision_of_a_package_is_no_offer_and_needs_no_upgrade(cl
     running = cluster.node("m1")["status"]["services"]["etcd"]["version"]
     cluster.double.orders(verify=[f"offered:etcd:{running}-4", f"installed:etcd:{running}-4"])
     do(cluster, "verify")
-    etcd, = (row for row in cluster.get("/v1/services").ok()["services"] if row["name"] == "etcd")
+    (etcd,) = (row for row in cluster.get("/v1/services").ok()["services"] if row["name"] == "etcd")
     assert etcd["offered"] == []
     assert stages_run(do(cluster, "service-upgrade", services=["etcd"], version=running + "-4")) == ["verify"]
 
 
 def test_a_plan_names_the_move_of_the_address_and_a_handover_knows_that_a_drain_follows(site):
-    notes = [note for name in ("m1", "m2", "w1") for note in plan_of(site, "drain", nodes=[name]).get("notes", []) if "virtual address" in note]
+    notes = [
+        note
+        for name in ("m1", "m2", "w1")
+        for note in plan_of(site, "drain", nodes=[name]).get("notes", [])
+        if "virtual address" in note
+    ]
     assert notes == ["The virtual address moves from m1 to an active manager."]
     do(site, "maintenance-enter", "m1", reason="new memory")
     assert told(site, "handover")["clusterctl_drained_next"] == ["m1"]

@@ -16,8 +16,10 @@ from working import do, rebooted, said, stages_run
 
 BIND = 'mount --bind "$1" "$2" && shift 2 && exec "$@"'
 
-pytestmark = pytest.mark.skipif(subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode != 0,
-                                reason="a mount namespace gives the daemon its own boot id or machine id, and needs root")
+pytestmark = pytest.mark.skipif(
+    subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode != 0,
+    reason="a mount namespace gives the daemon its own boot id or machine id, and needs root",
+)
 
 
 def pretend(daemon, path, text):
@@ -44,7 +46,10 @@ def cut_power_in_own_reboot(daemon, job, boot_id=None):
 
 def test_a_reboot_of_all_takes_the_controllers_machine_last_and_goes_on_after_its_boot(hosting):
     plan = said(hosting.cli("node", "reboot", "--all", "--plan"))
-    assert "m1 runs this controller and goes last; clusterctl is away during its reboot, and the job goes on after it" in plan
+    assert (
+        "m1 runs this controller and goes last; clusterctl is away during its reboot, and the job goes on after it"
+        in plan
+    )
     hosting.double.orders(availability="runs:m1:web", reboot="boots:m1:go")
     job = cut_power_in_own_reboot(hosting, hosting.submit("reboot", all=True), "another-boot")
     assert job["state"] == "succeeded" and rebooted(hosting) == ["m2", "m3", "w1", "m1"], job
@@ -54,7 +59,9 @@ def test_a_reboot_of_all_takes_the_controllers_machine_last_and_goes_on_after_it
 
 
 def test_the_plan_on_a_terminal_lists_the_controllers_machine_last(hosting):
-    terminal = InTerminal([str(BINARY), "--server", f"unix:{hosting.socket}", "node", "reboot", "--all", "--plan"], hosting.environment())
+    terminal = InTerminal(
+        [str(BINARY), "--server", f"unix:{hosting.socket}", "node", "reboot", "--all", "--plan"], hosting.environment()
+    )
     with contextlib.closing(terminal):
         assert terminal.end() == 0
     assert re.findall(r"^  \d\. (.*?)(?: in |:)", terminal.said, re.M) == ["m2, m3", "w1", "m1"]
@@ -63,7 +70,13 @@ def test_the_plan_on_a_terminal_lists_the_controllers_machine_last(hosting):
 def test_a_patch_goes_on_after_the_boot_too(hosting):
     hosting.double.orders(**{"*": "updates:m1:linux-image"}, reboot="boots:m1:go")
     job = cut_power_in_own_reboot(hosting, hosting.submit("patch", nodes=["m1"]), "another-boot")
-    assert job["state"] == "succeeded" and stages_run(job)[-5:] == ["reboot", "boot", "verify", "takeback", "restore"], job
+    assert job["state"] == "succeeded" and stages_run(job)[-5:] == [
+        "reboot",
+        "boot",
+        "verify",
+        "takeback",
+        "restore",
+    ], job
     in_service(hosting, "m1")
 
 
@@ -101,7 +114,9 @@ def test_three_controllers_reboot_their_machines_and_the_leader_steps_down_befor
         job = three.wait(three.submit("reboot", all=True)["id"], "succeeded", seconds=240)
         assert rebooted(three) == (["w1", "m2", "m3", "m1"] if cloned else ["m2", "m3", "w1", "m1"])
         last = [stage["run"] for stage in job["stages"] if stage["name"] == "reboot"][-1]
-        ordered_by, = (call for call in three.double.calls("reboot") if call["env"]["CLUSTERCTL_RUN_ID"] == last)
-        assert ordered_by["env"]["CLUSTERCTL_RUN_DIR"].startswith(str(three.first.directory)) == cloned, "clones cannot tell whose machine it is"
+        (ordered_by,) = (call for call in three.double.calls("reboot") if call["env"]["CLUSTERCTL_RUN_ID"] == last)
+        assert (
+            ordered_by["env"]["CLUSTERCTL_RUN_DIR"].startswith(str(three.first.directory)) == cloned
+        ), "clones cannot tell whose machine it is"
         for name in machine_ids:
             in_service(three, name)

@@ -7,8 +7,10 @@ import re
 from harness import TOP
 
 WEB = TOP / "web"
-POLICY = ("default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; "
-          "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'")
+POLICY = (
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; "
+    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+)
 
 
 def without_comments(script):
@@ -23,15 +25,24 @@ def without_spaces(style):
 
 def page_files():
     yield "/", "text/html", re.sub(r"(?m)^ *(<!--.*-->)?", "", (WEB / "index.html").read_text())
-    yield "/style.css", "text/css", "".join(without_spaces(path.read_text()) for path in sorted(WEB.glob("css/**/*.css"), key=str))
+    yield "/style.css", "text/css", "".join(
+        without_spaces(path.read_text()) for path in sorted(WEB.glob("css/**/*.css"), key=str)
+    )
     for pattern, kind in (("icon.svg", "image/svg+xml"), ("js/**/*.js", "text/javascript")):
         for path in WEB.glob(pattern):
-            yield f"/{path.relative_to(WEB)}", kind, without_comments(path.read_text()) if path.suffix == ".js" else path.read_text()
+            yield f"/{path.relative_to(WEB)}", kind, (
+                without_comments(path.read_text()) if path.suffix == ".js" else path.read_text()
+            )
 
 
 def test_every_file_is_served_without_a_token(daemon):
-    wanted = {"Cache-Control": "no-cache", "Vary": "Accept-Encoding", "Content-Security-Policy": POLICY,
-              "Referrer-Policy": "no-referrer", "X-Content-Type-Options": "nosniff"}
+    wanted = {
+        "Cache-Control": "no-cache",
+        "Vary": "Accept-Encoding",
+        "Content-Security-Policy": POLICY,
+        "Referrer-Policy": "no-referrer",
+        "X-Content-Type-Options": "nosniff",
+    }
     for path, kind, text in page_files():
         answer = daemon.get(path, via="tcp")
         assert (answer.status, answer.headers.get_content_type(), answer.body) == (200, kind, text), path
@@ -68,8 +79,12 @@ def test_a_forwarded_port_works_under_the_daemons_names_only(daemon):
     daemon.get("/v1/nodes", headers={"Host": "localhost:1234", "Accept-Language": "en"}).ok()
     for path in ("/", "/v1/nodes"):
         for language in ("en", "*", ""):  # a page can change the value, but cannot remove the header
-            daemon.get(path, headers={"Host": "other.example:1234", "Accept-Language": language}).problem(403, "unknown_host")
-    daemon.send("PATCH", "/v1/cluster", {}, {"Host": "other.example", "Origin": "http://other.example"}).problem(403, "cross_site")
+            daemon.get(path, headers={"Host": "other.example:1234", "Accept-Language": language}).problem(
+                403, "unknown_host"
+            )
+    daemon.send("PATCH", "/v1/cluster", {}, {"Host": "other.example", "Origin": "http://other.example"}).problem(
+        403, "cross_site"
+    )
 
 
 def test_scripts_may_send_any_host_to_the_socket(daemon):

@@ -24,7 +24,18 @@ def test_every_list_takes_each_of_its_fields(cluster):
     cluster.send("POST", "/v1/tokens", {"name": "ann"}).ok(201)
     cluster.send("POST", "/v1/plans", {"job": {"kind": "verify"}}).ok(201)
     cluster.get("/v1/notifications?fields=name").ok()
-    for path in ("nodes", "jobs", "plans", "revisions", "managers", "services", "events", "tokens", "join-tokens", "nodes/m1/history"):
+    for path in (
+        "nodes",
+        "jobs",
+        "plans",
+        "revisions",
+        "managers",
+        "services",
+        "events",
+        "tokens",
+        "join-tokens",
+        "nodes/m1/history",
+    ):
         key = re.split("[-/]", path)[-1]
         for name, value in cluster.get(f"/v1/{path}").ok()[key][0].items():
             assert cluster.get(f"/v1/{path}?fields={name}").ok()[key][0] == {name: value}
@@ -55,7 +66,9 @@ def test_the_tail_of_a_job_spans_its_runs(fleet):
     assert fleet.cli("job", "logs", "-f", "--tail", "3").stdout.splitlines() == last
 
     def ids(query, **options):
-        return re.findall(r"^id: (\w+:\d+)", fleet.get("/v1/jobs/last/events?follow=true" + query, **options).body, re.M)
+        return re.findall(
+            r"^id: (\w+:\d+)", fleet.get("/v1/jobs/last/events?follow=true" + query, **options).body, re.M
+        )
 
     every = ids("")
     assert ids("&tail=5") == every[-5:]

@@ -29,10 +29,23 @@ def test_a_job_keeps_each_package_with_both_versions_and_the_reason_for_each_reb
     summary = cluster.job(job["id"])["summary"]
     assert summary["changes"] == [
         {"nodes": ["m2", "m3"], "packages": [{"name": "curl", "from": OLD, "to": NEW}]},
-        {"nodes": ["m2"], "packages": [{"name": "linux-image", "from": "", "to": NEW}, {"name": "runc", "from": "1.1.5", "to": "1.1.6"}]}]
-    assert summary["reboot_reasons"] == [{"reason": "an update of linux-image needs a reboot", "rebooted": True, "nodes": ["m2"]}]
-    assert summary["text"].splitlines()[1:5] == ["Packages: curl, linux-image, runc.", "The updates restarted nginx on m3.", "Rebooted m2.",
-                                                 "Reason for the reboot of m2: an update of linux-image needs a reboot."]
+        {
+            "nodes": ["m2"],
+            "packages": [
+                {"name": "linux-image", "from": "", "to": NEW},
+                {"name": "runc", "from": "1.1.5", "to": "1.1.6"},
+            ],
+        },
+    ]
+    assert summary["reboot_reasons"] == [
+        {"reason": "an update of linux-image needs a reboot", "rebooted": True, "nodes": ["m2"]}
+    ]
+    assert summary["text"].splitlines()[1:5] == [
+        "Packages: curl, linux-image, runc.",
+        "The updates restarted nginx on m3.",
+        "Rebooted m2.",
+        "Reason for the reboot of m2: an update of linux-image needs a reboot.",
+    ]
     shown = said(cluster.cli("job", "inspect", job["id"]))
     assert f"Packages on m2, m3: curl {OLD} -> {NEW} Packages on m2: linux-image {NEW} (new)" in shown
     assert NEW not in cluster.get("/v1/jobs").body + cluster.get("/v1/events?limit=1000").body
@@ -52,10 +65,18 @@ def test_a_long_list_survives_a_restart_in_the_job_and_reaches_no_later_run(clus
 
 
 def test_what_was_left_out_is_named_once_beside_no_update(cluster):
-    order(cluster, "finding:w1:service_updates:there are security updates for docker.io", "finding:w1:updates_held:a hold keeps back vim")
+    order(
+        cluster,
+        "finding:w1:service_updates:there are security updates for docker.io",
+        "finding:w1:updates_held:a hold keeps back vim",
+    )
     job = do(cluster, "patch")
-    assert job["summary"]["text"] == "No package was updated.\nUpdates were left out on w1.\nOn w1, a hold keeps back vim."
-    assert attention(job) == [("service_updates", ["w1"])] and "mend service_updates" in said(cluster.cli("job", "inspect", "last"))
+    assert (
+        job["summary"]["text"] == "No package was updated.\nUpdates were left out on w1.\nOn w1, a hold keeps back vim."
+    )
+    assert attention(job) == [("service_updates", ["w1"])] and "mend service_updates" in said(
+        cluster.cli("job", "inspect", "last")
+    )
     order(cluster, "updates:w1:curl", fetch=["updates:w1:curl", "finding:w1:package_not_fetched:curl is missing"])
     assert attention(do(cluster, "patch")) == []
 
@@ -91,9 +112,17 @@ def test_the_mail_of_a_window_is_short_and_names_what_was_left_out_with_its_fix(
         job = report_of(cluster, open_window(cluster))["job"]
         wait_for(lambda: server.raw, "the mail")
         text = " ".join(server.mails[0].get_content().split())
-    assert "patching is partly done" in text and text.count("no source can be read") == 1 and "clusterctl node patch m2" in text
+    assert (
+        "patching is partly done" in text
+        and text.count("no source can be read") == 1
+        and "clusterctl node patch m2" in text
+    )
     assert "- w1: /boot has no room for linux-image. What to do: mend kernel_left_out." in text
-    assert "and 296 more." in text and f"job inspect {job}` shows the details, and each package's versions" in text and len(text) < 1500
+    assert (
+        "and 296 more." in text
+        and f"job inspect {job}` shows the details, and each package's versions" in text
+        and len(text) < 1500
+    )
 
 
 def test_a_window_that_leaves_a_node_behind_is_only_partly_done_and_holds_nothing(cluster):
@@ -108,8 +137,10 @@ def test_a_window_that_leaves_a_node_behind_is_only_partly_done_and_holds_nothin
 
 
 def test_the_plan_foresees_what_the_job_will_meet_and_the_outcome_keeps_only_what_lasts(cluster):
-    cluster.double.orders(survey=[f"foreseen:{name}:source_refused:the key of vendor has expired" for name in ("m2", "w1")] + [
-        "foreseen:w1:foreign_address:keepalived holds an address"])
+    cluster.double.orders(
+        survey=[f"foreseen:{name}:source_refused:the key of vendor has expired" for name in ("m2", "w1")]
+        + ["foreseen:w1:foreign_address:keepalived holds an address"]
+    )
     plan = plan_of(cluster, "patch", look=True)
     assert [one["node"] for one in plan["warnings"] if one["code"] == "source_refused"] == ["m2", "w1"]
     assert said(cluster.cli("node", "patch", "--all", "--plan")).count("the key of vendor has expired") == 1
@@ -117,27 +148,56 @@ def test_the_plan_foresees_what_the_job_will_meet_and_the_outcome_keeps_only_wha
 
 
 def test_the_preview_of_the_policy_names_what_needs_attention_and_refuses_nothing_for_it(cluster):
-    cluster.double.orders(verify=[f"warning:{name}:base:source_refused:a key has expired" for name in ("m1", "w1")] + [
-        "warning:w1:base:boot_nearly_full:/boot is 81% full", "warning:w1:base:kernel_not_running:it runs 6.1.0-9",
-        "warning:w1:base:unattended_reboots:it reboots at night"], survey="foreseen:w1:foreign_address:keepalived holds an address")
+    cluster.double.orders(
+        verify=[f"warning:{name}:base:source_refused:a key has expired" for name in ("m1", "w1")]
+        + [
+            "warning:w1:base:boot_nearly_full:/boot is 81% full",
+            "warning:w1:base:kernel_not_running:it runs 6.1.0-9",
+            "warning:w1:base:unattended_reboots:it reboots at night",
+        ],
+        survey="foreseen:w1:foreign_address:keepalived holds an address",
+    )
     do(cluster, "verify")
     times = ("--days", "sun", "--window", "02:00-05:00", "--time-zone", "UTC")
     shown = said(cluster.cli("cluster", "patch-policy", *times, "--plan"))
     assert "refused now" not in shown
-    assert all(words in shown for words in ("m1, w1: a key has expired", "w1: /boot is 81% full", "w1: it reboots at night", "w1: keepalived holds"))
+    assert all(
+        words in shown
+        for words in (
+            "m1, w1: a key has expired",
+            "w1: /boot is 81% full",
+            "w1: it reboots at night",
+            "w1: keepalived holds",
+        )
+    )
     shown = said(cluster.cli("cluster", "patch-policy", *times, "--remove-old-kernels"))
     assert "Options: --remove-old-kernels" in shown and "/boot is" not in shown
-    assert report_of(cluster, open_window(cluster))["result"] == "done" and told(cluster, "fetch")["clusterctl_remove_old_kernels"]
+    assert (
+        report_of(cluster, open_window(cluster))["result"] == "done"
+        and told(cluster, "fetch")["clusterctl_remove_old_kernels"]
+    )
     assert "Options:" not in said(cluster.cli("cluster", "patch-policy", "--keep-old-kernels"))
 
 
 def test_health_names_what_hinders_patches_and_each_cure_works_when_typed(cluster):
-    cluster.double.orders(verify=["warning:m1:base:source_refused:a key has expired", "warning:m2:base:unattended_reboots:it reboots at night",
-                                  "warning:m3:base:kernel_not_running:it runs 6.1.0-9", "warning:w1:base:boot_nearly_full:/boot is 81% full"])
+    cluster.double.orders(
+        verify=[
+            "warning:m1:base:source_refused:a key has expired",
+            "warning:m2:base:unattended_reboots:it reboots at night",
+            "warning:m3:base:kernel_not_running:it runs 6.1.0-9",
+            "warning:w1:base:boot_nearly_full:/boot is 81% full",
+        ]
+    )
     do(cluster, "verify")
-    cures = {code: checks(cluster)[code]["remedies"][0]["command"] for code in ("SourceRefused", "UnattendedReboots", "BootNearlyFull")}
-    assert cures == {"SourceRefused": "clusterctl node verify m1", "UnattendedReboots": "clusterctl node update m2",
-                     "BootNearlyFull": "clusterctl node patch --remove-old-kernels w1"}
+    cures = {
+        code: checks(cluster)[code]["remedies"][0]["command"]
+        for code in ("SourceRefused", "UnattendedReboots", "BootNearlyFull")
+    }
+    assert cures == {
+        "SourceRefused": "clusterctl node verify m1",
+        "UnattendedReboots": "clusterctl node update m2",
+        "BootNearlyFull": "clusterctl node patch --remove-old-kernels w1",
+    }
     assert "node reboot" not in str(checks(cluster)["KernelNotRunning"]["remedies"])
     order(cluster, "updates:w1:curl")
     for code, command in cures.items():

@@ -1,4 +1,6 @@
-"""The patch policy and the end time of a job, as a user meets them. tests/unit/controller/patch has the rules that need a clock."""
+"""The patch policy and the end time of a job, as a user meets them. tests/unit/controller/patch has the rules that need
+a clock.
+"""
 
 import datetime
 
@@ -21,8 +23,18 @@ def test_setting_the_policy_shows_three_windows_and_what_would_be_refused(cluste
     shown = said(cluster.cli(*POLICY, *MONTHLY, "--accept-downtime", "--batch-wait", "5m"))
     assert "A window would be refused now" in shown and "may stop" not in shown
     before = cluster.get(PATH).ok()
-    for bad in ({"days": ""}, {"days": ["sun"]}, {"window": None}, {"time_zone": "Mars"}, {"selector": "=="}, {"host_group": "nope"}, {"vars": {}},
-                {"batch_wait": "soon"}, {"no_reboot": True, "with_services": True}, {"resume": "maybe"}):
+    for bad in (
+        {"days": ""},
+        {"days": ["sun"]},
+        {"window": None},
+        {"time_zone": "Mars"},
+        {"selector": "=="},
+        {"host_group": "nope"},
+        {"vars": {}},
+        {"batch_wait": "soon"},
+        {"no_reboot": True, "with_services": True},
+        {"resume": "maybe"},
+    ):
         assert cluster.send("PATCH", PATH, bad).status == 400, bad
     cluster.restart()
     assert cluster.get(PATH).ok() == before and (before["accept_downtime"], before["batch_wait"]) == (True, 300)
@@ -43,8 +55,11 @@ def test_a_window_patches_only_after_a_good_backup(cluster):
     last = report_of(cluster, open_window(cluster))
     assert (last["result"], rebooted(cluster)) == ("done", ["w1"])
     assert cluster.job(last["backup_job"])["ended"] <= cluster.job(last["job"])["created"]
-    assert [event["type"] for event in cluster.get("/v1/events?limit=1000").ok()["events"] if event["type"].startswith("patch.")] == [
-        "patch.refused", "patch.done"]
+    assert [
+        event["type"]
+        for event in cluster.get("/v1/events?limit=1000").ok()["events"]
+        if event["type"].startswith("patch.")
+    ] == ["patch.refused", "patch.done"]
 
 
 def test_an_end_time_that_leaves_no_room_changes_nothing_and_a_resume_does_the_work(cluster):
@@ -57,7 +72,19 @@ def test_an_end_time_that_leaves_no_room_changes_nothing_and_a_resume_does_the_w
     until = datetime.datetime.fromisoformat(cluster.job("last")["request"]["until"])
     assert until.astimezone().strftime("%T") == "05:00:00"
     before = versions(cluster, "docker"), cluster.get("/v1/globals").ok()["vars"]
-    cluster.cli("service", "upgrade", "docker", "--version", "28.0.1", "--skip-backup", "--until", "1h", "--batch-time", "2h", "--yes")
+    cluster.cli(
+        "service",
+        "upgrade",
+        "docker",
+        "--version",
+        "28.0.1",
+        "--skip-backup",
+        "--until",
+        "1h",
+        "--batch-time",
+        "2h",
+        "--yes",
+    )
     job = cluster.job("last")
     assert (job["kind"], set(outcomes(job).values())) == ("service-upgrade", {"untouched"})
     assert (versions(cluster, "docker"), cluster.get("/v1/globals").ok()["vars"]) == before

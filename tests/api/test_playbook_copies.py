@@ -17,7 +17,9 @@ def installed_playbooks(stopped):
         shutil.copytree(TOP / name, share / name, ignore=shutil.ignore_patterns("__pycache__", "*.py"))
     shutil.copy(TOP / "ansible.cfg", share)
     (share / "roles/base/edition").write_text("old")
-    stopped.config["ansible"].update(playbooks=str(share / "playbooks"), config=str(share / "ansible.cfg"), copy_for_jobs=True)
+    stopped.config["ansible"].update(
+        playbooks=str(share / "playbooks"), config=str(share / "ansible.cfg"), copy_for_jobs=True
+    )
     return share
 
 
@@ -71,7 +73,7 @@ def test_jobs_share_a_copy_and_it_goes_with_their_runs(stopped, share):
     daemon.add("m1", "service-master")
     check(daemon)
     check(daemon)
-    first, = (daemon.state_dir / "playbooks").iterdir()
+    (first,) = (daemon.state_dir / "playbooks").iterdir()
     assert (first / "collections").resolve() == share / "collections"
     (share / "roles/base/edition").write_text("new")
     check(daemon)
@@ -79,7 +81,7 @@ def test_jobs_share_a_copy_and_it_goes_with_their_runs(stopped, share):
     daemon.stop()
     shutil.rmtree(daemon.state_dir / "runs")
     daemon.start()
-    left, = (daemon.state_dir / "playbooks").iterdir()
+    (left,) = (daemon.state_dir / "playbooks").iterdir()
     assert left != first
 
 

@@ -1,4 +1,5 @@
-"""The examples of docs/monitoring.md, run by Debian's Prometheus. Only the folders and the port are those of the test."""
+"""The examples of docs/monitoring.md, run by Debian's Prometheus. Only the folders and the port are those of the test.
+"""
 
 import contextlib
 import http.client
@@ -18,15 +19,21 @@ from harness import BINARY, SLOW, TOP, wait_for
 from looking import start_looking
 from test_metrics import metrics
 
-SETUP, SCRAPING = (block.text for block in manual_blocks.blocks("docs/monitoring.md") if "test_prometheus.py" in block.mark)
+SETUP, SCRAPING = (
+    block.text for block in manual_blocks.blocks("docs/monitoring.md") if "test_prometheus.py" in block.mark
+)
 RULES = (TOP / "examples/prometheus/clusterctl-rules.yml").read_text()
 ALL_RULES = yaml.safe_load(RULES)["groups"][0]["rules"]
 
-needs_prometheus = pytest.mark.skipif(not shutil.which("prometheus"), reason="Prometheus is not installed: scripts/setup --full")
+needs_prometheus = pytest.mark.skipif(
+    not shutil.which("prometheus"), reason="Prometheus is not installed: scripts/setup --full"
+)
 
 
 def run(*command, **options):
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120 * SLOW, **options)
+    done = subprocess.run(
+        command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120 * SLOW, **options
+    )
     assert done.returncode == 0, (done.stdout + done.stderr)[:6000]
 
 
@@ -53,7 +60,9 @@ def test_each_alert_fires_in_some_case():
 def test_the_alerts_fire_as_promised(tmp_path):
     (tmp_path / "rules.yml").write_text(RULES)
     run("promtool", "check", "rules", "--lint-fatal", "rules.yml", cwd=tmp_path)
-    (tmp_path / "cases.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "evaluation_interval": "30s", "tests": alert_cases.promtool_cases()}))
+    (tmp_path / "cases.yml").write_text(
+        json.dumps({"rule_files": ["rules.yml"], "evaluation_interval": "30s", "tests": alert_cases.promtool_cases()})
+    )
     run("promtool", "test", "rules", "cases.yml", cwd=tmp_path)
 
 
@@ -61,9 +70,24 @@ def test_the_alerts_fire_as_promised(tmp_path):
 def controller_from_init(stopped):
     """It keeps the configuration of init, but the stand-ins take the place of Ansible and the nodes."""
     files = ["--config", str(stopped.config_file), "--state-dir", str(stopped.state_dir)]
-    first = stopped.cli("cluster", "init", *files, "--socket", str(stopped.socket), "--listen", "0.0.0.0:0", "--addr", "127.0.0.1", "--no-start")
+    first = stopped.cli(
+        "cluster",
+        "init",
+        *files,
+        "--socket",
+        str(stopped.socket),
+        "--listen",
+        "0.0.0.0:0",
+        "--addr",
+        "127.0.0.1",
+        "--no-start"
+    )
     assert "wrote" in first.stdout, first.stderr
-    stopped.config = dict(yaml.safe_load(stopped.config_file.read_text()), ansible=stopped.config["ansible"], monitor=stopped.config["monitor"])
+    stopped.config = dict(
+        yaml.safe_load(stopped.config_file.read_text()),
+        ansible=stopped.config["ansible"],
+        monitor=stopped.config["monitor"],
+    )
     ready = stopped.start().cli("cluster", "init", *files, "--addr", "127.0.0.1", "--no-start", "-q")
     assert ready.returncode == 0 and "https://" in ready.stdout, ready.stdout + ready.stderr
     stopped.send("PATCH", "/v1/globals", {"vars": {"service_vip": "192.0.2.100"}}).ok()
@@ -73,13 +97,22 @@ def controller_from_init(stopped):
 
 def follow_the_page(controller, folder):
     def here(text):
-        for usual, ours in {"/etc/prometheus": folder, "/var/lib/clusterctl": controller.state_dir, ":9007": ":%d" % controller.port,
-                            "/usr/share/doc/clusterctl": TOP}.items():
+        for usual, ours in {
+            "/etc/prometheus": folder,
+            "/var/lib/clusterctl": controller.state_dir,
+            ":9007": ":%d" % controller.port,
+            "/usr/share/doc/clusterctl": TOP,
+        }.items():
             text = text.replace(usual, str(ours))
         return text
 
     script = 'set -euo pipefail\nclusterctl() { "$PROGRAM" "$@"; }\n' + here(SETUP)
-    run("bash", "-c", script, env=dict(controller.environment(), PROGRAM=str(BINARY), CLUSTERCTL_SERVER="unix:%s" % controller.socket))
+    run(
+        "bash",
+        "-c",
+        script,
+        env=dict(controller.environment(), PROGRAM=str(BINARY), CLUSTERCTL_SERVER="unix:%s" % controller.socket),
+    )
     (folder / "prometheus.yml").write_text("global: {scrape_interval: 2s, evaluation_interval: 1s}\n" + here(SCRAPING))
 
 
@@ -90,8 +123,20 @@ def prometheus(folder):
         port = free.getsockname()[1]
     log = folder / "prometheus.log"
     with log.open("w") as output:
-        process = subprocess.Popen(["timeout", str(300 * SLOW), "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data",
-                                    "--web.listen-address=127.0.0.1:%d" % port], cwd=folder, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        process = subprocess.Popen(
+            [
+                "timeout",
+                str(300 * SLOW),
+                "prometheus",
+                "--config.file=prometheus.yml",
+                "--storage.tsdb.path=data",
+                "--web.listen-address=127.0.0.1:%d" % port,
+            ],
+            cwd=folder,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+        )
 
     def ask(route, **query):
         assert process.poll() is None, log.read_text()
@@ -112,16 +157,23 @@ def prometheus(folder):
 @needs_prometheus
 def test_prometheus_scrapes_a_controller_from_init(controller, tmp_path):
     follow_the_page(controller, tmp_path)
-    assert [(token["name"], token["read_only"]) for token in controller.get("/v1/tokens").ok()["tokens"]] == [("prometheus", True)]
+    assert [(token["name"], token["read_only"]) for token in controller.get("/v1/tokens").ok()["tokens"]] == [
+        ("prometheus", True)
+    ]
     with prometheus(tmp_path) as ask:
+
         def series(query):
             return [one["metric"] for one in ask("query", query=query)["result"]]
 
         def firing():
-            return [(one["labels"]["alertname"], one["annotations"]["summary"]) for one in ask("alerts")["alerts"] if one["state"] == "firing"]
+            return [
+                (one["labels"]["alertname"], one["annotations"]["summary"])
+                for one in ask("alerts")["alerts"]
+                if one["state"] == "firing"
+            ]
 
         wait_for(lambda: ask("alerts") and series("up"), "the first scrape", 60)
-        target, = ask("targets")["activeTargets"]
+        (target,) = ask("targets")["activeTargets"]
         assert target["scrapeUrl"].startswith("https://")
         wait_for(lambda: series("up == 1"), "a good scrape after %s" % target)
         assert [one["verdict"] for one in wait_for(lambda: series("clusterctl:verdict"), "the verdict")] == ["ok"]

@@ -24,7 +24,11 @@ def test_a_rebalance_runs_on_one_manager_and_reports_its_moves(cluster):
     done = cluster.cli("workload", "rebalance", "web", "--change-services", "--deadline", "90s", "--yes")
     assert done.returncode == 0 and "the rebalance has moved 1 task of web" in said(done), said(done)
     variables, call = told(cluster, "rebalance"), cluster.double.calls("rebalance")[0]
-    assert (variables["clusterctl_workloads"], variables["clusterctl_change_services"], variables["clusterctl_drain_deadline"]) == (["web"], True, 90)
+    assert (
+        variables["clusterctl_workloads"],
+        variables["clusterctl_change_services"],
+        variables["clusterctl_drain_deadline"],
+    ) == (["web"], True, 90)
     assert len(call["targets"]) == 1 and sorted(call["targets"] + call["peers"]) == ["m1", "m2", "m3", "w1"]
     in_service(cluster, call["targets"][0])
 
@@ -39,10 +43,37 @@ def test_a_rebalance_needs_a_cluster_and_a_manager_that_answers(daemon):
 
 
 def test_no_empty_or_bad_choice_of_services_starts_a_rebalance(cluster):
-    bad = [None, [], {}, "", " ", "web", [None], [""], [" "], ["\t"], [","], ["web", ""], ["a b"], ["{{ x }}"], ["x" * 64], [7]]
-    others = [{"nodes": ["w1"]}, {"nodes": []}, {"selector": "rack=a"}, {"host_group": "service-worker"}, {"all": True}, {"abrupt": True}]
-    accepted = [fields for fields in [{"workloads": value} for value in bad] + others
-                if cluster.send("POST", "/v1/jobs", {"kind": "rebalance", "dry_run": True, **fields}).status != 400]
+    bad = [
+        None,
+        [],
+        {},
+        "",
+        " ",
+        "web",
+        [None],
+        [""],
+        [" "],
+        ["\t"],
+        [","],
+        ["web", ""],
+        ["a b"],
+        ["{{ x }}"],
+        ["x" * 64],
+        [7],
+    ]
+    others = [
+        {"nodes": ["w1"]},
+        {"nodes": []},
+        {"selector": "rack=a"},
+        {"host_group": "service-worker"},
+        {"all": True},
+        {"abrupt": True},
+    ]
+    accepted = [
+        fields
+        for fields in [{"workloads": value} for value in bad] + others
+        if cluster.send("POST", "/v1/jobs", {"kind": "rebalance", "dry_run": True, **fields}).status != 400
+    ]
     assert not accepted
     for word in ("", " ", ","):
         assert cluster.cli("workload", "rebalance", word, "--yes").returncode in (64, 65), word
@@ -64,8 +95,13 @@ def test_an_operator_may_rebalance_but_no_viewer_and_no_token_with_a_scope(clust
 def test_a_job_spreads_only_the_services_that_it_has_moved_onto_the_nodes_that_are_back(workers):
     workers.double.orders(**{"*": ["runs:w1:web", "runs:w2:api", *HEAPED]})
     job = do(workers, "reboot", "w1", "w2")
-    assert stages_run(job) == ["check-boot", "drain", "reboot", "verify", "restore"] * 2 + ["rebalance"] and warnings_of(job, "rebalanced")
-    assert (told(workers, "rebalance")["clusterctl_workloads"], told(workers, "rebalance")["clusterctl_gaining"]) == (["api", "web"], ["w1", "w2"])
+    assert stages_run(job) == ["check-boot", "drain", "reboot", "verify", "restore"] * 2 + [
+        "rebalance"
+    ] and warnings_of(job, "rebalanced")
+    assert (told(workers, "rebalance")["clusterctl_workloads"], told(workers, "rebalance")["clusterctl_gaining"]) == (
+        ["api", "web"],
+        ["w1", "w2"],
+    )
     assert "rebalance" not in stages_run(do(workers, "reboot", "w3")), "nothing has left w3"
     assert "rebalance" not in stages_run(do(workers, "reboot", "w1", abrupt=True))
 
@@ -81,7 +117,9 @@ def test_a_closing_rebalance_that_fails_is_undone_and_only_warns(cluster):
     cluster.double.orders(availability="runs:m1:web", rebalance=[{"do": "fail:2", "times": 1}])
     job = do(cluster, "reboot", "m1")
     assert stages_run(job)[-2:] == ["rebalance", "undo-changes"] and told(cluster, "rebalance")["clusterctl_only_undo"]
-    assert "the stage rebalance has failed" in warnings_of(job, "stage_failed")[0] and outcomes(job) == {"m1": "succeeded"}
+    assert "the stage rebalance has failed" in warnings_of(job, "stage_failed")[0] and outcomes(job) == {
+        "m1": "succeeded"
+    }
     assert [conditions(cluster, name) for name in ("m1", "m2", "m3")] == [set()] * 3
 
 
@@ -92,7 +130,10 @@ def test_a_job_that_has_failed_leaves_the_spreading_to_its_resume(workers):
     assert not workers.double.calls("rebalance")
     workers.double.orders(**orders)
     assert stages_run(workers.wait(resume(workers, job["id"]), "succeeded"))[-1] == "rebalance"
-    assert (told(workers, "rebalance")["clusterctl_workloads"], told(workers, "rebalance")["clusterctl_gaining"]) == (["api", "web"], ["w1", "w2", "w3"])
+    assert (told(workers, "rebalance")["clusterctl_workloads"], told(workers, "rebalance")["clusterctl_gaining"]) == (
+        ["api", "web"],
+        ["w1", "w2", "w3"],
+    )
 
 
 @pytest.mark.parametrize("kind, nodes", [("rebalance", {}), ("reboot", {"nodes": ["w1"]})], ids=["asked", "closing"])
@@ -108,9 +149,13 @@ def test_a_rebalance_that_is_broken_off_takes_back_its_changes_of_services(clust
         cluster.start()
     job = cluster.wait(job["id"])
     assert [(stage["name"], stage["state"]) for stage in job["stages"][-2:]] == [
-        ("rebalance", "cancelled" if end == "cancel" else "interrupted"), ("undo-changes", "succeeded")]
+        ("rebalance", "cancelled" if end == "cancel" else "interrupted"),
+        ("undo-changes", "succeeded"),
+    ]
     if nodes and end == "power cut":
-        assert job["state"] == "succeeded" and warnings_of(job, "stage_failed"), "the nodes are done, so nothing is left to resume"
+        assert job["state"] == "succeeded" and warnings_of(
+            job, "stage_failed"
+        ), "the nodes are done, so nothing is left to resume"
     else:
         assert job["state"] == job["stages"][-2]["state"]
     for name in ("m1", "m2", "m3", "w1"):
@@ -153,7 +198,12 @@ def test_only_one_run_moves_tasks_at_a_time_also_after_a_restart(workers):
 
 def test_replicas_on_one_node_are_a_warning_whose_cure_is_a_rebalance(cluster):
     start_looking(cluster)
-    cluster.double.orders(workloads={"services": [dict(WEB, heaped_on=cluster.double.members()["w1"]["services"]["swarm"])]})
-    row, = wait_for_checks(cluster, "ReplicasOnOneNode")["checks"]
-    assert "web runs all 2 replicas on w1" in row["detail"] and row["remedies"][0]["command"] == "clusterctl workload rebalance"
+    cluster.double.orders(
+        workloads={"services": [dict(WEB, heaped_on=cluster.double.members()["w1"]["services"]["swarm"])]}
+    )
+    (row,) = wait_for_checks(cluster, "ReplicasOnOneNode")["checks"]
+    assert (
+        "web runs all 2 replicas on w1" in row["detail"]
+        and row["remedies"][0]["command"] == "clusterctl workload rebalance"
+    )
     assert plan_of(cluster, "rebalance")["title"] == "rebalance all services"

@@ -1,4 +1,5 @@
-"""The playbook of docs/rest.md brings the fleet to its list from any state, and reports a change only if it made one."""
+"""The playbook of docs/rest.md brings the fleet to its list from any state, and reports a change only if it made one.
+"""
 
 import pytest
 
@@ -20,12 +21,20 @@ def recipe_after_its_first_run(cluster):
 
 def is_as_listed(recipe):
     nodes = [(recipe.daemon.node(one["name"]), one["spec"]) for one in recipe.machines]
-    return all(node["status"]["lifecycle"] == "Allocated" and node["status"]["conditions"] == [] and spec["addr"] == node["spec"]["addr"]
-               and spec.get("labels", {}).items() <= node["spec"]["labels"].items() for node, spec in nodes)
+    return all(
+        node["status"]["lifecycle"] == "Allocated"
+        and node["status"]["conditions"] == []
+        and spec["addr"] == node["spec"]["addr"]
+        and spec.get("labels", {}).items() <= node["spec"]["labels"].items()
+        for node, spec in nodes
+    )
 
 
 def history(daemon):
-    return [daemon.get(f"/v1/{path}?fields={field}").ok() for path, field in (("jobs", "id"), ("plans", "id"), ("revisions", "revision"))]
+    return [
+        daemon.get(f"/v1/{path}?fields={field}").ok()
+        for path, field in (("jobs", "id"), ("plans", "id"), ("revisions", "revision"))
+    ]
 
 
 def test_the_recipe_adds_a_machine_and_brings_back_a_decommissioned_one(recipe, cluster):
@@ -49,7 +58,9 @@ def test_the_recipe_needs_no_key_of_an_earlier_run(recipe, cluster):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("orders", [{"down": ["node9"]}, {"site": "fail-host:node9:docker:no space left"}], ids=["off", "broken"])
+@pytest.mark.parametrize(
+    "orders", [{"down": ["node9"]}, {"site": "fail-host:node9:docker:no space left"}], ids=["off", "broken"]
+)
 def test_the_recipe_fails_on_a_bad_machine_and_succeeds_after_its_repair(recipe, cluster, orders):
     recipe.machines.append(NODE9)
     cluster.double.orders(**orders)
@@ -81,7 +92,9 @@ def test_the_recipe_fails_while_a_node_in_maintenance_needs_a_job(recipe, cluste
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("state, recap", [("commission", UNCHANGED), ("queued-decommission", CHANGED), ("update-and-label", CHANGED)])
+@pytest.mark.parametrize(
+    "state, recap", [("commission", UNCHANGED), ("queued-decommission", CHANGED), ("update-and-label", CHANGED)]
+)
 def test_the_recipe_waits_for_a_job_that_is_under_way(recipe, cluster, state, recap):
     if state == "commission":
         do(cluster, "decommission", "node7")

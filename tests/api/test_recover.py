@@ -13,7 +13,12 @@ def reasons(daemon, name):
 def test_the_survivor_is_found_and_the_dead_are_removed(cluster):
     cluster.double.orders(down=["m1", "m2"])
     shown = cluster.cli("cluster", "recover").stdout
-    for words in ("m3 has the newest data", "save", "must be wiped", "clusterctl cluster recover --from m3 --i-have-powered-it-off"):
+    for words in (
+        "m3 has the newest data",
+        "save",
+        "must be wiped",
+        "clusterctl cluster recover --from m3 --i-have-powered-it-off",
+    ):
         assert words in shown
     assert cluster.lifecycle("m1") == "Allocated"
     done = cluster.cli(*RECOVER)
@@ -21,18 +26,25 @@ def test_the_survivor_is_found_and_the_dead_are_removed(cluster):
     assert cluster.double.playbooks()[-4:] == ["assess", "recover", "verify", "keep_data"]
     assert cluster.double.calls("recover")[-1]["peers"] == ["w1"]
     assert [cluster.lifecycle(name) for name in ("m1", "m2", "m3")] == ["Decommissioned", "Decommissioned", "Allocated"]
-    assert reasons(cluster, "m1") == {"NotCleaned": "removed by cluster recover without reaching it"} and not reasons(cluster, "m3")
+    assert reasons(cluster, "m1") == {"NotCleaned": "removed by cluster recover without reaching it"} and not reasons(
+        cluster, "m3"
+    )
     assert "the majority of the managers answers" in cluster.cli(*RECOVER).stderr
 
 
 @pytest.mark.full
 def test_refusals_change_nothing(cluster):
     for orders, code, words in (
-            ({"down": ["m1"]}, "majority_answers", "node decommission m1 --force"),
-            ({"down": ["m1", "m2"], "assess": ["cut-off:m1", "cut-off:m2"]}, "majority_answers", "the controller's network"),
-            ({"down": ["m1"], "assess": ["stopped:m2:etcd"]}, "majority_alive", "node update m2"),
-            ({"down": ["m1"], "assess": ["locked:m2:swarm"]}, "majority_alive", "node unlock"),
-            ({"down": ["m1", "m2", "m3"]}, "no_survivor", "--from-backup")):
+        ({"down": ["m1"]}, "majority_answers", "node decommission m1 --force"),
+        (
+            {"down": ["m1", "m2"], "assess": ["cut-off:m1", "cut-off:m2"]},
+            "majority_answers",
+            "the controller's network",
+        ),
+        ({"down": ["m1"], "assess": ["stopped:m2:etcd"]}, "majority_alive", "node update m2"),
+        ({"down": ["m1"], "assess": ["locked:m2:swarm"]}, "majority_alive", "node unlock"),
+        ({"down": ["m1", "m2", "m3"]}, "no_survivor", "--from-backup"),
+    ):
         cluster.double.orders(**orders)
         answer = cluster.send("POST", "/v1/jobs", dict(REQUEST, kind="recover"))
         answer.problem(409, code)
@@ -41,8 +53,15 @@ def test_refusals_change_nothing(cluster):
 
 
 def test_bad_options_get_one_line(daemon):
-    for options in ("--from m3 --yes", "--from m3 --from-backup 1 m4", "--from-backup 1", "m3", "--identity key", "--i-have-powered-it-off",
-                    "--from-backup 1 m4 --plan --passphrase-file /nonexistent/sesame"):
+    for options in (
+        "--from m3 --yes",
+        "--from m3 --from-backup 1 m4",
+        "--from-backup 1",
+        "m3",
+        "--identity key",
+        "--i-have-powered-it-off",
+        "--from-backup 1 m4 --plan --passphrase-file /nonexistent/sesame",
+    ):
         said = daemon.cli("cluster", "recover", *options.split())
         assert said.returncode == 64 and "sesame" not in said.stderr, said
 

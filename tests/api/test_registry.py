@@ -1,4 +1,6 @@
-"""UCP and its registry: every refusal that concerns them, by REST and by the command line, before anything has run on a node."""
+"""UCP and its registry: every refusal that concerns them, by REST and by the command line, before anything has run on a
+node.
+"""
 
 import json
 
@@ -9,8 +11,13 @@ REGISTRY = dict(WORKER, capabilities=["dtr-controller"])
 REPLICA = dict(WORKER, capabilities=["dtr-replica"])
 BLADE = {"vendor": "Cisco Systems Inc", "model": "UCSB-B200-M4", "series": "b-series"}
 
-VARIABLES = {"scheduler_provider": "ucp-swarm", "ucp_version": "3.8.11", "dtr_version": "2.9.27", "registry_address": "registry.example.com",
-             "dtr_storage": "nfs"}
+VARIABLES = {
+    "scheduler_provider": "ucp-swarm",
+    "ucp_version": "3.8.11",
+    "dtr_version": "2.9.27",
+    "registry_address": "registry.example.com",
+    "dtr_storage": "nfs",
+}
 
 
 def begin(stopped, **variables):
@@ -37,7 +44,7 @@ REFUSALS = [
     ("registry_address_missing", "registry_address", REGISTRY, {"registry_address": ""}),
     ("bad_registry_address", "HOST:PORT", REGISTRY, {"registry_address": "https://registry.example.com"}),
     ("registry_not_made", "registry_provider", REGISTRY, {"registry_provider": "external"}),
-    ("unknown_provider", "did you mean \"external\"?", WORKER, {"registry_provider": "extrenal"}),
+    ("unknown_provider", 'did you mean "external"?', WORKER, {"registry_provider": "extrenal"}),
     ("unknown_storage", "one of: local", REGISTRY, {"dtr_storage": "nsf"}),
     ("port_conflict", "dtr_http_port", REGISTRY, {"dtr_http_port": 443}),
     ("port_conflict", "ucp and dtr (dtr_https_port) both use port 12376", REGISTRY, {"dtr_https_port": 12376}),
@@ -84,7 +91,10 @@ def test_the_capabilities_reach_the_roles(site):
     site.wait(site.submit("commission", nodes=["n1"], **REGISTRY)["id"], "succeeded")
     given = json.loads((site.double.calls("site")[-1]["dir"] / "inventory.json").read_text())
     n1 = given["all"]["children"]["clusterctl_targets"]["hosts"]["n1"]
-    assert n1["clusterctl_capabilities"] == [{"__ansible_unsafe": "dtr-controller"}] and n1["clusterctl_services"][-1] == "dtr"
+    assert (
+        n1["clusterctl_capabilities"] == [{"__ansible_unsafe": "dtr-controller"}]
+        and n1["clusterctl_services"][-1] == "dtr"
+    )
 
 
 def test_the_same_fleet_without_ucp_takes_the_capabilities_and_installs_nothing_for_them(stopped):

@@ -1,4 +1,6 @@
-"""A release removes the records of nodes and changes no membership. tests/lab/test_node_release.py shows what it does to a machine."""
+"""A release removes the records of nodes and changes no membership. tests/lab/test_node_release.py shows what it does
+to a machine.
+"""
 
 from test_maintenance import ok
 from working import do
@@ -26,7 +28,8 @@ def test_the_schedules_end_with_the_last_node_and_the_swarm_stays(cluster):
     ok(cluster.cli("node", "release", "--all", "--yes"))
     cluster.restart()
     assert not names(cluster) and {name: one["services"] for name, one in members.items()} == {
-        name: one["services"] for name, one in cluster.double.members().items()}
+        name: one["services"] for name, one in cluster.double.members().items()
+    }
     assert not cluster.get("/v1/patch-policy").ok()["next"] and not cluster.get("/v1/backups/policy").ok()["every"]
     assert "m1" in ok(cluster.cli("job", "inspect", "last"))
 

@@ -1,4 +1,7 @@
-"""What a released program has stored opens with this one, whole, and its routes answer as they did. See released/README.md."""
+"""What a released program has stored opens with this one, whole, and its routes answer as they did.
+
+See released/README.md.
+"""
 
 import contextlib
 import datetime
@@ -33,8 +36,13 @@ def opened(state, stopped):
 def missing(old, new, place=""):
     """What the old answer has and the new one lacks or says otherwise. Fields may be added, to objects only."""
     if isinstance(old, dict) and isinstance(new, dict):
-        return [line for key, value in old.items()
-                for line in (missing(value, new[key], "%s/%s" % (place, key)) if key in new else ["%s/%s is gone" % (place, key)])]
+        return [
+            line
+            for key, value in old.items()
+            for line in (
+                missing(value, new[key], "%s/%s" % (place, key)) if key in new else ["%s/%s is gone" % (place, key)]
+            )
+        ]
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return [line for index, pair in enumerate(zip(old, new)) for line in missing(*pair, "%s/%d" % (place, index))]
     return [] if old == new else ["%s: %.200r became %.200r" % (place, old, new)]
@@ -43,7 +51,9 @@ def missing(old, new, place=""):
 def comparable_answers(state, daemon):
     """Returns the answers of the released program and of this one, without what must differ."""
     # The line of a cause is a sentence for people, and no longer names the task.
-    old = json.loads((state / "answers.json").read_text().replace('"line": "w2: base: the double fails: ', '"line": "w2: base: '))
+    old = json.loads(
+        (state / "answers.json").read_text().replace('"line": "w2: base: the double fails: ', '"line": "w2: base: ')
+    )
     new = released_state.answers(daemon)
     for answers in (old, new):
         del answers["/v1/cluster"]["ssh_public_key"], answers["/v1/inventory"]["all"]["vars"]["clusterctl_pki_dir"]
@@ -88,7 +98,9 @@ def test_work_goes_on(opened):
 def test_an_update_that_a_release_paused_goes_on_with_its_remaining_node(paused, stopped):
     released_state.restore(paused, stopped)
     job = stopped.start().get("/v1/jobs/last").ok()
-    assert job["state"] == "paused" and [node["name"] for node in job["nodes"] if node["state"] != "succeeded"] == ["w2"]
+    assert job["state"] == "paused" and [node["name"] for node in job["nodes"] if node["state"] != "succeeded"] == [
+        "w2"
+    ]
     stopped.send("POST", f"/v1/jobs/{job['id']}/resume", {}).ok(202)
     ended = stopped.wait(job["id"], "succeeded")
     assert [stage["nodes"] for stage in ended["stages"] if stage["name"] == "site"] == [["w1"], ["w2"]]
@@ -96,7 +108,9 @@ def test_an_update_that_a_release_paused_goes_on_with_its_remaining_node(paused,
     assert [stopped.lifecycle(name) for name in ("w1", "w2")] == ["Allocated", "Allocated"]
 
 
-@pytest.mark.parametrize("archive", sorted(STATES[0].parent.glob("*/cluster-backups/*.gz")), ids=lambda path: path.parents[1].name)
+@pytest.mark.parametrize(
+    "archive", sorted(STATES[0].parent.glob("*/cluster-backups/*.gz")), ids=lambda path: path.parents[1].name
+)
 def test_a_released_backup_of_the_cluster_is_restored(archive, stopped):
     released_state.restore(archive.parents[1], stopped)
     (stopped.state_dir / "cluster-backups").mkdir(mode=0o700)
@@ -115,7 +129,12 @@ def test_a_key_that_was_stored_without_its_caller_still_replays(stopped):
     job = json.loads((folder / "answers.json").read_text())["/v1/jobs"]["jobs"][0]["id"]
     # A key expires after a day and its record is sealed, so the record is written again under its old name.
     request = "POST /v1/jobs\n" + json.dumps(released_state.KEYED_REQUEST[2], sort_keys=True, separators=(",", ":"))
-    record = {"v": 1, "request": hashlib.sha256(request.encode()).hexdigest(), "made": job, "used": int(time.time() * 1000)}
+    record = {
+        "v": 1,
+        "request": hashlib.sha256(request.encode()).hexdigest(),
+        "made": job,
+        "used": int(time.time() * 1000),
+    }
     with contextlib.closing(sqlite3.connect(stopped.state_dir / "clusterctl.db")) as store:
         assert store.execute("UPDATE record SET value = ? WHERE key LIKE 'keys/%'", (json.dumps(record),)).rowcount == 1
         store.commit()

@@ -83,9 +83,20 @@ def test_some_remedies_are_actions(cluster):
         return action
 
     assert act("", "WaitingForAcceptance") == "accept"
-    run(cluster, "commission", "n1", {"check": "unreachable:n1:REMOTE HOST IDENTIFICATION HAS CHANGED"}, host_group="service-worker")
+    run(
+        cluster,
+        "commission",
+        "n1",
+        {"check": "unreachable:n1:REMOTE HOST IDENTIFICATION HAS CHANGED"},
+        host_group="service-worker",
+    )
     assert act("n1", "Failed") == "forget-hostkey"
-    run(cluster, "verify", "w1", {"hardware": {"w1": {"serial": "OTHER", "uuid": "4c4c4544-0042-4810-8051-b4c04f564d32"}}})
+    run(
+        cluster,
+        "verify",
+        "w1",
+        {"hardware": {"w1": {"serial": "OTHER", "uuid": "4c4c4544-0042-4810-8051-b4c04f564d32"}}},
+    )
     assert act("w1", "HardwareReplaced") == "confirm-hardware"
 
 
@@ -100,9 +111,12 @@ def test_refusals_name_the_fields_that_lift_them(cluster):
     assert overrides(cluster, "decommission", ["w1"]) == {"force", "powered_off"}
     assert overrides(cluster, "replace", ["m3"], **{"with": "m4"}) == {"force", "powered_off"}
     assert overrides(cluster, "commission", ["m4"]) == overrides(cluster, "maintenance-enter", ["m3"]) == {"force"}
-    for final in (dry_run(cluster, "update", ["m1"]), cluster.send("POST", "/v1/jobs/last/retry", {"dry_run": True}),
-                  dry_run(cluster, "replace", ["m3"], force=True, powered_off=True, **{"with": "here"}),
-                  cluster.send("POST", "/v1/plans", {"changes": {"remove": ["w1"]}, "dry_run": True})):
+    for final in (
+        dry_run(cluster, "update", ["m1"]),
+        cluster.send("POST", "/v1/jobs/last/retry", {"dry_run": True}),
+        dry_run(cluster, "replace", ["m3"], force=True, powered_off=True, **{"with": "here"}),
+        cluster.send("POST", "/v1/plans", {"changes": {"remove": ["w1"]}, "dry_run": True}),
+    ):
         assert final.json["problems"] and '"override"' not in final.body
 
 

@@ -25,13 +25,18 @@ def test_the_printed_remedy_ends_the_fault(operator, row):
 def test_a_failed_repair_keeps_the_risk_listed_and_asks_for_a_step_first(cluster, operator):
     stopped = dict.fromkeys(["verify", "observe"], "stopped:m3:etcd")
     operator.take([stopped, "node verify m3"])
-    assert [("after" in one, "only_shows" in one) for one in remedies(cluster, "Unhealthy")] == [(False, False), (False, True)]
+    assert [("after" in one, "only_shows" in one) for one in remedies(cluster, "Unhealthy")] == [
+        (False, False),
+        (False, True),
+    ]
     command = operator.read("Unhealthy", "the majority is at risk", "fix: clusterctl node update m3")[1]
-    operator.take([dict(stopped, site="fail-host:m3:etcd:no space left on device"), command.removeprefix("clusterctl ")])
+    operator.take(
+        [dict(stopped, site="fail-host:m3:etcd:no space left on device"), command.removeprefix("clusterctl ")]
+    )
     assert cluster.lifecycle("m3") == "Maintenance"
     operator.read("Unhealthy", "the majority is at risk", "then: " + command)
     assert "fix:" not in operator.run("clusterctl status") + operator.run("clusterctl health", check=False)
-    problem, = (one for one in cluster.get("/v1/status").ok()["problems"] if one["code"] == "Unhealthy")
+    (problem,) = (one for one in cluster.get("/v1/status").ok()["problems"] if one["code"] == "Unhealthy")
     assert "a file system is full" in problem["remedies"][0]["after"] == remedies(cluster, "Unhealthy")[0]["after"]
     operator.take([{}, command.removeprefix("clusterctl "), stopped, "node verify m3"])
     operator.read("Unhealthy", "etcd is unhealthy", "fix: " + command)
@@ -40,14 +45,16 @@ def test_a_failed_repair_keeps_the_risk_listed_and_asks_for_a_step_first(cluster
 def test_a_node_that_comes_back_faulty_from_a_reboot_is_repaired_before_its_maintenance_ends(cluster, operator):
     cluster.double.orders(verify="unhealthy:m1:docker")
     job = cluster.wait(cluster.submit("reboot", nodes=["m1"])["id"], "failed")
-    stay, = (one for one in job["warnings"] if one["code"] == "stays_in_maintenance")
+    (stay,) = (one for one in job["warnings"] if one["code"] == "stays_in_maintenance")
     assert stay["message"] == "m1 stays in maintenance, because the verification after the reboot failed"
     assert job["hint"] == "after the repair, `clusterctl node maintenance exit m1` puts it back into service"
     operator.read("Failed", "first: remove what made it fail", "then: clusterctl node maintenance exit m1")
 
 
 def test_an_update_that_its_check_has_refused_is_no_cure_either(operator):
-    operator.take(["global set etcd_log_level=warn", {"check": "problem:m1:etcd:port 2379 is in use"}, "node update m1"])
+    operator.take(
+        ["global set etcd_log_level=warn", {"check": "problem:m1:etcd:port 2379 is in use"}, "node update m1"]
+    )
     operator.read("Drifted", "first: remove what made it fail", "then: clusterctl node update m1")
     assert "fix:    clusterctl node update 'm[2-3]'" in operator.run("clusterctl health", check=False)
 
@@ -58,10 +65,16 @@ def test_the_only_manager_is_restored_by_one_command_and_a_failure_is_resumed(da
     daemon.commission("m1", "w1")
     operator = Operator(BINARY, start_looking(daemon))
     operator.take(["cluster backup", {"quick": ["left:m1"]}])
-    command = operator.read("DataLost", "later changes are lost", "fix: clusterctl cluster recover --from-backup * m1 --keep-existing")[1]
-    operator.take([{"quick": ["left:m1"], "restore": "fail-host:m1:swarm:the disk is full"}, command.removeprefix("clusterctl ")])
+    command = operator.read(
+        "DataLost", "later changes are lost", "fix: clusterctl cluster recover --from-backup * m1 --keep-existing"
+    )[1]
+    operator.take(
+        [{"quick": ["left:m1"], "restore": "fail-host:m1:swarm:the disk is full"}, command.removeprefix("clusterctl ")]
+    )
     assert "former" not in daemon.node("m1")["status"]
-    assert [list(one["services"]) for one in daemon.get("/v1/backups").ok()["backups"] if one["cause"] == "recovery"] == [["etcd"]]
+    assert [
+        list(one["services"]) for one in daemon.get("/v1/backups").ok()["backups"] if one["cause"] == "recovery"
+    ] == [["etcd"]]
     command = operator.read("Dirty", "first: remove what made it fail", "then: clusterctl job resume *")[1]
     assert "node commission" not in operator.run("clusterctl health", check=False), "that would found an empty cluster"
     operator.take([{}])

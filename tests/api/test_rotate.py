@@ -1,4 +1,6 @@
-"""`cluster rotate` with the stand-in: what the controller stores, offers and shows when a node is missing or the daemon dies."""
+"""`cluster rotate` with the stand-in: what the controller stores, offers and shows when a node is missing or the daemon
+dies.
+"""
 
 import json
 import tarfile
@@ -18,7 +20,11 @@ def keys(daemon):
 
 
 def having(daemon, condition):
-    return [node["name"] for node in daemon.get("/v1/nodes").ok()["nodes"] if any(c["type"] == condition for c in node["status"]["conditions"])]
+    return [
+        node["name"]
+        for node in daemon.get("/v1/nodes").ok()["nodes"]
+        if any(c["type"] == condition for c in node["status"]["conditions"])
+    ]
 
 
 def public_key(daemon):
@@ -53,13 +59,25 @@ def test_both_ssh_keys_are_used_until_the_last_node_has_the_new_one(own):
     assert "clusterctl cluster rotate ssh-key" in own.cli("status").stdout
     own.restart().add("late")
     assert having(own, "OldSshKey") == ["late", "w1"] and offered(own) == 2
-    assert own.cli("backup", str(own.directory / "b.tar"), "--config", str(own.config_file), "--state-dir", str(own.state_dir)).returncode == 0
+    assert (
+        own.cli(
+            "backup", str(own.directory / "b.tar"), "--config", str(own.config_file), "--state-dir", str(own.state_dir)
+        ).returncode
+        == 0
+    )
     with tarfile.open(own.directory / "b.tar") as backup:
-        assert len([name for name in backup.getnames() if name.startswith("state/pki/ssh/") and not name.endswith(".pub")]) == 2
+        assert (
+            len([name for name in backup.getnames() if name.startswith("state/pki/ssh/") and not name.endswith(".pub")])
+            == 2
+        )
 
     own.double.orders()
     rotate(own, "ssh-key")
-    assert public_key(own) == new and keys(own)["ssh"]["w1"] == [new] and own.double.calls("rotate_ssh")[-1]["targets"] == ["late", "w1"]
+    assert (
+        public_key(own) == new
+        and keys(own)["ssh"]["w1"] == [new]
+        and own.double.calls("rotate_ssh")[-1]["targets"] == ["late", "w1"]
+    )
     assert having(own, "OldSshKey") == [] and offered(own) == 1
     assert not list((own.state_dir / "pki/ssh").glob("*-former"))
     rotate(own, "ssh-key")
@@ -83,7 +101,9 @@ def test_a_machine_that_waits_keeps_the_old_key_alive_and_leaves_without_either(
     assert "leaves out n1" in " ".join(rotate(own, "ssh-key").split()) and offered(own) == 2
     rotate(own, "ssh-key", code=65)
     file = machine / "root/.ssh/authorized_keys"
-    file.write_text(f"{file.read_text()}{host_key(7)} ann\n{public_key(own)} clusterctl-{own.get('/v1/cluster').ok()['id']}\n")
+    file.write_text(
+        f"{file.read_text()}{host_key(7)} ann\n{public_key(own)} clusterctl-{own.get('/v1/cluster').ok()['id']}\n"
+    )
     assert on(machine, own, "cluster", "leave").returncode == 0
     assert file.read_text() == host_key(7) + " ann\n" and offered(own) == 1
 
@@ -113,7 +133,11 @@ def test_a_power_cut_between_adding_and_removing_makes_no_second_key(own):
 def test_tokens_and_ca_go_through_the_managers_that_answer(cluster):
     cluster.double.orders(down=["m1"])
     assert "SWMTKN" not in rotate(cluster, "join-tokens")
-    assert {node["name"]: node["state"] for node in cluster.job("last")["nodes"]} == {"m1": "untouched", "m2": "succeeded", "m3": "succeeded"}
+    assert {node["name"]: node["state"] for node in cluster.job("last")["nodes"]} == {
+        "m1": "untouched",
+        "m2": "succeeded",
+        "m3": "succeeded",
+    }
     assert "while m1 does not answer" in " ".join(rotate(cluster, "swarm-ca", code=1).split())
     assert having(cluster, "OldSwarmCa") == ["m1"]
     cluster.double.orders()
@@ -124,7 +148,9 @@ def test_tokens_and_ca_go_through_the_managers_that_answer(cluster):
 @pytest.mark.parametrize("death", ["kill", "power_cut"])
 def test_the_unlock_key_survives_the_death_of_the_daemon_and_a_missing_manager(cluster, death):
     cluster.double.orders(down=["m1"])
-    assert "autolock is off" in rotate(cluster, "unlock-key", code=1) and "autolock is off" in cluster.job("last")["error"]
+    assert (
+        "autolock is off" in rotate(cluster, "unlock-key", code=1) and "autolock is off" in cluster.job("last")["error"]
+    )
     assert having(cluster, "OldUnlockKey") == []
 
     cluster.double.orders(rotate_keys=["autolock", "gate:cut:renew-unlock-key"], down=["m1"])
@@ -142,6 +168,12 @@ def test_the_unlock_key_survives_the_death_of_the_daemon_and_a_missing_manager(c
     assert having(cluster, "OldUnlockKey") == having(cluster, "Drifted") == []
     cluster.wait(cluster.submit("unlock")["id"], "succeeded")
     assert "double1" not in (cluster.double.calls("unlock")[-1]["dir"] / "inventory.json").read_text()
-    assert "SWMKEY" not in "".join(cluster.get(path).body for path in ("/v1/jobs", "/v1/globals", "/v1/events?since=1")) + cluster.log_file.read_text()
+    assert (
+        "SWMKEY"
+        not in "".join(cluster.get(path).body for path in ("/v1/jobs", "/v1/globals", "/v1/events?since=1"))
+        + cluster.log_file.read_text()
+    )
     wait_for(lambda: not list(cluster.state_dir.glob("runs/*/inventory.json")), "the runs to be scrubbed")
-    assert not [path for path in cluster.state_dir.glob("*/**/*") if path.is_file() and b"SWMKEY-1" in path.read_bytes()]
+    assert not [
+        path for path in cluster.state_dir.glob("*/**/*") if path.is_file() and b"SWMKEY-1" in path.read_bytes()
+    ]

@@ -1,4 +1,7 @@
-"""No secret can be read in the store: not at first, not after an upgrade and not after a rotation. A lost key destroys nothing."""
+"""No secret can be read in the store: not at first, not after an upgrade and not after a rotation.
+
+A lost key destroys nothing.
+"""
 
 import base64
 import concurrent.futures
@@ -30,11 +33,17 @@ def succeeds(done):
 
 
 def local(daemon, command, archive, *more):
-    return daemon.cli(command, str(archive), "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), *more)
+    return daemon.cli(
+        command, str(archive), "--config", str(daemon.config_file), "--state-dir", str(daemon.state_dir), *more
+    )
 
 
 def store_bytes(daemon):
-    return b"".join(path.read_bytes() for path in map(daemon.state_dir.joinpath, ("clusterctl.db", "clusterctl.db-wal")) if path.exists())
+    return b"".join(
+        path.read_bytes()
+        for path in map(daemon.state_dir.joinpath, ("clusterctl.db", "clusterctl.db-wal"))
+        if path.exists()
+    )
 
 
 def key_file(daemon):
@@ -73,9 +82,17 @@ def test_no_secret_is_in_the_store_or_in_an_encrypted_backup(one):
     one.send("POST", "/v1/plans", {"job": dict(job, vars={"job_password": MARK + "plan"})}).ok(201)
     many = {f"password_{number}": f"{MARK}{number}" for number in range(120)}  # more than one batch
     one.send("PATCH", "/v1/globals", {"vars": many}).ok()
-    request = hashlib.sha256(("POST /v1/jobs\n" + json.dumps(job, sort_keys=True, separators=(",", ":"))).encode()).hexdigest()
+    request = hashlib.sha256(
+        ("POST /v1/jobs\n" + json.dumps(job, sort_keys=True, separators=(",", ":"))).encode()
+    ).hexdigest()
     files = [(one.directory / name).read_bytes() for name in ("token", "id_ed25519", "state/api-pki/ca.pem")]
-    hidden = [MARK.encode(), request.encode(), b"PRIVATE KEY", one.token().encode(), *(base64.b64encode(file)[:40] for file in files)]
+    hidden = [
+        MARK.encode(),
+        request.encode(),
+        b"PRIVATE KEY",
+        one.token().encode(),
+        *(base64.b64encode(file)[:40] for file in files),
+    ]
     old = one.ask("POST", "/v1/sealing-key/rotate?dry_run=true").ok()["id"]
     stored = store_bytes(one)
     assert old.encode() in stored and b"commit/ready" in stored and not [text for text in hidden if text in stored]
@@ -83,8 +100,16 @@ def test_no_secret_is_in_the_store_or_in_an_encrypted_backup(one):
     new = succeeds(one.cli("cluster", "rotate", "sealing-key", "-q")).strip()
     stored = store_bytes(one)
     assert new.encode() in stored and not [text for text in [*hidden, old.encode()] if text in stored]
-    key, = keys_in(key_file(one).read_text())
-    succeeds(local(one, "backup", one.directory / "b.age", "--recipient", "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"))
+    (key,) = keys_in(key_file(one).read_text())
+    succeeds(
+        local(
+            one,
+            "backup",
+            one.directory / "b.age",
+            "--recipient",
+            "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p",
+        )
+    )
     archive = (one.directory / "b.age").read_bytes()
     assert not [text for text in [*hidden, key.encode()] if text in archive] and key not in one.log()
     set_secret(one, MARK + "third")
@@ -94,8 +119,10 @@ def test_no_secret_is_in_the_store_or_in_an_encrypted_backup(one):
 def test_an_upgrade_seals_the_store_and_its_clear_copy_goes(stopped):
     released_state.restore(BEFORE_SEALING, stopped)
     with contextlib.closing(sqlite3.connect(stopped.state_dir / "clusterctl.db")) as store:
-        store.executescript(f"PRAGMA secure_delete = OFF; INSERT INTO record VALUES ('secrets/gone', '{MARK * 3000}', 1);"
-                            "DELETE FROM record WHERE key = 'secrets/gone'")
+        store.executescript(
+            f"PRAGMA secure_delete = OFF; INSERT INTO record VALUES ('secrets/gone', '{MARK * 3000}', 1);"
+            "DELETE FROM record WHERE key = 'secrets/gone'"
+        )
     stopped.start()
     copy = stopped.state_dir / "clusterctl.db.schema-1.backup"
     assert MARK.encode() in copy.read_bytes() and MARK.encode() not in store_bytes(stopped)
@@ -117,7 +144,10 @@ def test_a_lost_key_destroys_nothing(one):
     code, told = one.fails_to_start()
     assert code == 65 and f"there is no {key_file(one)}" in told and not key_file(one).exists()
     key_file(one).touch(mode=0o600)
-    for text, words in (("ab" * 32, "holds other keys"), ("ab" * 31, "sealing.key:1: a sealing key must have 64 hex digits")):
+    for text, words in (
+        ("ab" * 32, "holds other keys"),
+        ("ab" * 31, "sealing.key:1: a sealing key must have 64 hex digits"),
+    ):
         key_file(one).write_text(text)
         assert words in one.fails_to_start()[1] and key_file(one).read_text() == text
     assert store_bytes(one) == before
@@ -159,12 +189,17 @@ def test_a_systemd_credential_is_the_key(stopped, monkeypatch):
     credential = stopped.directory / "credentials/sealing-key"
     credential.parent.mkdir()
     credential.write_text("ab" * 32 + "\n")
-    monkeypatch.setattr(stopped, "environment", lambda: dict(Daemon.environment(stopped), CREDENTIALS_DIRECTORY=str(credential.parent)))
+    monkeypatch.setattr(
+        stopped, "environment", lambda: dict(Daemon.environment(stopped), CREDENTIALS_DIRECTORY=str(credential.parent))
+    )
     set_secret(stopped.start())
     assert MARK.encode() not in store_bytes(stopped) and not key_file(stopped).exists() and not problems(stopped)
     for path in (credential, key_file(stopped)):
         stopped.send("PATCH", "/v1/globals", {"vars": {"registry_ca_file": str(path)}}).problem(400, "bad_value")
-    assert "systemd credential" in stopped.ask("POST", "/v1/sealing-key/rotate").problem(409, "sealing_key_fixed")["detail"]
+    assert (
+        "systemd credential"
+        in stopped.ask("POST", "/v1/sealing-key/rotate").problem(409, "sealing_key_fixed")["detail"]
+    )
     credential.write_text("ab" * 32 + "\n" + "cd" * 32 + "\n")
     succeeds(stopped.restart().cli("cluster", "rotate", "sealing-key"))
     credential.write_text("cd" * 32 + "\n")
@@ -187,7 +222,12 @@ def test_a_restore_adds_its_key_to_a_newer_ring(one):
 def test_the_backup_of_an_earlier_release_is_restored_and_sealed(stopped, tmp_path):
     old = Daemon(tmp_path)
     released_state.restore(BEFORE_SEALING, old)
-    manifest = {"format": 1, "created": "2026-01-02T03:04:05Z", "config": str(old.config_file), "state_dir": str(old.state_dir)}
+    manifest = {
+        "format": 1,
+        "created": "2026-01-02T03:04:05Z",
+        "config": str(old.config_file),
+        "state_dir": str(old.state_dir),
+    }
     (tmp_path / "clusterctl-backup.json").write_text(json.dumps(manifest))
     old.config_file.touch()
     names = ["clusterctl-backup.json", "clusterctl.yml", "state/clusterctl.db"]
@@ -224,7 +264,12 @@ def test_digests_of_a_secret_differ_between_clusters(one, tmp_path):
             assert "Drifted" not in daemon.restart().get("/v1/nodes/n1").body
             daemon.stop()
             with contextlib.closing(sqlite3.connect(daemon.state_dir / "clusterctl.db")) as store:
-                digests.update(store.execute("SELECT value ->> '$.status.applied.digests.vars.ucarp_secret' FROM record WHERE key LIKE 'nodes/%'"))
+                digests.update(
+                    store.execute(
+                        "SELECT value ->> '$.status.applied.digests.vars.ucarp_secret' FROM record WHERE key LIKE"
+                        " 'nodes/%'"
+                    )
+                )
     finally:
         other.end()
     assert len(digests) == 2
@@ -257,21 +302,36 @@ def test_backups_and_kills_during_rotations(one):
 def test_the_backup_of_a_standby_has_the_leaders_files_and_gives_a_single_controller(stopped):
     with group.running(size=2) as two:
         leader, (standby,) = two.leader(), two.standbys()
-        for controller, name, text in ((leader, "etcd/ca.key", "new"), (standby, "etcd/ca.key", "stale"), (standby, "gone/ca.key", "stale")):
+        for controller, name, text in (
+            (leader, "etcd/ca.key", "new"),
+            (standby, "etcd/ca.key", "stale"),
+            (standby, "gone/ca.key", "stale"),
+        ):
             (controller.state_dir / "pki" / name).parent.mkdir(parents=True, exist_ok=True)
             (controller.state_dir / "pki" / name).write_text(text)
-        wait_for(lambda: hashlib.sha256(b"new").hexdigest() in (leader.state_dir / "pki/.stored").read_text(), "the file to be stored")
+        wait_for(
+            lambda: hashlib.sha256(b"new").hexdigest() in (leader.state_dir / "pki/.stored").read_text(),
+            "the file to be stored",
+        )
         two.add("n1", "service-master")
         set_secret(two)
         (standby.directory / "id_ed25519").write_text("stale")
         succeeds(local(standby, "backup", stopped.directory / "b.tar"))
-        token, authority, ssh_key = leader.token(), leader.ca_file.read_text(), (leader.directory / "id_ed25519").read_text()
+        token, authority, ssh_key = (
+            leader.token(),
+            leader.ca_file.read_text(),
+            (leader.directory / "id_ed25519").read_text(),
+        )
     assert MARK.encode() not in (stopped.directory / "b.tar").read_bytes()
     for name in ("id_ed25519", "id_ed25519.pub"):
         (stopped.directory / name).unlink()
     succeeds(local(stopped, "restore", stopped.directory / "b.tar"))
     assert not stopped.start().get("/v1/controllers").ok()["group"]
-    assert (stopped.token(), stopped.ca_file.read_text(), (stopped.directory / "id_ed25519").read_text()) == (token, authority, ssh_key)
+    assert (stopped.token(), stopped.ca_file.read_text(), (stopped.directory / "id_ed25519").read_text()) == (
+        token,
+        authority,
+        ssh_key,
+    )
     assert [path.read_text() for path in (stopped.state_dir / "pki").rglob("*") if path.is_file()] == ["new"]
     assert secret_of_a_run(stopped) == MARK + "global"
 
@@ -286,8 +346,13 @@ def test_the_next_leader_goes_on_with_a_rotation_of_the_ssh_key():
             former, before = two.leader(), two.get("/v1/cluster").ok()["ssh_public_key"]
             former.succeed("controller", "step-down")
             assert two.leader() is not former and two.get("/v1/cluster").ok()["ssh_public_key"] == before
-            kept = [{path.relative_to(one.directory): path.read_bytes() for path in [one.directory / "id_ed25519", *one.state_dir.glob("pki/ssh/*")]}
-                    for one in two.controllers]
+            kept = [
+                {
+                    path.relative_to(one.directory): path.read_bytes()
+                    for path in [one.directory / "id_ed25519", *one.state_dir.glob("pki/ssh/*")]
+                }
+                for one in two.controllers
+            ]
             assert kept[0] == kept[1]
             return len(kept[0])
 

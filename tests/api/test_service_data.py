@@ -19,14 +19,18 @@ def test_only_the_name_of_a_service_lets_a_removal_leave_its_data(cluster):
         refused = cluster.cli(*command, *options)
         assert refused.returncode == 65 and "--leave-data db" in refused.stderr, refused
     assert cluster.cli(*command, "--leave-data", "db", "--leave-data", "other").returncode == 0
-    assert [told(cluster, name)["clusterctl_leave_data"] for name in ("move_data", "availability", "cleanup")] == [["db", "other"]] * 3
+    assert [told(cluster, name)["clusterctl_leave_data"] for name in ("move_data", "availability", "cleanup")] == [
+        ["db", "other"]
+    ] * 3
     assert told(cluster, "availability")["clusterctl_job_removes"]
 
 
 def test_a_removal_that_is_refused_while_it_runs_leaves_all_its_nodes_as_they_were(cluster):
     cluster.double.orders(move_data="data:w1:db")
     job = do(cluster, "decommission", "w1", "m3", state="failed")
-    assert stages_run(job) == ["move-data"] and job["causes"][0]["code"] == "leaves_data" and "--leave-data" in job["hint"]
+    assert (
+        stages_run(job) == ["move-data"] and job["causes"][0]["code"] == "leaves_data" and "--leave-data" in job["hint"]
+    )
     in_service(cluster, "w1")
     in_service(cluster, "m3")
 
@@ -34,7 +38,9 @@ def test_a_removal_that_is_refused_while_it_runs_leaves_all_its_nodes_as_they_we
 def test_a_new_role_that_would_leave_data_is_refused(cluster):
     cluster.double.orders(survey="data:m3:db")
     assert cluster.cli("node", "demote", "m3", "--force", "--yes").returncode == 65
-    assert [(one["name"], one["role"]) for one in told(cluster, "survey")["clusterctl_relabelled"]] == [("m3", "worker")]
+    assert [(one["name"], one["role"]) for one in told(cluster, "survey")["clusterctl_relabelled"]] == [
+        ("m3", "worker")
+    ]
     assert cluster.cli("node", "demote", "m3", "--leave-data", "db", "--plan").returncode == 0
 
 
@@ -66,8 +72,13 @@ def test_a_replacement_whose_move_breaks_off_settles_it_and_cleans_nothing(clust
         cluster.power_cut()
         cluster.start()
     assert stages_run(cluster.wait(job_id, end))[-2:] == ["move-data", "undo-move"]
-    assert told(cluster, "move_data")["clusterctl_only_undo"] and told(cluster, "move_data")["clusterctl_move_to"] == ["n1"]
-    assert not cluster.double.calls("cleanup") and [cluster.lifecycle(name) for name in ("w1", "n1")] == ["Allocated", "Allocated"]
+    assert told(cluster, "move_data")["clusterctl_only_undo"] and told(cluster, "move_data")["clusterctl_move_to"] == [
+        "n1"
+    ]
+    assert not cluster.double.calls("cleanup") and [cluster.lifecycle(name) for name in ("w1", "n1")] == [
+        "Allocated",
+        "Allocated",
+    ]
     cluster.double.orders()
     assert stages_run(cluster.wait(resume(cluster, job_id), "succeeded")) == ["move-data", "drain", "cleanup"]
     assert told(cluster, "move_data")["clusterctl_move_to"] == ["n1"]
@@ -79,17 +90,25 @@ def test_a_move_starts_where_the_task_was_last_seen(cluster):
     cluster.double.orders(workloads={"services": [WEB, dict(DB, running=1)], "tasks": tasks})
     start_looking(cluster)
     for name, status, code in (("web", 409, "source_unknown"), ("none", 404, "no_such_workload")):
-        cluster.send("POST", "/v1/jobs", {"kind": "workload-move", "workloads": [name], "to": "m3"}).problem(status, code)
+        cluster.send("POST", "/v1/jobs", {"kind": "workload-move", "workloads": [name], "to": "m3"}).problem(
+            status, code
+        )
     done = cluster.cli("workload", "move", "db", "--to", "m1", "--copy-binds", "--yes")
     assert done.returncode == 0 and cluster.job("last")["title"] == "move db from w1 to m1", said(done)
     variables = told(cluster, "move_data")
-    assert (variables["clusterctl_workloads"], variables["clusterctl_move_to"], variables["clusterctl_copy_binds"]) == (["db"], ["m1"], True)
+    assert (variables["clusterctl_workloads"], variables["clusterctl_move_to"], variables["clusterctl_copy_binds"]) == (
+        ["db"],
+        ["m1"],
+        True,
+    )
     assert cluster.double.calls("move_data")[0]["targets"] == ["w1"] and "clusterctl_job_removes" not in variables
 
 
 def test_a_move_starts_at_the_node_for_which_the_service_waits(cluster):
     at_a_guard = task("db", 1, "m2", "starting")
-    cluster.double.orders(workloads={"services": [dict(DB, running=1, waits_for=["w1"])], "tasks": [at_a_guard]}, survey="data:w1:db")
+    cluster.double.orders(
+        workloads={"services": [dict(DB, running=1, waits_for=["w1"])], "tasks": [at_a_guard]}, survey="data:w1:db"
+    )
     turn_looks_on(cluster).restart()
     wait_for(lambda: cluster.get("/v1/workloads").ok()["current"], "the first look")
     shown = said(cluster.cli("workload", "move", "db", "--to", "m1", "--plan"))
@@ -99,11 +118,20 @@ def test_a_move_starts_at_the_node_for_which_the_service_waits(cluster):
 def test_the_plan_finds_a_move_that_the_job_would_refuse(cluster):
     cluster.double.orders(survey="unmovable:w1:db")
     cluster.add("n1", "service-worker")
-    for command in (["workload", "move", "db", "--from", "w1", "--to", "m1", "--plan"], ["node", "replace", "w1", "--with", "n1", "--yes"]):
+    for command in (
+        ["workload", "move", "db", "--from", "w1", "--to", "m1", "--plan"],
+        ["node", "replace", "w1", "--with", "n1", "--yes"],
+    ):
         refused = cluster.cli(*command)
-        assert refused.returncode == 65 and "db cannot be moved" in said(refused) and "do not remove it" in said(refused), refused
+        assert (
+            refused.returncode == 65 and "db cannot be moved" in said(refused) and "do not remove it" in said(refused)
+        ), refused
     variables = told(cluster, "survey")
-    assert (variables["clusterctl_move_from"], variables["clusterctl_move_to"], variables["clusterctl_move_to_joins"]) == (["w1"], ["n1"], True)
+    assert (
+        variables["clusterctl_move_from"],
+        variables["clusterctl_move_to"],
+        variables["clusterctl_move_to_joins"],
+    ) == (["w1"], ["n1"], True)
     assert not cluster.double.calls("move_data")
 
 
@@ -111,19 +139,36 @@ def test_a_replacement_learns_whose_labels_it_inherits(cluster):
     for name in ("n1", "n2"):
         cluster.add(name, "service-worker")
     do(cluster, "replace", "w1", **{"with": "n1"})
-    assert inventory_of(cluster.double.calls("site")[-1])[2]["n1"]["clusterctl_scheduler_labels"]["predecessor"]["name"] == "w1"
+    assert (
+        inventory_of(cluster.double.calls("site")[-1])[2]["n1"]["clusterctl_scheduler_labels"]["predecessor"]["name"]
+        == "w1"
+    )
     do(cluster, "replace", "n1", force=True, powered_off=True, **{"with": "n2"})
     assert told(cluster, "forget")["clusterctl_successor"] == {"name": "n2", "given": {}}
 
 
 def test_the_removal_of_a_dead_node_names_the_volume_of_a_service_that_has_started_elsewhere(cluster):
-    risk = {"kind": "strayed", "service": "db", "nodes": ["w1"], "message": "db started empty on m1; its data is on w1", "command": ""}
-    cluster.double.orders(workloads={"services": [dict(DB, running=1, mounts=["rows:/data", "/etc/ssl:/etc/ssl:ro"])], "tasks": [], "risks": [risk]},
-                          survey="row:w1:db:stays_up")
+    risk = {
+        "kind": "strayed",
+        "service": "db",
+        "nodes": ["w1"],
+        "message": "db started empty on m1; its data is on w1",
+        "command": "",
+    }
+    cluster.double.orders(
+        workloads={
+            "services": [dict(DB, running=1, mounts=["rows:/data", "/etc/ssl:/etc/ssl:ro"])],
+            "tasks": [],
+            "risks": [risk],
+        },
+        survey="row:w1:db:stays_up",
+    )
     turn_looks_on(cluster).restart()
     wait_for(lambda: cluster.get("/v1/workloads").ok()["current"], "the first look")
     plan = plan_of(cluster, "decommission", nodes=["w1"], force=True, powered_off=True, look=True)
-    assert warnings_of(plan, "copy_stays") == ["w1 keeps its copy of the volume rows of db: db started empty on m1; its data is on w1"]
+    assert warnings_of(plan, "copy_stays") == [
+        "w1 keeps its copy of the volume rows of db: db started empty on m1; its data is on w1"
+    ]
     assert [(row["name"], row["outcome"]) for row in plan["services"]] == [("db", "loses_data")]
 
 
@@ -159,11 +204,23 @@ def test_a_failed_move_is_undone_and_blames_no_node(cluster):
 
 def test_bad_requests_about_data_start_nothing(cluster):
     last = do(cluster, "pause", "m2")["id"]
-    for change, status, code in (({"to": ""}, 400, "move_form"), ({"workloads": ["a", "b"]}, 400, "move_form"), ({"nodes": ["w1"]}, 400, "move_form"),
-                                 ({"to": "w1"}, 400, "same_node"), ({"to": "nobody"}, 404, "no_such_node"), ({"to": "m2"}, 409, "no_place")):
+    for change, status, code in (
+        ({"to": ""}, 400, "move_form"),
+        ({"workloads": ["a", "b"]}, 400, "move_form"),
+        ({"nodes": ["w1"]}, 400, "move_form"),
+        ({"to": "w1"}, 400, "same_node"),
+        ({"to": "nobody"}, 404, "no_such_node"),
+        ({"to": "m2"}, 409, "no_place"),
+    ):
         cluster.send("POST", "/v1/jobs", {"kind": "workload-move", **MOVE, **change}).problem(status, code)
-    for fields in ({"leave_data": True}, {"leave_data": [""]}, {"leave_data": ["{{ x }}"]}, {"copy_binds": True}, {"to": "m1"},
-                   {"move_data": True, "force": True, "powered_off": True}):
+    for fields in (
+        {"leave_data": True},
+        {"leave_data": [""]},
+        {"leave_data": ["{{ x }}"]},
+        {"copy_binds": True},
+        {"to": "m1"},
+        {"move_data": True, "force": True, "powered_off": True},
+    ):
         cluster.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["w1"], **fields}).problem(400)
     assert cluster.job("last")["id"] == last
 
@@ -179,7 +236,9 @@ def test_a_restart_without_a_drain_holds_the_services(cluster):
     job = do(cluster, "update", "w1", **UNDRAINED)
     assert stages_run(job) == ["check", "hold-services", "site", "verify", "release-services"]
     assert [told(cluster, "keep_data", index)["clusterctl_data_step"] for index in (0, 1)] == ["hold", "release"]
-    assert "hold-services" in [stage["name"] for stage in plan_of(cluster, "promote", nodes=["w1"], vars=UNDRAINED["vars"])["stages"]]
+    assert "hold-services" in [
+        stage["name"] for stage in plan_of(cluster, "promote", nodes=["w1"], vars=UNDRAINED["vars"])["stages"]
+    ]
 
 
 def test_a_refused_hold_restarts_nothing_and_a_failed_restart_releases_without_waiting(cluster):
@@ -214,7 +273,9 @@ def test_a_node_that_lacks_a_mount_stays_drained(cluster, kind, fields):
 
 def test_a_site_hint_that_matches_every_failure_switches_no_refusal_off(cluster):
     (cluster.directory / "site").mkdir()
-    (cluster.directory / "site/hints.yml").write_text("causes: [{code: ask_dba, text: [a, e, i, o, u], hint: ask the database team}]")
+    (cluster.directory / "site/hints.yml").write_text(
+        "causes: [{code: ask_dba, text: [a, e, i, o, u], hint: ask the database team}]"
+    )
     cluster.restart()
     cluster.double.orders(before_shutdown="data:m1:db")
     job = do(cluster, "shutdown", force=True, state="failed")
@@ -222,7 +283,11 @@ def test_a_site_hint_that_matches_every_failure_switches_no_refusal_off(cluster)
 
     cluster.double.orders(availability="unmounted:m3")
     job = do(cluster, "reboot", "m3", state="failed")
-    assert job["nodes"][0]["code"] == "mount_missing" and stages_run(job)[-1] == "restore" and cluster.lifecycle("m3") == "Maintenance"
+    assert (
+        job["nodes"][0]["code"] == "mount_missing"
+        and stages_run(job)[-1] == "restore"
+        and cluster.lifecycle("m3") == "Maintenance"
+    )
 
     cluster.double.orders(verify="unhealthy:w1:docker")
     do(cluster, "verify", "w1", state="failed")

@@ -4,7 +4,13 @@ from test_losses import declined
 from working import plan_of, said, told
 
 LONG = "monitoring_" + "x" * 52
-ROWS = ["row:w1:web:stays_up", "row:w1:vpn:short_gap:container", f"row:w1:{LONG}:short_gap", "row:w1:db:waits", "row:w1:cache:loses_data"]
+ROWS = [
+    "row:w1:web:stays_up",
+    "row:w1:vpn:short_gap:container",
+    f"row:w1:{LONG}:short_gap",
+    "row:w1:db:waits",
+    "row:w1:cache:loses_data",
+]
 
 
 def test_the_table_has_the_worst_first_and_fits_eighty_columns(cluster):
@@ -13,11 +19,14 @@ def test_the_table_has_the_worst_first_and_fits_eighty_columns(cluster):
     assert [row["name"] for row in rows] == ["cache", "db", "vpn", LONG, "web"]
     lines = cluster.cli("node", "reboot", "w1", "--plan", env={"COLUMNS": "80"}).stdout.splitlines()
     start = lines.index("SERVICE          OUTCOME             NODES")
-    assert lines[start + 1:start + 4] == [
+    assert lines[start + 1 : start + 4] == [
         "cache            loses data          w1",
         "  why:  the stand-in was told that this is what happens to cache while w1 is out",
-        "        of service"]
-    assert any(line.endswith("`docker service update --label-add clusterctl.accept-downtime=true cache`") for line in lines)
+        "        of service",
+    ]
+    assert any(
+        line.endswith("`docker service update --label-add clusterctl.accept-downtime=true cache`") for line in lines
+    )
     assert "vpn (container)  short gap           w1" in lines and LONG in lines and max(map(len, lines)) <= 80
 
 
@@ -45,7 +54,11 @@ def test_a_refusal_shows_the_whole_plan_and_then_what_it_needs(cluster):
     assert [row["name"] for row in answer.json["plan"]["services"] if row["refused"]] == ["pin"]
     for option in ("--plan", "--yes"):
         done = cluster.cli("node", "reboot", "--all", option)
-        assert done.returncode == 65 and done.stdout.startswith("plan: reboot 4 nodes") and "pin waits for its node (refused)" in said(done)
+        assert (
+            done.returncode == 65
+            and done.stdout.startswith("plan: reboot 4 nodes")
+            and "pin waits for its node (refused)" in said(done)
+        )
         assert done.stderr.startswith("error: ") and "--accept-downtime" in done.stderr
     assert cluster.cli("node", "reboot", "--all", "--plan", "-o", "json").stdout == ""
 
@@ -63,13 +76,23 @@ def test_apply_shows_the_table_and_passes_the_options_on(cluster):
 
 
 def test_the_survey_is_told_whether_the_nodes_return(cluster):
-    for kind, absence, flags in (("reboot", "returns", ["clusterctl_job_returns"]), ("drain", "open", []), ("maintenance-enter", "open", []),
-                                 ("decommission", "removed", ["clusterctl_job_removes"])):
+    for kind, absence, flags in (
+        ("reboot", "returns", ["clusterctl_job_returns"]),
+        ("drain", "open", []),
+        ("maintenance-enter", "open", []),
+        ("decommission", "removed", ["clusterctl_job_removes"]),
+    ):
         plan_of(cluster, kind, nodes=["w1"], look=True, leave_data=["cache"], accept_downtime=True)
         variables = told(cluster, "survey")
-        assert variables["clusterctl_drains"][0][0]["absence"] == absence and [name for name in variables if name.startswith("clusterctl_job_")] == flags
+        assert (
+            variables["clusterctl_drains"][0][0]["absence"] == absence
+            and [name for name in variables if name.startswith("clusterctl_job_")] == flags
+        )
         assert variables["clusterctl_leave_data"] == ["cache"] and variables["clusterctl_accept_downtime"]
-        assert sorted(variables["clusterctl_task_hosts"]) == ["m1", "m2", "m3", "w1"] and "w1" in cluster.double.calls("survey")[-1]["targets"]
+        assert (
+            sorted(variables["clusterctl_task_hosts"]) == ["m1", "m2", "m3", "w1"]
+            and "w1" in cluster.double.calls("survey")[-1]["targets"]
+        )
 
 
 def test_a_dead_node_is_not_asked_and_its_data_refuses_nothing(cluster):
@@ -77,7 +100,10 @@ def test_a_dead_node_is_not_asked_and_its_data_refuses_nothing(cluster):
     plan = plan_of(cluster, "decommission", nodes=["m1"], look=True, force=True, powered_off=True)
     assert [row["name"] for row in plan["services"]] == ["db"]
     variables = told(cluster, "survey")
-    assert variables["clusterctl_gone"][0]["dead"] and "m1" not in variables["clusterctl_task_hosts"] + cluster.double.calls("survey")[-1]["targets"]
+    assert (
+        variables["clusterctl_gone"][0]["dead"]
+        and "m1" not in variables["clusterctl_task_hosts"] + cluster.double.calls("survey")[-1]["targets"]
+    )
 
 
 def test_the_question_does_not_claim_to_delete_a_volume_that_moves(cluster):

@@ -1,4 +1,6 @@
-"""`service ls` and `service upgrade`: one service, another version, in the order that the catalog says; nothing else is touched."""
+"""`service ls` and `service upgrade`: one service, another version, in the order that the catalog says; nothing else is
+touched.
+"""
 
 import json
 import shutil
@@ -34,8 +36,14 @@ def test_one_service_gets_another_version_everywhere(cluster):
     done = upgrade(cluster, "docker", "--version", "24.0.7")
     assert done.returncode == 0, done.stdout + done.stderr
     assert versions(cluster, "docker") == {"24.0.7": 4}
-    changed = [entry for entry in ledger(cluster)[begun:] if entry["door"] not in ("check", "fetch", "verify", "backup", "handover")]
-    assert {(entry["service"], entry["door"]) for entry in changed} == {("docker", "upgrade")}, "the others are left alone"
+    changed = [
+        entry
+        for entry in ledger(cluster)[begun:]
+        if entry["door"] not in ("check", "fetch", "verify", "backup", "handover")
+    ]
+    assert {(entry["service"], entry["door"]) for entry in changed} == {
+        ("docker", "upgrade")
+    }, "the others are left alone"
     assert [entry["host"] for entry in changed] == ["m2", "m3", "m1", "w1"], "managers one by one, then workers"
     calls = cluster.double.calls()[since:]
     assert all(narrowed(call) == ["docker"] for call in calls if call["playbook"] in ("upgrade", "verify"))
@@ -53,7 +61,9 @@ def test_a_node_that_comes_later_gets_the_version(cluster):
     cluster.add("w2", "service-worker")
     cluster.commission("w2")
     given = json.loads((cluster.double.calls("site")[-1]["dir"] / "inventory.json").read_text())
-    assert given["all"]["children"]["clusterctl_targets"]["hosts"]["w2"]["docker_version"]["__ansible_unsafe"] == "24.0.7"
+    assert (
+        given["all"]["children"]["clusterctl_targets"]["hosts"]["w2"]["docker_version"]["__ansible_unsafe"] == "24.0.7"
+    )
 
 
 @pytest.mark.full
@@ -73,19 +83,26 @@ def test_what_fails_is_wanted_as_it_was_and_can_be_gone_on_with(cluster):
     assert cluster.get("/v1/globals").ok()["vars"]["docker_version"] == "24.0.7"
 
 
-@pytest.mark.parametrize("body, status, words", [
-    ({"services": ["docker"], "version": "19.03"}, 409, ["docker on m1 is 20.10.24, and 19.03 is older"]),
-    ({"services": ["swarm"], "version": "24.0"}, 400, ["swarm has no selectable version", "docker, etcd"]),
-    ({"services": ["dokcer"], "version": "24.0"}, 400, ["there is no service dokcer", "did you mean docker"]),
-    ({"services": ["docker"], "version": 24.1}, 400, ["numbers lose digits"]),
-    ({"services": ["docker"], "version": "latest"}, 400, ["latest", "begins with a number"]),
-    ({"services": ["docker"], "version": "24 && reboot"}, 400, ["is not a version of docker"]),
-    ({"services": ["docker"]}, 400, ["service upgrade NAME --version VERSION"]),
-    ({"services": ["docker", "etcd"], "version": "24.0"}, 400, ["takes one service"]),
-    ({"version": "24.0"}, 400, ["takes one service"]),
-    ({"services": ["docker"], "version": "24.0", "host_group": "service-worker", "nodes": ["m1"]}, 400, ["does not apply to service-upgrade"]),
-    ({"services": ["docker"], "version": "24.0", "vars": {"docker_version": "25.0"}}, 400, ["docker_version"]),
-])
+@pytest.mark.parametrize(
+    "body, status, words",
+    [
+        ({"services": ["docker"], "version": "19.03"}, 409, ["docker on m1 is 20.10.24, and 19.03 is older"]),
+        ({"services": ["swarm"], "version": "24.0"}, 400, ["swarm has no selectable version", "docker, etcd"]),
+        ({"services": ["dokcer"], "version": "24.0"}, 400, ["there is no service dokcer", "did you mean docker"]),
+        ({"services": ["docker"], "version": 24.1}, 400, ["numbers lose digits"]),
+        ({"services": ["docker"], "version": "latest"}, 400, ["latest", "begins with a number"]),
+        ({"services": ["docker"], "version": "24 && reboot"}, 400, ["is not a version of docker"]),
+        ({"services": ["docker"]}, 400, ["service upgrade NAME --version VERSION"]),
+        ({"services": ["docker", "etcd"], "version": "24.0"}, 400, ["takes one service"]),
+        ({"version": "24.0"}, 400, ["takes one service"]),
+        (
+            {"services": ["docker"], "version": "24.0", "host_group": "service-worker", "nodes": ["m1"]},
+            400,
+            ["does not apply to service-upgrade"],
+        ),
+        ({"services": ["docker"], "version": "24.0", "vars": {"docker_version": "25.0"}}, 400, ["docker_version"]),
+    ],
+)
 def test_what_cannot_be_is_refused_before_anything_runs(cluster, body, status, words):
     before, calls = cluster.get("/v1/nodes").body, len(cluster.double.calls())
     answer = cluster.send("POST", "/v1/jobs", dict(body, kind="service-upgrade"))
@@ -96,9 +113,15 @@ def test_what_cannot_be_is_refused_before_anything_runs(cluster, body, status, w
 
 def test_the_command_line_refuses_in_one_line(cluster):
     done = upgrade(cluster, "docker", "--version", "19.03")
-    assert done.returncode == 65 and "is 20.10.24, and 19.03 is older" in done.stderr and "hint: give 20.10.24 or a newer version" in done.stderr
+    assert (
+        done.returncode == 65
+        and "is 20.10.24, and 19.03 is older" in done.stderr
+        and "hint: give 20.10.24 or a newer version" in done.stderr
+    )
     assert upgrade(cluster, "docker").returncode == 64
-    assert cluster.cli("service", "upgrade", "docker", "--version", "24.0").returncode == 64, "nobody is there to be asked"
+    assert (
+        cluster.cli("service", "upgrade", "docker", "--version", "24.0").returncode == 64
+    ), "nobody is there to be asked"
 
 
 def with_own_catalog(cluster, change):
@@ -119,7 +142,9 @@ def with_own_catalog(cluster, change):
 
 def test_a_tool_that_upgrades_the_managers_itself(workers):
     """Catalog: upgrade: cluster-then-workers. One command on one manager, then the workers within the budget."""
-    with_own_catalog(workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service"))
+    with_own_catalog(
+        workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service")
+    )
     workers.double.orders(upgrade={"do": "everywhere", "times": 1})
     begun = len(ledger(workers))
     done = upgrade(workers, "docker", "--version", "24.0.7", "--max-unavailable", "2")
@@ -134,12 +159,21 @@ def test_a_tool_that_upgrades_the_managers_itself(workers):
 
 @pytest.mark.full
 def test_a_tool_that_stops_half_way(workers):
-    with_own_catalog(workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service"))
+    with_own_catalog(
+        workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service")
+    )
     done = upgrade(workers, "docker", "--version", "24.0.7")  # it changes only the first manager
     assert done.returncode == 1 and "docker has version 20.10.24, not 24.0.7" in done.stdout
     job = workers.job("last")
     assert {n["name"]: n["state"] for n in job["nodes"]} == {
-        "m1": "succeeded", "m2": "failed", "m3": "failed", "w1": "untouched", "w2": "untouched", "w3": "untouched", "w4": "untouched"}
+        "m1": "succeeded",
+        "m2": "failed",
+        "m3": "failed",
+        "w1": "untouched",
+        "w2": "untouched",
+        "w3": "untouched",
+        "w4": "untouched",
+    }
     workers.double.orders(upgrade={"do": "everywhere", "times": 1})
     done = workers.cli("job", "resume", "last")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -147,7 +181,9 @@ def test_a_tool_that_stops_half_way(workers):
 
 
 def test_who_ran_a_tool_that_failed_is_looked_at_as_well(workers):
-    with_own_catalog(workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service"))
+    with_own_catalog(
+        workers, lambda services: services["docker"].update(upgrade="cluster-then-workers", disrupts="service")
+    )
     workers.double.orders(upgrade="fail-host:m1:docker:no space left on device")
     done = upgrade(workers, "docker", "--version", "24.0.7")
     job = workers.job("last")
@@ -177,6 +213,12 @@ def test_an_upgrade_without_a_version_takes_the_newest_on_offer_once(cluster):
     cluster.double.orders(verify=["offered:docker:24.0.7-1", "installed:docker:20.10.24-3"])
     assert cluster.cli("service", "upgrade", "docker", "--yes").returncode == 0
     cluster.double.orders()
-    assert cluster.cli("service", "upgrade", "docker", "-g", "worker", "--version", "25", "--plan", "-q").stdout.split() == ["w1"]
+    assert cluster.cli(
+        "service", "upgrade", "docker", "-g", "worker", "--version", "25", "--plan", "-q"
+    ).stdout.split() == ["w1"]
     done = cluster.cli("service", "upgrade", "docker", "--yes")
-    assert (done.returncode, "nothing to do" in done.stderr, cluster.get("/v1/globals").ok()["vars"]["docker_version"]) == (0, True, "24.0.7-1")
+    assert (
+        done.returncode,
+        "nothing to do" in done.stderr,
+        cluster.get("/v1/globals").ok()["vars"]["docker_version"],
+    ) == (0, True, "24.0.7-1")

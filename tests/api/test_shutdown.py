@@ -29,15 +29,24 @@ def test_a_shutdown_is_quiet_and_the_start_gives_each_node_back_its_state(cluste
     assert shut_down(cluster) == ALL and {availability(cluster, name) for name in ALL} == {"drain"}
     health = cluster.get("/v1/health").ok()
     assert (health["verdict"], health["checks"]) == ("unknown", []) and "the cluster is shut down" in health["summary"]
-    assert [one["code"] for one in cluster.get("/v1/status").ok()["problems"]] == ["Drifted"], "only the new label is listed"
+    assert [one["code"] for one in cluster.get("/v1/status").ok()["problems"]] == [
+        "Drifted"
+    ], "only the new label is listed"
     assert "clusterctl_shut_down 1" in cluster.get("/metrics").body
-    for request in ({"kind": "backup"}, {"kind": "activate", "nodes": ["m2"]}, {"kind": "maintenance-exit", "nodes": ["w1"]}, {"kind": "prune"}):
+    for request in (
+        {"kind": "backup"},
+        {"kind": "activate", "nodes": ["m2"]},
+        {"kind": "maintenance-exit", "nodes": ["w1"]},
+        {"kind": "prune"},
+    ):
         cluster.send("POST", "/v1/jobs", request).problem(409, "shut_down")
 
     job = do(cluster.restart(), "start")
     assert stages_run(job) == ["boot", "boot", "start-tasks", "verify", "rebalance"]
     assert [call["targets"] for call in cluster.double.calls("boot")] == [["m1", "m2", "m3"], ["w1"]]
-    assert [availability(cluster, name) for name in ALL] == ["active", "pause", "active", "drain"] and not shut_down(cluster)
+    assert [availability(cluster, name) for name in ALL] == ["active", "pause", "active", "drain"] and not shut_down(
+        cluster
+    )
     assert cluster.get("/v1/nodes/w1").ok()["status"]["maintenance"]["reason"] == "a new fan"
     cluster.send("POST", "/v1/jobs", {"kind": "start"}).problem(409, "not_shut_down")
 
@@ -62,7 +71,11 @@ def test_a_group_on_the_managers_goes_last_and_resumes_no_shutdown_when_the_powe
         leader, standbys = three.leader(), three.standbys()
         for standby in standbys:
             standby.kill()  # Its etcd goes on voting.
-        wait_for(lambda: steps(plan_of(three, "shutdown"))[2:] == [("halt-later", ALL)], "a plan that keeps all machines on", 60)
+        wait_for(
+            lambda: steps(plan_of(three, "shutdown"))[2:] == [("halt-later", ALL)],
+            "a plan that keeps all machines on",
+            60,
+        )
         leader.power_cut()
         for standby in standbys:
             standby.end_processes()
@@ -81,11 +94,19 @@ def test_a_group_on_the_managers_goes_last_and_resumes_no_shutdown_when_the_powe
 
 def test_a_dead_node_holds_up_neither_the_shutdown_nor_the_start(cluster):
     cluster.double.orders(down=["w1"])
-    assert outcomes(do(cluster, "shutdown", state="failed")) == {"m1": "succeeded", "m2": "succeeded", "m3": "succeeded", "w1": "failed"}
+    assert outcomes(do(cluster, "shutdown", state="failed")) == {
+        "m1": "succeeded",
+        "m2": "succeeded",
+        "m3": "succeeded",
+        "w1": "failed",
+    }
     assert shut_down(cluster) == ["m1", "m2", "m3"] and availability(cluster, "w1") == "drain"
     cluster.double.orders(down=["w1", "m3"], start_tasks="waits-for-data")
     job = do(cluster, "start", state="failed", deadline=20)
-    assert outcomes(job) == {"m1": "succeeded", "m2": "succeeded", "m3": "failed"} and told(cluster, "boot")["clusterctl_boot_wait"] == 20
+    assert (
+        outcomes(job) == {"m1": "succeeded", "m2": "succeeded", "m3": "failed"}
+        and told(cluster, "boot")["clusterctl_boot_wait"] == 20
+    )
     assert "rebalance" not in stages_run(job), "it would start a service without its data"
     assert not shut_down(cluster) and {availability(cluster, name) for name in ALL} == {"active"}
     assert {"m3", "w1"} <= {name for row in cluster.get("/v1/health").ok()["checks"] for name in row["nodes"]}
@@ -107,7 +128,10 @@ def test_an_obstacle_stops_the_shutdown_before_any_change_unless_it_is_forced(cl
     assert "db would lose its data" in do(cluster, "shutdown", state="failed")["error"]
     assert not shut_down(cluster) and not cluster.double.calls("stop_tasks")
     cluster.double.orders(stop_tasks="obstacle:the swarm has no leader")
-    assert stages_run(do(cluster, "shutdown", force=True)) == ["before-shutdown", "stop-tasks", "halt", "halt"] and shut_down(cluster) == ALL
+    assert (
+        stages_run(do(cluster, "shutdown", force=True)) == ["before-shutdown", "stop-tasks", "halt", "halt"]
+        and shut_down(cluster) == ALL
+    )
 
 
 def test_bmcs_prove_that_the_machines_are_off_and_switch_them_on(cluster):
@@ -117,14 +141,19 @@ def test_bmcs_prove_that_the_machines_are_off_and_switch_them_on(cluster):
         assert stages_run(do(cluster, "shutdown"))[2:] == ["halt", "halt", "shutdown"]
         assert cluster.get("/v1/nodes/m2").ok()["status"]["machine"]["power"] == "off"
         job = do(cluster, "start")
-        assert stages_run(job)[:3] == ["power-on", "boot", "boot"] and warnings_of(job, "switch_on") == ["no BMC can switch on w1"]
+        assert stages_run(job)[:3] == ["power-on", "boot", "boot"] and warnings_of(job, "switch_on") == [
+            "no BMC can switch on w1"
+        ]
         assert cluster.get("/v1/nodes/m2").ok()["status"]["machine"]["power"] == "on"
 
 
 def test_no_power_button_is_pressed_on_a_machine_that_is_switching_itself_off(cluster):
     with Imc(blades("w1")) as imc:
         system = "/redfish/v1/Systems/1"
-        reset = {"target": system + "/Actions/ComputerSystem.Reset", "ResetType@Redfish.AllowableValues": ["On", "ForceOff", "PushPowerButton"]}
+        reset = {
+            "target": system + "/Actions/ComputerSystem.Reset",
+            "ResetType@Redfish.AllowableValues": ["On", "ForceOff", "PushPowerButton"],
+        }
         imc.changes[system] = {"Actions": {"#ComputerSystem.Reset": reset}}
         add_bmc(cluster, imc)
         imc.requests.clear()

@@ -68,8 +68,13 @@ def test_a_read_only_token_gets_dry_runs_that_change_and_reveal_nothing(fleet):
     reader = by(create(fleet, name="reader", read_only=True)["token"])
     before = world(fleet), fleet.get("/v1/events").body, fleet.double.playbooks()
     job = {"kind": "commission", "nodes": ["m1"]}
-    for path, body in (("/v1/jobs", job), ("/v1/jobs/last/resume", {}), ("/v1/jobs/last/retry", {}),
-                       ("/v1/plans", {"job": {**job, "dry_run": True}}), ("/v1/plans", {"to_revision": 5, "work": False})):
+    for path, body in (
+        ("/v1/jobs", job),
+        ("/v1/jobs/last/resume", {}),
+        ("/v1/jobs/last/retry", {}),
+        ("/v1/plans", {"job": {**job, "dry_run": True}}),
+        ("/v1/plans", {"to_revision": 5, "work": False}),
+    ):
         assert "hunter22" not in str(fleet.send("POST", path, {**body, "dry_run": True}, **reader).ok())
         for value in ("true", "Yes", 1):  # The check of rights and the handler must read these alike.
             fleet.send("POST", path, {**body, "dry_run": value}, **reader).ok()
@@ -90,7 +95,9 @@ def test_ui_prints_a_link_or_says_what_is_missing(daemon):
     assert base == f"http://127.0.0.1:{daemon.port}/"
     redeem(daemon, code).ok(201)
     server = f"http://localhost:{daemon.port}"
-    assert daemon.cli("ui", "--server", server, "--token-file", str(daemon.directory / "token")).stdout == server + "/\n"
+    assert (
+        daemon.cli("ui", "--server", server, "--token-file", str(daemon.directory / "token")).stdout == server + "/\n"
+    )
     daemon.config["listen"]["tcp"] = ""
     done = daemon.restart().cli("ui")
     assert done.returncode == 65 and "listen.tcp" in done.stderr and f"ssh -L 9007:{daemon.socket}" in done.stderr

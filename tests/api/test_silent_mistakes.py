@@ -11,12 +11,20 @@ from joining import announcement, host_key, join, join_machine, new_token
 from wanted import hosts, plan, write
 
 MANAGER = "service-master: {hosts: {m1: {ansible_host: 198.51.100.1}}}\n"
-TWICE = "service-worker:\n  hosts: {w1: {ansible_host: 198.51.100.2}}\nservice-worker:\n  hosts: {w2: {ansible_host: 198.51.100.3}}\n"
+TWICE = (
+    "service-worker:\n  hosts: {w1: {ansible_host: 198.51.100.2}}\nservice-worker:\n  hosts: {w2: {ansible_host:"
+    " 198.51.100.3}}\n"
+)
 MERGE = "all: {vars: {a: &a {x: 1}, b: {<<: *a, x: 2}}}\n"  # only Ansible reads this
-ALIASES = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n" + "".join(f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 9)}]\n" for n in range(1, 11))
+ALIASES = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n" + "".join(
+    f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 9)}]\n" for n in range(1, 11)
+)
 
 MISTAKES: dict[str, tuple[dict[str, str], str]] = {
-    "group twice": ({"hosts.yml": MANAGER + TWICE}, 'hosts.yml:4:1: the key "service-worker" appears twice, on lines 2 and 4'),
+    "group twice": (
+        {"hosts.yml": MANAGER + TWICE},
+        'hosts.yml:4:1: the key "service-worker" appears twice, on lines 2 and 4',
+    ),
     "after a merge key": ({"hosts.yml": MERGE + TWICE}, "on lines 2 and 4"),
     "without an extension": ({"hosts": TWICE}, "on lines 1 and 3"),
     "in a subfolder": ({"a.yml": MANAGER, "racks/b.yml": TWICE}, "b.yml:3:1"),
@@ -44,7 +52,9 @@ def test_a_mistake_in_an_inventory_never_reaches_ansible(daemon: Any, tmp_path: 
     for case, (files, words) in MISTAKES.items():
         folder = inventory_folder(daemon, files, case)
         for reader in ("auto", "ansible"):
-            done = daemon.cli("apply", "-f", folder, "--prune", "--yes", "--reader", reader, env={"PATH": str(tmp_path)})
+            done = daemon.cli(
+                "apply", "-f", folder, "--prune", "--yes", "--reader", reader, env={"PATH": str(tmp_path)}
+            )
             assert done.returncode == 65 and words in done.stderr, (case, reader, done.stderr)
     broken = inventory_folder(daemon, {"tabs.yml": "g:\n\thosts: {w1: }\n"}) + "/tabs.yml"
     assert "tabs.yml:2:" in daemon.cli("inventory", "import", broken, env={"PATH": str(tmp_path)}).stderr
@@ -69,7 +79,10 @@ def test_every_way_to_set_variables_warns_about_a_broken_rule(daemon: Any) -> No
     document = hosts(service_master={f"m{n}": {"ansible_host": f"198.51.100.{n}"} for n in (1, 2, 3)})
     document["all"]["vars"] = vip
     assert daemon.cli("apply", "-f", write(daemon, document), "--yes", timeout=120).returncode == 0
-    lost = "with these variables, 3 nodes cannot be updated: m1: 3 managers need a shared address, but service_vip is not set"
+    lost = (
+        "with these variables, 3 nodes cannot be updated: m1: 3 managers need a shared address, but service_vip is"
+        " not set"
+    )
 
     document["all"]["vars"] = {"docker_log_max_files": 3}
     assert broken_rules(plan(daemon, "-f", write(daemon, document), "--records-only")) == [lost]
@@ -80,7 +93,10 @@ def test_every_way_to_set_variables_warns_about_a_broken_rule(daemon: Any) -> No
     assert broken_rules(daemon.send("PUT", "/v1/globals", {"vars": {}}).ok()) == [lost]
     daemon.send("PUT", "/v1/globals", {"vars": vip}).ok()
 
-    assert "both use port 2380" in broken_rules(daemon.send("PATCH", "/v1/globals", {"vars": {"swarm_port": 2380}}).ok())[0]
+    assert (
+        "both use port 2380"
+        in broken_rules(daemon.send("PATCH", "/v1/globals", {"vars": {"swarm_port": 2380}}).ok())[0]
+    )
     own = daemon.send("PATCH", "/v1/nodes/m2", {"spec": {"vars": {"service_vip": "198.51.100.101"}}}).ok()
     assert "different values of service_vip" in broken_rules(own)[0]
 
@@ -88,12 +104,26 @@ def test_every_way_to_set_variables_warns_about_a_broken_rule(daemon: Any) -> No
 def test_the_policy_is_only_for_machines_that_announce_themselves(manual: Any) -> None:
     assert manual.cli("node", "add", "a1", "--addr", "198.51.100.1").returncode == 0
     manual.send("POST", "/v1/nodes", {"name": "a2", "spec": {"addr": "198.51.100.2"}}).ok(201)
-    assert manual.cli("inventory", "import", write(manual, hosts(service_worker={"a3": {"ansible_host": "198.51.100.3"}}))).returncode == 0
+    assert (
+        manual.cli(
+            "inventory", "import", write(manual, hosts(service_worker={"a3": {"ansible_host": "198.51.100.3"}}))
+        ).returncode
+        == 0
+    )
     join(manual, announcement(new_token(manual)["token"], 1)).ok()
-    assert [manual.node(name)["spec"]["acceptance"] for name in ("a1", "a2", "a3", "n1")] == ["accepted"] * 3 + ["pending"]
+    assert [manual.node(name)["spec"]["acceptance"] for name in ("a1", "a2", "a3", "n1")] == ["accepted"] * 3 + [
+        "pending"
+    ]
 
-    workers = {"n1": {"ansible_host": "192.0.2.11"}, "s1": {"ansible_host": "198.51.100.5", "clusterctl_allocation": "spare"}}
-    seen = plan(manual, "-f", write(manual, hosts(service_master={"m1": {"ansible_host": "198.51.100.4"}}, service_worker=workers)))
+    workers = {
+        "n1": {"ansible_host": "192.0.2.11"},
+        "s1": {"ansible_host": "198.51.100.5", "clusterctl_allocation": "spare"},
+    }
+    seen = plan(
+        manual,
+        "-f",
+        write(manual, hosts(service_master={"m1": {"ansible_host": "198.51.100.4"}}, service_worker=workers)),
+    )
     assert [step["title"] for step in seen["steps"]] == ["commission m1 as service-master"]
     assert [(w["code"], w["node"]) for w in seen["warnings"]] == [("not_accepted", "n1"), ("not_in_service", "")]
 

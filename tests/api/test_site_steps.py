@@ -36,19 +36,36 @@ def test_a_plan_has_a_stage_only_for_each_file(cluster):
     before = ran(planned(cluster, "reboot", "w1"))
     give_steps(cluster, [RETURN])
     assert ran(planned(cluster, "reboot", "w1")) == before + [RETURN]
-    cluster.send("POST", "/v1/jobs", {"kind": "reboot", "nodes": ["w1"], "vars": {"clusterctl_site_dir": "/tmp"}}).problem(400, "bad_variable")
+    cluster.send(
+        "POST", "/v1/jobs", {"kind": "reboot", "nodes": ["w1"], "vars": {"clusterctl_site_dir": "/tmp"}}
+    ).problem(400, "bad_variable")
 
 
 def test_each_kind_that_takes_a_node_out_or_returns_it_plans_the_steps(site):
     site.add("n1", "service-worker")
     for kind, node, fields, wanted in [
-            ("reboot", "m1", {}, [LEAVE, RETURN]), ("patch", "w1", {}, [LEAVE, RETURN]), ("patch", "w1", {"no_reboot": True}, []),
-            ("update", "w1", {"drain": "always", "always": True}, [LEAVE, RETURN]),
-            ("service-upgrade", "w1", {"services": ["docker"], "version": "20.10.25", "skip_backup": True}, [LEAVE, RETURN]),
-            ("drain", "w1", {}, [LEAVE]), ("drain", "m1", {}, [LEAVE, RETURN]), ("activate", "w1", {}, [RETURN]), ("pause", "w1", {}, []),
-            ("maintenance-enter", "m1", {}, [LEAVE]), ("commission", "n1", {}, [RETURN]), ("commission", "n1", {"availability": "drain"}, []),
-            ("decommission", "w1", {}, [LEAVE]), ("decommission", "w1", {"force": True, "powered_off": True}, [LEAVE]),
-            ("replace", "w1", {"with": "n1"}, [RETURN, LEAVE]), ("release", "w1", {}, [])]:
+        ("reboot", "m1", {}, [LEAVE, RETURN]),
+        ("patch", "w1", {}, [LEAVE, RETURN]),
+        ("patch", "w1", {"no_reboot": True}, []),
+        ("update", "w1", {"drain": "always", "always": True}, [LEAVE, RETURN]),
+        (
+            "service-upgrade",
+            "w1",
+            {"services": ["docker"], "version": "20.10.25", "skip_backup": True},
+            [LEAVE, RETURN],
+        ),
+        ("drain", "w1", {}, [LEAVE]),
+        ("drain", "m1", {}, [LEAVE, RETURN]),
+        ("activate", "w1", {}, [RETURN]),
+        ("pause", "w1", {}, []),
+        ("maintenance-enter", "m1", {}, [LEAVE]),
+        ("commission", "n1", {}, [RETURN]),
+        ("commission", "n1", {"availability": "drain"}, []),
+        ("decommission", "w1", {}, [LEAVE]),
+        ("decommission", "w1", {"force": True, "powered_off": True}, [LEAVE]),
+        ("replace", "w1", {"with": "n1"}, [RETURN, LEAVE]),
+        ("release", "w1", {}, []),
+    ]:
         assert steps(planned(site, kind, node, **fields)) == wanted, (kind, fields)
 
 
@@ -93,7 +110,9 @@ def test_a_return_that_a_power_cut_has_interrupted_is_repeated(site):
     site.power_cut()
     site.double.open_gate("go")
     site.start()
-    assert steps(site.wait(job, "interrupted")) == [LEAVE, RETURN, RETURN] and "NotReturned" not in conditions(site, "w1")
+    assert steps(site.wait(job, "interrupted")) == [LEAVE, RETURN, RETURN] and "NotReturned" not in conditions(
+        site, "w1"
+    )
 
 
 def test_an_interrupted_end_of_maintenance_takes_the_node_out_again(site):
@@ -102,7 +121,10 @@ def test_an_interrupted_end_of_maintenance_takes_the_node_out_again(site):
     job = site.submit("maintenance-exit", nodes=["w1"])["id"]
     site.double.wait_gate("go")
     site.power_cut()
-    assert ran(site.start().wait(job, "interrupted"))[-3:] == [RETURN, LEAVE, "undo"] and site.lifecycle("w1") == "Maintenance"
+    assert (
+        ran(site.start().wait(job, "interrupted"))[-3:] == [RETURN, LEAVE, "undo"]
+        and site.lifecycle("w1") == "Maintenance"
+    )
 
 
 def test_a_node_that_does_not_boot_returns_only_with_the_end_of_its_maintenance(site):
@@ -132,7 +154,11 @@ def test_a_failed_return_of_a_replacement_cleans_neither_node(site):
     site.add("n1", "service-worker")
     site.double.orders(site_steps=f"fail-host:n1:{RETURN}")
     assert do(site, "replace", "w1", state="failed", **{"with": "n1"})["reason"] == "not_returned"
-    assert (site.lifecycle("w1"), site.lifecycle("n1"), conditions(site, "n1")) == ("Allocated", "Allocated", {"NotReturned"})
+    assert (site.lifecycle("w1"), site.lifecycle("n1"), conditions(site, "n1")) == (
+        "Allocated",
+        "Allocated",
+        {"NotReturned"},
+    )
 
 
 def test_keep_on_failure_marks_the_node_instead_of_returning_it(site):
@@ -147,7 +173,9 @@ def test_the_steps_neither_hold_up_nor_revive_a_dead_node(site):
     assert steps(do(site, "maintenance-enter", "w1", force=True)) == [LEAVE]
     assert site.node("w1")["status"]["presence"] == "Disappeared"
     site.double.orders(down=["w1"], site_steps=f"fail-host:w1:{LEAVE}")
-    assert "stage_failed" in [one["code"] for one in do(site, "decommission", "w1", force=True, powered_off=True)["warnings"]]
+    assert "stage_failed" in [
+        one["code"] for one in do(site, "decommission", "w1", force=True, powered_off=True)["warnings"]
+    ]
 
 
 def test_the_hints_of_the_site_come_first_and_a_wrong_file_is_only_logged(site):
@@ -167,4 +195,6 @@ def test_a_restore_brings_back_the_files_of_the_site(site):
     archive, trial = site.directory / "saved.tar", site.directory / "trial"
     ok(site.cli("backup", str(archive), "--config", str(site.config_file), "--state-dir", str(site.state_dir)))
     ok(site.cli("restore", str(archive), "--trial", str(trial)))
-    assert (trial / f"site/{LEAVE}.yml").read_text() == "[]" and (trial / "site/bin/tell").stat().st_mode & 0o777 == 0o700
+    assert (trial / f"site/{LEAVE}.yml").read_text() == "[]" and (
+        trial / "site/bin/tell"
+    ).stat().st_mode & 0o777 == 0o700

@@ -1,4 +1,6 @@
-"""A rolling job that meets a shutdown, another job or a refused drain says why it stops, and its printed cure finishes it."""
+"""A rolling job that meets a shutdown, another job or a refused drain says why it stops, and its printed cure finishes
+it.
+"""
 
 import re
 
@@ -8,7 +10,20 @@ from hardware import UcsManager, add_bmc, blades
 from harness import wait_for
 from test_maintenance import in_service
 from test_notifications import Receiver, configure
-from working import do, outcomes, pause_in, plan_of, rebooted, resume, said, stages_run, told, wait_for_event, wait_for_pause, warnings_of
+from working import (
+    do,
+    outcomes,
+    pause_in,
+    plan_of,
+    rebooted,
+    resume,
+    said,
+    stages_run,
+    told,
+    wait_for_event,
+    wait_for_pause,
+    warnings_of,
+)
 
 KERNELS = {"*": ["updates:m2:linux-image", "updates:m3:linux-image", "updates:w1:linux-image"]}
 
@@ -51,9 +66,19 @@ def test_resume_last_names_the_paused_job(workers):
     workers.send("POST", f"/v1/jobs/{reboot}/resume", {"accept_downtime": True}).problem(409, "not_ended")
 
 
-@pytest.mark.parametrize("kind, playbook, fields", [
-    ("update", "site", {"always": True}), pytest.param("reboot", "reboot", {}, marks=pytest.mark.full),
-    pytest.param("service-upgrade", "upgrade", {"services": ["docker"], "version": "26.1.5", "skip_backup": True}, marks=pytest.mark.full)])
+@pytest.mark.parametrize(
+    "kind, playbook, fields",
+    [
+        ("update", "site", {"always": True}),
+        pytest.param("reboot", "reboot", {}, marks=pytest.mark.full),
+        pytest.param(
+            "service-upgrade",
+            "upgrade",
+            {"services": ["docker"], "version": "26.1.5", "skip_backup": True},
+            marks=pytest.mark.full,
+        ),
+    ],
+)
 def test_a_shutdown_pauses_running_work_until_the_start(cluster, kind, playbook, fields):
     cluster.double.orders(**{playbook: "gate:go"})
     job = cluster.submit(kind, nodes=["m2", "w1"], skip_dead=True, **fields)
@@ -104,10 +129,20 @@ def test_a_refused_drain_stays_the_cause_and_the_printed_cure_finishes_the_patch
     cluster.double.orders(**KERNELS, availability="pinned:m2:db.1")
     job = do(cluster, "patch", "m2", "m3", state="failed")
     cure = f"clusterctl job resume {job['id']} --accept-downtime"
-    assert job["reason"] == "node_failed" and "db.1" in job["error"] and "is down" not in job["error"] and f"`{cure}`" in job["hint"]
+    assert (
+        job["reason"] == "node_failed"
+        and "db.1" in job["error"]
+        and "is down" not in job["error"]
+        and f"`{cure}`" in job["hint"]
+    )
     assert "quorum_lost" not in cluster.get("/v1/audit").body
-    rows = {row["code"]: [remedy["command"] for remedy in row["remedies"]] for row in cluster.get("/v1/health").ok()["checks"]}
-    assert rows["Failed"][0] == cure and rows["RebootDue"] == [cure] and "clusterctl node update m2" not in rows["Failed"]
+    rows = {
+        row["code"]: [remedy["command"] for remedy in row["remedies"]]
+        for row in cluster.get("/v1/health").ok()["checks"]
+    }
+    assert (
+        rows["Failed"][0] == cure and rows["RebootDue"] == [cure] and "clusterctl node update m2" not in rows["Failed"]
+    )
     assert cure in said(cluster.cli("status"))
     done = cluster.cli(*cure.split()[1:])
     assert done.returncode == 0 and rebooted(cluster) == ["m2", "m3"], said(done)
@@ -120,9 +155,16 @@ def test_the_webhook_gets_the_first_cause(cluster, fields):
     receiver = Receiver()
     configure(cluster, receiver, events=["job.ended"]).restart().double.orders(**KERNELS, availability="blocked:m2")
     job = do(cluster, "patch", "m2", "m3", state="failed", **fields)
-    sent = wait_for(lambda: [one["json"]["job"] for one in receiver.accepted() if job["id"].encode() in one["body"]], "the notification")[0]
+    sent = wait_for(
+        lambda: [one["json"]["job"] for one in receiver.accepted() if job["id"].encode() in one["body"]],
+        "the notification",
+    )[0]
     receiver.end()
-    assert sent["reason"] == "node_failed" and sent["error"].startswith("m2: swarm: not drained") and "job resume" in sent["hint"]
+    assert (
+        sent["reason"] == "node_failed"
+        and sent["error"].startswith("m2: swarm: not drained")
+        and "job resume" in sent["hint"]
+    )
 
 
 @pytest.mark.full
@@ -132,10 +174,26 @@ def test_consents_are_added_to_those_of_the_job_also_after_its_data_was_moved(cl
     job = do(cluster, "reboot", "w1", state="failed", leave_data=["cache"])
     cluster.double.orders()
     do(cluster, "workload-move", workloads=["db"], to="m1", **{"from": "w1"})
-    done = cluster.cli("job", verb, job["id"], "--yes", "--leave-data", "web", "--deadline", "2m", "--change-services", "--max-unavailable", "2")
+    done = cluster.cli(
+        "job",
+        verb,
+        job["id"],
+        "--yes",
+        "--leave-data",
+        "web",
+        "--deadline",
+        "2m",
+        "--change-services",
+        "--max-unavailable",
+        "2",
+    )
     assert done.returncode == 0, said(done)
     drain = told(cluster, "availability", -2)
-    assert [drain["clusterctl_" + name] for name in ("leave_data", "drain_deadline", "change_services")] == [["cache", "web"], 120, True]
+    assert [drain["clusterctl_" + name] for name in ("leave_data", "drain_deadline", "change_services")] == [
+        ["cache", "web"],
+        120,
+        True,
+    ]
     assert "clusterctl_accept_downtime" not in drain and cluster.job("last")["request"]["max_unavailable"] == "2"
 
 
@@ -146,7 +204,13 @@ def test_a_bad_or_forbidden_consent_starts_nothing(cluster):
     for verb in ("resume", "retry"):
         path = f"/v1/jobs/{job}/{verb}"
         cluster.send("POST", path, {"accept_downtime": True}).problem(400, "not_for_kind")
-        for body in ({"accept_downtime": "yes"}, {"leave_data": ["a b"]}, {"deadline": "soon"}, {"max_unavailable": 0}, {"wipe": True}):
+        for body in (
+            {"accept_downtime": "yes"},
+            {"leave_data": ["a b"]},
+            {"deadline": "soon"},
+            {"max_unavailable": 0},
+            {"wipe": True},
+        ):
             cluster.send("POST", path, body).problem(400)
         cluster.send("POST", path, {"force": True}, {"Authorization": "Bearer " + token}, via="tcp").problem(403)
     assert cluster.job("last")["id"] == job

@@ -25,7 +25,11 @@ def restored_from(archive, machine, live):
     live.stop()
     machine.config_file = machine.directory / "etc/clusterctl.yml"
     succeeds(run(machine, "restore", archive))
-    machine.config = dict(yaml.safe_load(machine.config_file.read_text()), listen=machine.config["listen"], ansible=machine.config["ansible"])
+    machine.config = dict(
+        yaml.safe_load(machine.config_file.read_text()),
+        listen=machine.config["listen"],
+        ansible=machine.config["ansible"],
+    )
     live.start()
     return machine.start()
 
@@ -49,14 +53,19 @@ def test_a_restored_controller_shuts_the_live_one_out(cluster, second):
     do(second, "verify", "w1")
 
     job = do(cluster, "update", "w1", "failed")
-    assert job["error"].startswith(f"w1: the machine serves another controller: its term is {term(second)}, and that of this controller is 1")
+    assert job["error"].startswith(
+        f"w1: the machine serves another controller: its term is {term(second)}, and that of this controller is 1"
+    )
     assert "stop this controller" in job["hint"] and job["nodes"][0]["code"] == "other_controller"
     assert conditions(cluster, "w1") == {"Superseded"} and cluster.lifecycle("w1") == "Allocated"
     assert "another controller has taken over" in cluster.cli("health").stdout
 
     cluster.send("PATCH", "/v1/cluster", {"drift_policy": "auto"}).ok()
     cluster.send("PATCH", "/v1/globals", {"vars": {"docker_log_driver": "local"}}).ok()
-    jobs = wait_for(lambda: [job for job in cluster.get("/v1/jobs").ok()["jobs"] if job["initiator"] == "drift-policy"], "the drift policy")
+    jobs = wait_for(
+        lambda: [job for job in cluster.get("/v1/jobs").ok()["jobs"] if job["initiator"] == "drift-policy"],
+        "the drift policy",
+    )
     assert "w1" not in [node["name"] for job in jobs for node in cluster.job(job["id"])["nodes"]]
 
 

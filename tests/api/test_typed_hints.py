@@ -6,7 +6,12 @@ import re
 from harness import TOP
 from working import do, said
 
-SOURCES = {"clusterctl": ("*.cpp", "*.h"), "playbooks": ("*.py", "*.yml"), "roles": ("*.py", "*.yml"), "web/js": ("*.js",)}
+SOURCES = {
+    "clusterctl": ("*.cpp", "*.h"),
+    "playbooks": ("*.py", "*.yml"),
+    "roles": ("*.py", "*.yml"),
+    "web/js": ("*.js",),
+}
 # A command ends at a quote, at punctuation, before a condition, or where the next one begins.
 COMMAND = re.compile(r"""(?<![\w/.=-])(`?)clusterctl ((?:(?!clusterctl | unless |, |\. |\\n)[^`";|)\n])+)""")
 
@@ -15,7 +20,10 @@ def hinted_commands():
     for folder, patterns in SOURCES.items():
         for path in (path for pattern in patterns for path in (TOP / folder).rglob(pattern)):
             text = re.sub(r'"\s*\n\s*f?"', "", re.sub(r"(?m)^\s*(//|#).*$", "", path.read_text()))
-            yield from ((path.relative_to(TOP), bool(found[1]) and path.suffix != ".js", found[2].split()) for found in COMMAND.finditer(text))
+            yield from (
+                (path.relative_to(TOP), bool(found[1]) and path.suffix != ".js", found[2].split())
+                for found in COMMAND.finditer(text)
+            )
 
 
 def mistake_in(tree, quoted, words):
@@ -38,8 +46,15 @@ def mistake_in(tree, quoted, words):
 def test_each_command_in_a_hint_exists_with_its_options(stopped):
     tree, commands = json.loads(stopped.cli("__commands").stdout), list(hinted_commands())
     assert len(commands) > 500
-    assert [mistake_in(tree, True, line.split()) for line in ("node mend w1", "node drain w1 --wipe")] == ["no command mend", "no option --wipe"]
-    assert not [f"{path}: {' '.join(words)}: {mistake}" for path, quoted, words in commands if (mistake := mistake_in(tree, quoted, words))]
+    assert [mistake_in(tree, True, line.split()) for line in ("node mend w1", "node drain w1 --wipe")] == [
+        "no command mend",
+        "no option --wipe",
+    ]
+    assert not [
+        f"{path}: {' '.join(words)}: {mistake}"
+        for path, quoted, words in commands
+        if (mistake := mistake_in(tree, quoted, words))
+    ]
 
 
 def test_a_manager_whose_removal_failed_in_its_maintenance_is_led_to_the_end_of_the_removal(cluster):

@@ -13,17 +13,23 @@ def document(word):
     return {"nodes": [{"name": "n1", "spec": {"addr": "192.0.2.1", "capabilities": [word]}}]}
 
 
-@pytest.mark.parametrize("word, near", [(WRONG, RIGHT), ("can_run_user_containers", RIGHT), ("dtr-controler", "dtr-controller"), ("storge", "storage")])
+@pytest.mark.parametrize(
+    "word, near",
+    [(WRONG, RIGHT), ("can_run_user_containers", RIGHT), ("dtr-controler", "dtr-controller"), ("storge", "storage")],
+)
 def test_a_capability_that_nearly_is_a_known_one_is_refused(cluster, word, near):
     cluster.add("n1", "service-worker")
     before = cluster.get("/v1/nodes").body
-    for method, path, body in (("POST", "/v1/nodes", {"name": "n2", "spec": {"addr": "192.0.2.77", "capabilities": [word]}}),
-                               ("PATCH", "/v1/nodes/n1", {"spec": {"capabilities": [word]}}),
-                               ("POST", "/v1/nodes/n1/accept", {"capabilities": [word]}),
-                               ("POST", "/v1/jobs", {"kind": "commission", "nodes": ["n1"], "capabilities": [word]}),
-                               ("POST", "/v1/jobs", {"kind": "update", "nodes": ["w1"], "capabilities": [word]}),
-                               ("POST", "/v1/plans", {"job": {"kind": "commission", "nodes": ["n1"], "capabilities": [word]}}),
-                               ("POST", "/v1/plans", {"document": document(word)}), ("POST", "/v1/plans", {"changes": document(word)})):
+    for method, path, body in (
+        ("POST", "/v1/nodes", {"name": "n2", "spec": {"addr": "192.0.2.77", "capabilities": [word]}}),
+        ("PATCH", "/v1/nodes/n1", {"spec": {"capabilities": [word]}}),
+        ("POST", "/v1/nodes/n1/accept", {"capabilities": [word]}),
+        ("POST", "/v1/jobs", {"kind": "commission", "nodes": ["n1"], "capabilities": [word]}),
+        ("POST", "/v1/jobs", {"kind": "update", "nodes": ["w1"], "capabilities": [word]}),
+        ("POST", "/v1/plans", {"job": {"kind": "commission", "nodes": ["n1"], "capabilities": [word]}}),
+        ("POST", "/v1/plans", {"document": document(word)}),
+        ("POST", "/v1/plans", {"changes": document(word)}),
+    ):
         assert near in cluster.send(method, path, body).problem(400, "unknown_capability")["hint"], path
     done = cluster.cli("node", "commission", "n1", "--capabilities=" + word, "--yes")
     assert done.returncode == 64 and near in done.stderr
@@ -37,20 +43,31 @@ def test_other_capabilities_are_the_operators_own(cluster):
     cluster.commission("n1")
 
 
-@pytest.mark.parametrize("name, near", [("docker_versoin", "docker_version"), ("docker_log_max_sise", "docker_log_max_size")])
+@pytest.mark.parametrize(
+    "name, near", [("docker_versoin", "docker_version"), ("docker_log_max_sise", "docker_log_max_size")]
+)
 def test_a_variable_that_no_role_knows_is_a_warning(cluster, name, near):
     def said(warnings):
         return [(w["code"], near in w["hint"]) for w in warnings] == [("unknown_variable", True)]
 
     body = {"spec": {"vars": {name: "99"}}}
     assert said(cluster.send("PATCH", "/v1/globals", {"vars": {name: "99"}}).ok()["warnings"])
-    assert said(cluster.send("POST", "/v1/nodes", {"name": "n1", "spec": {"addr": "192.0.2.77", **body["spec"]}}).ok(201)["warnings"])
+    assert said(
+        cluster.send("POST", "/v1/nodes", {"name": "n1", "spec": {"addr": "192.0.2.77", **body["spec"]}}).ok(201)[
+            "warnings"
+        ]
+    )
     assert said(cluster.send("PATCH", "/v1/nodes/w1", body).ok()["warnings"])
     job = {"kind": "verify", "nodes": ["w1"], "vars": {name: "99"}}
     assert said(cluster.send("POST", "/v1/jobs", dict(job, dry_run=True)).ok()["plan"]["warnings"])
     assert said(cluster.send("POST", "/v1/jobs", job).ok(202)["warnings"])
     assert said(cluster.send("POST", "/v1/plans", {"job": job}).ok(201)["steps"][0]["warnings"])
-    assert "warnings" not in cluster.send("PATCH", "/v1/nodes/w1", {"spec": {"vars": {name: None, "docker_packages": ["a"], "etcd_packages": ["b"]}}}).ok()
+    assert (
+        "warnings"
+        not in cluster.send(
+            "PATCH", "/v1/nodes/w1", {"spec": {"vars": {name: None, "docker_packages": ["a"], "etcd_packages": ["b"]}}}
+        ).ok()
+    )
 
 
 def test_a_variable_in_a_file_is_named_once_and_when_it_is_new(daemon):
@@ -59,7 +76,9 @@ def test_a_variable_in_a_file_is_named_once_and_when_it_is_new(daemon):
     fleet["all"]["children"]["service-worker"]["vars"] = {"docker_log_max_sise": "5m"}
     path = write(daemon, fleet)
     warnings = plan(daemon, "-f", path, "--records-only")["warnings"]
-    assert [w["message"] for w in warnings] == ['no role knows the variable "docker_log_max_sise"'], json.dumps(warnings)
+    assert [w["message"] for w in warnings] == ['no role knows the variable "docker_log_max_sise"'], json.dumps(
+        warnings
+    )
     assert "docker_log_max_size" in apply(daemon, path, "--records-only").stderr
     assert "docker_log_max" not in daemon.cli("plan", "-f", path, "--records-only").stderr
     daemon.ask("DELETE", "/v1/nodes/w1")

@@ -18,7 +18,11 @@ def last_job(cluster):
 
 
 def stages_run(job, node):
-    return [stage["name"] for stage in job["stages"] if stage["state"] != "skipped" and node in stage["nodes"] and stage["name"] != "observe"]
+    return [
+        stage["name"]
+        for stage in job["stages"]
+        if stage["state"] != "skipped" and node in stage["nodes"] and stage["name"] != "observe"
+    ]
 
 
 def said(done):
@@ -32,7 +36,10 @@ def in_scheduler(cluster, name):
 def test_a_changed_label_goes_out_without_a_drain(cluster):
     cluster.double.orders(check="compare", survey="displaced:w1:web.1")
     assert cluster.cli("node", "label", "w1", "tier=db").returncode == 0
-    assert reasons(cluster, "Drifted") == {"w1": "differs from what was applied: labels"} and in_scheduler(cluster, "w1") is None
+    assert (
+        reasons(cluster, "Drifted") == {"w1": "differs from what was applied: labels"}
+        and in_scheduler(cluster, "w1") is None
+    )
     plan = said(cluster.cli("node", "update", "w1", "--plan"))
     assert "stop these tasks there: web.1" in plan and "drain" not in plan
     job = cluster.wait(cluster.submit("update", nodes=["w1"])["id"], "succeeded")
@@ -50,19 +57,38 @@ def test_a_node_of_an_earlier_release_gets_labels_only_on_request(cluster):
     cluster.stop()
     with contextlib.closing(sqlite3.connect(cluster.state_dir / "clusterctl.db")) as store:
         store.isolation_level = None
-        assert store.execute("UPDATE record SET value = json_remove(value, '$.status.labels') WHERE value LIKE '%\"asked\"%'").rowcount == 4
+        assert (
+            store.execute(
+                "UPDATE record SET value = json_remove(value, '$.status.labels') WHERE value LIKE '%\"asked\"%'"
+            ).rowcount
+            == 4
+        )
     cluster.start()
     assert cluster.cli("node", "label", "w1", "tier=db").returncode == 0 and reasons(cluster, "Drifted") == {}
     cluster.send("PATCH", "/v1/cluster", {"drift_policy": "auto"}).ok()
     assert cluster.cli("global", "set", "docker_log_max_files=9").returncode == 0
-    wait_for(lambda: last_job(cluster)["initiator"] == "drift-policy" and last_job(cluster)["state"] == "succeeded", "the policy's update", 90)
+    wait_for(
+        lambda: last_job(cluster)["initiator"] == "drift-policy" and last_job(cluster)["state"] == "succeeded",
+        "the policy's update",
+        90,
+    )
     assert in_scheduler(cluster, "w1") is None
     cluster.wait(cluster.submit("update", nodes=["w1"])["id"], "succeeded")
     assert in_scheduler(cluster, "w1") == {"tier": "db"}
 
 
 def test_a_patch_drains_only_the_nodes_that_need_a_reboot(workers):
-    workers.double.orders(**{"*": ["updates:m2:openssl", "updates:w2:openssl", "updates:w2:linux-image", "updates:w4:curl", "held:w1:vim"]})
+    workers.double.orders(
+        **{
+            "*": [
+                "updates:m2:openssl",
+                "updates:w2:openssl",
+                "updates:w2:linux-image",
+                "updates:w4:curl",
+                "held:w1:vim",
+            ]
+        }
+    )
     plan = said(workers.cli("node", "patch", "--all", "--plan"))
     assert "w2: 2 updates (0 for security), with a reboot: openssl, linux-image." in plan
     assert "w1: the patch leaves out what is on hold (apt-mark hold): vim." in plan
@@ -83,12 +109,17 @@ def test_a_patch_without_reboots_needs_no_place_for_tasks(cluster):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("order, lifecycle", [("pinned:w1:db.1", "Allocated"), ("fail-host:w1:base", "Allocated"), ("no-return:w1", "Maintenance")])
+@pytest.mark.parametrize(
+    "order, lifecycle",
+    [("pinned:w1:db.1", "Allocated"), ("fail-host:w1:base", "Allocated"), ("no-return:w1", "Maintenance")],
+)
 def test_only_a_reboot_that_fails_leaves_the_node_in_maintenance(cluster, order, lifecycle):
     cluster.double.orders(**{"*": ["updates:w1:linux-image", order]})
     cluster.wait(cluster.submit("patch", nodes=["w1"])["id"], "failed")
     assert cluster.lifecycle("w1") == lifecycle
-    assert cluster.node("w1")["status"]["applied"]["availability"] == ("active" if lifecycle == "Allocated" else "drain")
+    assert cluster.node("w1")["status"]["applied"]["availability"] == (
+        "active" if lifecycle == "Allocated" else "drain"
+    )
 
 
 def test_pending_updates_and_a_due_reboot_are_health_checks(cluster):
@@ -118,7 +149,9 @@ def test_canaries_wait_for_a_resume_also_across_a_restart(workers):
     workers.restart()
     assert last_job(workers)["state"] == "paused" and versions(workers, "docker") == {"24.0.7": 4, "20.10.24": 3}
     assert workers.cli("job", "resume", "last").returncode == 0
-    assert versions(workers, "docker") == {"24.0.7": 7} and "canary" not in [warning["code"] for warning in last_job(workers)["warnings"]]
+    assert versions(workers, "docker") == {"24.0.7": 7} and "canary" not in [
+        warning["code"] for warning in last_job(workers)["warnings"]
+    ]
 
 
 @pytest.mark.full
@@ -133,13 +166,18 @@ def test_the_job_stops_if_the_cluster_gets_worse(workers):
     assert job["reason"] == "cluster_unhealthy" and "w3" in job["error"] and stages_run(job, "w1") == ["check", "fetch"]
 
 
-@pytest.mark.parametrize("service, version, cleanup", [("docker", "24.0.7", "rolled back"), ("etcd", "3.4.30", "rolled back"), ("etcd", "3.5.1", "")])
+@pytest.mark.parametrize(
+    "service, version, cleanup",
+    [("docker", "24.0.7", "rolled back"), ("etcd", "3.4.30", "rolled back"), ("etcd", "3.5.1", "")],
+)
 def test_a_failed_node_gets_its_version_back_where_the_service_allows_it(cluster, service, version, cleanup):
     before = versions(cluster, service)
     cluster.double.orders(verify=f"unhealthy:m2:{service}:it does not start")
     assert upgrade(cluster, service, "--version", version).returncode == 1
     assert last_job(cluster)["nodes"][0]["cleanup"] == cleanup
-    assert (versions(cluster, service) == before, cluster.lifecycle("m2")) == ((True, "Allocated") if cleanup else (False, "Maintenance"))
+    assert (versions(cluster, service) == before, cluster.lifecycle("m2")) == (
+        (True, "Allocated") if cleanup else (False, "Maintenance")
+    )
 
 
 @pytest.mark.full

@@ -1,4 +1,7 @@
-"""The daemon's part in backups of volumes: the policy, the key, the catalog, the verdict and the restore. The stand-in plays the playbooks."""
+"""The daemon's part in backups of volumes: the policy, the key, the catalog, the verdict and the restore.
+
+The stand-in plays the playbooks.
+"""
 
 import hashlib
 import os
@@ -11,7 +14,18 @@ from callers import holder
 from copying import COPY, POLICY, copy_to, lose, make_key, run, s3_options, settled
 from copying import empty_folder, key_file, s3_server  # pylint: disable=unused-import
 from harness import wait_for
-from looking import SHOP_DB, STARTED_EMPTY, WAITING, health, outlook, start_looking, task, turn_looks_on, wait_for_checks, wait_for_looks
+from looking import (
+    SHOP_DB,
+    STARTED_EMPTY,
+    WAITING,
+    health,
+    outlook,
+    start_looking,
+    task,
+    turn_looks_on,
+    wait_for_checks,
+    wait_for_looks,
+)
 from patch_windows import open_window, report_of
 from test_data_alarms import cut_power
 from test_workload_pin import let_die
@@ -29,7 +43,7 @@ def events(daemon: Any, kind: str) -> list[str]:
 
 
 def password_in(folder: pathlib.Path, key: pathlib.Path) -> str:
-    file, = folder.glob("volumes-*.key.age")
+    (file,) = folder.glob("volumes-*.key.age")
     return subprocess.check_output(["age", "-d", "-i", key, file], text=True).strip()
 
 
@@ -38,7 +52,9 @@ def restored(daemon: Any, **request: Any) -> tuple[str, str]:
     return stores(daemon)[-1]["restore"]["id"], stores(daemon)[-1]["restore"]["node"]
 
 
-def test_the_policy_needs_a_destination_restic_and_the_owner(cluster: Any, key: pathlib.Path, place: pathlib.Path) -> None:
+def test_the_policy_needs_a_destination_restic_and_the_owner(
+    cluster: Any, key: pathlib.Path, place: pathlib.Path
+) -> None:
     said = run(cluster, 64, *POLICY, "--volumes")
     assert "need a destination" in said and "--no-volumes" not in said
     copy_to(cluster, key, place, "--allow-same-disk")
@@ -47,7 +63,11 @@ def test_the_policy_needs_a_destination_restic_and_the_owner(cluster: Any, key: 
     cluster.send("POST", "/v1/jobs", {"kind": "backup", **DB}).problem(409, "volumes_off")
     cluster.double.orders(backup_volumes=[*DATA, "left-out:cache", "unsaved:wiki"])
     shown = run(cluster, 0, *POLICY, "--volumes", "--plan")
-    assert "db: volume db_data on w1, 20 MiB." in shown and "cache is left out" in shown and "warning: wiki has no room" in shown
+    assert (
+        "db: volume db_data on w1, 20 MiB." in shown
+        and "cache is left out" in shown
+        and "warning: wiki has no room" in shown
+    )
     assert not cluster.get("/v1/backups/policy").ok()["volumes"]
     assert "with a pause of at most 30s" in run(cluster, 0, *POLICY, "--volumes", "--max-pause", "30s")
     shown = run(cluster, 0, "cluster", "backup", "--plan")
@@ -76,7 +96,14 @@ def test_a_run_gets_the_secrets_and_leaves_them_nowhere(cluster: Any, key: pathl
     assert sorted(cluster.double.calls("backup_volumes")[0]["targets"]) == ["m1", "m2", "m3", "w1"]
     name = "volumes-" + hashlib.sha256(b"clusterctl volumes\n" + store["password"].encode()).hexdigest()[:8]
     assert [store[field] for field in ("mode", "id", "folder", "secret_key", "repositories", "keep", "max_pause")] == [
-        0o600, job["id"], folder, s3_double.SECRET_KEY, [name], 5, 10]
+        0o600,
+        job["id"],
+        folder,
+        s3_double.SECRET_KEY,
+        [name],
+        5,
+        10,
+    ]
     assert not os.path.exists(told(cluster, "backup_volumes")["clusterctl_volume_dir"])
     settled(cluster)
     assert "restic was started with" in cluster.get("/v1/jobs/last/log").body
@@ -124,9 +151,11 @@ def test_health_names_a_failed_volume_until_it_has_a_good_backup(cluster: Any) -
     assert done.returncode != 0 and error in done.stdout + done.stderr and events(cluster, "backup.failed") == [error]
     assert cluster.get("/v1/backups").ok()["backups"] and [one["services"] for one in listed(cluster)] == [["wiki"]]
     assert outcomes(cluster.job("last")) == {"m2": "succeeded"} and cluster.get("/v1/status").ok()["failed_jobs"]
-    row, = health(cluster)["checks"]
+    (row,) = health(cluster)["checks"]
     assert (row["workloads"], row["detail"]) == (["db"], "db has no backup; the last try: w1 has no room for a copy")
-    assert "1 of 2 services backed up, oldest" in run(cluster, 0, "status") and "no room for a copy" in run(cluster, 0, *LIST)
+    assert "1 of 2 services backed up, oldest" in run(cluster, 0, "status") and "no room for a copy" in run(
+        cluster, 0, *LIST
+    )
 
     cluster.double.orders(workloads=SEEN, backup_volumes="fail-host:m1:swarm:the repository does not open")
     do(cluster, "backup", state="failed", **DB)
@@ -144,13 +173,20 @@ def test_the_schedule_repeats_only_the_failed_volume_and_a_patch_window_goes_on(
     wait_for(lambda: len(events(cluster, "backup.failed")) == 2, "the backup and its first retry")
     wait_for_looks(cluster, "m1", 3)
     assert len(cluster.double.calls("backup")) == 1
-    assert [told(cluster, "backup_volumes", index).get("clusterctl_workloads") for index in range(len(stores(cluster)))] == [None, ["db"]]
+    assert [
+        told(cluster, "backup_volumes", index).get("clusterctl_workloads") for index in range(len(stores(cluster)))
+    ] == [None, ["db"]]
 
     last = report_of(cluster, open_window(cluster))
     assert last["result"] == "done" and cluster.job(last["backup_job"])["reason"] == "volumes_failed"
-    assert "Volumes: 1 of 2 services backed up" in events(cluster, "patch.done")[0] and "no good backup of db" in events(cluster, "patch.done")[0]
+    assert (
+        "Volumes: 1 of 2 services backed up" in events(cluster, "patch.done")[0]
+        and "no good backup of db" in events(cluster, "patch.done")[0]
+    )
 
-    cluster.double.orders(workloads={"services": [dict(SHOP_DB, name="new")], "to_back_up": ["new"]}, backup_volumes="data:w1:new")
+    cluster.double.orders(
+        workloads={"services": [dict(SHOP_DB, name="new")], "to_back_up": ["new"]}, backup_volumes="data:w1:new"
+    )
     wait_for(lambda: listed(cluster, "?service=new"), "the backup of the new service")
 
 
@@ -174,18 +210,40 @@ def test_a_restore_says_what_it_does_and_takes_an_older_backup_after_damage(clus
     full, empty = save(turn_on(cluster), "w1:db"), save(cluster, "m2:db:4096:anew")
     run(cluster, 0, *POLICY, "--no-volumes")
     shown = " ".join(run(cluster, 0, "workload", "restore", "db", "--to", "m1", "--plan").split())
-    for words in ("The data is ", "has 4.0 KiB from m2: db_data", "Nothing is overwritten", "is pinned there", "has begun anew", f"--backup {full}"):
+    for words in (
+        "The data is ",
+        "has 4.0 KiB from m2: db_data",
+        "Nothing is overwritten",
+        "is pinned there",
+        "has begun anew",
+        f"--backup {full}",
+    ):
         assert words in shown
     assert "needs a confirmation" in run(cluster, 64, "workload", "restore", "db", "--to", "m1")
-    for change, status, code in (({"to": ""}, 400, "pin_form"), ({"to": "nobody"}, 404, "no_such_node"), ({"backup": "0"}, 400, "ambiguous"),
-                                 ({"backup": "x"}, 404, "no_such_backup"), ({"from": "m3"}, 404, "no_such_backup")):
+    for change, status, code in (
+        ({"to": ""}, 400, "pin_form"),
+        ({"to": "nobody"}, 404, "no_such_node"),
+        ({"backup": "0"}, 400, "ambiguous"),
+        ({"backup": "x"}, 404, "no_such_backup"),
+        ({"from": "m3"}, 404, "no_such_backup"),
+    ):
         cluster.send("POST", "/v1/jobs", {"kind": "workload-restore", "to": "m1", **DB, **change}).problem(status, code)
     holder(cluster, "ops", "operator").job("workload-restore", to="m1", **DB).problem(403)
 
-    assert "db is restored" in run(cluster, 0, "workload", "restore", "db", "--to", "m1", "--leave-data", "web", "--yes", "--verbose")
+    assert "db is restored" in run(
+        cluster, 0, "workload", "restore", "db", "--to", "m1", "--leave-data", "web", "--yes", "--verbose"
+    )
     job, variables = cluster.job("last"), told(cluster, "restore_volumes")
-    assert (stages_run(job), job["request"]["backup"], job["request"]["from"]) == (["fetch-volumes", "restore-volumes"], empty, "m2")
-    assert [variables["clusterctl_" + name] for name in ("restore_step", "move_to", "leave_data")] == ["switch", ["m1"], ["web"]]
+    assert (stages_run(job), job["request"]["backup"], job["request"]["from"]) == (
+        ["fetch-volumes", "restore-volumes"],
+        empty,
+        "m2",
+    )
+    assert [variables["clusterctl_" + name] for name in ("restore_step", "move_to", "leave_data")] == [
+        "switch",
+        ["m1"],
+        ["web"],
+    ]
     assert [(store["id"], store["restore"]["drill"]) for store in stores(cluster)[-2:]] == [(job["id"], False)] * 2
     assert restored(cluster, backup=full[:12]) == (full, "w1") and stages_run(cluster.job("last")) == ["fetch-volumes"]
 
@@ -193,7 +251,9 @@ def test_a_restore_says_what_it_does_and_takes_an_older_backup_after_damage(clus
     assert stages_run(do(cluster, "workload-restore", state="failed", to="m1", **DB)) == ["fetch-volumes"]
     cluster.double.orders()
     save(turn_on(cluster), "w1:wiki")
-    assert [one["state"] for one in listed(cluster, "?service=db")] == ["damaged", "verified"] and restored(cluster) == (full, "w1")
+    assert [one["state"] for one in listed(cluster, "?service=db")] == ["damaged", "verified"] and restored(
+        cluster
+    ) == (full, "w1")
 
 
 def test_removing_a_dead_node_offers_no_backup_of_a_service_that_has_its_data_elsewhere(workers: Any) -> None:
@@ -204,7 +264,9 @@ def test_removing_a_dead_node_offers_no_backup_of_a_service_that_has_its_data_el
     save(turn_on(workers), "w1:shop_db")
     cut_power(turn_looks_on(workers).restart(), "w1", dict(WAITING, to_back_up=[]))
     assert is_offered()
-    workers.double.orders(down=["w1"], workloads={"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w2")], "to_back_up": []})
+    workers.double.orders(
+        down=["w1"], workloads={"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w2")], "to_back_up": []}
+    )
     wait_for(lambda: not is_offered(), "the offer to end")
     workers.double.orders(down=["w1"], workloads=dict(STARTED_EMPTY, to_back_up=[]))
     wait_for(is_offered, "the offer for a service that has started empty")
@@ -212,10 +274,22 @@ def test_removing_a_dead_node_offers_no_backup_of_a_service_that_has_its_data_el
 
 def lose_volume(daemon: Any) -> str:
     """Returns what `health` says."""
-    lost = {"kind": "lost", "service": "shop_db", "nodes": ["w1"], "message": "shop_db stays down", "first": "if it has a backup, restore it",
-            "otherwise": "or start it empty"}
-    daemon.double.orders(workloads={"services": [dict(SHOP_DB, running=0, reason="failed to mount local volume")], "risks": [lost], "to_back_up": [],
-                                    "reboot": [outlook("shop_db", "waits", "its volume is on w1")]})
+    lost = {
+        "kind": "lost",
+        "service": "shop_db",
+        "nodes": ["w1"],
+        "message": "shop_db stays down",
+        "first": "if it has a backup, restore it",
+        "otherwise": "or start it empty",
+    }
+    daemon.double.orders(
+        workloads={
+            "services": [dict(SHOP_DB, running=0, reason="failed to mount local volume")],
+            "risks": [lost],
+            "to_back_up": [],
+            "reboot": [outlook("shop_db", "waits", "its volume is on w1")],
+        }
+    )
     turn_looks_on(daemon).restart()
     wait_for(lambda: "VolumeLost" in daemon.cli("health").stdout, "the alarm")
     return " ".join(daemon.cli("health").stdout.split())
@@ -224,19 +298,30 @@ def lose_volume(daemon: Any) -> str:
 def test_the_alarm_of_a_lost_volume_advises_its_disk_first_and_then_names_its_backup_once(workers: Any) -> None:
     save(turn_on(workers), "w1:shop_db")
     shown = lose_volume(workers)
-    assert shown.index("if its disk still exists, mount it") < shown.index("UTC, run clusterctl workload restore shop_db --to w1; or start it empty")
+    assert shown.index("if its disk still exists, mount it") < shown.index(
+        "UTC, run clusterctl workload restore shop_db --to w1; or start it empty"
+    )
     assert shown.count("restore shop_db") == 1 and "if it has" not in shown
 
 
 def test_the_alarm_of_a_lost_volume_without_a_known_backup_keeps_all_choices(workers: Any) -> None:
     shown = lose_volume(workers)
-    assert shown.index("if its disk still exists, mount it") < shown.index("if it has a backup, restore it; or start it empty")
+    assert shown.index("if its disk still exists, mount it") < shown.index(
+        "if it has a backup, restore it; or start it empty"
+    )
 
 
 def test_the_lists_of_workloads_say_that_a_volume_is_gone_and_lead_to_health(workers: Any) -> None:
     lose_volume(workers)
-    found, reason = workers.get("/v1/workloads").ok(), "its volume is gone, empty or new; clusterctl health says what to do"
-    assert [found["workloads"][0]["reason"], found["reboot"][0]["why"], found["reboot"][0]["outcome"]] == [reason, reason, "not_running"]
+    found, reason = (
+        workers.get("/v1/workloads").ok(),
+        "its volume is gone, empty or new; clusterctl health says what to do",
+    )
+    assert [found["workloads"][0]["reason"], found["reboot"][0]["why"], found["reboot"][0]["outcome"]] == [
+        reason,
+        reason,
+        "not_running",
+    ]
 
 
 def test_the_loss_of_a_node_offers_the_backups_of_its_data(workers: Any) -> None:
@@ -249,9 +334,17 @@ def test_the_loss_of_a_node_offers_the_backups_of_its_data(workers: Any) -> None
     save(workers, "w2:db", "w3:moved:1:same")
 
     cut_power(turn_looks_on(workers).restart(), "w1", dict(WAITING, to_back_up=[]))
-    wait_for(lambda: "run clusterctl workload restore shop_db --to NODE;" in " ".join(workers.cli("health").stdout.split()), "the offer in the alarm")
+    wait_for(
+        lambda: "run clusterctl workload restore shop_db --to NODE;" in " ".join(workers.cli("health").stdout.split()),
+        "the offer in the alarm",
+    )
 
     workers.add("n1")
-    shown = " ".join(run(workers, 0, "node", "replace", "w1", "--with", "n1", "--force", "--i-have-powered-it-off", "--yes").split())
-    assert "`clusterctl workload restore shop_db --to n1`" in shown and "`clusterctl workload restore db --to n1 --from w1`" in shown
+    shown = " ".join(
+        run(workers, 0, "node", "replace", "w1", "--with", "n1", "--force", "--i-have-powered-it-off", "--yes").split()
+    )
+    assert (
+        "`clusterctl workload restore shop_db --to n1`" in shown
+        and "`clusterctl workload restore db --to n1 --from w1`" in shown
+    )
     assert len(warnings_of(workers.job("last"), "can_restore")) == 2

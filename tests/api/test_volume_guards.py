@@ -22,7 +22,9 @@ def runs(daemon: Daemon) -> List[Dict[str, Any]]:
     """Returns the variables of each run, with its `targets` and its `call`."""
     found = []
     for call in daemon.double.calls("guards"):
-        inventory = json.loads((call["dir"] / "inventory.json").read_text(), object_hook=lambda o: o.get("__ansible_unsafe", o))
+        inventory = json.loads(
+            (call["dir"] / "inventory.json").read_text(), object_hook=lambda o: o.get("__ansible_unsafe", o)
+        )
         found.append(dict(inventory["all"]["vars"], targets=sorted(call["targets"]), call=call))
     return found
 
@@ -128,7 +130,9 @@ def test_the_patch_policy_offers_the_setting_while_it_is_off(cluster: Daemon) ->
 
 
 def test_a_rolling_job_places_guards_once_with_its_own_logins_and_lifts_them_afterwards(off: Daemon) -> None:
-    off.double.orders(volumes=DB + ["cache"], guards=["gate:placed", "notice:unguarded:logs has a bind mount"], reboot="gate:booted")
+    off.double.orders(
+        volumes=DB + ["cache"], guards=["gate:placed", "notice:unguarded:logs has a bind mount"], reboot="gate:booted"
+    )
     before = len(off.double.calls("availability"))
     job = off.submit("reboot", nodes=["m3", "w1"], leave_data=["cache"])["id"]
     off.double.wait_gate("placed")
@@ -140,8 +144,15 @@ def test_a_rolling_job_places_guards_once_with_its_own_logins_and_lifts_them_aft
     assert "logs has a bind mount" in warnings(off.wait(job, "succeeded"))["unguarded"]
     wait_for(lambda: not standing(off), "the guards to be lifted")
     first = runs(off)[0]
-    assert modes(off) == ["job", "off"] and first["targets"] == ["m1", "m2", "m3", "w1"] and first["clusterctl_leave_data"] == ["cache"]
-    assert len({call["env"]["ANSIBLE_SSH_CONTROL_PATH_DIR"] for call in (first["call"], off.double.calls("reboot")[0])}) == 1
+    assert (
+        modes(off) == ["job", "off"]
+        and first["targets"] == ["m1", "m2", "m3", "w1"]
+        and first["clusterctl_leave_data"] == ["cache"]
+    )
+    assert (
+        len({call["env"]["ANSIBLE_SSH_CONTROL_PATH_DIR"] for call in (first["call"], off.double.calls("reboot")[0])})
+        == 1
+    )
     assert [one["kind"] for one in off.get("/v1/jobs").ok()["jobs"]] == ["reboot", "commission"]
 
 
@@ -172,7 +183,11 @@ def test_a_drain_goes_on_with_a_warning_if_the_run_fails(cluster: Daemon) -> Non
 def test_a_patch_installs_nothing_if_the_run_fails_and_can_be_resumed(cluster: Daemon) -> None:
     cluster.double.orders(guards="fail:2", **UPDATES)
     job = do(cluster, "patch", "w1", state="failed")
-    assert job["reason"] == "guards_failed" and not cluster.double.calls("patch") and cluster.lifecycle("w1") == "Allocated"
+    assert (
+        job["reason"] == "guards_failed"
+        and not cluster.double.calls("patch")
+        and cluster.lifecycle("w1") == "Allocated"
+    )
     cluster.double.orders(**UPDATES)
     ok(cluster.cli("job", "resume", job["id"]))
     assert cluster.double.calls("patch")
@@ -226,7 +241,11 @@ def test_leading_needs_one_manager_and_is_repeated_only_after_a_pause(watched: D
     watched.double.orders(workloads={"guards": {"needed": True, "due": "lead db", "survey": False}})
     wait_for(lambda: len(runs(watched)) == 3, "the repetition")
     again = runs(watched)[2]
-    assert again["targets"] == [again["clusterctl_peer"]] and again["clusterctl_guards_lead"] and not again["clusterctl_guards_survey"]
+    assert (
+        again["targets"] == [again["clusterctl_peer"]]
+        and again["clusterctl_guards_lead"]
+        and not again["clusterctl_guards_survey"]
+    )
 
 
 @pytest.mark.full

@@ -26,16 +26,27 @@ def test_a_warning_is_shown_everywhere_until_it_is_gone(daemon: Any) -> None:
     assert not status["problems"] and [warning["nodes"] for warning in status["warnings"]] == [["m1", "w1"]]
     for command, subject in ((["status"], "m1, w1: swarm: "), (["node", "inspect", "w1"], "swarm: ")):
         shown = daemon.cli(*command).stdout.partition("Warnings:\n")[2]
-        assert " ".join(shown.split()).startswith(subject + LONG + " hint: ") and max(map(len, shown.splitlines())) <= 80
+        assert (
+            " ".join(shown.split()).startswith(subject + LONG + " hint: ") and max(map(len, shown.splitlines())) <= 80
+        )
     daemon.double.orders()
-    assert not run(daemon, "verify", "m1")["warnings"] and not codes(daemon, "m1") and codes(daemon, "w1") == ["address_pools"]
+    assert (
+        not run(daemon, "verify", "m1")["warnings"]
+        and not codes(daemon, "m1")
+        and codes(daemon, "w1") == ["address_pools"]
+    )
     run(daemon, "decommission", "w1")
     assert "warnings" not in daemon.get("/v1/status").ok()
 
 
 def test_a_warning_of_the_check_lasts_until_a_door_that_can_find_it_reports(daemon: Any) -> None:
     daemon.add("m1", "service-master")
-    daemon.double.orders(check=["check-warning:m1:base:sources:a source is broken", "check-warning:m1:docker:verified:the MTU is too large"])
+    daemon.double.orders(
+        check=[
+            "check-warning:m1:base:sources:a source is broken",
+            "check-warning:m1:docker:verified:the MTU is too large",
+        ]
+    )
     assert [warning["node"] for warning in run(daemon, "check", "m1")["warnings"]] == ["m1", "m1"]
     daemon.commission("m1")
     assert codes(daemon, "m1") == ["sources"]
@@ -49,7 +60,13 @@ def test_a_warning_of_the_check_lasts_until_a_door_that_can_find_it_reports(daem
 
 def test_a_job_shows_only_some_of_many_warnings(daemon: Any) -> None:
     daemon.add("m1", "service-master")
-    daemon.double.orders(check=["check-warning:m1:%s:many:number %d" % (service, n) for service in ("base", "docker", "swarm") for n in range(12)])
+    daemon.double.orders(
+        check=[
+            "check-warning:m1:%s:many:number %d" % (service, n)
+            for service in ("base", "docker", "swarm")
+            for n in range(12)
+        ]
+    )
     warnings = run(daemon, "check", "m1")["warnings"]
     assert len(codes(daemon, "m1")) == 30 and len(warnings) == 21 and "30 warnings" in warnings[-1]["message"]
 
@@ -73,7 +90,9 @@ def test_a_fault_that_no_update_can_mend_fails_only_verify(daemon: Any) -> None:
     daemon.wait(daemon.submit("observe")["id"], "succeeded")
     assert codes(daemon, "w1") == ["fault"]
     for kind in ("reboot", "update"):
-        assert "swarm: port 4789/udp is closed" in [warning["message"] for warning in run(daemon, kind, "w1", force=True)["warnings"]]
+        assert "swarm: port 4789/udp is closed" in [
+            warning["message"] for warning in run(daemon, kind, "w1", force=True)["warnings"]
+        ]
     assert daemon.cli("node", "ls").stdout.splitlines()[-1].endswith("fault: fault")
     run(daemon, "decommission", "w1")
 
@@ -83,7 +102,10 @@ def test_a_decommission_says_what_its_cleanup_has_left(daemon: Any) -> None:
     daemon.add("w1", "service-worker")
     daemon.commission("m1", "w1")
     daemon.double.orders(cleanup="cleanup-warning:w1:base:packages_kept:docker.io stays")
-    assert "warning: w1: docker.io stays" in daemon.cli("node", "decommission", "w1", "--level", "packages", "--yes").stderr
+    assert (
+        "warning: w1: docker.io stays"
+        in daemon.cli("node", "decommission", "w1", "--level", "packages", "--yes").stderr
+    )
     assert not codes(daemon, "w1")
 
 
@@ -91,11 +113,22 @@ def test_a_dismissed_warning_stays_hidden_until_its_text_changes(cluster: Any) -
     def shown() -> List[str]:
         return [warning["code"] for warning in cluster.get("/v1/status").ok()["warnings"]]
 
-    cluster.double.orders(verify=["warning:m1:docker:address_pools:it is near", "warning:m1:docker:disk_space:little is free"])
+    cluster.double.orders(
+        verify=["warning:m1:docker:address_pools:it is near", "warning:m1:docker:disk_space:little is free"]
+    )
     run(cluster, "verify", "m1")
-    assert "clusterctl health dismiss address_pools" in cluster.cli("health", "mute", "address_pools", "--for", "1h", "--reason", "known").stderr
-    assert "health mute DiskLow" in cluster.ask("PUT", "/v1/health/dismissals/disk_space").problem(409, "counts_for_health")["hint"]
-    assert cluster.ask("PUT", "/v1/health/dismissals/pools").problem(404, "no_such_warning")["hint"] == "one of: address_pools"
+    assert (
+        "clusterctl health dismiss address_pools"
+        in cluster.cli("health", "mute", "address_pools", "--for", "1h", "--reason", "known").stderr
+    )
+    assert (
+        "health mute DiskLow"
+        in cluster.ask("PUT", "/v1/health/dismissals/disk_space").problem(409, "counts_for_health")["hint"]
+    )
+    assert (
+        cluster.ask("PUT", "/v1/health/dismissals/pools").problem(404, "no_such_warning")["hint"]
+        == "one of: address_pools"
+    )
     assert cluster.cli("health", "dismiss", "-q").stdout.split() == shown() == ["address_pools", "disk_space"]
     holder(cluster, "ann", "operator").send("PUT", "/v1/health/dismissals/address_pools").ok()
     cluster.restart()

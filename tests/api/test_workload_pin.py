@@ -1,4 +1,6 @@
-"""`workload pin` and `workload start-empty` work while the node with the data is dead, and other jobs on it do not hold them up."""
+"""`workload pin` and `workload start-empty` work while the node with the data is dead, and other jobs on it do not hold
+them up.
+"""
 
 import pytest
 
@@ -32,7 +34,11 @@ def test_a_start_without_data_tells_the_role_its_node_and_the_setting_of_the_gua
     cluster.send("PATCH", "/v1/cluster", {"guards": setting}).ok()
     assert cluster.cli("workload", "start-empty", "db", "--to", "m2", "--yes").returncode == 0
     variables = told(cluster, "pin")
-    assert (variables["clusterctl_start_empty"], variables["clusterctl_move_to"], variables["clusterctl_guards"]) == (True, ["m2"], word)
+    assert (variables["clusterctl_start_empty"], variables["clusterctl_move_to"], variables["clusterctl_guards"]) == (
+        True,
+        ["m2"],
+        word,
+    )
 
 
 def test_only_a_pin_may_name_a_dead_node(cluster):
@@ -40,7 +46,9 @@ def test_only_a_pin_may_name_a_dead_node(cluster):
     assert "It stays down until w1 takes tasks again." in plan_of(cluster, "workload-pin", to="w1", **DB)["notes"]
     do(cluster, "workload-pin", to="w1", **DB)
     call = cluster.double.calls("pin")[0]
-    assert "w1" not in call["targets"] and "w1" in call["peers"] and told(cluster, "pin")["clusterctl_move_to"] == ["w1"]
+    assert (
+        "w1" not in call["targets"] and "w1" in call["peers"] and told(cluster, "pin")["clusterctl_move_to"] == ["w1"]
+    )
     cluster.send("POST", "/v1/jobs", {"kind": "workload-start-empty", "to": "w1", **DB}).problem(409, "no_place")
     do(cluster, "workload-start-empty", **DB)
 
@@ -101,9 +109,15 @@ def test_both_say_that_no_copy_is_deleted_and_refuse_bad_requests(cluster):
     last = cluster.job("last")["id"]
     for kind in KINDS:
         assert "No copy of its data is deleted" in " ".join(plan_of(cluster, kind, **DB)["notes"])
-        for change, status, code in (({"workloads": []}, 400, "bad_workload"), ({"workloads": ["db", "web"]}, 400, "pin_form"),
-                                     ({"nodes": ["w1"]}, 400, "pin_form"), ({"from": "w1"}, 400, "not_for_kind"), ({"to": "n1"}, 409, "transition"),
-                                     ({"to": "nobody"}, 404, "no_such_node"), ({"workloads": ["none"], "dry_run": True}, 404, "no_such_workload")):
+        for change, status, code in (
+            ({"workloads": []}, 400, "bad_workload"),
+            ({"workloads": ["db", "web"]}, 400, "pin_form"),
+            ({"nodes": ["w1"]}, 400, "pin_form"),
+            ({"from": "w1"}, 400, "not_for_kind"),
+            ({"to": "n1"}, 409, "transition"),
+            ({"to": "nobody"}, 404, "no_such_node"),
+            ({"workloads": ["none"], "dry_run": True}, 404, "no_such_workload"),
+        ):
             cluster.send("POST", "/v1/jobs", {"kind": kind, **DB, **change}).problem(status, code)
         cluster.send("POST", "/v1/jobs", {"kind": kind}).problem(400, "pin_form")
         assert "needs a confirmation" in cluster.cli(*kind.split("-", 1), "db").stderr
@@ -114,4 +128,6 @@ def test_an_operator_may_pin_and_only_an_admin_may_give_data_up(cluster):
     operator = holder(cluster, "ops", "operator")
     cluster.wait(operator.job("workload-pin", **DB).ok(202)["id"], "succeeded")
     operator.job("workload-start-empty", **DB).problem(403)
-    holder(cluster, "ann", "admin", scope={"host_group": "service-worker"}).job("workload-pin", to="w1", **DB).problem(403, "out_of_scope")
+    holder(cluster, "ann", "admin", scope={"host_group": "service-worker"}).job("workload-pin", to="w1", **DB).problem(
+        403, "out_of_scope"
+    )

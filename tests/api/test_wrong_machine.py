@@ -1,4 +1,7 @@
-"""The wrong machine is never switched. Scans and orders go through the real Ansible and the real action to the stand-ins for BMCs."""
+"""The wrong machine is never switched.
+
+Scans and orders go through the real Ansible and the real action to the stand-ins for BMCs.
+"""
 
 import os
 import pathlib
@@ -33,18 +36,35 @@ def daemon_with_a_node(stopped):
 
 
 def everything_told(daemon):
-    paths = ["/v1/bmcs", "/v1/machines", "/v1/nodes", "/v1/jobs", "/v1/events", "/v1/health", "/v1/status", "/v1/globals", "/v1/inventory", "/v1/audit",
-             "/metrics"]
-    paths += [f"/v1/jobs/{job['id']}/{part}" for job in daemon.get("/v1/jobs").ok()["jobs"] for part in ("log", "events", "timeline")]
+    paths = [
+        "/v1/bmcs",
+        "/v1/machines",
+        "/v1/nodes",
+        "/v1/jobs",
+        "/v1/events",
+        "/v1/health",
+        "/v1/status",
+        "/v1/globals",
+        "/v1/inventory",
+        "/v1/audit",
+        "/metrics",
+    ]
+    paths += [
+        f"/v1/jobs/{job['id']}/{part}"
+        for job in daemon.get("/v1/jobs").ok()["jobs"]
+        for part in ("log", "events", "timeline")
+    ]
     files = [path.read_bytes().decode(errors="replace") for path in daemon.state_dir.rglob("*") if path.is_file()]
     return " ".join([daemon.log(), *files, *(daemon.get(path).body for path in paths)])
 
 
 def is_refused(daemon, stand_in, code, words):
     said = daemon.cli("node", "power", "off", "n1", "--cut-power", "--force", "--yes")
-    node, = daemon.job("last")["nodes"]
+    (node,) = daemon.job("last")["nodes"]
     print(said.stdout, said.stderr)
-    assert said.returncode == 1 and node["code"] == code and words in node["message"] and "\n" not in node["message"], node
+    assert (
+        said.returncode == 1 and node["code"] == code and words in node["message"] and "\n" not in node["message"]
+    ), node
     assert node["message"] in said.stdout and not stand_in.orders and stand_in.open_logins == 0
     assert not daemon.node("n1")["status"]["conditions"]
 
@@ -91,7 +111,11 @@ def test_rule_1_two_bmcs_that_claim_one_node(c):
         add_bmc(c, ucs)
         add_bmc(c, imc, "rack1")
         said = c.cli("node", "power", "off", "n1", "--force", "--yes")
-        assert said.returncode == 65 and "the BMCs dom1 and rack1 both claim n1" in said.stderr and not ucs.orders + imc.orders
+        assert (
+            said.returncode == 65
+            and "the BMCs dom1 and rack1 both claim n1" in said.stderr
+            and not ucs.orders + imc.orders
+        )
 
 
 def test_rule_4_unknown_power(c):
@@ -128,7 +152,10 @@ def test_a_cancel_leaves_no_login_and_no_process_shows_the_password(c, kind, now
         job = c.submit("power-off", nodes=["n1"], cut_power=True)["id"]
         wait_for(lambda: stand_in.orders, "the order")
         for _ in range(20):
-            assert SECRET not in subprocess.run(["ps", "-eww", "-o", "args"], capture_output=True, text=True, check=True).stdout
+            assert (
+                SECRET
+                not in subprocess.run(["ps", "-eww", "-o", "args"], capture_output=True, text=True, check=True).stdout
+            )
         c.send("POST", f"/v1/jobs/{job}/cancel", {"now": now}).ok(202)
         c.wait(job, "cancelled")
         assert stand_in.open_logins == 0 and c.node("n1")["status"]["machine"]["power"] == "unknown"

@@ -13,7 +13,11 @@ RECIPIENT = "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj"
 def turn_on(daemon: Any, **settings: Any) -> Any:
     place = daemon.directory / "volume-copies"
     place.mkdir(exist_ok=True)
-    daemon.send("PATCH", POLICY, {"to": str(place), "allow_same_disk": True, "recipients": [RECIPIENT], "volumes": True, **settings}).ok()
+    daemon.send(
+        "PATCH",
+        POLICY,
+        {"to": str(place), "allow_same_disk": True, "recipients": [RECIPIENT], "volumes": True, **settings},
+    ).ok()
     assert settled(daemon)["trouble"] == ""
     return daemon
 

@@ -34,7 +34,11 @@ def inventory_of(call):
     """Returns the playbook's name, the variables of the run, and those of each target."""
     text = (call["dir"] / "inventory.json").read_text()
     whole = json.loads(text, object_hook=lambda one: one.get("__ansible_unsafe", one))["all"]
-    return pathlib.Path(call["playbook"]).stem, whole["vars"], whole["children"].get("clusterctl_targets", {}).get("hosts", {})
+    return (
+        pathlib.Path(call["playbook"]).stem,
+        whole["vars"],
+        whole["children"].get("clusterctl_targets", {}).get("hosts", {}),
+    )
 
 
 def told(daemon, playbook, index=-1):
@@ -42,7 +46,9 @@ def told(daemon, playbook, index=-1):
 
 
 def rebooted(daemon):
-    return [entry[0] for entry in json.loads((daemon.double.directory / "cluster.json").read_text()).get("reboot_log", [])]
+    return [
+        entry[0] for entry in json.loads((daemon.double.directory / "cluster.json").read_text()).get("reboot_log", [])
+    ]
 
 
 def wait_for_pause(daemon, job):

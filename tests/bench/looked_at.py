@@ -1,4 +1,7 @@
-"""A commissioned lab for tests/bench/looks. Its daemon can start with other settings, and with copies of a worker in its store."""
+"""A commissioned lab for tests/bench/looks.
+
+Its daemon can start with other settings, and with copies of a worker in its store.
+"""
 
 import contextlib
 import datetime
@@ -92,7 +95,10 @@ class Cluster:
     def running(self, workers, **sections):
         """Runs the daemon with the managers and these rows of workers."""
         with self.store() as db:
-            db.execute("DELETE FROM record WHERE key LIKE 'nodes/%' AND json_extract(value, '$.spec.host_group') = 'service-worker'")
+            db.execute(
+                "DELETE FROM record WHERE key LIKE 'nodes/%' AND json_extract(value, '$.spec.host_group') ="
+                " 'service-worker'"
+            )
             db.executemany("INSERT INTO record (key, value, revision) VALUES (?, ?, ?)", workers)
         self.configure(**sections)
         self.earlier_runs, self.run_events = len(processor_time.runs(None)), {}
@@ -109,7 +115,7 @@ class Cluster:
         return processor_time.daemon_seconds(self.daemon.process.pid)
 
     def runs(self):
-        return processor_time.runs(self.daemon.process.pid)[self.earlier_runs:]
+        return processor_time.runs(self.daemon.process.pid)[self.earlier_runs :]
 
     def job(self, kind, names):
         """Returns the job, which has succeeded, and the processor time of the daemon and the runs."""
@@ -135,7 +141,9 @@ class Cluster:
         end = time.monotonic() + seconds
         while not condition():
             if time.monotonic() > end:
-                raise NotMeasured(f"{what} has not come in {seconds:.0f} s; {self.verdict()}\n{self.daemon.log.read_text()[-3000:]}")
+                raise NotMeasured(
+                    f"{what} has not come in {seconds:.0f} s; {self.verdict()}\n{self.daemon.log.read_text()[-3000:]}"
+                )
             self.pass_time(1)
 
     def health(self, fields):
@@ -143,7 +151,9 @@ class Cluster:
 
     def verdict(self):
         health = self.health("verdict,summary,checks.code,checks.detail")
-        return f"the verdict is {health['verdict']}: {health['summary']}" + "".join(f"\n    {row['code']}: {row['detail']}" for row in health["checks"])
+        return f"the verdict is {health['verdict']}: {health['summary']}" + "".join(
+            f"\n    {row['code']}: {row['detail']}" for row in health["checks"]
+        )
 
     def has_seen(self, who):
         """Returns whether all managers, or all workers, have had a look since the start."""
@@ -151,8 +161,14 @@ class Cluster:
         return oldest is not None and datetime.datetime.fromisoformat(oldest) > self.started
 
     def reports(self):
-        nodes = self.daemon.rest("GET", "/v1/nodes?fields=name,role,status.services.docker.observed", status=200)["nodes"]
-        return {(node["name"], node["status"]["services"]["docker"]["observed"]) for node in nodes if node["role"] == "worker"}
+        nodes = self.daemon.rest("GET", "/v1/nodes?fields=name,role,status.services.docker.observed", status=200)[
+            "nodes"
+        ]
+        return {
+            (node["name"], node["status"]["services"]["docker"]["observed"])
+            for node in nodes
+            if node["role"] == "worker"
+        }
 
     def window(self, seconds):
         """The daemon gets no request while it is measured."""
@@ -168,11 +184,18 @@ class Cluster:
         for run, file in list(zip(self.runs(), self.run_events.values()))[:count]:
             events = [json.loads(line) for line in file]
             targets = {host for event in events if event["event"] == "play" for host in event["hosts"]}
-            examined = {event["host"] for event in events if event["event"] == "fact" and event["name"] == "clusterctl_service_swarm"}
+            examined = {
+                event["host"]
+                for event in events
+                if event["event"] == "fact" and event["name"] == "clusterctl_service_swarm"
+            }
             if not examined:
                 raise NotMeasured(f"a full look has examined no node; its last events are {events[-5:]}")
             if examined != targets:
-                print(f"  A full look has finished only {len(examined)} of its {len(targets)} nodes, so its figure is too low.")
+                print(
+                    f"  A full look has finished only {len(examined)} of its {len(targets)} nodes, so its figure is too"
+                    " low."
+                )
             found.append(FullLook(len(targets), run.began, run.seconds))
         if len(found) < count:
             raise NotMeasured(f"no full look has started Ansible:\n{self.daemon.log.read_text()[-3000:]}")
@@ -181,9 +204,24 @@ class Cluster:
     def bare_login(self, count):
         """Returns the mean processor time of `ssh true`."""
         settings = self.lab.settings
-        options = ["BatchMode=yes", "ControlPath=none", "IdentitiesOnly=yes", "StrictHostKeyChecking=yes", "UserKnownHostsFile=" + settings["LAB_KNOWN_HOSTS"]]
-        command = ["ssh", "-T", "-i", settings["LAB_SSH_KEY"], "-l", settings["LAB_SSH_USER"], *("-o" + option for option in options),
-                   self.lab.address(self.worker_names()[0]), "true"]
+        options = [
+            "BatchMode=yes",
+            "ControlPath=none",
+            "IdentitiesOnly=yes",
+            "StrictHostKeyChecking=yes",
+            "UserKnownHostsFile=" + settings["LAB_KNOWN_HOSTS"],
+        ]
+        command = [
+            "ssh",
+            "-T",
+            "-i",
+            settings["LAB_SSH_KEY"],
+            "-l",
+            settings["LAB_SSH_USER"],
+            *("-o" + option for option in options),
+            self.lab.address(self.worker_names()[0]),
+            "true",
+        ]
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
         for _ in range(count):
             subprocess.run(command, stdin=subprocess.DEVNULL, check=True, timeout=60)

@@ -37,16 +37,28 @@ class MailServer:
 
         def session() -> SMTP:
             # It offers the login without TLS too, so that a test sees a client that would send it.
-            return SMTP(self, hostname="localhost", loop=self.loop, tls_context=context if tls == "starttls" else None,
-                        authenticator=self.authenticate, auth_require_tls=False)
+            return SMTP(
+                self,
+                hostname="localhost",
+                loop=self.loop,
+                tls_context=context if tls == "starttls" else None,
+                authenticator=self.authenticate,
+                auth_require_tls=False,
+            )
 
-        self.server = self.loop.run_until_complete(self.loop.create_server(session, "127.0.0.1", port, ssl=context if tls == "implicit" else None))
+        self.server = self.loop.run_until_complete(
+            self.loop.create_server(session, "127.0.0.1", port, ssl=context if tls == "implicit" else None)
+        )
         self.settings["url"] = f"{'smtps' if tls == 'implicit' else 'smtp'}://127.0.0.1:{self.port}"
 
     def make_certificate(self, folder: pathlib.Path) -> ssl.SSLContext:
-        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mail "
-                       "-addext subjectAltName=IP:127.0.0.1,DNS:mail.example.com -keyout mail.key -out mail.crt".split(),
-                       cwd=folder, check=True, capture_output=True)
+        subprocess.run(
+            "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mail "
+            "-addext subjectAltName=IP:127.0.0.1,DNS:mail.example.com -keyout mail.key -out mail.crt".split(),
+            cwd=folder,
+            check=True,
+            capture_output=True,
+        )
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(folder / "mail.crt", folder / "mail.key")
         self.settings["ca_file"] = str(folder / "mail.crt")
@@ -78,7 +90,9 @@ class MailServer:
         """A refusal quotes the password, as a careless server might."""
         self.logins.append("after STARTTLS" if session.ssl else "at once")
         right = (login.login.decode(), login.password.decode()) == (USER, PASSWORD)
-        return AuthResult(success=right, handled=False, message=None if right else f"535 5.7.8 {login.password.decode()} is wrong")
+        return AuthResult(
+            success=right, handled=False, message=None if right else f"535 5.7.8 {login.password.decode()} is wrong"
+        )
 
     async def handle_DATA(self, _server: SMTP, session: Any, envelope: Any) -> str:  # pylint: disable=invalid-name
         if "nobody@example.com" in envelope.rcpt_tos:

@@ -1,6 +1,7 @@
 """The kinds of rows in the table of remedies, and the operator who follows them through `clusterctl status`.
 
-A step is a command of clusterctl, a command `On` nodes, a dict of orders for the stand-ins, a `Follow`, or a function that gets the Operator.
+A step is a command of clusterctl, a command `On` nodes, a dict of orders for the stand-ins, a `Follow`, or a function
+that gets the Operator.
 """
 
 import contextlib
@@ -19,6 +20,7 @@ PROGRAM = '#!/bin/sh\nif "{0}" "$@" --help | grep -q -e --yes; then exec "{0}" "
 
 class Row(NamedTuple):
     """The test causes the fault, reads the cause from `status`, runs the printed command, and sees the row go."""
+
     check: str
     cause: str
     where: str
@@ -31,6 +33,7 @@ class Row(NamedTuple):
 
 class Elsewhere(NamedTuple):
     """Another test causes the fault and sees its row go."""
+
     check: str
     cause: str
     test: str  # file::name, below tests/
@@ -49,6 +52,7 @@ class On(NamedTuple):
 
 class Follow(NamedTuple):
     """Runs the command of a row that only leads to the next one, so it may fail."""
+
     check: str
     says: str
     offers: str
@@ -68,11 +72,17 @@ class Operator:
         folder.mkdir(exist_ok=True)
         (folder / "clusterctl").write_text(PROGRAM.format(program))
         (folder / "clusterctl").chmod(0o755)
-        self.env = dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}", CLUSTERCTL_SERVER=f"unix:{daemon.socket}", NO_COLOR="1")
+        self.env = dict(
+            os.environ, PATH=f"{folder}:{os.environ['PATH']}", CLUSTERCTL_SERVER=f"unix:{daemon.socket}", NO_COLOR="1"
+        )
 
     def run(self, command, check=True):
-        done = subprocess.run(["sh", "-c", command], env=self.env, text=True, stdin=subprocess.DEVNULL, capture_output=True, timeout=1200)
-        assert not check or done.returncode == 0, f"{command}\n{done.stdout[-3000:]}{done.stderr[-3000:]}\n{self.run('clusterctl health', False)}"
+        done = subprocess.run(
+            ["sh", "-c", command], env=self.env, text=True, stdin=subprocess.DEVNULL, capture_output=True, timeout=1200
+        )
+        assert (
+            not check or done.returncode == 0
+        ), f"{command}\n{done.stdout[-3000:]}{done.stderr[-3000:]}\n{self.run('clusterctl health', False)}"
         return done.stdout
 
     def rows(self):
@@ -89,9 +99,23 @@ class Operator:
 
     def read(self, check, says, offers):
         """Waits for such a row, and returns its text and its command."""
+
         def find():
-            lines = [(text, line.strip()) for code, text in self.rows() if code == check and says in text for line in text.splitlines()]
-            return next(((text, line.partition(": ")[2]) for text, line in lines if fnmatch.fnmatchcase(line, offers.replace("[", "[[]"))), None)
+            lines = [
+                (text, line.strip())
+                for code, text in self.rows()
+                if code == check and says in text
+                for line in text.splitlines()
+            ]
+            return next(
+                (
+                    (text, line.partition(": ")[2])
+                    for text, line in lines
+                    if fnmatch.fnmatchcase(line, offers.replace("[", "[[]"))
+                ),
+                None,
+            )
+
         text, command = self.until(find, f"{check} with '{says}' and '{offers}'")
         print(text)
         return text, command
@@ -114,8 +138,13 @@ class Operator:
         with self.stand_ins:
             self.take(row.fault)
             shown, command = self.read(row.check, row.says, row.offers)
-            assert row.offers.startswith("fix: ") or re.search(r"(?m)^  (first|hint): ", shown), "it says what the operator has to do"
+            assert row.offers.startswith("fix: ") or re.search(
+                r"(?m)^  (first|hint): ", shown
+            ), "it says what the operator has to do"
             self.take(row.by_hand)
             self.run(command)
-            self.until(lambda: not [text for code, text in self.rows() if code == row.check and row.says in text], "the row to go")
+            self.until(
+                lambda: not [text for code, text in self.rows() if code == row.check and row.says in text],
+                "the row to go",
+            )
             self.take(row.tidy)

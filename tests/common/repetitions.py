@@ -1,4 +1,7 @@
-"""Chooses which repetitions of a scenario run. CLUSTERCTL_TEST_SEED decides, and CLUSTERCTL_TEST_SOAK=1 takes all of them."""
+"""Chooses which repetitions of a scenario run.
+
+CLUSTERCTL_TEST_SEED decides, and CLUSTERCTL_TEST_SOAK=1 takes all of them.
+"""
 
 import os
 import random
@@ -12,7 +15,10 @@ def soaking():
 
 
 def choose(count, cases):
-    """Returns `count` of the cases, in their given order. Consecutive seeds go through all cases before they repeat one."""
+    """Returns `count` of the cases, in their given order.
+
+    Consecutive seeds go through all cases before they repeat one.
+    """
     cases = list(cases)
     if not 0 < count <= len(cases):
         raise ValueError(f"cannot choose {count} of {len(cases)} cases")

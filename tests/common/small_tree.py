@@ -12,7 +12,9 @@ class SmallTree:
     def __init__(self, top, copied, written=None):
         """`copied` holds git pathspecs of the project's files, and `written` maps further names to their text."""
         self.top = top
-        names = subprocess.check_output(["git", "ls-files", "-zco", "--exclude-standard", "--", ".gitignore", *copied], cwd=TOP, text=True)
+        names = subprocess.check_output(
+            ["git", "ls-files", "-zco", "--exclude-standard", "--", ".gitignore", *copied], cwd=TOP, text=True
+        )
         for name in names.split("\0"):
             if (TOP / name).is_file() or (TOP / name).is_symlink():
                 (top / name).parent.mkdir(parents=True, exist_ok=True)
@@ -45,8 +47,17 @@ class SmallTree:
 
     def run(self, *command):
         variables = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8", "HOME": str(self.top / ".cache")}
-        return subprocess.run(command, cwd=self.top, env=variables, text=True, errors="replace", timeout=600,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        return subprocess.run(
+            command,
+            cwd=self.top,
+            env=variables,
+            text=True,
+            errors="replace",
+            timeout=600,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        )
 
     def passes(self, *command):
         done = self.run(*command)

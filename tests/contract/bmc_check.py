@@ -1,8 +1,9 @@
 """Compares a real UCS Manager or BMC with what clusterctl assumes, and writes a report to send.
 
-clusterctl was tested only against stand-ins. This program scans as `clusterctl bmc scan` does: it only reads, and logs out. With --nodes, it
-also compares the serials, UUIDs and chassis with what the nodes say of themselves. The report has models and counts, but no names, addresses,
-serials or passwords. The password comes from the environment variable BMC_PASSWORD, or is asked for.
+clusterctl was tested only against stand-ins. This program scans as `clusterctl bmc scan` does: it only reads, and logs
+out. With --nodes, it also compares the serials, UUIDs and chassis with what the nodes say of themselves. The report has
+models and counts, but no names, addresses, serials or passwords. The password comes from the environment variable
+BMC_PASSWORD, or is asked for.
 """
 
 import argparse
@@ -25,8 +26,19 @@ Known = collections.namedtuple("Known", "serial uuid macs chassis")
 def read_nodes(path):
     """Returns what the nodes have said of themselves."""
     try:
-        found = [(node["status"].get("identity") or {}, node["status"].get("hardware") or {}) for node in json.loads(path.read_text())]
-        return [Known(own.get("serial") or "", own.get("uuid") or "", set(own.get("macs") or []), hardware.get("chassis") or "") for own, hardware in found]
+        found = [
+            (node["status"].get("identity") or {}, node["status"].get("hardware") or {})
+            for node in json.loads(path.read_text())
+        ]
+        return [
+            Known(
+                own.get("serial") or "",
+                own.get("uuid") or "",
+                set(own.get("macs") or []),
+                hardware.get("chassis") or "",
+            )
+            for own, hardware in found
+        ]
     except OSError as error:
         raise BadArguments(f"{path}: {error.strerror}") from None
     except (ValueError, KeyError, TypeError, AttributeError):
@@ -35,16 +47,25 @@ def read_nodes(path):
 
 def pairs_of(nodes, machines):
     """Any evidence makes a pair, so that a value which differs can be seen."""
-    return [(node, machine) for node in nodes for machine in machines
-            if same_serial(node.serial, machine.serial) or same_uuid(node.uuid, machine.uuid) or node.macs & set(reported(machine)["macs"])]
+    return [
+        (node, machine)
+        for node in nodes
+        for machine in machines
+        if same_serial(node.serial, machine.serial)
+        or same_uuid(node.uuid, machine.uuid)
+        or node.macs & set(reported(machine)["macs"])
+    ]
 
 
 # Each comparison returns None if it does not apply, "" if all is as expected, and else what was seen.
 
+
 def serial_is_unique(machine, machines):
     if not usable(machine.serial):
         return "it has none, or a placeholder"
-    return "another machine has it too" if sum(same_serial(machine.serial, other.serial) for other in machines) > 1 else ""
+    return (
+        "another machine has it too" if sum(same_serial(machine.serial, other.serial) for other in machines) > 1 else ""
+    )
 
 
 def power_is_known(machine, _):
@@ -66,7 +87,11 @@ def uuids_agree(node, machine):
         return None
     if same_uuid(node.uuid, machine.uuid):
         return ""
-    return "DMI has originalUuid instead" if same_uuid(node.uuid, machine.source.get("originalUuid", "")) else "they differ"
+    return (
+        "DMI has originalUuid instead"
+        if same_uuid(node.uuid, machine.source.get("originalUuid", ""))
+        else "they differ"
+    )
 
 
 def enclosures_agree(node, machine):
@@ -74,13 +99,25 @@ def enclosures_agree(node, machine):
         return None
     if same_serial(node.chassis, machine.chassis):
         return ""
-    return "DMI has the blade's own serial" if same_serial(node.chassis, machine.serial) else "they differ" if usable(node.chassis) else "DMI has none"
+    return (
+        "DMI has the blade's own serial"
+        if same_serial(node.chassis, machine.serial)
+        else "they differ"
+        if usable(node.chassis)
+        else "DMI has none"
+    )
 
 
-OF_MACHINES = (("each machine has a serial of its own", serial_is_unique), ("each machine is on or off", power_is_known),
-               ("each blade has an enclosure and a slot", blade_has_a_place))
-OF_PAIRS = (("the BMC's serial is the one in DMI", serials_agree), ("the BMC's UUID is the one in DMI", uuids_agree),
-            ("the serial of a blade's enclosure is the chassis serial in DMI", enclosures_agree))
+OF_MACHINES = (
+    ("each machine has a serial of its own", serial_is_unique),
+    ("each machine is on or off", power_is_known),
+    ("each blade has an enclosure and a slot", blade_has_a_place),
+)
+OF_PAIRS = (
+    ("the BMC's serial is the one in DMI", serials_agree),
+    ("the BMC's UUID is the one in DMI", uuids_agree),
+    ("the serial of a blade's enclosure is the chassis serial in DMI", enclosures_agree),
+)
 
 
 def verdict(title, outcomes):
@@ -88,7 +125,9 @@ def verdict(title, outcomes):
     outcomes = [(machine, seen) for machine, seen in outcomes if seen is not None]
     different = collections.Counter(f"{machine.model or 'no model'}: {seen}" for machine, seen in outcomes if seen)
     word = "DIFFERENT" if different else "as expected" if outcomes else "not settled"
-    return [f"{word}  {title} ({len(outcomes)} compared)"] + [f"    {count} of {what}" for what, count in sorted(different.items())]
+    return [f"{word}  {title} ({len(outcomes)} compared)"] + [
+        f"    {count} of {what}" for what, count in sorted(different.items())
+    ]
 
 
 def is_found(node, machines):
@@ -100,9 +139,21 @@ def is_found(node, machines):
 
 def compare(nodes, machines):
     pairs = pairs_of(nodes, machines)
-    swapped = sum(same_uuid(node.uuid, machine.uuid) and usable_uuid(node.uuid) != usable_uuid(machine.uuid) for node, machine in pairs)
-    lines = [f"{count} of {model or 'no model'}" for model, count in sorted(collections.Counter(machine.model for machine in machines).items())]
-    lines += [f"{sum(is_found(node, machines) for node in nodes)} of {len(nodes)} nodes would be found; {swapped} UUIDs have the other order of bytes", ""]
+    swapped = sum(
+        same_uuid(node.uuid, machine.uuid) and usable_uuid(node.uuid) != usable_uuid(machine.uuid)
+        for node, machine in pairs
+    )
+    lines = [
+        f"{count} of {model or 'no model'}"
+        for model, count in sorted(collections.Counter(machine.model for machine in machines).items())
+    ]
+    lines += [
+        (
+            f"{sum(is_found(node, machines) for node in nodes)} of {len(nodes)} nodes would be found; {swapped} UUIDs"
+            " have the other order of bytes"
+        ),
+        "",
+    ]
     for title, comparison in OF_MACHINES:
         lines += verdict(title, [(machine, comparison(machine, machines)) for machine in machines])
     for title, comparison in OF_PAIRS:
@@ -118,19 +169,35 @@ def arguments():
     parser.add_argument("--ca-file", metavar="FILE", type=pathlib.Path, help="the CA that has signed that certificate")
     parser.add_argument("--old-tls", action="store_true", help="allow TLS 1.0 and weak ciphers")
     parser.add_argument("--cipher-suite", metavar="N", help="for IPMI (default: 3)")
-    parser.add_argument("--nodes", metavar="FILE", type=pathlib.Path, help="the output of clusterctl node ls -o json, after node check")
-    parser.add_argument("--output", metavar="FILE", type=pathlib.Path, default=pathlib.Path("field-report.txt"), help="the report (default: field-report.txt)")
+    parser.add_argument(
+        "--nodes", metavar="FILE", type=pathlib.Path, help="the output of clusterctl node ls -o json, after node check"
+    )
+    parser.add_argument(
+        "--output",
+        metavar="FILE",
+        type=pathlib.Path,
+        default=pathlib.Path("field-report.txt"),
+        help="the report (default: field-report.txt)",
+    )
     return parser.parse_args()
 
 
 def report(given):
     nodes = read_nodes(given.nodes) if given.nodes else []
     ca = given.ca_file.read_text(errors="replace") if given.ca_file else ""
-    bmc = Bmc.of(dict(vars(given), ca=ca, password=os.environ.get("BMC_PASSWORD") or getpass.getpass(f"Password of {given.user}: ")))
+    bmc = Bmc.of(
+        dict(
+            vars(given),
+            ca=ca,
+            password=os.environ.get("BMC_PASSWORD") or getpass.getpass(f"Password of {given.user}: "),
+        )
+    )
     driver, began = DRIVERS[bmc.protocol](bmc), time.monotonic()
     with logged_in(driver):
         machines = driver.scan()
-    return [f"{bmc.protocol}: {len(machines)} machines in {time.monotonic() - began:.1f} s and {driver.requests} requests"] + compare(nodes, machines)
+    return [
+        f"{bmc.protocol}: {len(machines)} machines in {time.monotonic() - began:.1f} s and {driver.requests} requests"
+    ] + compare(nodes, machines)
 
 
 def main():
@@ -145,5 +212,8 @@ def main():
         print(f"field-check: {text}{hint}", file=sys.stderr)
         return 2
     different = sum(line.startswith("DIFFERENT") for line in lines)
-    print(f"{given.output}: {different} of {len(OF_MACHINES + OF_PAIRS)} comparisons found a difference; read it before you send it")
+    print(
+        f"{given.output}: {different} of {len(OF_MACHINES + OF_PAIRS)} comparisons found a difference; read it before"
+        " you send it"
+    )
     return 1 if different else 0

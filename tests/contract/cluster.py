@@ -13,11 +13,22 @@ sys.path.insert(0, str(TOP / "tests" / "lab"))
 
 from product import Lab, Product  # noqa: E402
 
-REGISTRIES = ("docker.io", "index.docker.io", "registry-1.docker.io", "auth.docker.io", "registry.mirantis.com", "production.cloudflare.docker.com")
+REGISTRIES = (
+    "docker.io",
+    "index.docker.io",
+    "registry-1.docker.io",
+    "auth.docker.io",
+    "registry.mirantis.com",
+    "production.cloudflare.docker.com",
+)
 ADMIN = ("--admin-username", "admin", "--admin-password", "correct horse")
 SOCKET = "/var/run/docker.sock:/var/run/docker.sock"
-# The stand-ins are slow to get ready. Tests that are about something else switch that off, and keep it so when they mend faults.
-HURRY = "mkdir -p /var/lib/standin-faults && echo 0 | tee /var/lib/standin-faults/ucp-ready-after /var/lib/standin-faults/dtr-ready-after"
+# The stand-ins are slow to get ready. Tests that are about something else switch that off, and keep it so when they
+# mend faults.
+HURRY = (
+    "mkdir -p /var/lib/standin-faults && echo 0 | tee /var/lib/standin-faults/ucp-ready-after"
+    " /var/lib/standin-faults/dtr-ready-after"
+)
 MEND = "mkdir -p /var/lib/standin-faults && find /var/lib/standin-faults -type f ! -name '*-ready-after' -delete"
 
 
@@ -63,17 +74,40 @@ class Cluster:
         for node in self.nodes:
             self.sh(node, f"printf '{blocked}' >>/etc/hosts")
             # Without this, containers ask public name servers for the names of stopped containers.
-            self.sh(node, f"""mkdir -p /etc/docker && echo '{{"dns": ["{self.address(node)}"]}}' >/etc/docker/daemon.json""")
-            self.sh(node, "DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends docker.io >/dev/null 2>&1")
+            self.sh(
+                node, f"""mkdir -p /etc/docker && echo '{{"dns": ["{self.address(node)}"]}}' >/etc/docker/daemon.json"""
+            )
+            self.sh(
+                node,
+                "DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends docker.io >/dev/null 2>&1",
+            )
             self.load(node, *archives)
             self.sh(node, HURRY)
 
     def add_ucp(self, image):
         """Installs UCP on node1 and makes the other nodes its workers."""
-        Result(self.docker("node1", "run", "--rm", "--name", "ucp", "-v", SOCKET, image, "install", *ADMIN, "--host-address", self.address("node1"))).must()
+        Result(
+            self.docker(
+                "node1",
+                "run",
+                "--rm",
+                "--name",
+                "ucp",
+                "-v",
+                SOCKET,
+                image,
+                "install",
+                *ADMIN,
+                "--host-address",
+                self.address("node1"),
+            )
+        ).must()
         token = self.sh("node1", "docker swarm join-token -q worker")
         for node in self.nodes[1:]:
-            self.sh(node, f"docker swarm join --advertise-addr {self.address(node)} --token {token} {self.address('node1')}:2377")
+            self.sh(
+                node,
+                f"docker swarm join --advertise-addr {self.address(node)} --token {token} {self.address('node1')}:2377",
+            )
         self.ucp = Ucp(self.address("node1"))
         assert self.ucp.log_in() == 200
         until(lambda: len(self.ucp.json("/nodes")) == len(self.nodes) and not self.ucp.not_ready())
@@ -84,7 +118,12 @@ class Cluster:
     def load(self, node, *archives):
         for archive in archives:
             with open(archive, "rb") as data:
-                done = subprocess.run([TOP / "scripts" / "lab", "exec", node, "docker", "load"], stdin=data, env=self.lab.env, capture_output=True)
+                done = subprocess.run(
+                    [TOP / "scripts" / "lab", "exec", node, "docker", "load"],
+                    stdin=data,
+                    env=self.lab.env,
+                    capture_output=True,
+                )
                 assert done.returncode == 0, done.stderr
 
     def sh(self, node, command, check=True):
@@ -140,7 +179,17 @@ class Https:
 
     def ask(self, path, *options, method="GET"):
         """Status, headers and body."""
-        command = ["curl", "-sS", "-i", "-m", "60", *(["-I"] if method == "HEAD" else ["-X", method]), *self.options, *options, self.base + path]
+        command = [
+            "curl",
+            "-sS",
+            "-i",
+            "-m",
+            "60",
+            *(["-I"] if method == "HEAD" else ["-X", method]),
+            *self.options,
+            *options,
+            self.base + path,
+        ]
         done = subprocess.run(command, capture_output=True)
         if done.returncode != 0:
             return 0, {}, done.stderr
@@ -154,7 +203,9 @@ class Ucp(Https):
     """A controller, with the session of an administrator."""
 
     def log_in(self, name=ADMIN[1], password=ADMIN[3]):
-        status, _, body = self.ask("/auth/login", "-d", json.dumps({"username": name, "password": password}), method="POST")
+        status, _, body = self.ask(
+            "/auth/login", "-d", json.dumps({"username": name, "password": password}), method="POST"
+        )
         if status == 200:
             self.options += ["-H", "Authorization: Bearer " + json.loads(body)["auth_token"]]
         return status
@@ -170,4 +221,8 @@ class Ucp(Https):
 
     def not_ready(self):
         """{node: why} of all that are not ready."""
-        return {node["Description"]["Hostname"]: node["Status"] for node in self.json("/nodes") if node["Status"]["State"] != "ready"}
+        return {
+            node["Description"]["Hostname"]: node["Status"]
+            for node in self.json("/nodes")
+            if node["Status"]["State"] != "ready"
+        }

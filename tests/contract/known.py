@@ -1,4 +1,7 @@
-"""What UCP and DTR have on nodes, by version, as far as it is known. The stand-ins are held to it, and tests/field-check compares real clusters with it."""
+"""What UCP and DTR have on nodes, by version, as far as it is known.
+
+The stand-ins are held to it, and tests/field-check compares real clusters with it.
+"""
 
 from typing import NamedTuple
 
@@ -38,14 +41,34 @@ UCP_PORTS = (
     *(Known(port, False, (3, 8)) for port in (9055, *range(12389, 12393))),
 )
 UCP_VOLUMES = {
-    "ucp-auth-api-certs", "ucp-auth-store-certs", "ucp-auth-store-data", "ucp-auth-worker-certs", "ucp-auth-worker-data", "ucp-client-root-ca",
-    "ucp-cluster-root-ca", "ucp-controller-client-certs", "ucp-controller-server-certs", "ucp-kv", "ucp-kv-certs", "ucp-metrics-data",
-    "ucp-metrics-inventory", "ucp-node-certs",
+    "ucp-auth-api-certs",
+    "ucp-auth-store-certs",
+    "ucp-auth-store-data",
+    "ucp-auth-worker-certs",
+    "ucp-auth-worker-data",
+    "ucp-client-root-ca",
+    "ucp-cluster-root-ca",
+    "ucp-controller-client-certs",
+    "ucp-controller-server-certs",
+    "ucp-kv",
+    "ucp-kv-certs",
+    "ucp-metrics-data",
+    "ucp-metrics-inventory",
+    "ucp-node-certs",
 }
 
 # Of a replica; a hyphen and its ID follow. Since DTR 2.3.
-DTR_CONTAINERS = ["dtr-api", "dtr-garant", "dtr-jobrunner", "dtr-nginx", "dtr-notary-server", "dtr-notary-signer", "dtr-registry", "dtr-rethinkdb",
-                  "dtr-scanningstore"]
+DTR_CONTAINERS = [
+    "dtr-api",
+    "dtr-garant",
+    "dtr-jobrunner",
+    "dtr-nginx",
+    "dtr-notary-server",
+    "dtr-notary-signer",
+    "dtr-registry",
+    "dtr-rethinkdb",
+    "dtr-scanningstore",
+]
 DTR_VERSION_LABEL, DTR_REPLICA_LABEL = "com.docker.dtr.version", "com.docker.dtr.replica"
 
 

@@ -17,6 +17,8 @@ def test_reconciler():
     folder.mkdir(parents=True, exist_ok=True)
     with open(folder / "lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        runpy.run_path(str(TOP / "tests" / "doubles" / "ddc" / "build"))["compile_programs"](folder, ["ucp_reconcile_test"], 1)
+        runpy.run_path(str(TOP / "tests" / "doubles" / "ddc" / "build"))["compile_programs"](
+            folder, ["ucp_reconcile_test"], 1
+        )
     done = subprocess.run([folder / "bin" / "ucp_reconcile_test"], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

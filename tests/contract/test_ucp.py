@@ -41,7 +41,9 @@ def values_for_later_rows():
 
 
 def tool(cluster, *words, image=OLD, node="node1", options=(), stdin=None):
-    return Result(cluster.docker(node, "run", "--rm", "-i", "--name", "ucp", "-v", SOCKET, *options, image, *words, stdin=stdin))
+    return Result(
+        cluster.docker(node, "run", "--rm", "-i", "--name", "ucp", "-v", SOCKET, *options, image, *words, stdin=stdin)
+    )
 
 
 def leaves_nothing(cluster):
@@ -52,19 +54,28 @@ def leaves_nothing(cluster):
 
 # ---- command line --------------------------------------------------------------------------------
 
-@pytest.mark.parametrize("words, image, text", [
-    (["install", "--no-such-flag"], OLD, "flag provided but not defined: -no-such-flag"),
-    (["install", "--host-address"], OLD, "flag needs an argument: -host-address"),
-    (["install", "--calico-vxlan"], OLD, "flag provided but not defined: -calico-vxlan"),
-    (["install", "--force-minimums"], VERY_OLD, "flag provided but not defined: -force-minimums"),
-    (["restore", "--pull", "never"], OLD, "flag provided but not defined: -pull"),
-    (["restore", "--swarm-grpc-port", "2377"], VERY_OLD, "flag provided but not defined: -swarm-grpc-port"),
-    (["upgrade", "--purge-config"], OLD, "flag provided but not defined: -purge-config"),
-    (["join"], OLD, "No help topic for 'join'"),
-    (["fingerprint"], OLD, "No help topic for 'fingerprint'"),
-    (["example-config"], VERY_OLD, "No help topic for 'example-config'"),
-    (["uninstall"], OLD, "The uninstall command is no longer used. Use the 'uninstall-ucp' command to uninstall UCP"),
-], ids=lambda value: " ".join(value) if isinstance(value, list) else None)
+
+@pytest.mark.parametrize(
+    "words, image, text",
+    [
+        (["install", "--no-such-flag"], OLD, "flag provided but not defined: -no-such-flag"),
+        (["install", "--host-address"], OLD, "flag needs an argument: -host-address"),
+        (["install", "--calico-vxlan"], OLD, "flag provided but not defined: -calico-vxlan"),
+        (["install", "--force-minimums"], VERY_OLD, "flag provided but not defined: -force-minimums"),
+        (["restore", "--pull", "never"], OLD, "flag provided but not defined: -pull"),
+        (["restore", "--swarm-grpc-port", "2377"], VERY_OLD, "flag provided but not defined: -swarm-grpc-port"),
+        (["upgrade", "--purge-config"], OLD, "flag provided but not defined: -purge-config"),
+        (["join"], OLD, "No help topic for 'join'"),
+        (["fingerprint"], OLD, "No help topic for 'fingerprint'"),
+        (["example-config"], VERY_OLD, "No help topic for 'example-config'"),
+        (
+            ["uninstall"],
+            OLD,
+            "The uninstall command is no longer used. Use the 'uninstall-ucp' command to uninstall UCP",
+        ),
+    ],
+    ids=lambda value: " ".join(value) if isinstance(value, list) else None,
+)
 def test_refused_words(cluster, words, image, text):
     tool(cluster, *words, image=image).fatal(text)
 
@@ -78,7 +89,10 @@ def test_images_list(cluster):
     lines = result.out.splitlines()
     assert len(lines) > 10 and lines[0] == OLD
     assert all(re.fullmatch(r"docker/ucp[\w-]*:3\.2\.0", line) for line in lines)
-    assert all(re.fullmatch(r"mirantis/ucp[\w-]*:3\.3\.4", line) for line in tool(cluster, "images", "--list", image=NEW).out.splitlines())
+    assert all(
+        re.fullmatch(r"mirantis/ucp[\w-]*:3\.3\.4", line)
+        for line in tool(cluster, "images", "--list", image=NEW).out.splitlines()
+    )
 
 
 def test_json_log(cluster):
@@ -88,10 +102,21 @@ def test_json_log(cluster):
 
 # ---- install -------------------------------------------------------------------------------------
 
-@pytest.mark.parametrize("image, engine, text", [
-    ("docker/ucp:3.2.0", "18.9.2", "Your engine version 18.9.2 is too old.  UCP requires at least version 19.03"),
-    ("mirantis/ucp:3.3.4", "19.03.5", "unable to verify Docker version: Your engine version 19.3.5 is too old.  UCP requires at least version 19.03.8"),
-])
+
+@pytest.mark.parametrize(
+    "image, engine, text",
+    [
+        ("docker/ucp:3.2.0", "18.9.2", "Your engine version 18.9.2 is too old.  UCP requires at least version 19.03"),
+        (
+            "mirantis/ucp:3.3.4",
+            "19.03.5",
+            (
+                "unable to verify Docker version: Your engine version 19.3.5 is too old.  UCP requires at least version"
+                " 19.03.8"
+            ),
+        ),
+    ],
+)
 def test_install_on_engine_too_old(cluster, image, engine, text):
     cluster.order("node1", "engine-version", engine)
     tool(cluster, "install", *ADMIN, image=image).fatal(text)
@@ -108,7 +133,13 @@ def test_install_with_port_taken(cluster):
 
 
 def test_install_with_open_engine_port(cluster):
-    cluster.sh("node1", "mkdir -p /tmp/engine && echo '{}' >/tmp/engine/version && systemd-run -q --unit open python3 -m http.server -d /tmp/engine 2375")
+    cluster.sh(
+        "node1",
+        (
+            "mkdir -p /tmp/engine && echo '{}' >/tmp/engine/version && systemd-run -q --unit open python3 -m"
+            " http.server -d /tmp/engine 2375"
+        ),
+    )
     until(lambda: 2375 in cluster.listening("node1"))
     tool(cluster, "install", *ADMIN).fatal("--force-insecure-tcp")
     cluster.sh("node1", "systemctl stop open")
@@ -132,10 +163,22 @@ def test_install(cluster):
     address = cluster.address("node1")
     result = tool(cluster, "install", *ADMIN, "--host-address", address, "--san", "ucp.example.com").must()
     said = re.findall(r'msg="(.*)"$', result.err, re.M)
-    order = ["Verifying your system is compatible with UCP 3.2.0", "Your engine version", "All required images are present",
-             f"Initializing a new swarm at {address}", "Establishing mutual Cluster Root CA with Swarm", f"Installing UCP with host address {address}",
-             "Generating UCP Client Root CA", "Deploying UCP Service", "Installation completed on node1 (node ", "UCP Instance ID: ",
-             "UCP Server SSL: SHA-256 Fingerprint=", f"Login to UCP at https://{address}", "Username: admin", "Password: (your admin password)"]
+    order = [
+        "Verifying your system is compatible with UCP 3.2.0",
+        "Your engine version",
+        "All required images are present",
+        f"Initializing a new swarm at {address}",
+        "Establishing mutual Cluster Root CA with Swarm",
+        f"Installing UCP with host address {address}",
+        "Generating UCP Client Root CA",
+        "Deploying UCP Service",
+        "Installation completed on node1 (node ",
+        "UCP Instance ID: ",
+        "UCP Server SSL: SHA-256 Fingerprint=",
+        f"Login to UCP at https://{address}",
+        "Username: admin",
+        "Password: (your admin password)",
+    ]
     places = [next((place for place, line in enumerate(said) if line.startswith(text)), None) for text in order]
     assert None not in places and places == sorted(places), (places, said)
     assert result.out == "" and ADMIN[3] not in result.err
@@ -154,7 +197,10 @@ def test_install_leaves_volumes(cluster):
 
 
 def test_install_leaves_services_and_configuration(cluster):
-    assert set(cluster.sh("node1", "docker service ls --format '{{.Name}}'").split()) == {"ucp-manager-agent", "ucp-worker-agent-x"}
+    assert set(cluster.sh("node1", "docker service ls --format '{{.Name}}'").split()) == {
+        "ucp-manager-agent",
+        "ucp-worker-agent-x",
+    }
     assert cluster.sh("node1", "docker config ls --format '{{.Name}}'") == "com.docker.ucp.config"
 
 
@@ -168,17 +214,26 @@ def test_install_again(cluster):
 
 # ---- nodes ---------------------------------------------------------------------------------------
 
+
 def test_join_as_worker(cluster, ucp):
     token = ucp.json("/swarm")["JoinTokens"]["Worker"]
     for node in ("node2", "node3"):
-        cluster.sh(node, f"docker swarm join --advertise-addr {cluster.address(node)} --token {token} {cluster.address('node1')}:2377")
+        cluster.sh(
+            node,
+            (
+                f"docker swarm join --advertise-addr {cluster.address(node)} --token"
+                f" {token} {cluster.address('node1')}:2377"
+            ),
+        )
     until(lambda: len(ucp.json("/nodes")) == 3 and not ucp.not_ready(), 60)
     assert WORKER <= cluster.names("node2", "ucp") and "ucp-controller" not in cluster.names("node2", "ucp")
     assert [port for port in WORKER_PORTS if not speaks_tls(cluster.address("node2"), port)] == []
 
 
 def authorities(cluster):
-    return cluster.sh("node1", "docker info -f '{{range .Swarm.Cluster.Spec.CAConfig.ExternalCAs}}{{.URL}} {{end}}'").split()
+    return cluster.sh(
+        "node1", "docker info -f '{{range .Swarm.Cluster.Spec.CAConfig.ExternalCAs}}{{.URL}} {{end}}'"
+    ).split()
 
 
 def signer(cluster, node):
@@ -204,6 +259,7 @@ def test_promote_and_demote(cluster, ucp):
 
 
 # ---- commands on a running UCP -------------------------------------------------------------------
+
 
 def test_id(cluster):
     assert tool(cluster, "id").must().out.strip() == cluster.sh("node1", "docker info --format '{{.Swarm.Cluster.ID}}'")
@@ -248,6 +304,7 @@ def test_backup(cluster):
 
 # ---- answers of controllers ----------------------------------------------------------------------
 
+
 def test_http_ping(cluster):
     status, headers, _ = Https(cluster.address("node1")).ask("/_ping")
     assert status == 200 and headers["ucp-version"].startswith("3.2.0 (")
@@ -259,7 +316,12 @@ def test_http_authority_signs_the_controller(cluster, tmp_path):
     (tmp_path / "ca.pem").write_bytes(anybody.ask("/ca")[2])
     anybody.options = ["--cacert", str(tmp_path / "ca.pem")]
     assert anybody.ask("/_ping")[0] == 200
-    assert anybody.ask("/_ping", "--resolve", f"ucp.example.com:443:{cluster.address('node1')}", "https://ucp.example.com/_ping")[0] == 200
+    assert (
+        anybody.ask(
+            "/_ping", "--resolve", f"ucp.example.com:443:{cluster.address('node1')}", "https://ucp.example.com/_ping"
+        )[0]
+        == 200
+    )
 
 
 def test_http_login(cluster):
@@ -277,10 +339,14 @@ def test_http_a_node_is_pending_after_its_start(cluster, ucp):
     cluster.order("node1", "ucp-ready-after", "3600")
     pending = ucp.not_ready()
     cluster.order("node1", "ucp-ready-after", "0")
-    assert {status["Message"] for status in pending.values()} == {"[Pending] Completing node registration"} and len(pending) == 3
+    assert {status["Message"] for status in pending.values()} == {"[Pending] Completing node registration"} and len(
+        pending
+    ) == 3
 
 
-@pytest.mark.parametrize("path", ["/nodes", "/swarm", "/info", "/version", "/containers/json", "/api/clientbundle", "/services"])
+@pytest.mark.parametrize(
+    "path", ["/nodes", "/swarm", "/info", "/version", "/containers/json", "/api/clientbundle", "/services"]
+)
 def test_http_needs_login(cluster, path):
     assert Https(cluster.address("node1")).ask(path)[0] == 401
     assert Https(cluster.address("node1")).ask(path, "-H", "Authorization: Bearer " + 96 * "0")[0] == 401
@@ -299,8 +365,10 @@ def test_http_swarm(cluster, ucp):
 def test_http_containers_of_all_nodes(cluster, ucp):
     names = {name for container in ucp.json("/containers/json") for name in container["Names"]}
     assert {"/node1/ucp-controller", "/node2/ucp-proxy", "/node3/ucp-proxy"} <= names
-    label = '%7B%22name%22%3A%5B%22ucp-controller%22%5D%7D'
-    assert [container["Names"] for container in ucp.json("/containers/json?filters=" + label)] == [["/node1/ucp-controller"]]
+    label = "%7B%22name%22%3A%5B%22ucp-controller%22%5D%7D"
+    assert [container["Names"] for container in ucp.json("/containers/json?filters=" + label)] == [
+        ["/node1/ucp-controller"]
+    ]
 
 
 def test_http_info_and_version(cluster, ucp):
@@ -312,14 +380,24 @@ def test_http_client_bundle(cluster, ucp, tmp_path):
     assert {"ca.pem", "cert.pem", "key.pem", "cert.pub", "env.sh"} <= set(bundle.namelist())
     bundle.extractall(tmp_path)
     with_bundle = Https(cluster.address("node1"))
-    with_bundle.options = ["--cacert", str(tmp_path / "ca.pem"), "--cert", str(tmp_path / "cert.pem"), "--key", str(tmp_path / "key.pem")]
+    with_bundle.options = [
+        "--cacert",
+        str(tmp_path / "ca.pem"),
+        "--cert",
+        str(tmp_path / "cert.pem"),
+        "--key",
+        str(tmp_path / "key.pem"),
+    ]
     assert with_bundle.ask("/nodes")[0] == 200
 
 
 def test_docker_command_with_client_bundle(cluster, ucp):
     token = next(option for option in ucp.options if option.startswith("Authorization"))
-    script = (f"mkdir -p /root/b && cd /root/b && curl -sk -H '{token}' https://{cluster.address('node1')}/api/clientbundle -o b.zip && "
-              "python3 -m zipfile -e b.zip . && . ./env.sh && docker version --format '{{.Server.Version}}' && docker ps --format '{{.Names}}'")
+    script = (
+        f"mkdir -p /root/b && cd /root/b && curl -sk -H '{token}' https://{cluster.address('node1')}/api/clientbundle"
+        " -o b.zip && python3 -m zipfile -e b.zip . && . ./env.sh && docker version --format '{{.Server.Version}}'"
+        " && docker ps --format '{{.Names}}'"
+    )
     lines = cluster.sh("node3", script).splitlines()
     assert lines[0] == "ucp/3.2.0" and "node2/ucp-proxy" in lines
 
@@ -335,21 +413,31 @@ def test_http_configuration(cluster, ucp, tmp_path):
 
 # ---- probes of existing tools --------------------------------------------------------------------
 
-@pytest.mark.parametrize("node, probe, answer", [
-    ("node1", "docker inspect -f '{{.State.Running}}' ucp-controller", "true"),
-    ("node2", "docker inspect -f '{{.State.Running}}' ucp-proxy", "true"),
-    ("node1", "docker ps -q --filter name=ucp-controller | wc -l", "1"),
-    ("node2", "docker ps -q --filter name=ucp-controller | wc -l", "0"),
-    ("node1", "docker inspect --format '{{.Config.Image}}' ucp-proxy | cut -d: -f2", "3.2.0"),
-    ("node1", "docker inspect --format '{{index .Config.Labels \"com.docker.ucp.version\"}}' ucp-controller", "3.2.0"),
-    ("node1", "docker info 2>/dev/null | grep -c 'Swarm: active'", "1"),
-    ("node2", "docker info --format '{{len .Swarm.NodeID}}'", "25"),
-], ids=lambda value: value.split(" | ")[0] if " " in value else None)
+
+@pytest.mark.parametrize(
+    "node, probe, answer",
+    [
+        ("node1", "docker inspect -f '{{.State.Running}}' ucp-controller", "true"),
+        ("node2", "docker inspect -f '{{.State.Running}}' ucp-proxy", "true"),
+        ("node1", "docker ps -q --filter name=ucp-controller | wc -l", "1"),
+        ("node2", "docker ps -q --filter name=ucp-controller | wc -l", "0"),
+        ("node1", "docker inspect --format '{{.Config.Image}}' ucp-proxy | cut -d: -f2", "3.2.0"),
+        (
+            "node1",
+            "docker inspect --format '{{index .Config.Labels \"com.docker.ucp.version\"}}' ucp-controller",
+            "3.2.0",
+        ),
+        ("node1", "docker info 2>/dev/null | grep -c 'Swarm: active'", "1"),
+        ("node2", "docker info --format '{{len .Swarm.NodeID}}'", "25"),
+    ],
+    ids=lambda value: value.split(" | ")[0] if " " in value else None,
+)
 def test_probe(cluster, node, probe, answer):
     assert cluster.sh(node, probe) == answer
 
 
 # ---- ordered faults ------------------------------------------------------------------------------
+
 
 def test_fault_unhealthy(cluster, ucp):
     cluster.order("node1", "ucp-unhealthy")
@@ -386,6 +474,7 @@ def test_fault_wrong_authority(cluster, tmp_path):
 
 # ---- upgrade -------------------------------------------------------------------------------------
 
+
 def upgrade(cluster, *words, image=NEW, cluster_id=None):
     cluster_id = cluster_id or cluster.sh("node1", "docker info --format '{{.Swarm.Cluster.ID}}'")
     return tool(cluster, "upgrade", "--id", cluster_id, *ADMIN, *words, image=image)
@@ -393,7 +482,9 @@ def upgrade(cluster, *words, image=NEW, cluster_id=None):
 
 def versions(cluster):
     """The version is empty while the agent replaces the container."""
-    return [cluster.sh(node, "docker inspect --format '{{.Config.Image}}' ucp-proxy", check=False) for node in cluster.nodes]
+    return [
+        cluster.sh(node, "docker inspect --format '{{.Config.Image}}' ucp-proxy", check=False) for node in cluster.nodes
+    ]
 
 
 def test_upgrade_refused(cluster):
@@ -429,8 +520,24 @@ def test_upgrade_with_held_workers(cluster):
 
 # ---- end -----------------------------------------------------------------------------------------
 
+
 def run_backup(cluster, image, *words, stdin=b"", command="backup"):
-    return cluster.docker("node1", "run", "--rm", "-i", "--log-driver", "none", "--name", "ucp", "-v", SOCKET, image, command, *words, stdin=stdin)
+    return cluster.docker(
+        "node1",
+        "run",
+        "--rm",
+        "-i",
+        "--log-driver",
+        "none",
+        "--name",
+        "ucp",
+        "-v",
+        SOCKET,
+        image,
+        command,
+        *words,
+        stdin=stdin,
+    )
 
 
 def test_uninstall(cluster, kept, ucp):
@@ -468,6 +575,8 @@ def test_first_versions_have_one_agent_and_another_id(cluster):
     assert cluster.sh("node1", "docker service ls --format '{{.Name}}'") == "ucp-agent"
     found = tool(cluster, "id", image=VERY_OLD).must().out.strip()
     assert re.fullmatch(r"([A-Z2-7]{4}:){11}[A-Z2-7]{4}", found)
-    assert re.search(r"Fingerprint=([0-9A-F]{2}:){31}[0-9A-F]{2}$", tool(cluster, "fingerprint", image=VERY_OLD).must().out, re.M)
+    assert re.search(
+        r"Fingerprint=([0-9A-F]{2}:){31}[0-9A-F]{2}$", tool(cluster, "fingerprint", image=VERY_OLD).must().out, re.M
+    )
     assert not {"ucp-kubelet", "ucp-dsinfo"} & cluster.names("node1", "ucp")
     tool(cluster, "uninstall-ucp", "--id", found, image=VERY_OLD).must()

@@ -1,4 +1,7 @@
-"""The contract of volplugin, row by row: its programs with a real etcd, and the volume driver with a real engine. The tests run in order."""
+"""The contract of volplugin, row by row: its programs with a real etcd, and the volume driver with a real engine.
+
+The tests run in order.
+"""
 
 import json
 import os
@@ -10,7 +13,10 @@ from volplugin_archive import SHARE, SHARE_FOLDER, Archive, box, needs_stand_in
 pytestmark = pytest.mark.full
 POLICY = '{"backends":{"crud":"","mount":"nfs","snapshot":""},"driver":{},"create":{},"runtime":{}}'
 SOCKET = "/run/docker/plugins/volcontiv.sock"
-UNPACK = "mkdir -p {0}; python3 -c 'import sys, tarfile; tarfile.open(fileobj=sys.stdin.buffer, mode=\"r|bz2\").extractall(\"{0}\")'"
+UNPACK = (
+    "mkdir -p {0}; python3 -c 'import sys, tarfile; tarfile.open(fileobj=sys.stdin.buffer,"
+    ' mode="r|bz2").extractall("{0}")\''
+)
 
 
 @pytest.fixture(scope="module", name="archive")
@@ -25,8 +31,14 @@ def running_node(tmp_path_factory, archive):
     made.lab.feed("node1", "docker import - box:1", box())
     made.lab.feed("node1", UNPACK.format("/opt"), archive.path.read_bytes())
     made.sh("node1", f"cp /opt/volplugin-{archive.version}/* /usr/local/bin && mkdir -p {SHARE_FOLDER}")
-    made.sh("node1", "printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d;"
-                     "DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends etcd-server >/dev/null 2>&1; rm /usr/sbin/policy-rc.d")
+    made.sh(
+        "node1",
+        (
+            "printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x"
+            " /usr/sbin/policy-rc.d;DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends"
+            " etcd-server >/dev/null 2>&1; rm /usr/sbin/policy-rc.d"
+        ),
+    )
     yield made
     made.down()
 
@@ -47,12 +59,15 @@ def mount(cluster, volume):
     return said(cluster, f"timeout 60 docker run --rm -v {volume}:/data box:1 /busybox echo mounted")
 
 
-@pytest.mark.parametrize("command, text", [
-    ("volplugin --no-such-flag", "flag provided but not defined: -no-such-flag"),
-    ("apiserver --listen", "flag needs an argument: -listen"),
-    ("volcli tenant list", "No help topic for 'tenant"),
-    ("volcli policy upload", "Invalid number of arguments"),
-])
+@pytest.mark.parametrize(
+    "command, text",
+    [
+        ("volplugin --no-such-flag", "flag provided but not defined: -no-such-flag"),
+        ("apiserver --listen", "flag needs an argument: -listen"),
+        ("volcli tenant list", "No help topic for 'tenant"),
+        ("volcli policy upload", "Invalid number of arguments"),
+    ],
+)
 def test_refused_words(cluster, command, text):
     assert text in said(cluster, command)
 
@@ -99,14 +114,19 @@ def test_the_driver_waits_for_the_engine(cluster):
 def test_a_volume_needs_its_policy_and_share(cluster):
     create = f"docker volume create -d volcontiv fast/data --opt mount={SHARE}"
     assert "Retrieving Policy: fast: Does not exist" in said(cluster, create)
-    assert "must be one of the following" in said(cluster, "echo '{\"backends\":{\"mount\":\"floppy\"}}' | volcli policy upload fast")
+    assert "must be one of the following" in said(
+        cluster, 'echo \'{"backends":{"mount":"floppy"}}\' | volcli policy upload fast'
+    )
     cluster.sh("node1", f"echo '{POLICY}' | volcli policy upload fast")
     assert cluster.sh("node1", "volcli policy list") == "fast"
     assert "No source or volume supplied" in said(cluster, "docker volume create -d volcontiv fast/data")
     assert said(cluster, create) == "fast/data"
 
 
-@pytest.mark.parametrize("command", [f"echo '{POLICY}' | volcli policy upload a.b", f"docker volume create -d volcontiv fast/a.b --opt mount={SHARE}"])
+@pytest.mark.parametrize(
+    "command",
+    [f"echo '{POLICY}' | volcli policy upload a.b", f"docker volume create -d volcontiv fast/a.b --opt mount={SHARE}"],
+)
 def test_names_have_no_points(cluster, command):
     assert "Does not match pattern" in said(cluster, command)
 
@@ -122,7 +142,10 @@ def test_volumes_of_volcli_and_docker_are_the_same(cluster):
     cluster.sh("node1", f"volcli volume create fast/more --opt mount={SHARE}")
     assert cluster.sh("node1", "volcli volume list-all").split() == ["fast/data", "fast/more"]
     cluster.sh("node1", "docker rm -f user && docker volume rm fast/data && volcli volume remove fast/more")
-    assert cluster.sh("node1", "volcli volume list-all; docker volume ls -q -f driver=volcontiv").split() == ["fast/data", "fast/data"], "Docker removes none"
+    assert cluster.sh("node1", "volcli volume list-all; docker volume ls -q -f driver=volcontiv").split() == [
+        "fast/data",
+        "fast/data",
+    ], "Docker removes none"
     cluster.sh("node1", "timeout 60 volcli volume remove fast/data")
     assert cluster.sh("node1", "volcli volume list-all; docker volume ls -q -f driver=volcontiv") == ""
 
@@ -130,7 +153,9 @@ def test_volumes_of_volcli_and_docker_are_the_same(cluster):
 @pytest.mark.parametrize("policy, unlocked, second", [("fast", False, "Duplicate mount"), ("open", True, "mounted")])
 def test_only_an_unlocked_volume_has_two_users(cluster, policy, unlocked, second):
     """Only volcli shows the flag, which a volume takes from its policy when it is created."""
-    cluster.sh("node1", f"echo '{json.dumps(dict(json.loads(POLICY), unlocked=unlocked))}' | volcli policy upload {policy}")
+    cluster.sh(
+        "node1", f"echo '{json.dumps(dict(json.loads(POLICY), unlocked=unlocked))}' | volcli policy upload {policy}"
+    )
     cluster.sh("node1", f"docker volume create -d volcontiv {policy}/two --opt mount={SHARE}")
     cluster.sh("node1", f"docker run -d -v {policy}/two:/data box:1 /busybox sleep 1000")
     assert second in mount(cluster, policy + "/two")
@@ -141,18 +166,39 @@ def test_only_an_unlocked_volume_has_two_users(cluster, policy, unlocked, second
 def test_a_volume_that_another_host_has_locked_is_refused(cluster):
     cluster.sh("node1", f"volcli volume create fast/away --opt mount={SHARE}")
     lock = json.dumps({"Volume": "fast/away", "Hostname": "other", "Reason": "Mount"})
-    cluster.sh("node1", f"curl -sf -X PUT --data-urlencode 'value={lock}' http://127.0.0.1:2379/v2/keys/volplugin/users/mount/fast/away")
+    cluster.sh(
+        "node1",
+        (
+            f"curl -sf -X PUT --data-urlencode 'value={lock}'"
+            " http://127.0.0.1:2379/v2/keys/volplugin/users/mount/fast/away"
+        ),
+    )
     assert "Locking Operation Failed" in mount(cluster, "fast/away")
 
 
 def test_a_server_behind_a_veth_is_refused(cluster):
-    cluster.sh("node1", f"docker volume create -d volcontiv open/far --opt mount={cluster.address('node1')}:/export --opt unlocked=false")
+    cluster.sh(
+        "node1",
+        (
+            f"docker volume create -d volcontiv open/far --opt mount={cluster.address('node1')}:/export --opt"
+            " unlocked=false"
+        ),
+    )
     assert "Could not find a suitable clientaddr" in mount(cluster, "open/far")
 
 
 def test_a_failed_mount_of_an_unlocked_volume_gets_no_answer_and_counts(cluster):
     cluster.sh("node1", f"volcli volume create open/lost --opt mount={cluster.address('node1')}:/export")
-    assert said(cluster, f"curl -s -m 5 --unix-socket {SOCKET} -d '{{\"Name\": \"open/lost\"}}' http://driver/VolumeDriver.Mount || echo late") == "late"
+    assert (
+        said(
+            cluster,
+            (
+                f'curl -s -m 5 --unix-socket {SOCKET} -d \'{{"Name": "open/lost"}}\' http://driver/VolumeDriver.Mount'
+                " || echo late"
+            ),
+        )
+        == "late"
+    )
     assert mount(cluster, "open/lost") == "mounted"
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Concurrent work on a fleet while its three controllers are killed, frozen and cut off. checker.py says what became of it. It needs root.
+"""Concurrent work on a fleet while its three controllers are killed, frozen and cut off. checker.py says what became of
+it. It needs root.
 
   storm      goes through --faults faults
   failovers  cuts the leader's power --tries times, and prints how long it takes until another one answers
@@ -101,20 +102,30 @@ class GroupStorm(storm.Storm):
 
     def fault(self, what, host):
         faults = contextlib.ExitStack()
-        if "deadline" in self.given.without:  # A shim that stands still does not read the lease file, while its run goes on.
+        if (
+            "deadline" in self.given.without
+        ):  # A shim that stands still does not read the lease file, while its run goes on.
             faults.enter_context(host.frozen("run-shim"))
-        faults.enter_context(host.cut(what.removeprefix("cut_")) if what.startswith("cut_") else getattr(self, what)(host))
+        faults.enter_context(
+            host.cut(what.removeprefix("cut_")) if what.startswith("cut_") else getattr(self, what)(host)
+        )
         return faults
 
     def plan(self):
         """Every kind of fault gets its turn before one is repeated."""
-        kinds = self.given.kinds.split(",") if self.given.kinds else (
-            3 * ["daemon_down", "host_killed", "host_frozen"] + ["daemon_frozen", "etcd_frozen", "majority_frozen", "cut_from_etcd"] +
-            ["cut_" + kind for kind in CUTS])
+        kinds = (
+            self.given.kinds.split(",")
+            if self.given.kinds
+            else (
+                3 * ["daemon_down", "host_killed", "host_frozen"]
+                + ["daemon_frozen", "etcd_frozen", "majority_frozen", "cut_from_etcd"]
+                + ["cut_" + kind for kind in CUTS]
+            )
+        )
         plan = []
         while len(plan) < self.given.faults:
             plan += self.dice.sample(kinds, len(kinds))
-        return plan[:self.given.faults]
+        return plan[: self.given.faults]
 
     def go_through_faults(self):
         lease = self.given.lease
@@ -123,8 +134,15 @@ class GroupStorm(storm.Storm):
             time.sleep(self.dice.uniform(0.5, 2.5))
             host = leader if self.dice.random() < 0.8 else self.dice.choice(self.daemon.controllers)
             # The short ones end before the deadline, or between it and the end of the lease.
-            seconds = self.dice.uniform(0, lease) if self.dice.random() < 0.4 else self.dice.uniform(1.1 * lease, 1.4 * lease) + 2
-            print(f"{time.strftime('%T')} {number:3}: {what} on {host.name} for {seconds:.1f} s; {leader.name} leads", flush=True)
+            seconds = (
+                self.dice.uniform(0, lease)
+                if self.dice.random() < 0.4
+                else self.dice.uniform(1.1 * lease, 1.4 * lease) + 2
+            )
+            print(
+                f"{time.strftime('%T')} {number:3}: {what} on {host.name} for {seconds:.1f} s; {leader.name} leads",
+                flush=True,
+            )
             self.deaths[what] = self.deaths.get(what, 0) + 1
             with self.fault(what, host):
                 time.sleep(seconds)
@@ -143,7 +161,10 @@ class GroupStorm(storm.Storm):
     def verify_managers(self):
         """A controller that was cut off has seen them down, and refuses most work until they are verified."""
         nodes = self.daemon.get("/v1/nodes").ok()["nodes"]
-        self.ask_for_each("verify", [node["name"] for node in nodes if (node["status"]["applied"] or {}).get("host_group") == "service-master"])
+        self.ask_for_each(
+            "verify",
+            [node["name"] for node in nodes if (node["status"]["applied"] or {}).get("host_group") == "service-master"],
+        )
 
     def way_on(self):
         """Begins with what the refusals advise for nodes that did not answer during a cut."""
@@ -159,11 +180,19 @@ class GroupStorm(storm.Storm):
         self.witness.join()
         self.witness.look()
         stored = self.daemon.get("/v1/events?since=0&limit=10000").ok()["events"]
-        return (self.crashes + list(dict.fromkeys(self.witness.wrong)) + checker.broken_sequence([event["seq"] for event in self.witness.events]) +
-                checker.rewritten_events(self.witness.events, stored) + super().violations())
+        return (
+            self.crashes
+            + list(dict.fromkeys(self.witness.wrong))
+            + checker.broken_sequence([event["seq"] for event in self.witness.events])
+            + checker.rewritten_events(self.witness.events, stored)
+            + super().violations()
+        )
 
     def report(self):
-        return f"{super().report()}\nnew leaders: {self.takeovers}\nchanges of labels: {self.witness.changes}\nevents: {len(self.witness.events)}"
+        return (
+            f"{super().report()}\nnew leaders: {self.takeovers}\nchanges of labels: {self.witness.changes}\nevents:"
+            f" {len(self.witness.events)}"
+        )
 
 
 def run_storm(weather):
@@ -183,7 +212,11 @@ def run_failovers(weather):
         leader, others = group.leader(), group.standbys()
         begin = time.monotonic()
         with leader.powered_off():
-            harness.wait_for(lambda others=others: any(group.ask_one(host, "GET", "/v1/status") for host in others), "a new leader", 120)
+            harness.wait_for(
+                lambda others=others: any(group.ask_one(host, "GET", "/v1/status") for host in others),
+                "a new leader",
+                120,
+            )
             times.append(time.monotonic() - begin)
         group.wait_whole()
     weather.calm()
@@ -220,7 +253,9 @@ def read_arguments():
     parser.add_argument("--tries", type=int, default=10)
     parser.add_argument("--lease", type=int, help=f"in seconds; otherwise the daemon's default, {DEFAULT_LEASE}")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
-    parser.add_argument("--without", action="append", choices=["deadline", "gates"], default=[], help="a guard to take out")
+    parser.add_argument(
+        "--without", action="append", choices=["deadline", "gates"], default=[], help="a guard to take out"
+    )
     parser.add_argument("--keep", help="folder that gets the state and the logs when something is wrong")
     return parser.parse_args()
 
@@ -237,7 +272,12 @@ def main():
     finally:
         group.end_processes()
         if found != [] and given.keep:
-            shutil.copytree(group.directory, given.keep, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "etcd", "child"))
+            shutil.copytree(
+                group.directory,
+                given.keep,
+                dirs_exist_ok=True,
+                ignore=shutil.ignore_patterns("*.sock", "etcd", "child"),
+            )
         shutil.rmtree(group.directory, ignore_errors=True)
     print(f"{len(found)} violations in {time.monotonic() - begin:.0f} s")
     for line in found[:40]:

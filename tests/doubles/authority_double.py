@@ -14,6 +14,10 @@ def authority(playbook):
     if not playbook.failed:
         cluster.change(note)
     for host in playbook.alive(playbook.targets) if step in ("create", "finish") else []:
-        warnings = [{"code": "authority_unfinished", "message": "the rotation is unfinished", "hint": ""}] if cluster.state.get("rotating") else []
+        warnings = (
+            [{"code": "authority_unfinished", "message": "the rotation is unfinished", "hint": ""}]
+            if cluster.state.get("rotating")
+            else []
+        )
         fact = cluster.fact(host, "etcd", playbook.orders.down, {}, "active", "manager")
         playbook.events.fact(host, "clusterctl_service_etcd", dict(fact, warnings=warnings))

@@ -18,6 +18,8 @@ def backup(playbook):
             playbook.service_task([host], service, "backup", lambda _: False)
             saved[service] = {"version": playbook.cluster.fact(host, service, [], {})["version"], "files": ["data"]}
             if service == "swarm" and not playbook.var(host, "clusterctl_backup_cold", False):
-                saved[service].update(verified={"services": 2, "secrets": 1, "configs": 0, "networks": 1, "nodes": 4}, data_bytes=size)
+                saved[service].update(
+                    verified={"services": 2, "secrets": 1, "configs": 0, "networks": 1, "nodes": 4}, data_bytes=size
+                )
         if playbook.alive([host]) and not playbook.orders.has("nofacts"):
             playbook.events.fact(host, "clusterctl_report", {"v": 1, "services": saved})

@@ -14,8 +14,15 @@ def services_with_data(playbook: Any, host: str) -> List[str]:
 def left_data(playbook: Any, host: str) -> List[Dict[str, str]]:
     if playbook.given.vars.get("clusterctl_move_data"):
         return []
-    return [{"node": host, "code": "leaves_data", "message": f"{name} would start without its data on {host}", "hint": f"pass --leave-data {name}"}
-            for name in services_with_data(playbook, host)]
+    return [
+        {
+            "node": host,
+            "code": "leaves_data",
+            "message": f"{name} would start without its data on {host}",
+            "hint": f"pass --leave-data {name}",
+        }
+        for name in services_with_data(playbook, host)
+    ]
 
 
 def refuse_left_data(playbook: Any, hosts: List[str]) -> None:
@@ -30,15 +37,33 @@ def refuse_left_data(playbook: Any, hosts: List[str]) -> None:
 
 
 def drain_findings(playbook: Any) -> Dict[str, Any]:
-    """Returns the fact clusterctl_drain_findings. Its rows come from the orders row:HOST:NAME:OUTCOME[:container][:refused]."""
+    """Returns the fact clusterctl_drain_findings.
+
+    Its rows come from the orders row:HOST:NAME:OUTCOME[:container][:refused].
+    """
     drained = [member for group in playbook.given.vars.get("clusterctl_drains", []) for member in group]
     members = drained + playbook.given.vars.get("clusterctl_gone", [])
     removed = [member["name"] for member in members if member.get("absence", "removed") == "removed"]
-    rows = [{"name": name, "kind": "container" if "container" in marks else "service", "outcome": outcome, "nodes": [host], "refused": "refused" in marks,
-             "why": f"the stand-in was told that this is what happens to {name} while {host} is out of service",
-             "cure": "" if outcome == "stays_up" else f"`docker service update --label-add clusterctl.accept-downtime=true {name}`"}
-            for host, name, outcome, *marks in playbook.orders.all("row") if any(member["name"] == host for member in members)]
-    found = [one for member in drained for one in playbook.findings(member["name"])] + [one for host in removed for one in left_data(playbook, host)]
+    rows = [
+        {
+            "name": name,
+            "kind": "container" if "container" in marks else "service",
+            "outcome": outcome,
+            "nodes": [host],
+            "refused": "refused" in marks,
+            "why": f"the stand-in was told that this is what happens to {name} while {host} is out of service",
+            "cure": (
+                ""
+                if outcome == "stays_up"
+                else f"`docker service update --label-add clusterctl.accept-downtime=true {name}`"
+            ),
+        }
+        for host, name, outcome, *marks in playbook.orders.all("row")
+        if any(member["name"] == host for member in members)
+    ]
+    found = [one for member in drained for one in playbook.findings(member["name"])] + [
+        one for host in removed for one in left_data(playbook, host)
+    ]
     kept = {host: [name + "_data" for name in services_with_data(playbook, host)] for host in removed}
     return {"v": 1, "findings": found, "services": rows, "kept_volumes": kept}
 
@@ -46,10 +71,19 @@ def drain_findings(playbook: Any) -> Dict[str, Any]:
 def preview_moves(playbook: Any, host: str) -> None:
     """The order unmovable:HOST:SERVICE lets the target refuse that service."""
     if host in playbook.given.vars.get("clusterctl_move_from", []):
-        found = [{"code": "would_move", "message": f"The move of {name} copies the volume {name}_data (20 MiB) from {host}"}
-                 for name in services_with_data(playbook, host)]
-        found += [{"code": "move_refused", "message": f"{name} cannot be moved: its volume has content", "hint": "do not remove it"}
-                  for source, name in playbook.orders.all("unmovable") if source == host]
+        found = [
+            {"code": "would_move", "message": f"The move of {name} copies the volume {name}_data (20 MiB) from {host}"}
+            for name in services_with_data(playbook, host)
+        ]
+        found += [
+            {
+                "code": "move_refused",
+                "message": f"{name} cannot be moved: its volume has content",
+                "hint": "do not remove it",
+            }
+            for source, name in playbook.orders.all("unmovable")
+            if source == host
+        ]
         playbook.events.fact(host, "clusterctl_move_findings", {"v": 1, "findings": found})
 
 
@@ -62,7 +96,10 @@ def move_data(playbook: Any) -> None:
         playbook.service_task(hosts, "swarm", "move_data", lambda host: bool(services_with_data(playbook, host)))
     for host in playbook.alive(hosts):
         moved = [] if undoes else services_with_data(playbook, host)
-        warnings = [{"code": "data_moved", "message": f"{name} has moved to {playbook.given.vars['clusterctl_move_to'][0]}"} for name in moved]
+        warnings = [
+            {"code": "data_moved", "message": f"{name} has moved to {playbook.given.vars['clusterctl_move_to'][0]}"}
+            for name in moved
+        ]
         playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": warnings})
 
 
@@ -73,7 +110,9 @@ def keep_data(playbook: Any) -> None:
     playbook.events.task("Begin", action="clusterctl_node")
     for host in playbook.targets:
         if peer in playbook.orders.down:
-            playbook.events.result(host, "unreachable", delegate=peer, msg="Failed to connect to the host via ssh: No route to host")
+            playbook.events.result(
+                host, "unreachable", delegate=peer, msg="Failed to connect to the host via ssh: No route to host"
+            )
             playbook.failed.add(host)
         elif playbook.admitted(host, peer):
             playbook.events.result(host, delegate=peer)
@@ -90,6 +129,10 @@ def pin(playbook: Any) -> None:
     playbook.events.play("Pin a service", playbook.targets)
     first = playbook.begin(playbook.targets, ignore_unreachable=True)[:1]
     playbook.service_task(first, "swarm", "pin", lambda host: True)
-    notice = {"code": "pinned", "message": f"{playbook.given.vars['clusterctl_workloads'][0]} is pinned", "hint": "add the constraint to its stack file"}
+    notice = {
+        "code": "pinned",
+        "message": f"{playbook.given.vars['clusterctl_workloads'][0]} is pinned",
+        "hint": "add the constraint to its stack file",
+    }
     for host in playbook.alive(first):
         playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [notice]})

@@ -1,4 +1,6 @@
-"""The nodes' gates in the stand-in: the rule of playbooks/shell_plugins/gate.sh, with one file for each machine in gates/ (README.md)."""
+"""The nodes' gates in the stand-in: the rule of playbooks/shell_plugins/gate.sh, with one file for each machine in
+gates/ (README.md).
+"""
 
 import contextlib
 import fcntl
@@ -11,7 +13,12 @@ NONE = {"term": 0, "holder": "-", "controller": "-", "floor": 0, "previous": "-"
 def passes(seen, term, holder, controller, asked):
     if seen["controller"] == controller:
         return term > seen["term"] or (term, holder) == (seen["term"], seen["holder"])
-    return seen["released"] or term > max(seen["term"], seen["floor"]) or asked > seen["floor"] or (asked > 0 and seen["previous"] != controller)
+    return (
+        seen["released"]
+        or term > max(seen["term"], seen["floor"])
+        or asked > seen["floor"]
+        or (asked > 0 and seen["previous"] != controller)
+    )
 
 
 class Gates:
@@ -31,7 +38,9 @@ class Gates:
                 os.pwrite(file.fileno(), json.dumps(seen).encode() + b"\n", 0)
 
     def refusal(self, host, inside=lambda: None):
-        """Returns why the machine refuses this run, or "" after it has called `inside` before any other run can reach the machine."""
+        """Returns why the machine refuses this run, or "" after it has called `inside` before any other run can reach
+        the machine.
+        """
         words = self.given.hosts.get(host, {}).get("clusterctl_gate", "").split()
         if not words or not self.on:
             inside()
@@ -39,7 +48,10 @@ class Gates:
         mode, term, holder, controller, asked = words[0], int(words[1]), words[2], words[3], int(words[4])
         with self.opened(host) as seen:
             if not passes(seen, term, holder, controller, asked):
-                return f"the machine serves another controller: its term is {seen['term']}, and that of this controller is {term}"
+                return (
+                    f"the machine serves another controller: its term is {seen['term']}, and that of this controller is"
+                    f" {term}"
+                )
             if mode == "claim":
                 if seen["controller"] != controller:
                     seen.update(previous=seen["controller"], floor=max(seen["floor"], term, asked))

@@ -1,4 +1,7 @@
-"""The stand-in's guards.yml, and what a look says of the guards. `volumes` in control.json names the services that have local data."""
+"""The stand-in's guards.yml, and what a look says of the guards.
+
+`volumes` in control.json names the services that have local data.
+"""
 
 import json
 import os

@@ -20,11 +20,14 @@ def rotate_ssh(playbook):
         def function(keys):
             held = keys["ssh"].setdefault(host, [rotation["old"][-1]["public"]])
             keys["ssh"][host] = sorted({*held, rotation["new"]["public"]})
+
         change_keys(playbook, function)
 
     def remove(host):
         retired = [key["public"] for key in rotation["old"] if key["retires"]]
-        change_keys(playbook, lambda keys: keys["ssh"].update({host: [key for key in keys["ssh"][host] if key not in retired]}))
+        change_keys(
+            playbook, lambda keys: keys["ssh"].update({host: [key for key in keys["ssh"][host] if key not in retired]})
+        )
 
     playbook.events.play("Rotate the SSH key", playbook.targets)
     hosts = playbook.begin(playbook.targets)
@@ -58,6 +61,8 @@ def rotate_keys(playbook):
     """The order gate:FILE:STEP holds a run after that step has been taken."""
     playbook.events.play("Rotate", playbook.targets)
     hosts = playbook.begin(playbook.targets)
-    playbook.service_task(hosts, "swarm", "rotate", lambda host: change_keys(playbook, lambda keys: take_step(playbook, keys, host)))
+    playbook.service_task(
+        hosts, "swarm", "rotate", lambda host: change_keys(playbook, lambda keys: take_step(playbook, keys, host))
+    )
     playbook.wait(playbook.given.vars["clusterctl_rotation_step"])
     report(playbook, replaces="ca%d" % change_keys(playbook, lambda keys: keys["ca"]))

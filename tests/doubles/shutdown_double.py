@@ -12,14 +12,19 @@ def notices(playbook: Any, host: str, found: List[Dict[str, str]]) -> None:
 def pruned(playbook: Any, host: str, code: str, verb: str) -> List[Dict[str, str]]:
     """The order is garbage:HOST:SERVICE:TEXT."""
     services = playbook.given.vars["clusterctl_pruned"].get(host, [])
-    return [{"service": words[1], "code": code, "message": "%s %s %s" % (words[1], verb, words[2])}
-            for words in playbook.orders.all("garbage") if words[0] == host and words[1] in services]
+    return [
+        {"service": words[1], "code": code, "message": "%s %s %s" % (words[1], verb, words[2])}
+        for words in playbook.orders.all("garbage")
+        if words[0] == host and words[1] in services
+    ]
 
 
 def refuse_obstacles(playbook: Any, hosts: List[str]) -> None:
     """The order is obstacle:TEXT."""
     for words in playbook.orders.all("obstacle"):
-        playbook.events.task("Report why the step has failed", service="swarm", door="before_shutdown", action="ansible.builtin.fail")
+        playbook.events.task(
+            "Report why the step has failed", service="swarm", door="before_shutdown", action="ansible.builtin.fail"
+        )
         for host in playbook.alive(hosts):
             playbook.events.result(host, "failed", module=False, msg=words[0])
             playbook.failed.add(host)
@@ -40,7 +45,12 @@ def prune(playbook: Any) -> None:
         playbook.cluster.change(lambda nodes: nodes[host].update(pruned=True))
         return True
 
-    playbook.service_task([host for host in hosts if "docker" in playbook.given.vars["clusterctl_pruned"][host]], "docker", "prune", delete_images)
+    playbook.service_task(
+        [host for host in hosts if "docker" in playbook.given.vars["clusterctl_pruned"][host]],
+        "docker",
+        "prune",
+        delete_images,
+    )
     for host in playbook.alive(hosts):
         notices(playbook, host, pruned(playbook, host, "freed", "has deleted"))
 
@@ -61,7 +71,9 @@ def through_one_manager(playbook: Any, availability: Any = None) -> None:
     for host in playbook.alive(hosts)[:1]:
         for member in playbook.given.vars["clusterctl_scheduled"] if availability else []:
             playbook.cluster.set_availability(member["name"], availability(member))
-        playbook.events.fact(host, "clusterctl_report", {"v": 1, "waits_for_data": playbook.orders.has("waits-for-data")})
+        playbook.events.fact(
+            host, "clusterctl_report", {"v": 1, "waits_for_data": playbook.orders.has("waits-for-data")}
+        )
 
 
 def before_shutdown(playbook: Any) -> None:

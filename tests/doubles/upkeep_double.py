@@ -18,7 +18,9 @@ def send_labels(playbook, host):
     labels = playbook.var(host, "clusterctl_scheduler_labels")
     if labels and labels["new"]:
         remember(playbook, host, labels=labels["wanted"])
-        playbook.events.fact(host, "clusterctl_labelled", {"v": 1, "asked": labels["wanted"], "given": labels["wanted"]})
+        playbook.events.fact(
+            host, "clusterctl_labelled", {"v": 1, "asked": labels["wanted"], "given": labels["wanted"]}
+        )
 
 
 def labels(playbook):
@@ -32,38 +34,67 @@ def labels(playbook):
 def updates_of(playbook, host):
     """The order is updates:HOST:PACKAGE. A package whose name begins with linux needs a reboot."""
     names = [words[0] for words in words_of(playbook, "updates", host)]
-    return {"v": 1, "count": len(names), "security": 0, "packages": names, "needs_reboot": any(name.startswith("linux") for name in names), "fresh": True,
-            "on_hold": [words[0] for words in words_of(playbook, "held", host)]}
+    return {
+        "v": 1,
+        "count": len(names),
+        "security": 0,
+        "packages": names,
+        "needs_reboot": any(name.startswith("linux") for name in names),
+        "fresh": True,
+        "on_hold": [words[0] for words in words_of(playbook, "held", host)],
+    }
 
 
 def findings_of(playbook, order, host):
     """The order is ORDER:HOST:CODE:TEXT."""
-    return [{"code": words[0], "message": ":".join(words[1:]), "hint": "mend " + words[0]} for words in words_of(playbook, order, host)]
+    return [
+        {"code": words[0], "message": ":".join(words[1:]), "hint": "mend " + words[0]}
+        for words in words_of(playbook, order, host)
+    ]
 
 
 def survey_upkeep(playbook, host):
     if findings_of(playbook, "foreseen", host):
         playbook.events.fact(host, "clusterctl_foreseen", findings_of(playbook, "foreseen", host))
     for words in words_of(playbook, "image", host):
-        playbook.events.fact(host, "clusterctl_warnings", [{"code": "stored_images", "message": "1 image of the registry (%s)" % words[0]}])
+        playbook.events.fact(
+            host,
+            "clusterctl_warnings",
+            [{"code": "stored_images", "message": "1 image of the registry (%s)" % words[0]}],
+        )
     if host in playbook.given.vars.get("clusterctl_patched", []):
         playbook.events.fact(host, "clusterctl_updates", updates_of(playbook, host))
     if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_rebalanced" in playbook.given.vars:
-        found = [{"code": "move", "message": "1 task of %s from %s to %s" % tuple(words)} for words in heaped_services(playbook)]
+        found = [
+            {"code": "move", "message": "1 task of %s from %s to %s" % tuple(words)}
+            for words in heaped_services(playbook)
+        ]
         playbook.events.fact(host, "clusterctl_rebalance_findings", {"v": 1, "findings": found})
     if host == playbook.given.vars.get("clusterctl_peer") and "clusterctl_relabelled" in playbook.given.vars:
-        found = [{"node": node["name"], "code": "displaced", "message": "the new labels of %s stop these tasks there: %s" % (node["name"], words[0])}
-                 for node in playbook.given.vars["clusterctl_relabelled"] for words in words_of(playbook, "displaced", node["name"])]
-        found += [one for node in playbook.given.vars["clusterctl_relabelled"] for one in left_data(playbook, node["name"])]
+        found = [
+            {
+                "node": node["name"],
+                "code": "displaced",
+                "message": "the new labels of %s stop these tasks there: %s" % (node["name"], words[0]),
+            }
+            for node in playbook.given.vars["clusterctl_relabelled"]
+            for words in words_of(playbook, "displaced", node["name"])
+        ]
+        found += [
+            one for node in playbook.given.vars["clusterctl_relabelled"] for one in left_data(playbook, node["name"])
+        ]
         playbook.events.fact(host, "clusterctl_label_findings", {"v": 1, "findings": found})
 
 
 def report_of_drain(playbook, host):
     """The orders are runs:HOST:SERVICE, waits:HOST:SERVICE and container:HOST:NAME."""
     asked = host in playbook.given.vars.get("clusterctl_coming_back", [])
-    return {"v": 1, "moved": [words[0] for words in words_of(playbook, "runs", host)],
-            "awaits": {words[0]: 1700000000 for words in words_of(playbook, "waits", host)},
-            "containers": [{"id": "0", "name": words[0]} for words in words_of(playbook, "container", host) if asked]}
+    return {
+        "v": 1,
+        "moved": [words[0] for words in words_of(playbook, "runs", host)],
+        "awaits": {words[0]: 1700000000 for words in words_of(playbook, "waits", host)},
+        "containers": [{"id": "0", "name": words[0]} for words in words_of(playbook, "container", host) if asked],
+    }
 
 
 def heaped_services(playbook):
@@ -88,7 +119,11 @@ def fetch(playbook):
     playbook.service_task(hosts, "base", "fetch", lambda host: False)
     service = (playbook.given.vars.get("clusterctl_only_services") or [""])[0]
     for host in playbook.alive(hosts):
-        report = {"former": playbook.cluster.fact(host, service, [], {})["version"]} if service else {"work": updates_of(playbook, host)["count"] > 0}
+        report = (
+            {"former": playbook.cluster.fact(host, service, [], {})["version"]}
+            if service
+            else {"work": updates_of(playbook, host)["count"] > 0}
+        )
         if findings_of(playbook, "finding", host):
             report["warnings"] = findings_of(playbook, "finding", host)
         playbook.events.fact(host, "clusterctl_report", {"v": 1, **report})
@@ -106,17 +141,30 @@ def report_of_patch(playbook, host):
     kernels = [name for name in names if name.startswith("linux") and not failed]
     warnings = findings_of(playbook, "finding", host)
     warnings += [{"code": "package_left_out", "message": name + " is left out", "hint": ""} for name in skipped]
-    warnings += [{"code": "package_failed", "message": "the script of %s has failed" % name, "hint": "mend " + name} for name in failed]
-    return {"v": 1, "count": len(names), "needs_reboot": bool(kernels), "failed_packages": failed, "warnings": warnings,
-            "packages": [[name, "" if name in kernels else "1.0-1+deb12u1", "1.1-1+deb12u2"] for name in names],
-            "reboot_reason": "an update of %s needs a reboot" % kernels[0] if kernels else "",
-            "restarted": [words[0] for words in words_of(playbook, "restarts", host)]}
+    warnings += [
+        {"code": "package_failed", "message": "the script of %s has failed" % name, "hint": "mend " + name}
+        for name in failed
+    ]
+    return {
+        "v": 1,
+        "count": len(names),
+        "needs_reboot": bool(kernels),
+        "failed_packages": failed,
+        "warnings": warnings,
+        "packages": [[name, "" if name in kernels else "1.0-1+deb12u1", "1.1-1+deb12u2"] for name in names],
+        "reboot_reason": "an update of %s needs a reboot" % kernels[0] if kernels else "",
+        "restarted": [words[0] for words in words_of(playbook, "restarts", host)],
+    }
 
 
 def report_reboots(playbook):
     for host in playbook.alive(playbook.targets) if playbook.orders.has("lists") else []:
         packages = [["runc", "1.1.5", "1.1.6"]] if playbook.given.vars.get("clusterctl_with_services") else []
-        playbook.events.fact(host, "clusterctl_report", {"v": 1, "packages": packages, "warnings": findings_of(playbook, "finding", host)})
+        playbook.events.fact(
+            host,
+            "clusterctl_report",
+            {"v": 1, "packages": packages, "warnings": findings_of(playbook, "finding", host)},
+        )
 
 
 def patch(playbook):
@@ -130,8 +178,13 @@ def patch(playbook):
 
 def rollback(playbook):
     playbook.events.play("Rollback", playbook.targets)
-    service, fetched = playbook.given.vars["clusterctl_only_services"][0], playbook.given.vars["clusterctl_reports"]["fetch"]
+    service, fetched = (
+        playbook.given.vars["clusterctl_only_services"][0],
+        playbook.given.vars["clusterctl_reports"]["fetch"],
+    )
     hosts = playbook.begin(playbook.targets)
-    playbook.service_task(hosts, service, "rollback", lambda host: playbook.cluster.upgrade(host, service, fetched[host]["former"]))
+    playbook.service_task(
+        hosts, service, "rollback", lambda host: playbook.cluster.upgrade(host, service, fetched[host]["former"])
+    )
     for host in playbook.alive(hosts):
         playbook.report(host, service)

@@ -1,4 +1,7 @@
-"""The stand-in's backups and restores of volumes. Its repository is one file in the stand-in's folder, and it keeps each store.json that it gets."""
+"""The stand-in's backups and restores of volumes.
+
+Its repository is one file in the stand-in's folder, and it keeps each store.json that it gets.
+"""
 
 import json
 import pathlib
@@ -9,8 +12,16 @@ from typing import Any, Dict, List, Optional
 def volumes_of(playbook: Any) -> List[Dict[str, Any]]:
     """The order is data:HOST:SERVICE[:BYTES[:DATA]], and the service's volume is named SERVICE_data."""
     only = playbook.given.vars.get("clusterctl_workloads")
-    return [{"node": host, "service": name, "bytes": int(more[0]) if more else 20 << 20, "data": more[1] if more[1:] else f"{name}@{host}"}
-            for host, name, *more in playbook.orders.all("data") if not only or name in only]
+    return [
+        {
+            "node": host,
+            "service": name,
+            "bytes": int(more[0]) if more else 20 << 20,
+            "data": more[1] if more[1:] else f"{name}@{host}",
+        }
+        for host, name, *more in playbook.orders.all("data")
+        if not only or name in only
+    ]
 
 
 def open_store(playbook: Any) -> Dict[str, Any]:
@@ -39,12 +50,29 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
     for one in volumes_of(playbook):
         name = one["service"]
         if [name] in playbook.orders.all("unsaved"):
-            services[name] = {"problem": {"code": "no_room", "message": f"{one['node']} has no room for a copy", "hint": "free some space there"}}
+            services[name] = {
+                "problem": {
+                    "code": "no_room",
+                    "message": f"{one['node']} has no room for a copy",
+                    "hint": "free some space there",
+                }
+            }
             continue
         services[name] = {"saved": True}
-        backups.insert(0, {"id": store["id"], "time": int(time.time()), "node": one["node"], "services": [name], "repository": store["repositories"][0],
-                           "read_back": True, "bytes": one["bytes"], "paused_ms": 300,
-                           "volumes": [{"kind": "volume", "source": name + "_data", "bytes": one["bytes"], "data": one["data"]}]})
+        backups.insert(
+            0,
+            {
+                "id": store["id"],
+                "time": int(time.time()),
+                "node": one["node"],
+                "services": [name],
+                "repository": store["repositories"][0],
+                "read_back": True,
+                "bytes": one["bytes"],
+                "paused_ms": 300,
+                "volumes": [{"kind": "volume", "source": name + "_data", "bytes": one["bytes"], "data": one["data"]}],
+            },
+        )
     repository.write_text(json.dumps(backups), encoding="utf-8")
     return {"v": 1, "repositories": store["repositories"], "backups": backups, "services": services}
 
@@ -56,12 +84,25 @@ def backup_volumes(playbook: Any) -> None:
         return
     warnings = []
     if store:
-        pathlib.Path(playbook.given.vars["clusterctl_volume_dir"], "catalog.json").write_text(json.dumps(save(playbook, store)), encoding="utf-8")
+        pathlib.Path(playbook.given.vars["clusterctl_volume_dir"], "catalog.json").write_text(
+            json.dumps(save(playbook, store)), encoding="utf-8"
+        )
     else:
-        warnings += [{"code": "would_back_up", "message": f"{one['service']}: volume {one['service']}_data on {one['node']}, {one['bytes'] >> 20} MiB"}
-                     for one in volumes_of(playbook)]
-        warnings += [{"code": "left_out", "message": f"{name} is left out: it has the label"} for name, in playbook.orders.all("left-out")]
-        warnings += [{"code": "no_room", "message": f"{name} has no room for a copy", "hint": "free some space"} for name, in playbook.orders.all("unsaved")]
+        warnings += [
+            {
+                "code": "would_back_up",
+                "message": f"{one['service']}: volume {one['service']}_data on {one['node']}, {one['bytes'] >> 20} MiB",
+            }
+            for one in volumes_of(playbook)
+        ]
+        warnings += [
+            {"code": "left_out", "message": f"{name} is left out: it has the label"}
+            for name, in playbook.orders.all("left-out")
+        ]
+        warnings += [
+            {"code": "no_room", "message": f"{name} has no room for a copy", "hint": "free some space"}
+            for name, in playbook.orders.all("unsaved")
+        ]
     playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": warnings})
 
 

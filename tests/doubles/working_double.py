@@ -1,4 +1,7 @@
-"""The stand-in's answer to whether the services work again after a batch. The orders are dies:HOST:SERVICE and gap:HOST:SERVICE:SECONDS."""
+"""The stand-in's answer to whether the services work again after a batch.
+
+The orders are dies:HOST:SERVICE and gap:HOST:SERVICE:SECONDS.
+"""
 
 import time
 from typing import Any
@@ -6,14 +9,24 @@ from typing import Any
 
 def downtimes(playbook: Any, host: str) -> list[dict[str, Any]]:
     now = time.time()
-    return ([{"service": service, "from": now - int(seconds), "until": now} for node, service, seconds in playbook.orders.all("gap") if node == host]
-            + [{"service": service, "from": now, "until": None} for node, service in playbook.orders.all("dies") if node == host])
+    return [
+        {"service": service, "from": now - int(seconds), "until": now}
+        for node, service, seconds in playbook.orders.all("gap")
+        if node == host
+    ] + [
+        {"service": service, "from": now, "until": None}
+        for node, service in playbook.orders.all("dies")
+        if node == host
+    ]
 
 
 def end_check(playbook: Any, host: str) -> list[dict[str, str]]:
     """The order is end-check:HOST:CODE."""
-    return [{"code": code, "message": f"db has lost its data on {host}", "hint": "run clusterctl workload pin db"}
-            for node, code in playbook.orders.all("end-check") if node == host]
+    return [
+        {"code": code, "message": f"db has lost its data on {host}", "hint": "run clusterctl workload pin db"}
+        for node, code in playbook.orders.all("end-check")
+        if node == host
+    ]
 
 
 def activate_early(playbook: Any, host: str) -> None:
@@ -31,8 +44,15 @@ def report_working(playbook: Any, notes: bool, compares: bool) -> None:
         return
 
     def missing(note: dict[str, Any]) -> list[dict[str, str]]:
-        return [{"code": "not_back", "message": f"{service} has not come back after the work on {host}", "hint": "repair it"}
-                for host, service in playbook.orders.all("dies") if host in note.get("hosts", [])]
+        return [
+            {
+                "code": "not_back",
+                "message": f"{service} has not come back after the work on {host}",
+                "hint": "repair it",
+            }
+            for host, service in playbook.orders.all("dies")
+            if host in note.get("hosts", [])
+        ]
 
     refusals = missing(worked) if notes and worked.get("hosts") != hosts else []
     note = {"hosts": hosts} if notes else worked
@@ -41,7 +61,11 @@ def report_working(playbook: Any, notes: bool, compares: bool) -> None:
     if refusals:
         playbook.events.task("Refuse to begin", service="swarm", door="note", action="fail")
     for host in hosts:
-        fact = {"warnings": refusals} if refusals else {"worked": note, "warnings": missing(note) + end_check(playbook, host) if compares else []}
+        fact = (
+            {"warnings": refusals}
+            if refusals
+            else {"worked": note, "warnings": missing(note) + end_check(playbook, host) if compares else []}
+        )
         seen = {"downtimes": downtimes(playbook, host), "watched": True} if compares and not refusals else {}
         playbook.events.fact(host, "clusterctl_working", {"v": 1, **fact, **seen})
         if refusals:

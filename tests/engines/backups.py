@@ -1,4 +1,6 @@
-"""Backups and restores of volumes: the modules and the controller's steps in the order of the role's tasks, with the real restic and without Ansible."""
+"""Backups and restores of volumes: the modules and the controller's steps in the order of the role's tasks, with the
+real restic and without Ansible.
+"""
 
 import itertools
 import json
@@ -21,6 +23,7 @@ MODULE = "swarm_volume_backup"
 
 def as_seen_by_the_controller(node: Node) -> nodes.Node:
     """The node's programs run without SSH."""
+
     def call(op: str, **arguments: Any) -> Item:
         try:
             return run(MODULE, node, op, **arguments)
@@ -37,8 +40,15 @@ class Backups:
         self.swarm, self.folder, self.ids = swarm, folder, (f"job{number:05}" for number in itertools.count(1))
         self.destination = folder / "destination"
         (self.destination / "cluster").mkdir(parents=True, exist_ok=True)
-        self.settings: Item = {"url": str(self.destination), "folder": "cluster", "password": "secret", "repositories": ["volumes-0a"], "keep": 0,
-                               "max_pause": 60, "lock": str(folder / "lock")}
+        self.settings: Item = {
+            "url": str(self.destination),
+            "folder": "cluster",
+            "password": "secret",
+            "repositories": ["volumes-0a"],
+            "keep": 0,
+            "max_pause": 60,
+            "lock": str(folder / "lock"),
+        }
         self.catalog: Item = {}
         self.notices: list[Item] = []
         self.say = lambda line: None
@@ -48,10 +58,21 @@ class Backups:
         return Store(str(self.folder), self.say)
 
     def ask(self, op: str, **arguments: Any) -> Item:
-        return run(MODULE, self.swarm.nodes["node1"], op, storage=guard_runs.surveys(self.swarm.reachable()), wait=WAIT, **arguments)
+        return run(
+            MODULE,
+            self.swarm.nodes["node1"],
+            op,
+            storage=guard_runs.surveys(self.swarm.reachable()),
+            wait=WAIT,
+            **arguments,
+        )
 
     def choose(self, *services: str) -> Item:
-        return self.ask("choose", services=services, hosts={node.id: node.name for node in self.swarm.nodes.values() if node.answers})
+        return self.ask(
+            "choose",
+            services=services,
+            hosts={node.id: node.name for node in self.swarm.nodes.values() if node.answers},
+        )
 
     def back_up(self, *services: str) -> Item:
         """tasks/backup_volumes.yml. Returns the outcome of each service."""
@@ -75,20 +96,34 @@ class Backups:
     def drill(self, service: str, to: str, entry: Item | None = None) -> list[pathlib.Path]:
         """Returns the folders of the new volumes."""
         node, (fetching, backup) = self.swarm.nodes[to], self.find(service, entry, True)
-        return [pathlib.Path(node.volumes()[name]["Mountpoint"]) for name in fetching.fetch(as_seen_by_the_controller(node), backup)["names"]]
+        return [
+            pathlib.Path(node.volumes()[name]["Mountpoint"])
+            for name in fetching.fetch(as_seen_by_the_controller(node), backup)["names"]
+        ]
 
     def restore(self, service: str, to: str, entry: Item | None = None, leave_data: tuple[str, ...] = ()) -> list[Item]:
         """tasks/restore_volumes.yml. Returns the notices."""
         node, (fetching, backup) = self.swarm.nodes[to], self.find(service, entry, False)
         own = {"backup": backup, "service": service, "to": members(node)}
-        run(MODULE, node, "examine", backup=backup, host=to, services=self.ask("plan", **own, leave_data=leave_data)["services"])
+        run(
+            MODULE,
+            node,
+            "examine",
+            backup=backup,
+            host=to,
+            services=self.ask("plan", **own, leave_data=leave_data)["services"],
+        )
         fetching.fetch(as_seen_by_the_controller(node), backup)
         notices = self.guard()
         plan = self.ask("close_node", **own, leave_data=leave_data)
         installed = run(MODULE, node, "install", backup=backup, host=to, services=plan["services"], wait=WAIT)
         self.ask("note_home", **own, orders=plan["orders"])
         notices += self.guard() + installed["notices"]
-        return notices + self.ask("start", **own, orders=plan["orders"], stopped=installed["stopped"])["notices"] + self.guard()
+        return (
+            notices
+            + self.ask("start", **own, orders=plan["orders"], stopped=installed["stopped"])["notices"]
+            + self.guard()
+        )
 
     def guard(self) -> list[Item]:
         return guard_runs.renew(self.swarm.manager, self.swarm.reachable(), "on")

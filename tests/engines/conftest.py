@@ -1,4 +1,7 @@
-"""Gives the tests swarms of real engines. CLUSTERCTL_TEST_RELEASE chooses the Debian release whose engine runs; the default is the host's."""
+"""Gives the tests swarms of real engines.
+
+CLUSTERCTL_TEST_RELEASE chooses the Debian release whose engine runs; the default is the host's.
+"""
 
 import contextlib
 import fcntl
@@ -12,7 +15,10 @@ import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(TOP / "tests/unit-ansible"), str(TOP / "tests/roles"), str(TOP / "playbooks/plugins/lib")]
-ansible.module_utils.__path__ += [str(path) for path in [TOP / "playbooks/plugins/module_utils", TOP / "playbooks/look", *TOP.glob("roles/*/module_utils")]]
+ansible.module_utils.__path__ += [
+    str(path)
+    for path in [TOP / "playbooks/plugins/module_utils", TOP / "playbooks/look", *TOP.glob("roles/*/module_utils")]
+]
 
 import debian_engines
 from real_swarm import RealSwarm, hide_later_mounts
@@ -24,8 +30,10 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> str:
     release = os.environ.get("CLUSTERCTL_TEST_RELEASE", "")
     if not release or f"VERSION_CODENAME={release}\n" in pathlib.Path("/etc/os-release").read_text():
         return ""
-    version, = [version for version, name in debian_engines.RELEASES.items() if name == release]
-    folder = tmp_path_factory.getbasetemp().parent if "PYTEST_XDIST_WORKER" in os.environ else tmp_path_factory.getbasetemp()
+    (version,) = [version for version, name in debian_engines.RELEASES.items() if name == release]
+    folder = (
+        tmp_path_factory.getbasetemp().parent if "PYTEST_XDIST_WORKER" in os.environ else tmp_path_factory.getbasetemp()
+    )
     with open(folder / "programs", "a+") as note:
         fcntl.flock(note, fcntl.LOCK_EX)
         note.seek(0)

@@ -1,4 +1,7 @@
-"""A seeded storm: our jobs, the owners' work and failures of nodes, in a random order. The seed fixes the choices, but not swarm's timing."""
+"""A seeded storm: our jobs, the owners' work and failures of nodes, in a random order.
+
+The seed fixes the choices, but not swarm's timing.
+"""
 
 import collections
 import contextlib
@@ -17,14 +20,23 @@ from real_swarm import Item, Node, RealSwarm, until
 from reports import Fault, Report, now
 from role_modules import StepFailed
 
-# Each storm has the first shape, and a few of the others. It starts on a worker, together with the services that share a volume.
+# Each storm has the first shape, and a few of the others. It starts on a worker, together with the services that share
+# a volume.
 SHAPES: list[list[Item]] = [
     [definition("db", "rows")],
     [definition("ring", "part-{{.Task.Slot}}", 2)],
     [definition("limited", "tries", restart={"MaxAttempts": 3})],
     [definition("eager", "cache", order="start-first")],
     [definition("cron", "spool", once=True, restart={"Condition": "none"})],
-    [definition("batch", "results", once=True, restart={"Condition": "on-failure"}, mode={"ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}})],
+    [
+        definition(
+            "batch",
+            "results",
+            once=True,
+            restart={"Condition": "on-failure"},
+            mode={"ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}},
+        )
+    ],
     [definition("shop_app", "shop_files"), definition("shop_dump", "shop_files")],
     [definition("pinned", "ledger", constraints=("node.hostname==node2",))],
     [definition("leaver", "scratch", labels={"clusterctl.leave-data": "true"})],
@@ -34,8 +46,22 @@ SHAPES: list[list[Item]] = [
 UNGUARDED = ("leaver", "web")
 REPLICAS = {"db": (0, 1), "limited": (0, 1), "pinned": (0, 1), "ring": (1, 2, 3), "web": (1, 2, 3)}
 MOVABLE = ("db", "ring", "limited", "eager", "shop_app", "pinned")
-WEIGHTS = {"reboot": 2, "enter_maintenance": 3, "move": 3, "deploy": 6, "roll_back": 3, "scale": 3, "deploy_anew": 3, "crash": 3, "cut_power": 6,
-           "freeze": 3, "restart_engine": 1, "add_node": 1, "prune": 2, "mend": 5}
+WEIGHTS = {
+    "reboot": 2,
+    "enter_maintenance": 3,
+    "move": 3,
+    "deploy": 6,
+    "roll_back": 3,
+    "scale": 3,
+    "deploy_anew": 3,
+    "crash": 3,
+    "cut_power": 6,
+    "freeze": 3,
+    "restart_engine": 1,
+    "add_node": 1,
+    "prune": 2,
+    "mend": 5,
+}
 OTHER_SHAPES, STEPS, MOST_NODES = 3, 10, 4
 
 
@@ -47,7 +73,9 @@ class Storm:
         self.owner, self.jobs, self.began = Owner(swarm), Jobs(swarm, keeper), now()
         self.log: list[tuple[float, str]] = []
         self.promised: dict[tuple[str, str], float] = {}  # since when the data must not start afresh on the node
-        self.overlaps: collections.Counter[str] = collections.Counter()  # how often the owner's start-first has asked for a second writer
+        self.overlaps: collections.Counter[
+            str
+        ] = collections.Counter()  # how often the owner's start-first has asked for a second writer
         self.unprotected: set[str] = set()  # These services left their data before a guard could stand.
 
     def say(self, text: str) -> None:
@@ -74,7 +102,12 @@ class Storm:
             self.owner.start_on(spec, home)
         for spec in (one for shape in shapes for one in shape if one not in on_one_worker):
             self.owner.create(spec)
-        self.say("start " + ", ".join(f"{name} on {' '.join(self.owner.await_service(name)) or 'any node'}" for name in self.owner.files))
+        self.say(
+            "start "
+            + ", ".join(
+                f"{name} on {' '.join(self.owner.await_service(name)) or 'any node'}" for name in self.owner.files
+            )
+        )
         self.note_promises()
         self.keeper.start()
 
@@ -85,7 +118,12 @@ class Storm:
             self.await_ready(node)
         self.say("wait for all services")
         until(lambda: self.check() or not self.missing(), "all services run again")
-        until(lambda: all(self.swarm.entry(node)["Spec"]["Availability"] == "active" for node in self.swarm.nodes.values()), "all nodes are active")
+        until(
+            lambda: all(
+                self.swarm.entry(node)["Spec"]["Availability"] == "active" for node in self.swarm.nodes.values()
+            ),
+            "all nodes are active",
+        )
         self.check()
 
     # ---- what must hold -----------------------------------------------------------------------
@@ -96,8 +134,11 @@ class Storm:
             return
         up = [node for node in self.swarm.nodes.values() if node.answers]
         started = {task["ID"] for task in self.swarm.tasks() if task["Status"]["State"] in ("running", "complete")}
-        written = {report.data for report in self.swarm.reports.all
-                   if report.event == "wrote" and report.task in started and self.swarm.nodes[report.node] in up}
+        written = {
+            report.data
+            for report in self.swarm.reports.all
+            if report.event == "wrote" and report.task in started and self.swarm.nodes[report.node] in up
+        }
         if new := {(data, node.name) for data in written for node in up} - set(self.promised):
             self.keeper.look()
             self.promised.update(dict.fromkeys(new, now()))
@@ -119,14 +160,24 @@ class Storm:
                 yield fault
 
     def is_dockers_own_overlap(self, start: Report) -> bool:
-        """With or without guards, swarm does not wait for the old task if its node has lost its session, or if an update overtakes another."""
-        others = (one.time for one in self.swarm.reports.starts(start.service) if one.data == start.data and one.task != start.task)
+        """With or without guards, swarm does not wait for the old task if its node has lost its session, or if an
+        update overtakes another.
+        """
+        others = (
+            one.time
+            for one in self.swarm.reports.starts(start.service)
+            if one.data == start.data and one.task != start.task
+        )
         before = max((when for when in others if when <= start.time), default=start.time)
         updates = [when for when, name in self.owner.updates if name == start.service and before < when < start.time]
         if any(name == start.service and before - 10 < when < before for when, name in self.owner.removals):
             return True  # The other task may be that of the removed service, which was just starting.
-        is_global = "Global" in self.owner.files[start.service]["Mode"]  # A change of its node overtakes its update too.
-        return len(updates) + is_global > 1 or any(before < when < start.time for when in self.swarm.registrations(self.swarm.nodes[start.node]))
+        is_global = (
+            "Global" in self.owner.files[start.service]["Mode"]
+        )  # A change of its node overtakes its update too.
+        return len(updates) + is_global > 1 or any(
+            before < when < start.time for when in self.swarm.registrations(self.swarm.nodes[start.node])
+        )
 
     def check(self) -> None:
         self.keeper.check()
@@ -134,12 +185,21 @@ class Storm:
             raise AssertionError(str(fault))
 
     def missing(self) -> list[str]:
-        return [name for name in self.owner.files if name not in self.unprotected and not self.owner.works(name) and not self.has_ended_by_its_rules(name)]
+        return [
+            name
+            for name in self.owner.files
+            if name not in self.unprotected and not self.owner.works(name) and not self.has_ended_by_its_rules(name)
+        ]
 
     def has_ended_by_its_rules(self, name: str) -> bool:
-        """Swarm may give a task up after failures in which no guard had a part, and keep one too many after a failed start-first."""
+        """Swarm may give a task up after failures in which no guard had a part, and keep one too many after a failed
+        start-first.
+        """
         policy, tasks = self.owner.files[name]["TaskTemplate"]["RestartPolicy"], self.swarm.tasks(name)
-        if name in UNGUARDED and len(self.swarm.running(name)) > self.owner.service(name)["Spec"]["Mode"]["Replicated"]["Replicas"]:
+        if (
+            name in UNGUARDED
+            and len(self.swarm.running(name)) > self.owner.service(name)["Spec"]["Mode"]["Replicated"]["Replicas"]
+        ):
             return True
         if not tasks or any(task["DesiredState"] in ("ready", "running") for task in tasks):
             return False
@@ -151,24 +211,47 @@ class Storm:
         return node.answers and self.swarm.entry(node)["Status"]["State"] == "ready"
 
     def is_calm(self) -> bool:
-        return (not self.jobs.departures and not self.unprotected and all(map(self.is_ready, self.swarm.nodes.values()))
-                and all(self.owner.works(name) and (self.owner.service(name).get("UpdateStatus") or {}).get("State", "completed").endswith("completed")
-                        for name in self.owner.files))
+        return (
+            not self.jobs.departures
+            and not self.unprotected
+            and all(map(self.is_ready, self.swarm.nodes.values()))
+            and all(
+                self.owner.works(name)
+                and (self.owner.service(name).get("UpdateStatus") or {}).get("State", "completed").endswith("completed")
+                for name in self.owner.files
+            )
+        )
 
     def definitions(self) -> list[tuple[Item, Item | None]]:
         services = (self.owner.service(name) for name in self.owner.files if name not in UNGUARDED)
         return [(service["Spec"], service.get("PreviousSpec")) for service in services]
 
     def story(self) -> str:
-        starts = [(one.time, f"    {one.data} finds {'another writer' if one.event == 'twice' else f'generation {one.generation}'} on {one.node} "
-                             f"(task {one.task[:8]})") for one in self.swarm.reports.all if one.event != "wrote"]
+        starts = [
+            (
+                one.time,
+                (
+                    f"    {one.data} finds"
+                    f" {'another writer' if one.event == 'twice' else f'generation {one.generation}'} on"
+                    f" {one.node} (task {one.task[:8]})"
+                ),
+            )
+            for one in self.swarm.reports.all
+            if one.event != "wrote"
+        ]
         lines = [f"{when - self.began:6.1f} {text}" for when, text in sorted(self.log + self.keeper.log + starts)]
         with contextlib.suppress(EngineError):
             for name in self.missing():
                 lines.append(f"{name} does not run; {self.owner.service(name).get('UpdateStatus')}")
-                lines += [f"    {task['ID'][:8]} slot {task.get('Slot')} on {self.swarm.name_of(task.get('NodeID', ''))}: {task['Status']['State']}, "
-                          f"should be {task['DesiredState']}; {task['Status'].get('Err', '')}" for task in self.swarm.tasks(name)]
-            lines += [f"{node.name} is {self.swarm.entry(node)['Status']['State']}, {self.swarm.entry(node)['Spec']}" for node in self.swarm.nodes.values()]
+                lines += [
+                    f"    {task['ID'][:8]} slot {task.get('Slot')} on {self.swarm.name_of(task.get('NodeID', ''))}:"
+                    f" {task['Status']['State']}, should be {task['DesiredState']}; {task['Status'].get('Err', '')}"
+                    for task in self.swarm.tasks(name)
+                ]
+            lines += [
+                f"{node.name} is {self.swarm.entry(node)['Status']['State']}, {self.swarm.entry(node)['Spec']}"
+                for node in self.swarm.nodes.values()
+            ]
         return "\n".join(lines + [f"The logs of the engines are in {self.swarm.logs}."])
 
     # ---- choices ------------------------------------------------------------------------------
@@ -176,7 +259,9 @@ class Storm:
     def pick_node(self, fits: Callable[[Node], bool] = lambda node: True) -> Node | None:
         """Only nodes that answer are drawn, and workers with data more often."""
         nodes = [node for node in self.swarm.nodes.values() if node.answers and fits(node)]
-        with_data = {report.node for report in self.swarm.reports.all if report.service not in (*UNGUARDED, "agent")} - {"node1"}
+        with_data = {
+            report.node for report in self.swarm.reports.all if report.service not in (*UNGUARDED, "agent")
+        } - {"node1"}
         return self.random.choices(nodes, [5 if node.name in with_data else 1 for node in nodes])[0] if nodes else None
 
     def pick_service(self, fits: Callable[[str], bool] = lambda name: True) -> str:
@@ -209,7 +294,10 @@ class Storm:
     def take_out(self, node: Node, absence: str) -> bool:
         definitions = self.definitions() if self.is_calm() else None
         done = self.job(f"drain {node.name}", lambda: self.jobs.take_out(node.name, absence))
-        assert definitions in (None, self.definitions()), f"the drain has changed a guarded service: {definitions} became {self.definitions()}"
+        assert definitions in (
+            None,
+            self.definitions(),
+        ), f"the drain has changed a guarded service: {definitions} became {self.definitions()}"
         if not done and node.name in self.jobs.departures:
             self.put_back(node)
         return done
@@ -279,7 +367,13 @@ class Storm:
 
     def scale(self) -> None:
         name = self.pick_service(REPLICAS.__contains__)
-        replicas = self.random.choice([count for count in REPLICAS[name] if count != self.owner.service(name)["Spec"]["Mode"]["Replicated"]["Replicas"]])
+        replicas = self.random.choice(
+            [
+                count
+                for count in REPLICAS[name]
+                if count != self.owner.service(name)["Spec"]["Mode"]["Replicated"]["Replicas"]
+            ]
+        )
         self.say(f"scale {name} to {replicas}")
         self.owner.scale(name, replicas)
 
@@ -302,7 +396,9 @@ class Storm:
 
     def crash(self) -> bool:
         name = self.pick_service()
-        found = [(node, one["Id"]) for node in self.swarm.nodes.values() if node.answers for one in node.containers(name)]
+        found = [
+            (node, one["Id"]) for node in self.swarm.nodes.values() if node.answers for one in node.containers(name)
+        ]
         if found:
             node, container = self.random.choice(found)
             self.say(f"crash {name} on {node.name}")
@@ -312,7 +408,9 @@ class Storm:
 
     def fail(self, title: str, action: Callable[[Node], None]) -> bool:
         """Nothing else can happen without the manager, so it comes back at once."""
-        node = self.pick_node(self.may_go if self.random.random() < 0.8 else lambda one: one.name in self.jobs.departures)
+        node = self.pick_node(
+            self.may_go if self.random.random() < 0.8 else lambda one: one.name in self.jobs.departures
+        )
         if not node:
             return False
         self.say(f"{title} {node.name}")
@@ -338,7 +436,9 @@ class Storm:
         self.await_ready(node)
 
     def await_ready(self, node: Node) -> None:
-        """A node that returns just when swarm gives it up stays down until its engine restarts, with or without guards."""
+        """A node that returns just when swarm gives it up stays down until its engine restarts, with or without
+        guards.
+        """
         try:
             until(lambda: self.is_ready(node), f"{node.name} is ready", 30)
         except AssertionError:

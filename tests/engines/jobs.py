@@ -1,4 +1,6 @@
-"""Our drains, returns and moves: the modules of the role swarm in the order of its tasks, without Ansible and the daemon."""
+"""Our drains, returns and moves: the modules of the role swarm in the order of its tasks, without Ansible and the
+daemon.
+"""
 
 import functools
 import os
@@ -53,18 +55,41 @@ class Jobs:
         node = self.swarm.nodes[name]
         storage = {node.id: guard_runs.before_drain(node.surveyed)} if node.answers else {}
         own = {"members": members(node)}
-        foreseen = self.ask("clusterctl_swarm", "before_drain", **own, drains=[members(node)], storage=storage, absence=absence, accept_downtime=True)
+        foreseen = self.ask(
+            "clusterctl_swarm",
+            "before_drain",
+            **own,
+            drains=[members(node)],
+            storage=storage,
+            absence=absence,
+            accept_downtime=True,
+        )
         self.departures[name] = {"absence": absence, "awaits": {}}
         moved = self.evacuate(**own, stranded=foreseen["stranded"], storage=storage, accept_downtime=True)
         if moved.get("blocked"):
             raise StepFailed(moved["blocked"][name])
-        scheduled = self.ask("clusterctl_swarm", "schedule", **own, availability="drain", storage=storage, absence=absence)
-        self.ask("clusterctl_swarm", "vacate", **own, slots=scheduled["slots"] + moved["state"].get("slots", {}).get(name, []), accept_downtime=True,
-                 ill=loaded("filter_plugins/swarm_moves.py").swarm_ill_slots(moved["state"]), stranded=foreseen["stranded"])
+        scheduled = self.ask(
+            "clusterctl_swarm", "schedule", **own, availability="drain", storage=storage, absence=absence
+        )
+        self.ask(
+            "clusterctl_swarm",
+            "vacate",
+            **own,
+            slots=scheduled["slots"] + moved["state"].get("slots", {}).get(name, []),
+            accept_downtime=True,
+            ill=loaded("filter_plugins/swarm_moves.py").swarm_ill_slots(moved["state"]),
+            stranded=foreseen["stranded"],
+        )
         account = {}
         if moved["state"].get("services"):
-            account = self.ask("swarm_tasks", "account", **own, state=moved["state"], stranded=foreseen["stranded"],
-                               returns=absence == "returns")["hosts"][name]
+            account = self.ask(
+                "swarm_tasks",
+                "account",
+                **own,
+                state=moved["state"],
+                stranded=foreseen["stranded"],
+                returns=absence == "returns",
+            )["hosts"][name]
         self.departures[name]["awaits"] = account.get("awaits", {})
         return foreseen["findings"] + account.get("warnings", []) + scheduled["notices"]
 
@@ -79,7 +104,9 @@ class Jobs:
         return result
 
     def stop_tasks(self, node: Node, tasks: list[Item]) -> None:
-        """The module swarm_containers needs the node's own view of its processes, and only for services with a network."""
+        """The module swarm_containers needs the node's own view of its processes, and only for services with a
+        network.
+        """
         for container in node.engine.get("/containers/json"):
             if container["Labels"].get("com.docker.swarm.task.id") in [task["id"] for task in tasks]:
                 node.engine.post(f"/containers/{container['Id']}/stop")
@@ -89,11 +116,20 @@ class Jobs:
         """Activates the node, and returns the warnings."""
         node, departure = self.swarm.nodes[name], self.departures[name]
         own, storage = {"members": members(node)}, guard_runs.before_return(self.swarm.manager, node.surveyed)
-        found = self.ask("clusterctl_swarm", "schedule", **own, availability="active", storage=storage, absence=departure["absence"],
-                         stranded=list(departure["awaits"]))["notices"]
+        found = self.ask(
+            "clusterctl_swarm",
+            "schedule",
+            **own,
+            availability="active",
+            storage=storage,
+            absence=departure["absence"],
+            stranded=list(departure["awaits"]),
+        )["notices"]
         del self.departures[name]
         if departure["awaits"]:
-            found += self.ask("swarm_tasks", "await_return", **own, awaits=departure["awaits"])["warnings_about_services"]
+            found += self.ask("swarm_tasks", "await_return", **own, awaits=departure["awaits"])[
+                "warnings_about_services"
+            ]
         guard_runs.after_return(node.engine)
         return found
 
@@ -114,16 +150,29 @@ class Jobs:
     def move(self, service: str, source_name: str, target_name: str) -> list[Item]:
         """Moves the service with its data, and returns the warnings."""
         source, target = self.swarm.nodes[source_name], self.swarm.nodes[target_name]
-        plan = self.ask("swarm_move", "plan", members=members(source), to=members(target), services=[service], storage={source.id: read_storage(source.engine)},
-                        volumes={name: "" for name, volume in source.volumes().items() if os.listdir(volume["Mountpoint"])})
+        plan = self.ask(
+            "swarm_move",
+            "plan",
+            members=members(source),
+            to=members(target),
+            services=[service],
+            storage={source.id: read_storage(source.engine)},
+            volumes={name: "" for name, volume in source.volumes().items() if os.listdir(volume["Mountpoint"])},
+        )
         if "refusal" in plan:
             raise StepFailed(plan["refusal"])
         return [notice for planned in plan["moves"] for notice in self.move_group(planned, source, target)]
 
     def move_group(self, planned: Item, source: Node, target: Node) -> list[Item]:
         measured = dict(run("swarm_move", source, "measure", move=planned), problem="")
-        examined = dict(run("swarm_move", target, "examine", move=measured["move"]), problem="", swarm_candidate=measured["move"]["candidates"][0])
-        move = loaded("filter_plugins/swarm_move_data.py").swarm_chosen_move(measured, [examined], planned["title"])["move"]
+        examined = dict(
+            run("swarm_move", target, "examine", move=measured["move"]),
+            problem="",
+            swarm_candidate=measured["move"]["candidates"][0],
+        )
+        move = loaded("filter_plugins/swarm_move_data.py").swarm_chosen_move(measured, [examined], planned["title"])[
+            "move"
+        ]
         try:
             self.lead("begin", move)
             self.lead("stop", move)
@@ -131,7 +180,9 @@ class Jobs:
             self.lead("commit", move)
         finally:
             started = self.lead("start", move)
-            notices = run("swarm_move", target, "close_target", move=started["move"])["notices"] + self.set_aside(started["move"], source)
+            notices = run("swarm_move", target, "close_target", move=started["move"])["notices"] + self.set_aside(
+                started["move"], source
+            )
             notices += self.lead("end", move, problems={"source": "", "target": ""})["notices"]
         if started["trouble"]:
             raise StepFailed(started["trouble"])
@@ -154,6 +205,8 @@ class Jobs:
             receiver.publish(place, fingerprint(entries(receiver.draft(place))))
 
     def set_aside(self, move: Item, source: Node) -> list[Item]:
-        """This is the step close_source without the withdrawal of the key, which would edit this machine's authorized keys."""
+        """This is the step close_source without the withdrawal of the key, which would edit this machine's authorized
+        keys.
+        """
         sender = Source(source.engine, types.SimpleNamespace(params={"move": move}))
         return [notice for place in move["places"] if move["phase"] == "done" for notice in sender.set_aside(place)]

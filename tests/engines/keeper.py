@@ -1,4 +1,6 @@
-"""Plays the daemon's part in keeping the guards: it runs them around each job, and whenever a quick look says that they are due."""
+"""Plays the daemon's part in keeping the guards: it runs them around each job, and whenever a quick look says that they
+are due.
+"""
 
 import contextlib
 import threading
@@ -23,7 +25,11 @@ class Keeper(contextlib.AbstractContextManager):
         self.lock, self.ended = threading.RLock(), threading.Event()
         self.thread = threading.Thread(target=self.watch, daemon=True)
         self.storage: dict[str, Item] = {}  # the last report of each node
-        self.last = ("", 0.0, 0)  # the digest of the last run, its end, and the pause before the same digest counts again
+        self.last = (
+            "",
+            0.0,
+            0,
+        )  # the digest of the last run, its end, and the pause before the same digest counts again
         self.crash = ""
         self.log: list[tuple[float, str]] = []
 
@@ -59,7 +65,11 @@ class Keeper(contextlib.AbstractContextManager):
                     self.last = ("", 0.0, 0)
                 elif found["due"] != digest or now() >= ended + pause:
                     self.run(with_survey=found["survey"])
-                    self.last = (found["due"], now(), min(2 * pause, LAST_RETRY) if found["due"] == digest else FIRST_RETRY)
+                    self.last = (
+                        found["due"],
+                        now(),
+                        min(2 * pause, LAST_RETRY) if found["due"] == digest else FIRST_RETRY,
+                    )
             except (EngineError, Problem) as error:
                 self.log.append((now(), f"    no look or run of the guards: {error}"))
 

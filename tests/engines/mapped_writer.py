@@ -1,6 +1,7 @@
 """A program that writes through mmap, and so changes its file without changing the file's times.
 
-For each line on its socket, it writes the next number into every page, from the first to the last, and then answers with that number.
+For each line on its socket, it writes the next number into every page, from the first to the last, and then answers
+with that number.
 """
 
 import mmap

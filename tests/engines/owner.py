@@ -14,16 +14,45 @@ RELEASES = itertools.count(1)
 KEEP = "owner.keep"  # The owner's prunes spare the volumes with this label.
 
 
-def definition(name: str, volume: str = "", replicas: int = 1, *, once: bool = False, constraints: tuple[str, ...] = (), labels: Item | None = None,
-               restart: Item | None = None, order: str = "stop-first", mode: Item | None = None, **task: Any) -> Item:
-    """With `once` the program ends after it has written. Without a volume, each task counts as having data of its own."""
+def definition(
+    name: str,
+    volume: str = "",
+    replicas: int = 1,
+    *,
+    once: bool = False,
+    constraints: tuple[str, ...] = (),
+    labels: Item | None = None,
+    restart: Item | None = None,
+    order: str = "stop-first",
+    mode: Item | None = None,
+    **task: Any,
+) -> Item:
+    """With `once` the program ends after it has written.
+
+    Without a volume, each task counts as having data of its own.
+    """
     data = f"{name}/{volume or '{{.Task.ID}}'}" + ("@{{.Node.Hostname}}" if "Global" in (mode or {}) else "")
-    container = {"Image": IMAGE, "Command": ["/busybox", "sh", "/reporter.sh"], "Env": [f"DATA={data}", "TASK={{.Task.ID}}", "ONCE=" + "1" * once],
-                 "Mounts": [{"Type": "volume", "Source": volume, "Target": "/data", "VolumeOptions": {"Labels": {KEEP: "true"}}}] if volume else []}
-    spec = {"Name": name, "Labels": {"com.docker.stack.namespace": name.partition("_")[0], **(labels or {})},
-            "Mode": mode or {"Replicated": {"Replicas": replicas}},
-            "TaskTemplate": {"ContainerSpec": container, "Placement": {"Constraints": list(constraints)} if constraints else {},
-                             "RestartPolicy": {"Condition": "any", "Delay": SECOND, **(restart or {})}, **task}}
+    container = {
+        "Image": IMAGE,
+        "Command": ["/busybox", "sh", "/reporter.sh"],
+        "Env": [f"DATA={data}", "TASK={{.Task.ID}}", "ONCE=" + "1" * once],
+        "Mounts": (
+            [{"Type": "volume", "Source": volume, "Target": "/data", "VolumeOptions": {"Labels": {KEEP: "true"}}}]
+            if volume
+            else []
+        ),
+    }
+    spec = {
+        "Name": name,
+        "Labels": {"com.docker.stack.namespace": name.partition("_")[0], **(labels or {})},
+        "Mode": mode or {"Replicated": {"Replicas": replicas}},
+        "TaskTemplate": {
+            "ContainerSpec": container,
+            "Placement": {"Constraints": list(constraints)} if constraints else {},
+            "RestartPolicy": {"Condition": "any", "Delay": SECOND, **(restart or {})},
+            **task,
+        },
+    }
     if "ReplicatedJob" not in spec["Mode"]:
         spec["UpdateConfig"] = {"Parallelism": 1, "Order": order, "Monitor": SECOND, "FailureAction": "pause"}
     return spec
@@ -62,7 +91,12 @@ class Owner:
     def change_node(self, name: str, **fields: Any) -> None:
         def attempt() -> bool:
             entry = self.swarm.entry(self.swarm.nodes[name])
-            return self.swarm.manager.post(f"/nodes/{entry['ID']}/update", {**entry["Spec"], **fields}, {"version": entry["Version"]["Index"]}) is None
+            return (
+                self.swarm.manager.post(
+                    f"/nodes/{entry['ID']}/update", {**entry["Spec"], **fields}, {"version": entry["Version"]["Index"]}
+                )
+                is None
+            )
 
         until(attempt, f"{name} is changed")
 
@@ -72,17 +106,30 @@ class Owner:
         while True:
             service = self.service(name)
             try:
-                self.swarm.manager.post(f"/services/{service['ID']}/update", change(service["Spec"]), {"version": service["Version"]["Index"], **query})
+                self.swarm.manager.post(
+                    f"/services/{service['ID']}/update",
+                    change(service["Spec"]),
+                    {"version": service["Version"]["Index"], **query},
+                )
                 return
             except EngineError as error:
                 if "out of sequence" not in str(error):
                     raise
 
     def deploy(self, name: str) -> None:
-        """A new release replaces the whole definition. Like `docker stack deploy`, it keeps only the counter of forced updates."""
+        """A new release replaces the whole definition.
+
+        Like `docker stack deploy`, it keeps only the counter of forced updates.
+        """
         spec = copy.deepcopy(self.files[name])
         spec["TaskTemplate"]["ContainerSpec"]["Env"].append(f"RELEASE={next(RELEASES)}")
-        self.update(name, lambda old: {**spec, "TaskTemplate": {**spec["TaskTemplate"], "ForceUpdate": old["TaskTemplate"].get("ForceUpdate", 0)}})
+        self.update(
+            name,
+            lambda old: {
+                **spec,
+                "TaskTemplate": {**spec["TaskTemplate"], "ForceUpdate": old["TaskTemplate"].get("ForceUpdate", 0)},
+            },
+        )
 
     def roll_back(self, name: str) -> None:
         self.update(name, lambda old: old, rollback="previous")
@@ -95,19 +142,37 @@ class Owner:
         """Returns when its containers have stopped on the nodes that answer."""
         self.removals.append((now(), name))
         self.swarm.manager.delete("/services/" + name)
-        until(lambda: not any(node.containers(name) for node in self.swarm.nodes.values() if node.answers), f"the containers of {name} stop")
+        until(
+            lambda: not any(node.containers(name) for node in self.swarm.nodes.values() if node.answers),
+            f"the containers of {name} stop",
+        )
 
     def works(self, name: str) -> bool:
-        """Returns whether each task that the definition asks for runs and has written. A program that ends must have done so in its latest release."""
+        """Returns whether each task that the definition asks for runs and has written.
+
+        A program that ends must have done so in its latest release.
+        """
         spec = self.service(name)["Spec"]
-        wanted = len(self.swarm.nodes) if "Global" in spec["Mode"] else spec["Mode"].get("Replicated", {}).get("Replicas", 1)
+        wanted = (
+            len(self.swarm.nodes) if "Global" in spec["Mode"] else spec["Mode"].get("Replicated", {}).get("Replicas", 1)
+        )
         container = spec["TaskTemplate"]["ContainerSpec"]
         if "ONCE=1" in container["Env"]:
-            return not wanted or any(self.swarm.reports.has_written(task["ID"]) for task in self.swarm.tasks(name)
-                                     if task["Spec"]["ContainerSpec"]["Env"] == container["Env"])
+            return not wanted or any(
+                self.swarm.reports.has_written(task["ID"])
+                for task in self.swarm.tasks(name)
+                if task["Spec"]["ContainerSpec"]["Env"] == container["Env"]
+            )
         tasks = self.swarm.running(name)
-        alive = {one["Labels"]["com.docker.swarm.task.id"] for node in self.swarm.nodes.values() if node.answers for one in node.containers(name)}
-        return len(tasks) == wanted and all(task["ID"] in alive and self.swarm.reports.has_written(task["ID"]) for task in tasks)
+        alive = {
+            one["Labels"]["com.docker.swarm.task.id"]
+            for node in self.swarm.nodes.values()
+            if node.answers
+            for one in node.containers(name)
+        }
+        return len(tasks) == wanted and all(
+            task["ID"] in alive and self.swarm.reports.has_written(task["ID"]) for task in tasks
+        )
 
     def await_service(self, name: str) -> list[str]:
         until(lambda: self.works(name), f"{name} works")

@@ -1,6 +1,8 @@
-"""A swarm of real Docker engines on one machine. They share a network that has only loopback, and keep their files in memory.
+"""A swarm of real Docker engines on one machine. They share a network that has only loopback, and keep their files in
+memory.
 
-Each node has its own processes, mounts and host name. All of them end when the pipes from this process close, so none outlives the tests.
+Each node has its own processes, mounts and host name. All of them end when the pipes from this process close, so none
+outlives the tests.
 """
 
 import contextlib
@@ -29,9 +31,11 @@ Item = dict[str, Any]
 
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 IMAGE = "localhost/reporter:1"
-SECOND = 10 ** 9
+SECOND = 10**9
 CLONE_NEWNS = 0x20000
-CONTAINERD = 'version = 2\nroot = "%s"\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n'
+CONTAINERD = (
+    'version = 2\nroot = "%s"\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n'
+)
 BOOT = """
 hostname "$(basename "$HOME")"
 mount -t tmpfs run /run
@@ -73,7 +77,9 @@ def image() -> bytes:
 
 
 def children_of(pid: int) -> list[int]:
-    return [int(word) for word in subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True).stdout.split()]
+    return [
+        int(word) for word in subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True).stdout.split()
+    ]
 
 
 class SurveyedEngine(Engine):
@@ -98,22 +104,61 @@ class Node:
         self.frozen = False
         self.folder.mkdir()
         (self.folder / "containerd.toml").write_text(CONTAINERD % (self.folder / "containerd"))
-        (self.folder / "daemon.json").write_text(json.dumps({
-            "hosts": ["unix://" + self.engine.path], "data-root": str(self.folder / "docker"), "containerd": "/run/containerd/containerd.sock",
-            "storage-driver": "overlay2", "bridge": "none", "iptables": False, "ip6tables": False, "ip-forward": False, "ip-masq": False,
-            "exec-opts": ["native.cgroupdriver=cgroupfs"], "cgroup-parent": "/" + swarm.memory.name, "log-driver": "syslog",
-            "log-opts": {"syslog-address": "unixgram://" + swarm.reports.path, "tag": self.name, "cache-disabled": "true"}}))
+        (self.folder / "daemon.json").write_text(
+            json.dumps(
+                {
+                    "hosts": ["unix://" + self.engine.path],
+                    "data-root": str(self.folder / "docker"),
+                    "containerd": "/run/containerd/containerd.sock",
+                    "storage-driver": "overlay2",
+                    "bridge": "none",
+                    "iptables": False,
+                    "ip6tables": False,
+                    "ip-forward": False,
+                    "ip-masq": False,
+                    "exec-opts": ["native.cgroupdriver=cgroupfs"],
+                    "cgroup-parent": "/" + swarm.memory.name,
+                    "log-driver": "syslog",
+                    "log-opts": {
+                        "syslog-address": "unixgram://" + swarm.reports.path,
+                        "tag": self.name,
+                        "cache-disabled": "true",
+                    },
+                }
+            )
+        )
 
     @property
     def answers(self) -> bool:
         return self.process is not None and not self.frozen
 
     def power_on(self) -> None:
-        environment = {"HOME": str(self.folder), "PATH": self.swarm.path, "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE": "1", "GOMAXPROCS": "1", "GOGC": "400"}
+        environment = {
+            "HOME": str(self.folder),
+            "PATH": self.swarm.path,
+            "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE": "1",
+            "GOMAXPROCS": "1",
+            "GOGC": "400",
+        }
         with open(self.swarm.logs / f"{self.name}.log", "ab") as log:
             self.process = subprocess.Popen(
-                ["nsenter", f"--net=/proc/{self.swarm.network.pid}/ns/net", "unshare", "--uts", "--pid", "--kill-child", "--mount-proc", "sh", "-ec", BOOT],
-                env=environment, stdin=subprocess.PIPE, stdout=log, stderr=log)
+                [
+                    "nsenter",
+                    f"--net=/proc/{self.swarm.network.pid}/ns/net",
+                    "unshare",
+                    "--uts",
+                    "--pid",
+                    "--kill-child",
+                    "--mount-proc",
+                    "sh",
+                    "-ec",
+                    BOOT,
+                ],
+                env=environment,
+                stdin=subprocess.PIPE,
+                stdout=log,
+                stderr=log,
+            )
 
     def await_engine(self) -> None:
         until(lambda: self.engine.get("/_ping"), f"the engine of {self.name} answers; see {self.swarm.logs}", 300)
@@ -126,8 +171,13 @@ class Node:
 
     def engine_pid(self) -> int:
         """Returns 0 if the engine has ended."""
-        first, = children_of(self.process.pid)
-        return int(subprocess.run(["pgrep", "-P", str(first), "-x", "-r", "D,R,S,T", "dockerd"], capture_output=True, text=True).stdout or 0)
+        (first,) = children_of(self.process.pid)
+        return int(
+            subprocess.run(
+                ["pgrep", "-P", str(first), "-x", "-r", "D,R,S,T", "dockerd"], capture_output=True, text=True
+            ).stdout
+            or 0
+        )
 
     def freeze(self) -> None:
         """Its containers go on."""
@@ -156,12 +206,16 @@ class Node:
 
     def pauses(self) -> list[float]:
         """Returns the Unix times at which containers were paused, as far as the engine's last 256 events reach."""
-        events = map(json.loads, self.engine.exchange("GET", f"/events?since=1&until={time.time():.6f}000")[1].splitlines())
+        events = map(
+            json.loads, self.engine.exchange("GET", f"/events?since=1&until={time.time():.6f}000")[1].splitlines()
+        )
         return [event["timeNano"] / SECOND for event in events if event["Action"] == "pause"]
 
     def containers(self, service: str) -> list[Item]:
         """Returns those that run."""
-        return self.engine.get("/containers/json", {"filters": json.dumps({"label": ["com.docker.swarm.service.name=" + service]})})
+        return self.engine.get(
+            "/containers/json", {"filters": json.dumps({"label": ["com.docker.swarm.service.name=" + service]})}
+        )
 
 
 class RealSwarm(contextlib.AbstractContextManager):
@@ -169,11 +223,17 @@ class RealSwarm(contextlib.AbstractContextManager):
 
     def __init__(self, logs: pathlib.Path, programs: str = "", heartbeat: float = 2) -> None:
         self.logs, self.path, self.heartbeat = logs, ":".join(filter(None, [programs, SYSTEM_PATH])), heartbeat
-        self.memory = pathlib.Path(tempfile.mkdtemp(prefix="engines-", dir="/tmp"))  # The path of a socket has to be short.
+        self.memory = pathlib.Path(
+            tempfile.mkdtemp(prefix="engines-", dir="/tmp")
+        )  # The path of a socket has to be short.
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "engines", self.memory], check=True)
         self.reports = Reports(str(self.memory / "reports.sock"))
-        self.network = subprocess.Popen(["unshare", "--net", "sh", "-ec", "ip link set lo up; echo ready; read -r _"],
-                                        env={"PATH": SYSTEM_PATH}, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.network = subprocess.Popen(
+            ["unshare", "--net", "sh", "-ec", "ip link set lo up; echo ready; read -r _"],
+            env={"PATH": SYSTEM_PATH},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
         assert self.network.stdout.readline() == b"ready\n"
         self.nodes: dict[str, Node] = {}
 
@@ -202,8 +262,14 @@ class RealSwarm(contextlib.AbstractContextManager):
     def found(self, count: int) -> "RealSwarm":
         first, *others = [self.boot() for _ in range(count)]
         first.load_image()
-        first.id = self.manager.post("/swarm/init", {"ListenAddr": first.address, "AdvertiseAddr": first.address,
-                                                     "Spec": {"Dispatcher": {"HeartbeatPeriod": int(self.heartbeat * SECOND)}}})
+        first.id = self.manager.post(
+            "/swarm/init",
+            {
+                "ListenAddr": first.address,
+                "AdvertiseAddr": first.address,
+                "Spec": {"Dispatcher": {"HeartbeatPeriod": int(self.heartbeat * SECOND)}},
+            },
+        )
         # Engines in one network cannot each have the routing mesh.
         until(lambda: self.manager.delete("/networks/ingress") is None, "the network ingress is removed")
         for node in others:
@@ -212,8 +278,16 @@ class RealSwarm(contextlib.AbstractContextManager):
 
     def join(self, node: Node, availability: str = "active") -> Node:
         node.load_image()
-        node.engine.post("/swarm/join", {"ListenAddr": node.address, "AdvertiseAddr": node.address, "RemoteAddrs": [self.nodes["node1"].address],
-                                         "JoinToken": self.manager.get("/swarm")["JoinTokens"]["Worker"], "Availability": availability})
+        node.engine.post(
+            "/swarm/join",
+            {
+                "ListenAddr": node.address,
+                "AdvertiseAddr": node.address,
+                "RemoteAddrs": [self.nodes["node1"].address],
+                "JoinToken": self.manager.get("/swarm")["JoinTokens"]["Worker"],
+                "Availability": availability,
+            },
+        )
         node.id = node.engine.info()["Swarm"]["NodeID"]
         self.await_state(node, "ready")
         return node
@@ -225,8 +299,14 @@ class RealSwarm(contextlib.AbstractContextManager):
         until(lambda: self.entry(node)["Status"]["State"] == state, f"{node.name} is {state}")
 
     def registrations(self, node: Node) -> list[float]:
-        """Returns when the node began a session with the manager, on the clock of the reports. Only the manager's log has that."""
-        stamps = re.findall(rf'time="(\S+)" level=info msg="worker {node.id} was successfully registered', (self.logs / "node1.log").read_text())
+        """Returns when the node began a session with the manager, on the clock of the reports.
+
+        Only the manager's log has that.
+        """
+        stamps = re.findall(
+            rf'time="(\S+)" level=info msg="worker {node.id} was successfully registered',
+            (self.logs / "node1.log").read_text(),
+        )
         return [datetime.datetime.fromisoformat(stamp).timestamp() - time.time() + now() for stamp in stamps]
 
     def reachable(self) -> dict[str, Engine]:
@@ -245,4 +325,6 @@ class RealSwarm(contextlib.AbstractContextManager):
 
     def places(self, service: str) -> list[str]:
         """Returns the nodes of the running tasks, in the order of their slots."""
-        return [self.name_of(task["NodeID"]) for task in sorted(self.running(service), key=lambda task: task.get("Slot", 0))]
+        return [
+            self.name_of(task["NodeID"]) for task in sorted(self.running(service), key=lambda task: task.get("Slot", 0))
+        ]

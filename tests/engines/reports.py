@@ -1,6 +1,7 @@
 """Collects what the containers say about their data (reporter.sh), and finds the starts that must not happen.
 
-The engines send the lines as syslog does, so a service needs no mount or network for it, and a line outlasts its container.
+The engines send the lines as syslog does, so a service needs no mount or network for it, and a line outlasts its
+container.
 """
 
 import re
@@ -35,7 +36,10 @@ class Fault(NamedTuple):
     report: Report
 
     def __str__(self) -> str:
-        return f"{self.report.data} started {self.kind} on {self.report.node} (task {self.report.task[:8]}, generation {self.report.generation})"
+        return (
+            f"{self.report.data} started {self.kind} on {self.report.node} (task {self.report.task[:8]}, generation"
+            f" {self.report.generation})"
+        )
 
 
 def faults_in(reports: list[Report]) -> list[Fault]:

@@ -1,4 +1,7 @@
-"""Runs a module of the role swarm in this process, against the engine of one node. Its own main() checks the arguments and picks the step."""
+"""Runs a module of the role swarm in this process, against the engine of one node.
+
+Its own main() checks the arguments and picks the step.
+"""
 
 import functools
 import json

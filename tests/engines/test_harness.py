@@ -22,14 +22,20 @@ def test_a_start_on_an_empty_a_stale_or_a_used_volume_is_reported(new_swarm):
     owner.remove("db")
     pathlib.Path(second.volumes()["rows"]["Mountpoint"], "db").write_text(old)
     owner.start(owner.files["db"])
-    assert [(fault.kind, fault.report.node) for fault in swarm.reports.faults()] == [("twice", "node1"), ("empty", "node2"), ("stale", "node2")]
+    assert [(fault.kind, fault.report.node) for fault in swarm.reports.faults()] == [
+        ("twice", "node1"),
+        ("empty", "node2"),
+        ("stale", "node2"),
+    ]
 
 
 def test_swarm_alone_starts_a_second_writer_when_a_rollback_overtakes_a_deploy(new_swarm):
     """No guard can prevent this, so the storm accepts it."""
     swarm = new_swarm(1)
     owner, spec = Owner(swarm), definition("db", "rows")
-    spec["TaskTemplate"]["ContainerSpec"].update(StopGracePeriod=60 * SECOND, Env=[*spec["TaskTemplate"]["ContainerSpec"]["Env"], "STOP_SECONDS=60"])
+    spec["TaskTemplate"]["ContainerSpec"].update(
+        StopGracePeriod=60 * SECOND, Env=[*spec["TaskTemplate"]["ContainerSpec"]["Env"], "STOP_SECONDS=60"]
+    )
     owner.start(spec)
     owner.deploy("db")
     until(lambda: len(swarm.tasks("db")) == 2, "the deploy has begun")
@@ -42,7 +48,10 @@ def test_a_swarm_reaches_no_other_network_and_leaves_nothing_behind(private_moun
         swarm.found(1)
         Owner(swarm).start(definition("web"))
         node = swarm.nodes["node1"]
-        assert subprocess.check_output(["nsenter", "-t", str(node.engine_pid()), "-n", "ip", "route", "show", "default"]) == b""
+        assert (
+            subprocess.check_output(["nsenter", "-t", str(node.engine_pid()), "-n", "ip", "route", "show", "default"])
+            == b""
+        )
         assert node.engine.get("/containers/json")
         namespace = pathlib.Path(f"/proc/{node.engine_pid()}/ns/pid").readlink().name.strip("pid:[]")
         node.freeze()

@@ -18,14 +18,20 @@ def task_ids(swarm, *services):
 
 
 def log_in(owner, name, password):
-    """Deploys the same definition with a login for the registry, which the API stores in the service but never shows."""
+    """Deploys the same definition with a login for the registry, which the API stores in the service but never
+    shows.
+    """
     service = owner.service(name)
     login = base64.urlsafe_b64encode(json.dumps({"username": "ops", "password": password}).encode()).decode()
     connection = http.client.HTTPConnection("engine")
     connection.sock = socket.socket(socket.AF_UNIX)
     connection.sock.connect(owner.swarm.manager.path)
-    connection.request("POST", f"/services/{service['ID']}/update?version={service['Version']['Index']}", json.dumps(service["Spec"]),
-                       {"Content-Type": "application/json", "X-Registry-Auth": login})
+    connection.request(
+        "POST",
+        f"/services/{service['ID']}/update?version={service['Version']['Index']}",
+        json.dumps(service["Spec"]),
+        {"Content-Type": "application/json", "X-Registry-Auth": login},
+    )
     assert connection.getresponse().status == 200
     connection.close()
 
@@ -74,18 +80,32 @@ def test_replicas_keep_their_volumes_when_a_hidden_login_makes_each_write_restar
     jobs.put_back(homes[0])
     assert owner.await_service("ring") == homes
     assert len(set(tasks) & set(task_ids(swarm, "ring"))) == 2, "the drain has restarted a replica on another node"
-    free, = set(swarm.nodes) - set(homes)
+    (free,) = set(swarm.nodes) - set(homes)
     jobs.move("ring", homes[1], free)
     assert owner.await_service("ring") == [homes[0], free, homes[2]] and not swarm.reports.faults()
 
 
 def test_a_drain_stops_no_task_on_a_node_that_a_finished_job_has_overbooked(new_swarm):
-    """At each change of an active node, swarm before 29.6 stops what exceeds its memory, and counts finished jobs too."""
+    """At each change of an active node, swarm before 29.6 stops what exceeds its memory, and counts finished
+    jobs too.
+    """
     swarm = new_swarm(3)
     owner, jobs = Owner(swarm), Jobs(swarm, Keeper(swarm, "job"))
-    quarter = {"Reservations": {"MemoryBytes": swarm.entry(swarm.nodes["node2"])["Description"]["Resources"]["MemoryBytes"] // 4}}
+    quarter = {
+        "Reservations": {
+            "MemoryBytes": swarm.entry(swarm.nodes["node2"])["Description"]["Resources"]["MemoryBytes"] // 4
+        }
+    }
     there = {"constraints": ("node.hostname==node2",), "Resources": quarter}
-    owner.create(definition("batch", once=True, restart={"Condition": "none"}, mode={"ReplicatedJob": {"MaxConcurrent": 4, "TotalCompletions": 8}}, **there))
+    owner.create(
+        definition(
+            "batch",
+            once=True,
+            restart={"Condition": "none"},
+            mode={"ReplicatedJob": {"MaxConcurrent": 4, "TotalCompletions": 8}},
+            **there,
+        )
+    )
     until(lambda: [task["Status"]["State"] for task in swarm.tasks("batch")] == ["complete"] * 8, "the job ends")
     owner.start(definition("big", replicas=3, **there))
     owner.create(definition("ring", "part-{{.Task.Slot}}", 2, constraints=("node.role==worker",)))

@@ -13,7 +13,11 @@ from owner import Owner, definition
 from real_swarm import until
 from role_modules import StepFailed
 
-JOB = {"once": True, "restart": {"Condition": "none"}, "mode": {"ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}}}
+JOB = {
+    "once": True,
+    "restart": {"Condition": "none"},
+    "mode": {"ReplicatedJob": {"MaxConcurrent": 1, "TotalCompletions": 1}},
+}
 
 
 def guards(swarm, volume):
@@ -25,7 +29,10 @@ def homes(swarm, volume):
 
 
 def test_an_undone_move_puts_the_guard_back_and_a_finished_one_leaves_one_on_the_source(new_swarm, monkeypatch):
-    """The service waits for its drained node, where a container holds its volume. The keeper runs only once, so all else is the move's work."""
+    """The service waits for its drained node, where a container holds its volume.
+
+    The keeper runs only once, so all else is the move's work.
+    """
     swarm = new_swarm(3)
     owner, jobs = Owner(swarm), Jobs(swarm, Keeper(swarm, "on"))
     owner.start_on(definition("db", "rows"), "node2")
@@ -41,11 +48,17 @@ def test_an_undone_move_puts_the_guard_back_and_a_finished_one_leaves_one_on_the
     monkeypatch.setattr(jobs, "copy", copy_and_break_off)
     with pytest.raises(StepFailed, match="the controller is gone"):
         jobs.move("db", "node2", "node3")
-    assert (guards(swarm, "rows"), homes(swarm, "rows")) == ({"node1": "node2", "node2": "", "node3": "node2"}, ["node2"])
+    assert (guards(swarm, "rows"), homes(swarm, "rows")) == (
+        {"node1": "node2", "node2": "", "node3": "node2"},
+        ["node2"],
+    )
     monkeypatch.setattr(jobs, "copy", copy)
     jobs.move("db", "node2", "node3")
     assert owner.await_service("db") == ["node3"] and not swarm.reports.faults()
-    assert (guards(swarm, "rows"), homes(swarm, "rows")) == ({"node1": "node2", "node2": "node3", "node3": ""}, ["node3"])
+    assert (guards(swarm, "rows"), homes(swarm, "rows")) == (
+        {"node1": "node2", "node2": "node3", "node3": ""},
+        ["node3"],
+    )
 
 
 @pytest.mark.full
@@ -56,11 +69,18 @@ def test_a_job_that_a_label_pins_gets_its_volume_and_that_label_on_a_replacement
     owner.change_node("node2", Labels={"dumps": "true", "rack": "7"})
     owner.start(definition("dump", "dumps", constraints=("node.labels.dumps==true",), **JOB))
     until(lambda: swarm.tasks("dump")[-1]["Status"]["State"] == "complete", "the job ends")
-    jobs.ask("clusterctl_swarm", "label", members=[dict(members(new)[0], wanted={}, given={}, predecessor=dict(members(old)[0], given={}))])
+    jobs.ask(
+        "clusterctl_swarm",
+        "label",
+        members=[dict(members(new)[0], wanted={}, given={}, predecessor=dict(members(old)[0], given={}))],
+    )
     assert set(swarm.entry(new)["Spec"]["Labels"]) == {"rack", "clusterctl.inherits"}
     jobs.move("dump", "node2", "node3")
     jobs.ask("swarm_move", "hand_over", members=members(old))
-    assert [swarm.entry(node)["Spec"]["Labels"] for node in (old, new)] == [{"rack": "7"}, {"dumps": "true", "rack": "7"}]
+    assert [swarm.entry(node)["Spec"]["Labels"] for node in (old, new)] == [
+        {"rack": "7"},
+        {"dumps": "true", "rack": "7"},
+    ]
     time.sleep(2)  # Swarm now rejects the finished task, whose node has lost the label.
     jobs.keeper.run()
     time.sleep(1)

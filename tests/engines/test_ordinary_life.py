@@ -24,7 +24,11 @@ class Life:
         self.await_guards("rows", "node1", "node3")
 
     def guarded(self, volume):
-        return [name for name, node in self.swarm.nodes.items() if "clusterctl.guard" in (node.volumes().get(volume, {}).get("Labels") or {})]
+        return [
+            name
+            for name, node in self.swarm.nodes.items()
+            if "clusterctl.guard" in (node.volumes().get(volume, {}).get("Labels") or {})
+        ]
 
     def wanted_tasks(self, name):
         return [task for task in self.swarm.tasks(name) if task["DesiredState"] in ("ready", "running")]
@@ -38,10 +42,16 @@ class Life:
 
     def delete_volume(self, node, volume):
         engine = self.swarm.nodes[node].engine
-        until(lambda: engine.post("/containers/prune") and engine.delete("/volumes/" + volume) is None, "the volume is deleted")
+        until(
+            lambda: engine.post("/containers/prune") and engine.delete("/volumes/" + volume) is None,
+            "the volume is deleted",
+        )
 
     def await_start(self, name, count):
-        until(lambda: self.keeper.check() or len(self.swarm.reports.starts(name)) >= count and self.owner.works(name), f"{name} starts")
+        until(
+            lambda: self.keeper.check() or len(self.swarm.reports.starts(name)) >= count and self.owner.works(name),
+            f"{name} starts",
+        )
         return self.swarm.reports.starts(name)[-1]
 
 
@@ -53,7 +63,7 @@ def life(new_swarm):
 
 
 def test_a_first_deploy_a_scale_up_a_global_service_and_a_new_node_need_no_command(life):
-    first, = life.owner.start(definition("ring", "part-{{.Task.Slot}}"))
+    (first,) = life.owner.start(definition("ring", "part-{{.Task.Slot}}"))
     life.await_guards("part-1", *set(life.swarm.nodes) - {first})
     life.owner.scale("ring", 2)
     _first, second = life.owner.await_service("ring")
@@ -61,7 +71,11 @@ def test_a_first_deploy_a_scale_up_a_global_service_and_a_new_node_need_no_comma
     life.owner.start(definition("agent", "positions", mode={"Global": {}}))
     Jobs(life.swarm, life.keeper).commission()
     life.await_guards("rows", "node1", "node3", "node4")
-    assert len(life.owner.await_service("agent")) == 4 and not life.guarded("positions") and not life.swarm.reports.faults()
+    assert (
+        len(life.owner.await_service("agent")) == 4
+        and not life.guarded("positions")
+        and not life.swarm.reports.faults()
+    )
 
 
 def test_a_stack_that_is_removed_and_deployed_again_is_led_to_its_data(life):
@@ -70,7 +84,9 @@ def test_a_stack_that_is_removed_and_deployed_again_is_led_to_its_data(life):
     life.keeper.look()
     life.owner.create(life.owner.files["db"])
     start = life.await_start("db", 2)
-    assert (start.node, start.generation) == ("node2", 2) and "Constraints" not in life.owner.service("db")["Spec"]["TaskTemplate"]["Placement"]
+    assert (start.node, start.generation) == ("node2", 2) and "Constraints" not in life.owner.service("db")["Spec"][
+        "TaskTemplate"
+    ]["Placement"]
 
 
 def test_a_task_that_swarm_has_given_up_at_a_guard_is_led_to_its_data(life):
@@ -99,7 +115,10 @@ def test_a_volume_that_gets_a_device_of_its_own_loses_its_guards(life):
     life.owner.remove("db")
     life.delete_volume("node2", "rows")
     spec = definition("db", "rows", constraints=("node.hostname==node3",))
-    spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["VolumeOptions"]["DriverConfig"] = {"Name": "local", "Options": {"type": "tmpfs", "device": "tmpfs"}}
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["VolumeOptions"]["DriverConfig"] = {
+        "Name": "local",
+        "Options": {"type": "tmpfs", "device": "tmpfs"},
+    }
     life.owner.create(spec)
     assert life.await_start("db", 2).node == "node3"
     life.await_guards("rows")
@@ -130,9 +149,14 @@ def test_a_start_first_deploy_while_the_node_is_away_leaves_one_writer(life, abs
         else:
             node.cut_power()
         until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
-        until(lambda: len(life.wanted_tasks("db")) == 2 or life.owner.deploy("db") or time.sleep(3), "the slot has a second task")
+        until(
+            lambda: len(life.wanted_tasks("db")) == 2 or life.owner.deploy("db") or time.sleep(3),
+            "the slot has a second task",
+        )
         if absence == "drain":
-            life.keeper.run = lambda with_survey=True: None  # In a reboot, the guards need not run before the activation.
+            life.keeper.run = (
+                lambda with_survey=True: None
+            )  # In a reboot, the guards need not run before the activation.
             jobs.put_back("node2")
     if absence == "power cut":
         until(lambda: len(life.wanted_tasks("db")) == 1, "the second task ends")
@@ -163,7 +187,11 @@ def test_leading_a_task_does_not_spread_the_failed_update_of_a_global_service(li
 def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life, monkeypatch):
     swarm, node, during = life.swarm, life.swarm.nodes["node2"], []
     take_back = guard_runs.take_back
-    monkeypatch.setattr(guard_runs, "take_back", lambda *given: during.append(swarm.entry(node)["Spec"]["Availability"]) or take_back(*given))
+    monkeypatch.setattr(
+        guard_runs,
+        "take_back",
+        lambda *given: during.append(swarm.entry(node)["Spec"]["Availability"]) or take_back(*given),
+    )
     node.cut_power()
     swarm.await_state(node, "down")
     with life.keeper.lock:

@@ -1,6 +1,7 @@
 """Backups of real programs under load are sound, and have each write that was acknowledged before their pause.
 
-The containers run the host's programs, which they see through read-only mounts. The same programs then open each restored copy on the host.
+The containers run the host's programs, which they see through read-only mounts. The same programs then open each
+restored copy on the host.
 """
 
 import base64
@@ -28,7 +29,12 @@ POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default=None)
 AS_POSTGRES = ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
 BACKUPS = 20
 
-pytestmark = [pytest.mark.full, pytest.mark.skipif(not POSTGRES or not shutil.which("redis-server"), reason="this needs postgresql and redis-server")]
+pytestmark = [
+    pytest.mark.full,
+    pytest.mark.skipif(
+        not POSTGRES or not shutil.which("redis-server"), reason="this needs postgresql and redis-server"
+    ),
+]
 
 
 def connected(path):
@@ -61,11 +67,30 @@ class Postgres:
 
     @staticmethod
     def server(data, sockets):
-        return [*AS_POSTGRES, f"{POSTGRES}/postgres", "-D", f"{data}/pg", "-k", str(sockets), "-c", "listen_addresses=", "-c", "jit=off",
-                "-c", "shared_buffers=8MB", "-c", "max_wal_size=8MB", "-c", "min_wal_size=2MB"]
+        return [
+            *AS_POSTGRES,
+            f"{POSTGRES}/postgres",
+            "-D",
+            f"{data}/pg",
+            "-k",
+            str(sockets),
+            "-c",
+            "listen_addresses=",
+            "-c",
+            "jit=off",
+            "-c",
+            "shared_buffers=8MB",
+            "-c",
+            "max_wal_size=8MB",
+            "-c",
+            "min_wal_size=2MB",
+        ]
 
     def command(self, data, sockets):
-        first = f"chown postgres {data}; {' '.join(AS_POSTGRES)} {POSTGRES}/initdb --no-locale --no-sync -k -A trust --wal-segsize=1 {data}/pg"
+        first = (
+            f"chown postgres {data}; {' '.join(AS_POSTGRES)} {POSTGRES}/initdb --no-locale --no-sync -k -A trust"
+            f" --wal-segsize=1 {data}/pg"
+        )
         return ["/busybox", "sh", "-ec", f"{first}; exec {' '.join(self.server(data, sockets))}"]
 
     @staticmethod
@@ -81,7 +106,14 @@ class Postgres:
         return connection.cursor()
 
     def begin(self, sockets, stack):
-        self.cursor, pgbench = self.connect(sockets), [f"{POSTGRES}/pgbench", "-h", str(sockets), "-U", "postgres", "postgres"]
+        self.cursor, pgbench = self.connect(sockets), [
+            f"{POSTGRES}/pgbench",
+            "-h",
+            str(sockets),
+            "-U",
+            "postgres",
+            "postgres",
+        ]
         self.cursor.execute("create table writes (id int primary key); create extension amcheck")
         subprocess.run(pgbench + ["-iq"], check=True)
         stack.enter_context(running(*pgbench, "-c", "2", "-R", "100", "-T", "3000"))
@@ -93,13 +125,20 @@ class Postgres:
 
     def last_write(self, data, sockets):
         (data / "pg/postmaster.pid").unlink()
-        with running(*self.server(data, sockets)) as process, contextlib.closing(self.connect(sockets, process).connection) as connection:
+        with running(*self.server(data, sockets)) as process, contextlib.closing(
+            self.connect(sockets, process).connection
+        ) as connection:
             cursor = connection.cursor()
             cursor.execute("select bt_index_check('pgbench_accounts_pkey', true), bt_index_check('writes_pkey', true)")
-            cursor.execute("select (select sum(abalance) from pgbench_accounts), (select sum(tbalance) from pgbench_tellers), "
-                           "(select sum(bbalance) from pgbench_branches), (select coalesce(sum(delta), 0) from pgbench_history), count(*), max(id) from writes")
+            cursor.execute(
+                "select (select sum(abalance) from pgbench_accounts), (select sum(tbalance) from pgbench_tellers),"
+                " (select sum(bbalance) from pgbench_branches), (select coalesce(sum(delta), 0) from pgbench_history),"
+                " count(*), max(id) from writes"
+            )
             *sums, count, last = cursor.fetchone()
-            assert len(set(sums)) == 1 and count == (last or 0), f"the sums are {sums}, and {count} of {last} rows are there"
+            assert len(set(sums)) == 1 and count == (
+                last or 0
+            ), f"the sums are {sums}, and {count} of {last} rows are there"
             return count
 
 
@@ -111,7 +150,17 @@ class Redis:
 
     @staticmethod
     def command(data, sockets):
-        return ["/usr/bin/redis-server", "--dir", str(data), "--port", "0", "--unixsocket", f"{sockets}/redis", "--appendonly", "yes"]
+        return [
+            "/usr/bin/redis-server",
+            "--dir",
+            str(data),
+            "--port",
+            "0",
+            "--unixsocket",
+            f"{sockets}/redis",
+            "--appendonly",
+            "yes",
+        ]
 
     def begin(self, sockets, _stack):
         self.client = connected(sockets / "redis")
@@ -135,7 +184,13 @@ class Mapped:
 
     @staticmethod
     def command(data, sockets):
-        return ["/usr/bin/python3", "-c", pathlib.Path(__file__).with_name("mapped_writer.py").read_text(), f"{data}/pages", f"{sockets}/mapped"]
+        return [
+            "/usr/bin/python3",
+            "-c",
+            pathlib.Path(__file__).with_name("mapped_writer.py").read_text(),
+            f"{data}/pages",
+            f"{sockets}/mapped",
+        ]
 
     def begin(self, sockets, _stack):
         self.client = connected(sockets / "mapped")
@@ -145,8 +200,10 @@ class Mapped:
 
     @staticmethod
     def last_write(data, _sockets):
-        numbers = memoryview((data / "pages").read_bytes()).cast("Q")[::mmap.PAGESIZE // 8].tolist()
-        assert numbers == sorted(numbers, reverse=True) and numbers[0] - numbers[-1] <= 1, f"the pages have the numbers {sorted(set(numbers))}"
+        numbers = memoryview((data / "pages").read_bytes()).cast("Q")[:: mmap.PAGESIZE // 8].tolist()
+        assert (
+            numbers == sorted(numbers, reverse=True) and numbers[0] - numbers[-1] <= 1
+        ), f"the pages have the numbers {sorted(set(numbers))}"
         return numbers[-1]
 
 
@@ -162,8 +219,10 @@ class Load:
         spec = definition("db", "rows")
         container = spec["TaskTemplate"]["ContainerSpec"]
         container.update(Command=program.command("/data", "/sockets"), Env=["PATH=/usr/bin"])
-        container["Mounts"] += [{"Type": "bind", "Source": path, "Target": path, "ReadOnly": True}
-                                for path in ("/usr", "/bin", "/lib", "/lib64", "/etc/passwd", "/etc/group")]
+        container["Mounts"] += [
+            {"Type": "bind", "Source": path, "Target": path, "ReadOnly": True}
+            for path in ("/usr", "/bin", "/lib", "/lib64", "/etc/passwd", "/etc/group")
+        ]
         container["Mounts"] += [{"Type": "bind", "Source": str(self.sockets), "Target": "/sockets"}]
         Owner(swarm).create(spec)
         program.begin(self.sockets, stack)
@@ -182,10 +241,12 @@ class Load:
         node, began = self.swarm.nodes["node1"], time.time()
         assert self.backups.back_up()["db"] == {"saved": True} and self.thread.is_alive()
         paused = max([began, *node.pauses()])
-        data, = self.backups.drill("db", "node1")
+        (data,) = self.backups.drill("db", "node1")
         for path in (data.parent, data.parent.parent):
             path.chmod(0o755)
-        found, due = self.program.last_write(data, self.sockets / "restored"), sum(when < paused for when in self.acknowledged)
+        found, due = self.program.last_write(data, self.sockets / "restored"), sum(
+            when < paused for when in self.acknowledged
+        )
         assert found >= due > 0, f"the backup has {found} of the {due} writes before its pause"
         node.engine.delete("/volumes/" + data.parent.name)
         return self.backups.of("db")[0]["paused_ms"]
@@ -201,7 +262,10 @@ def load_on(new_swarm, tmp_path):
 def test_each_backup_under_load_is_sound_and_has_the_acknowledged_writes(load_on, program):
     load = load_on(program())
     pauses = sorted(load.back_up_and_check() for _backup in range(BACKUPS))
-    print(f"{program.__name__}: {len(load.acknowledged)} writes; pauses of {pauses[0]} to {pauses[-1]} ms, median {pauses[len(pauses) // 2]}")
+    print(
+        f"{program.__name__}: {len(load.acknowledged)} writes; pauses of {pauses[0]} to {pauses[-1]} ms, median"
+        f" {pauses[len(pauses) // 2]}"
+    )
     assert pauses[0] > 0
 
 
@@ -210,7 +274,11 @@ def without_the_pause(program):
     changed = io.BytesIO()
     with zipfile.ZipFile(io.BytesIO(base64.b64decode(program))) as old, zipfile.ZipFile(changed, "w") as new:
         for name in old.namelist():
-            more = b"\nwriters = lambda *_: []\nMirror.fingerprint = lambda self: self.seen\n" if name.endswith("backup/instant_copy.py") else b""
+            more = (
+                b"\nwriters = lambda *_: []\nMirror.fingerprint = lambda self: self.seen\n"
+                if name.endswith("backup/instant_copy.py")
+                else b""
+            )
             new.writestr(name, old.read(name) + more)
     return base64.b64encode(changed.getvalue()).decode()
 
@@ -219,7 +287,9 @@ def without_the_pause(program):
 def test_without_the_pause_a_backup_is_not_sound(load_on, monkeypatch, program):
     monkeypatch.setattr(nodes, "packed", lambda main, packed=nodes.packed: without_the_pause(packed(main)))
     load = load_on(program())
-    with pytest.raises((AssertionError, psycopg2.Error), match="the sums are|does not start|the pages have|index|invalid page") as fault:
+    with pytest.raises(
+        (AssertionError, psycopg2.Error), match="the sums are|does not start|the pages have|index|invalid page"
+    ) as fault:
         for _backup in range(3 * BACKUPS):
             load.back_up_and_check()
     print(f"{program.__name__}, backup {len(load.backups.of('db'))}: {fault.value}")

@@ -11,7 +11,10 @@ FIRST = int(os.environ.get("CLUSTERCTL_TEST_SEED") or 0)
 IN_CI, IN_ALL = 3, 200
 
 
-@pytest.mark.parametrize("number", [pytest.param(number, marks=[pytest.mark.full] * (number >= IN_CI), id=f"{number:03}") for number in range(IN_ALL)])
+@pytest.mark.parametrize(
+    "number",
+    [pytest.param(number, marks=[pytest.mark.full] * (number >= IN_CI), id=f"{number:03}") for number in range(IN_ALL)],
+)
 def test_no_guarded_task_starts_empty_stale_or_twice_and_all_run_again(new_swarm, number):
     swarm = new_swarm(3)
     with Keeper(swarm) as keeper:

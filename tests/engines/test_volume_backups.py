@@ -1,4 +1,6 @@
-"""A backup of volumes is of one instant and is read back, and a restore gives it to the service without overwriting anything."""
+"""A backup of volumes is of one instant and is read back, and a restore gives it to the service without overwriting
+anything.
+"""
 
 import contextlib
 import os
@@ -29,7 +31,13 @@ class World:
         return pathlib.Path(self.swarm.nodes[node].volumes()[volume]["Mountpoint"])
 
     def paused(self):
-        return [one["Id"] for node in self.swarm.nodes.values() if node.answers for one in node.engine.get("/containers/json") if one["State"] == "paused"]
+        return [
+            one["Id"]
+            for node in self.swarm.nodes.values()
+            if node.answers
+            for one in node.engine.get("/containers/json")
+            if one["State"] == "paused"
+        ]
 
     def count_pauses(self):
         return len(self.swarm.nodes["node1"].pauses())
@@ -70,7 +78,9 @@ def described(top):
     return [(one.path, one.attributes) for one in entries(str(top))]
 
 
-def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_neither_runs_nor_is_deleted(new_swarm, tmp_path):
+def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_neither_runs_nor_is_deleted(
+    new_swarm, tmp_path
+):
     world = World(new_swarm(3), tmp_path)
     swarm, owner, backups = world.swarm, world.owner, world.backups
     owner.change_node("node2", Labels={"disk": "fast"})
@@ -82,23 +92,36 @@ def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_nei
     outcome = backups.back_up()
     assert outcome == {"db": SAVED, "dump": SAVED, "cache": {"left_out": "it has the label clusterctl.leave-data=true"}}
     assert not world.paused() and not world.leftovers() and len(swarm.reports.starts("db")) == 1
-    drilled, = backups.drill("db", "node1")
-    assert described(drilled) == described(world.folder("node2", "rows")) and (drilled / "holes").stat().st_blocks < 1000
+    (drilled,) = backups.drill("db", "node1")
+    assert (
+        described(drilled) == described(world.folder("node2", "rows")) and (drilled / "holes").stat().st_blocks < 1000
+    )
 
     dead = swarm.nodes["node2"]
     dead.cut_power()
     swarm.await_state(dead, "down")
     notices = backups.restore("db", "node3")
-    assert [one["message"] for one in notices] == ["db is pinned to node3", "dump is pinned to node3",
-                                                   "the copy of rows on node2 is renamed to NAME.old-DATE when that node answers"]
-    assert owner.await_service("db") == owner.await_service("dump") == ["node3"] and world.last_start("db") == ("node3", 1)
+    assert [one["message"] for one in notices] == [
+        "db is pinned to node3",
+        "dump is pinned to node3",
+        "the copy of rows on node2 is renamed to NAME.old-DATE when that node answers",
+    ]
+    assert owner.await_service("db") == owner.await_service("dump") == ["node3"] and world.last_start("db") == (
+        "node3",
+        1,
+    )
 
     with Keeper(swarm) as keeper:
         keeper.start()
         dead.power_on()
         dead.await_engine()
-        old, = until(lambda: [name for name in dead.volumes() if name.startswith("rows.old-")], "the old copy is renamed")
-        until(lambda: "clusterctl.guard" in (dead.volumes().get("rows", {}).get("Labels") or {}), "a guard takes its place")
+        (old,) = until(
+            lambda: [name for name in dead.volumes() if name.startswith("rows.old-")], "the old copy is renamed"
+        )
+        until(
+            lambda: "clusterctl.guard" in (dead.volumes().get("rows", {}).get("Labels") or {}),
+            "a guard takes its place",
+        )
     assert (world.folder("node2", old) / "folder/large").exists() and not swarm.reports.faults()
 
 
@@ -106,12 +129,14 @@ def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_nei
 @pytest.mark.parametrize("target", ["node1", "node2"])
 def test_a_restore_over_a_running_service_renames_its_copy(new_swarm, tmp_path, target):
     world = World(new_swarm(2), tmp_path)
-    world.owner.start(definition("db", "rows", constraints=("node.hostname == node1",), restart={"Condition": "on-failure"}))
+    world.owner.start(
+        definition("db", "rows", constraints=("node.hostname == node1",), restart={"Condition": "on-failure"})
+    )
     world.backups.back_up()
     (world.folder("node1", "rows") / "mistake").touch()
     world.backups.restore("db", target)
     assert world.owner.await_service("db") == [target] and world.last_start("db") == (target, 1)
-    old, = [name for name in world.swarm.nodes["node1"].volumes() if ".old-" in name]
+    (old,) = [name for name in world.swarm.nodes["node1"].volumes() if ".old-" in name]
     assert (world.folder("node1", old) / "mistake").exists() and not (world.folder(target, "rows") / "mistake").exists()
     assert not [name for name in world.swarm.nodes[target].volumes() if ".restored-" in name]
 
@@ -131,7 +156,10 @@ def test_the_replica_of_a_dead_node_is_restored_and_the_other_keeps_its_copy(new
     world.backups.restore("ring", "node3", next(one for one in world.backups.of("ring") if one["node"] == "node2"))
     assert sorted(world.owner.await_service("ring")) == ["node1", "node3"]
     used = {node: world.swarm.nodes[node].containers("ring")[0]["Mounts"][0]["Source"] for node in ("node1", "node3")}
-    assert {node: pathlib.Path(path, "origin").read_text() for node, path in used.items()} == {"node1": "node1", "node3": "node2"}
+    assert {node: pathlib.Path(path, "origin").read_text() for node, path in used.items()} == {
+        "node1": "node1",
+        "node3": "node2",
+    }
 
 
 @pytest.mark.full
@@ -140,11 +168,17 @@ def test_a_bind_mount_is_saved_on_request_and_a_restore_without_it_is_refused(ne
     folder = world.swarm.memory / "uploads"
     folder.mkdir()
     (folder / "picture").write_text("first")
-    spec["TaskTemplate"]["ContainerSpec"]["Mounts"].append({"Type": "bind", "Source": str(folder), "Target": "/uploads"})
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"].append(
+        {"Type": "bind", "Source": str(folder), "Target": "/uploads"}
+    )
     world.owner.start_on(spec, "node1")
-    assert world.backups.choose()["left_out"] == {"db": f"the bind mount {folder} needs the label clusterctl.backup-binds=true"}
+    assert world.backups.choose()["left_out"] == {
+        "db": f"the bind mount {folder} needs the label clusterctl.backup-binds=true"
+    }
     world.backups.back_up()
-    with pytest.raises(StepFailed, match=f"the backup lacks the bind mount {folder} of db; if it may start empty, pass --leave-data db"):
+    with pytest.raises(
+        StepFailed, match=f"the backup lacks the bind mount {folder} of db; if it may start empty, pass --leave-data db"
+    ):
         world.backups.restore("db", "node2")
     world.owner.update("db", lambda old: {**old, "Labels": {"clusterctl.backup-binds": "true"}})
     world.backups.back_up()
@@ -172,7 +206,9 @@ def test_the_restic_of_debian_12_and_that_of_13_take_turns_on_one_repository(alo
     path, releases = os.environ["PATH"], ("trixie", "bookworm")
     for release in releases:
         unpack_packages(release, tmp_path / release, "restic")
-    assert len({subprocess.check_output([tmp_path / release / "usr/bin/restic", "version"]) for release in releases}) == 2
+    assert (
+        len({subprocess.check_output([tmp_path / release / "usr/bin/restic", "version"]) for release in releases}) == 2
+    )
     alone.backups.settings["keep"] = 1
     for writer, reader in (releases, releases[::-1], releases):
         (alone.folder("node1", "rows") / "writer").write_text(writer)
@@ -203,13 +239,17 @@ def test_backups_after_an_empty_start_push_no_good_one_out(alone):
     (top / "base").mkdir()
     for _backup in range(2):
         backups.back_up()
-    good, = backups.of("db")
+    (good,) = backups.of("db")
     (top / "base").rmdir()
     (top / "base").mkdir()
     for _backup in range(2):
         backups.back_up()
     newest, older = backups.of("db")
-    assert older == good and newest["volumes"][0]["data"] != good["volumes"][0]["data"] and backups.drill("db", "node1", good)
+    assert (
+        older == good
+        and newest["volumes"][0]["data"] != good["volumes"][0]["data"]
+        and backups.drill("db", "node1", good)
+    )
 
 
 @pytest.mark.full
@@ -226,13 +266,22 @@ def test_a_changed_bit_fails_the_restore_and_sends_new_backups_to_a_new_reposito
     with pytest.raises(Failure, match="^the backup of rows is damaged: job00002 cannot be read from "):
         backups.drill("db", "node1")
     assert list(alone.swarm.nodes["node1"].volumes()) == ["rows"] and not alone.leftovers()
-    assert backups.back_up() == {"db": SAVED} and backups.notices[0]["message"].endswith("volumes-0a is damaged; new backups go to volumes-0a-2")
-    assert (backups.drill("db", "node1")[0] / "large").stat().st_size == 20 << 20 and backups.drill("db", "node1", sound)
+    assert backups.back_up() == {"db": SAVED} and backups.notices[0]["message"].endswith(
+        "volumes-0a is damaged; new backups go to volumes-0a-2"
+    )
+    assert (backups.drill("db", "node1")[0] / "large").stat().st_size == 20 << 20 and backups.drill(
+        "db", "node1", sound
+    )
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("setting, value, line", [("password", "wrong", "volumes-0a cannot be used: the key does not open it"),
-                                                  ("folder", "absent", "absent is missing; is its disk mounted?")])
+@pytest.mark.parametrize(
+    "setting, value, line",
+    [
+        ("password", "wrong", "volumes-0a cannot be used: the key does not open it"),
+        ("folder", "absent", "absent is missing; is its disk mounted?"),
+    ],
+)
 def test_a_wrong_key_or_an_absent_destination_pauses_nothing(alone, setting, value, line):
     backups, settings = alone.backups, dict(alone.backups.settings)
     backups.back_up()
@@ -242,19 +291,32 @@ def test_a_wrong_key_or_an_absent_destination_pauses_nothing(alone, setting, val
             work()
         assert str(failure.value).endswith(line)
     backups.settings = settings
-    assert alone.count_pauses() == pauses == 1 and os.listdir(backups.destination) == ["cluster"] and backups.drill("db", "node1")
+    assert (
+        alone.count_pauses() == pauses == 1
+        and os.listdir(backups.destination) == ["cluster"]
+        and backups.drill("db", "node1")
+    )
 
 
 @pytest.mark.full
 def test_a_full_destination_fails_only_the_volume_that_does_not_fit(alone):
     backups = alone.backups
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=180m", "destination", backups.destination / "cluster"], check=True)
+    subprocess.run(
+        ["mount", "-t", "tmpfs", "-o", "size=180m", "destination", backups.destination / "cluster"], check=True
+    )
     alone.owner.start(definition("notes", "texts"))
     backups.back_up()
     (alone.folder("node1", "rows") / "large").write_bytes(os.urandom(200 << 20))
     outcome = backups.back_up()
-    assert outcome["notes"] == SAVED and outcome["db"]["problem"]["message"].endswith("cannot be used: its disk is full")
-    assert not alone.paused() and not alone.leftovers() and [one["id"] for one in backups.of("db")] == ["job00001"] and backups.drill("db", "node1")
+    assert outcome["notes"] == SAVED and outcome["db"]["problem"]["message"].endswith(
+        "cannot be used: its disk is full"
+    )
+    assert (
+        not alone.paused()
+        and not alone.leftovers()
+        and [one["id"] for one in backups.of("db")] == ["job00001"]
+        and backups.drill("db", "node1")
+    )
 
 
 @pytest.mark.full
@@ -264,7 +326,11 @@ def test_a_node_without_room_is_not_filled(alone):
     subprocess.run(["mount", "-o", "remount,size=400m", alone.swarm.memory], check=True)
     large.write_bytes(os.urandom(150 << 20))
     problem = backups.back_up()["db"]["problem"]
-    assert problem["code"] == "no_room" and " MiB free, and the copy needs " in problem["message"] and not alone.count_pauses()
+    assert (
+        problem["code"] == "no_room"
+        and " MiB free, and the copy needs " in problem["message"]
+        and not alone.count_pauses()
+    )
 
     def take_room(line):
         if "saving" in line and not (alone.swarm.memory / "other").exists():
@@ -282,13 +348,17 @@ def during_the_pause(world, monkeypatch, action):
     """The last rsync hangs until `action` has returned. It gets the process that makes the copy."""
     programs = world.backups.folder / "bin"
     programs.mkdir()
-    (programs / "rsync").write_text(f'#!/bin/sh\ncase "$*" in *--size-only*) ;; *) echo $PPID >{programs}/pid\n'
-                                    f'until [ -e {programs}/go ]; do sleep 0.05; done;; esac\nexec /usr/bin/rsync "$@"\n')
+    (programs / "rsync").write_text(
+        f'#!/bin/sh\ncase "$*" in *--size-only*) ;; *) echo $PPID >{programs}/pid\n'
+        f'until [ -e {programs}/go ]; do sleep 0.05; done;; esac\nexec /usr/bin/rsync "$@"\n'
+    )
     (programs / "rsync").chmod(0o755)
 
     def act():
         try:
-            action(int(until(lambda: (programs / "pid").exists() and (programs / "pid").read_text(), "the pause begins")))
+            action(
+                int(until(lambda: (programs / "pid").exists() and (programs / "pid").read_text(), "the pause begins"))
+            )
         finally:
             (programs / "go").touch()
 
@@ -302,16 +372,24 @@ def during_the_pause(world, monkeypatch, action):
 
 def test_the_node_ends_a_pause_at_its_limit_and_the_task_stays(alone, monkeypatch):
     """A paused container counts as unhealthy."""
+
     def await_end(_pid):
         until(lambda: not alone.paused(), "the pause ends")
 
-    alone.owner.files["db"]["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {"Test": ["CMD", "/busybox", "true"], "Interval": SECOND // 2, "Retries": 1}
+    alone.owner.files["db"]["TaskTemplate"]["ContainerSpec"]["Healthcheck"] = {
+        "Test": ["CMD", "/busybox", "true"],
+        "Interval": SECOND // 2,
+        "Retries": 1,
+    }
     alone.owner.deploy("db")
     until(lambda: len(alone.swarm.reports.starts("db")) == 2 and alone.owner.works("db"), "db has a health check")
     alone.backups.settings["max_pause"] = 3
     with during_the_pause(alone, monkeypatch, await_end):
         problem = alone.backups.back_up()["db"]["problem"]
-    assert problem["message"] == "on node1, the last changes could not be copied within the pause of 3 s" and not alone.backups.catalog["backups"]
+    assert (
+        problem["message"] == "on node1, the last changes could not be copied within the pause of 3 s"
+        and not alone.backups.catalog["backups"]
+    )
     until(lambda: "(healthy)" in alone.swarm.nodes["node1"].containers("db")[0]["Status"], "db is healthy again")
     assert len(alone.swarm.reports.starts("db")) == 2 and not alone.leftovers()
 
@@ -337,7 +415,7 @@ def test_a_task_that_is_replaced_during_the_pause_causes_another_pause(alone, mo
 
 @pytest.mark.full
 def test_a_container_that_its_owner_has_paused_stays_paused(alone):
-    container, = alone.swarm.nodes["node1"].containers("db")
+    (container,) = alone.swarm.nodes["node1"].containers("db")
     alone.swarm.manager.post(f"/containers/{container['Id']}/pause")
     assert alone.backups.back_up() == {"db": SAVED} and alone.paused() == [container["Id"]]
     alone.swarm.manager.post(f"/containers/{container['Id']}/unpause")

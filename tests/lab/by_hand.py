@@ -12,14 +12,23 @@ MANAGERS, WORKERS = ["node1", "node2", "node3"], ["node4", "node5"]
 MEMBERS = MANAGERS + WORKERS
 PORT = 8080
 PASSWORD = "s3cret-of-the-proxy"
-SETTINGS = {"log-driver": "local", "log-opts": {"max-size": "7m"}, "no-new-privileges": True, "max-concurrent-downloads": 5}
+SETTINGS = {
+    "log-driver": "local",
+    "log-opts": {"max-size": "7m"},
+    "no-new-privileges": True,
+    "max-concurrent-downloads": 5,
+}
 # node4 has a password in its settings. node5 has flags, uses no socket unit, and is not enabled for boot.
 ODDITIES = {
-    "node4": "sed -i '1s|{|{\"labels\": [\"proxy=http://ops:%s@proxy.invalid\"],|' /etc/docker/daemon.json" % PASSWORD,
-    "node5": "systemctl disable -q --now docker docker.socket; sed '/docker.socket/d; s|-H fd://|--insecure-registry hub.invalid:5000|' "
-             "/lib/systemd/system/docker.service >/etc/systemd/system/docker.service; systemctl daemon-reload",
+    "node4": 'sed -i \'1s|{|{"labels": ["proxy=http://ops:%s@proxy.invalid"],|\' /etc/docker/daemon.json' % PASSWORD,
+    "node5": (
+        "systemctl disable -q --now docker docker.socket; sed '/docker.socket/d; s|-H fd://|--insecure-registry"
+        " hub.invalid:5000|' /lib/systemd/system/docker.service >/etc/systemd/system/docker.service; systemctl"
+        " daemon-reload"
+    ),
 }
-STACK = """
+STACK = (
+    """
 version: "3.8"
 services:
   web:
@@ -39,7 +48,9 @@ secrets:
   greeting: {external: true}
 volumes:
   rows:
-""" % PORT
+"""
+    % PORT
+)
 # These are the processes of the engine and its containers, and the files that an operator would miss.
 ON_A_NODE = """systemctl show -p MainPID -p UnitFileState docker containerd
 docker ps -q | xargs -r docker inspect -f '{{.Name}} {{.State.Pid}} {{.State.StartedAt}}' | sort
@@ -53,21 +64,34 @@ def on_each(nodes, work):
 
 
 def install(lab, node):
-    lab.sh(node, lived.ENGINE + "echo '%s' >/etc/docker/daemon.json; chmod 640 /etc/docker/daemon.json\n%s\nsystemctl restart docker"
-           % (json.dumps(SETTINGS), ODDITIES.get(node, "")))
+    lab.sh(
+        node,
+        lived.ENGINE
+        + "echo '%s' >/etc/docker/daemon.json; chmod 640 /etc/docker/daemon.json\n%s\nsystemctl restart docker"
+        % (json.dumps(SETTINGS), ODDITIES.get(node, "")),
+    )
     real_cluster.give_image(lab, node)
 
 
 def build(lab):
     """Returns the unlock key."""
     on_each(MEMBERS, lambda node: install(lab, node))
-    lab.sh("node1", "docker swarm init --advertise-addr eth0 --autolock --default-addr-pool 10.40.0.0/16 --data-path-port 4790")
+    lab.sh(
+        "node1",
+        "docker swarm init --advertise-addr eth0 --autolock --default-addr-pool 10.40.0.0/16 --data-path-port 4790",
+    )
     for role, nodes in (("manager", MANAGERS[1:]), ("worker", WORKERS)):
         token = lab.sh("node1", "docker swarm join-token -q " + role)
         for node in nodes:
             lab.sh(node, "docker swarm join --token %s %s:2377" % (token, lab.address("node1")))
-    lab.sh("node1", "set -e; docker node update --label-add tier=web --label-add disk=ssd node4; docker node update --label-add tier=web node5; "
-                    "docker node update --availability pause node3; echo hello | docker secret create greeting -")
+    lab.sh(
+        "node1",
+        (
+            "set -e; docker node update --label-add tier=web --label-add disk=ssd node4; docker node update --label-add"
+            " tier=web node5; docker node update --availability pause node3; echo hello | docker secret create"
+            " greeting -"
+        ),
+    )
     lab.feed("node1", "docker stack deploy --resolve-image never -c - shop", STACK.encode())
     lab.sh("node5", "docker run -d --name cron --stop-timeout 1 -v spool:/spool box:1 /busybox sleep 100000")
     return lab.sh("node1", "docker swarm unlock-key -q")
@@ -85,7 +109,9 @@ def serves(lab):
 
 
 def state(lab, nodes=tuple(MEMBERS)):
-    return dict(on_each(nodes, lambda node: lab.sh(node, ON_A_NODE)), swarm=lab.sh("node1", IN_THE_SWARM % " ".join(nodes)))
+    return dict(
+        on_each(nodes, lambda node: lab.sh(node, ON_A_NODE)), swarm=lab.sh("node1", IN_THE_SWARM % " ".join(nodes))
+    )
 
 
 def ask(address):

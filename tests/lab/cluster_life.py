@@ -1,7 +1,8 @@
 """The steps of a cluster's life, and a model of what its applications must find afterwards.
 
-node1 to node3 are the managers, node4 is a worker, and node5 is a worker until the step `remove_worker`. Each has a volume named data with its own name
-in it, and a service that is pinned to it. The service `books` moves from node to node with its data, and leaves an outdated volume behind.
+node1 to node3 are the managers, node4 is a worker, and node5 is a worker until the step `remove_worker`. Each has a
+volume named data with its own name in it, and a service that is pinned to it. The service `books` moves from node to
+node with its data, and leaves an outdated volume behind.
 """
 
 import copy
@@ -17,9 +18,11 @@ from site_server import Site
 
 WORKERS = ["node4", "node5"]
 # Each start of a task notes what it has read, so that a short start on the wrong volume is seen too.
-SERVICE = ("docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --restart-delay 1s --name {name} "
-           "--mount source={volume},target=/data --constraint node.labels.{label} --secret word box:1 "
-           "/busybox sh -c 'echo {name} $(/busybox cat /data/content) >>/data/reads; exec /busybox sleep 100000'")
+SERVICE = (
+    "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --restart-delay 1s"
+    " --name {name} --mount source={volume},target=/data --constraint node.labels.{label} --secret word box:1 /busybox"
+    " sh -c 'echo {name} $(/busybox cat /data/content) >>/data/reads; exec /busybox sleep 100000'"
+)
 VOLUMES = "/var/lib/docker/volumes"
 
 
@@ -81,8 +84,10 @@ class Life:
 
     def deploy(self):
         name = self.next_name()
-        self.sh(f"echo {name} | docker secret create {name} -; docker service create --detach --no-resolve-image --endpoint-mode dnsrr "
-                f"--stop-grace-period 1s --secret {name} --name {name} box:1 /busybox sleep 100000")
+        self.sh(
+            f"echo {name} | docker secret create {name} -; docker service create --detach --no-resolve-image"
+            f" --endpoint-mode dnsrr --stop-grace-period 1s --secret {name} --name {name} box:1 /busybox sleep 100000"
+        )
         if self.has_etcd:
             self.sh(f"{ETCDCTL}etcdctl put /app/{name} {name}")
         self.data.objects.append(name)
@@ -93,7 +98,9 @@ class Life:
         self.data.hand_labels[node][name] = "set"
 
     def move_books(self):
-        old, new = self.books, self.draw.choice([node for node in self.members if node not in (self.books, "node5", *self.paused)])
+        old, new = self.books, self.draw.choice(
+            [node for node in self.members if node not in (self.books, "node5", *self.paused)]
+        )
         self.c.cli("node", "label", old, "holds-")
         self.update(old)
         self.c.until(lambda: not self.lab.sh(old, "docker ps -q -f name=books"), 120, "the service books has stopped")
@@ -118,7 +125,12 @@ class Life:
         self.update("node4")
 
     def rotate(self):
-        self.c.cli("cluster", "rotate", self.draw.choice(["swarm-ca", "swarm-ca", "join-tokens"] + ["etcd-ca"] * self.has_etcd), "--yes")
+        self.c.cli(
+            "cluster",
+            "rotate",
+            self.draw.choice(["swarm-ca", "swarm-ca", "join-tokens"] + ["etcd-ca"] * self.has_etcd),
+            "--yes",
+        )
 
     def upgrade(self):
         node = self.draw.choice([node for node in self.members if node not in self.paused and node != "node5"])
@@ -127,7 +139,9 @@ class Life:
         version = site.newer_version("docker.io")
         site.offer_newer("docker.io", version + "+lab-1")
         site.sh("echo 'deb [trusted=yes] file:/srv/archive ./' >/etc/apt/sources.list.d/lab.list")
-        self.c.do("service-upgrade", [node], services=["docker"], version=version, accept_downtime=True, skip_backup=True)
+        self.c.do(
+            "service-upgrade", [node], services=["docker"], version=version, accept_downtime=True, skip_backup=True
+        )
 
     def remove_worker(self):
         self.c.do("decommission", ["node5"], accept_downtime=True, force=True, leave_data=["db-node5"])
@@ -195,15 +209,29 @@ class Life:
     def await_services(self):
         for name, node in [("books", self.books)] + [("db-" + node, node) for node in self.members]:
             if node not in self.paused:
-                self.c.until(lambda name=name, node=node: self.lab.sh(node, "docker ps -q -f name=" + name), 180, f"{name} runs on {node}")
+                self.c.until(
+                    lambda name=name, node=node: self.lab.sh(node, "docker ps -q -f name=" + name),
+                    180,
+                    f"{name} runs on {node}",
+                )
 
     def assert_members(self):
         found = {}
         for node in json.loads(self.sh("docker node inspect $(docker node ls -q)")):
             assert node["Description"]["Hostname"] not in found, "a machine is listed twice"
-            found[node["Description"]["Hostname"]] = (node["Status"]["State"], node["Spec"]["Availability"], node["Spec"].get("Labels") or {})
-        wanted = {node: ("ready", "pause" if node in self.paused else "active",
-                         {"disk": node, **self.data.hand_labels[node], **({"holds": "books"} if node == self.books else {})}) for node in self.members}
+            found[node["Description"]["Hostname"]] = (
+                node["Status"]["State"],
+                node["Spec"]["Availability"],
+                node["Spec"].get("Labels") or {},
+            )
+        wanted = {
+            node: (
+                "ready",
+                "pause" if node in self.paused else "active",
+                {"disk": node, **self.data.hand_labels[node], **({"holds": "books"} if node == self.books else {})},
+            )
+            for node in self.members
+        }
         assert found == {self.on: ("ready", "active", {}), **wanted}
 
     def assert_applications(self):
@@ -212,9 +240,13 @@ class Life:
         assert sorted(self.sh("docker service ls --format '{{.Name}}'").split()) == sorted(pinned + self.data.objects)
         assert sorted(self.sh("docker secret ls --format '{{.Name}}'").split()) == sorted(["word"] + self.data.objects)
         if self.has_etcd:
-            assert sorted(self.sh(ETCDCTL + "etcdctl get --prefix /app --print-value-only").split()) == sorted(self.data.objects)
+            assert sorted(self.sh(ETCDCTL + "etcdctl get --prefix /app --print-value-only").split()) == sorted(
+                self.data.objects
+            )
         read = "docker exec $(docker ps -q -f name=books) /busybox cat /data/content /run/secrets/word"
         assert self.lab.sh(self.books, read).split() == [f"edition{self.edition}", "sesame"]
         for node in self.members:
             assert set(self.lab.sh(node, f"cat {VOLUMES}/data/_data/reads").splitlines()) == {f"db-{node} {node}"}
-            assert "outdated" not in self.lab.sh(node, f"cat {VOLUMES}/books/_data/reads", check=False), f"books has started on the old volume of {node}"
+            assert "outdated" not in self.lab.sh(
+                node, f"cat {VOLUMES}/books/_data/reads", check=False
+            ), f"books has started on the old volume of {node}"

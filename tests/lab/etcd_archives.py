@@ -5,14 +5,22 @@ import io
 import tarfile
 
 HOME = "/usr/local/libexec/clusterctl-etcd"
-DOWNLOAD = "cd $(mktemp -d) && apt-get -qq download etcd-server etcd-client 2>/dev/null && for p in *.deb; do dpkg-deb -x $p .; done && pwd"
+DOWNLOAD = (
+    "cd $(mktemp -d) && apt-get -qq download etcd-server etcd-client 2>/dev/null && for p in *.deb; do dpkg-deb -x $p"
+    " .; done && pwd"
+)
 
 
 def pack(lab, folder, count=1):
-    """Returns the value for etcd_archive, and the checksums by version. Each further archive has the next version number in its programs."""
+    """Returns the value for etcd_archive, and the checksums by version.
+
+    Each further archive has the next version number in its programs.
+    """
     unpacked = lab.sh("node1", DOWNLOAD) + "/usr/bin"
     debians = lab.sh("node1", f"{unpacked}/etcd --version").split()[2]
-    programs = {name: lab.feed("node1", f"cat {unpacked}/{name}", b"") for name in lab.sh("node1", "ls " + unpacked).split()}
+    programs = {
+        name: lab.feed("node1", f"cat {unpacked}/{name}", b"") for name in lab.sh("node1", "ls " + unpacked).split()
+    }
     series, _, last = debians.rpartition(".")
     checksums = {}
     for version in (f"{series}.{int(last) + step}" for step in range(count)):

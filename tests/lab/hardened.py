@@ -9,10 +9,13 @@ def log_in_as(c, user):
 
 
 def failure(c, kind="check", **fields):
-    row, = c.do(kind, ["node1"], state="failed", **fields)["nodes"]
+    (row,) = c.do(kind, ["node1"], state="failed", **fields)["nodes"]
     print(row["code"], "|", row["message"], "|", row["hint"])
     return row
 
 
 def warnings(c):
-    return {warning["code"]: warning["message"] + " | " + warning["hint"] for warning in c.do("check", ["node1"])["warnings"]}
+    return {
+        warning["code"]: warning["message"] + " | " + warning["hint"]
+        for warning in c.do("check", ["node1"])["warnings"]
+    }

@@ -12,17 +12,34 @@ DATA = "/var/lib/docker/volumes/db/_data/"
 def start_service(lab, c, options):
     """All nodes share the clock of the host."""
     size, changing = options.mib * 1024 // options.files, max(options.files // 100, 1)
-    change = f"for n in $(seq {changing}); do dd if=/dev/urandom of=/data/$n bs={options.mib * 1024 // 100 // changing}k count=1 conv=notrunc; done"
-    program = f"cat /proc/uptime >/node/started; trap '{change}; cat /proc/uptime >/node/stopped; exit' TERM; sleep 99999 & wait"
-    lab.sh("node1", f"docker volume create db; for n in $(seq {options.files}); do head -c {size}K /dev/urandom >{DATA}$n; done; sync -f {DATA}")
-    lab.sh("node1", "docker service create -d --no-resolve-image --name db --constraint node.hostname==node1 --mount src=db,dst=/data "
-                    "--mount type=bind,src=/run/lock,dst=/node box:1 /busybox sh -c " + shlex.quote(program))
+    change = (
+        f"for n in $(seq {changing}); do dd if=/dev/urandom of=/data/$n bs={options.mib * 1024 // 100 // changing}k"
+        " count=1 conv=notrunc; done"
+    )
+    program = (
+        f"cat /proc/uptime >/node/started; trap '{change}; cat /proc/uptime >/node/stopped; exit' TERM; sleep 99999 &"
+        " wait"
+    )
+    lab.sh(
+        "node1",
+        (
+            f"docker volume create db; for n in $(seq {options.files}); do head -c {size}K /dev/urandom >{DATA}$n;"
+            f" done; sync -f {DATA}"
+        ),
+    )
+    lab.sh(
+        "node1",
+        "docker service create -d --no-resolve-image --name db --constraint node.hostname==node1 --mount"
+        " src=db,dst=/data --mount type=bind,src=/run/lock,dst=/node box:1 /busybox sh -c " + shlex.quote(program),
+    )
     c.until(lambda: tasks(lab, "db") == ["node1"])
 
 
 def seconds_down(lab, c):
     c.until(lambda: tasks(lab, "db") == ["node2"] and lab.sh("node2", "cat /run/lock/started", check=False))
-    return float(lab.sh("node2", "cat /run/lock/started").split()[0]) - float(lab.sh("node1", "cat /run/lock/stopped").split()[0])
+    return float(lab.sh("node2", "cat /run/lock/started").split()[0]) - float(
+        lab.sh("node1", "cat /run/lock/stopped").split()[0]
+    )
 
 
 def run_in_lab(name, directory, work):

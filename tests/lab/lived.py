@@ -2,7 +2,10 @@
 
 import real_cluster
 
-SETTINGS = '{"default-address-pools": [{"base": "192.168.240.0/21", "size": 24}], "no-new-privileges": true, "log-opts": {"max-size": "7m"}}'
+SETTINGS = (
+    '{"default-address-pools": [{"base": "192.168.240.0/21", "size": 24}], "no-new-privileges": true, "log-opts":'
+    ' {"max-size": "7m"}}'
+)
 ENGINE = """set -e
 export DEBIAN_FRONTEND=noninteractive
 apt-get install -qy --no-install-recommends docker.io '?exact-name(docker-cli)?version(.)' >/dev/null
@@ -44,7 +47,10 @@ if systemctl is-active -q docker; then
   docker network ls --filter type=custom --no-trunc --format 'network {{.ID}} {{.Name}}'
   docker info --format 'swarm {{.Swarm.LocalNodeState}} {{.Swarm.NodeID}}'
 fi
-""" % (GROWING, GROWING)
+""" % (
+    GROWING,
+    GROWING,
+)
 
 
 def install_engine(lab, node):
@@ -53,7 +59,9 @@ def install_engine(lab, node):
 
 
 def live_on(lab, node, running=True):
-    """Gives the node an engine with settings, containers and volumes, other files in the data folders, and a package that needs Docker."""
+    """Gives the node an engine with settings, containers and volumes, other files in the data folders, and a package
+    that needs Docker.
+    """
     install_engine(lab, node)
     lab.sh(node, LIFE % (SETTINGS, RUNNING if running else ""))
 

@@ -4,7 +4,8 @@ import shlex
 
 NODES = ["node1", "node2", "node3"]
 VOLUMES = "/var/lib/docker/volumes"
-# Each row goes to the volume, and is then acknowledged outside it. Files in /run/lock keep a task from starting or from stopping.
+# Each row goes to the volume, and is then acknowledged outside it. Files in /run/lock keep a task from starting or from
+# stopping.
 WRITER = """[ -e /node/broken ] && exit 1
 row() { read id </proc/sys/kernel/random/uuid; echo $id >>/data/rows; echo $id >>/node/$0.acks; }
 trap ': >/node/stopping; while [ -e /node/slow ]; do sleep 0.1; done; row; exit 0' TERM
@@ -12,13 +13,22 @@ while :; do row; sleep 0.3; done"""
 
 
 def create(lab, name, mount, *options):
-    lab.sh("node1", f"docker service create -d --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 5m --restart-delay 1s --name {name} "
-                    f"--mount type=bind,src=/run/lock,dst=/node "
-                    f"--mount {mount},dst=/data {' '.join(options)} box:1 /busybox sh -c {shlex.quote(WRITER)} {name}")
+    lab.sh(
+        "node1",
+        (
+            "docker service create -d --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 5m --restart-delay"
+            f" 1s --name {name} --mount type=bind,src=/run/lock,dst=/node --mount {mount},dst=/data"
+            f" {' '.join(options)} box:1 /busybox sh -c {shlex.quote(WRITER)} {name}"
+        ),
+    )
 
 
 def assert_has_all_rows(lab, c, node, name="db", folder=VOLUMES + "/db/_data"):
-    c.until(lambda: lab.sh(node, f"docker ps -qf label=com.docker.swarm.service.name={name}", check=False), 180, f"{name} runs on {node}")
+    c.until(
+        lambda: lab.sh(node, f"docker ps -qf label=com.docker.swarm.service.name={name}", check=False),
+        180,
+        f"{name} runs on {node}",
+    )
     acknowledged = {row for one in NODES for row in lab.sh(one, f"cat /run/lock/{name}.acks", check=False).split()}
     assert acknowledged and acknowledged <= set(lab.sh(node, f"cat {folder}/rows").split())
 

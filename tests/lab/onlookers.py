@@ -34,7 +34,9 @@ class Onlooker(threading.Thread):
 
 
 class Load(Onlooker):
-    """Asks for a page, one request after the other, at the first of some addresses that takes the connection, as a client does with a name that has several."""
+    """Asks for a page, one request after the other, at the first of some addresses that takes the connection, as a
+    client does with a name that has several.
+    """
 
     def __init__(self, name, addresses, path="/_ping", tls=True):
         super().__init__()
@@ -52,7 +54,11 @@ class Load(Onlooker):
     def ask(self):
         wrong = ""
         for address in self.addresses:
-            connection = http.client.HTTPSConnection(address, timeout=5, context=self.context) if self.tls else http.client.HTTPConnection(address, timeout=5)
+            connection = (
+                http.client.HTTPSConnection(address, timeout=5, context=self.context)
+                if self.tls
+                else http.client.HTTPConnection(address, timeout=5)
+            )
             try:
                 connection.connect()
             except OSError as error:
@@ -85,11 +91,16 @@ class Load(Onlooker):
         failed = self.failures()
         reasons = ", ".join(f"{failed.count(reason)} × {reason}" for reason in sorted(set(failed)))
         counted = f"{len(failed)} of {len(self.answers)} requests failed, longest gap {self.longest_gap():.1f} s"
-        return f"{self.name_of_service}: {counted}" + (f" ({reasons}; the first began at {self.first_failure()})" if failed else "")
+        return f"{self.name_of_service}: {counted}" + (
+            f" ({reasons}; the first began at {self.first_failure()})" if failed else ""
+        )
 
 
 class ProcessList(Onlooker):
-    """Looks for secrets on command lines. Nodes of the lab share the kernel of this machine, so their processes are in its list, too."""
+    """Looks for secrets on command lines.
+
+    Nodes of the lab share the kernel of this machine, so their processes are in its list, too.
+    """
 
     def __init__(self, secrets):
         super().__init__()

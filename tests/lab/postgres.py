@@ -32,8 +32,15 @@ if [ ! -e $PGDATA/PG_VERSION ]; then
 fi
 exec postgres -c 'listen_addresses=*' -c unix_socket_directories= -c jit=off -c shared_buffers=16MB
 """
-FILES = {"serve": SERVE, "etc/passwd": "root:x:0:0::/:/bin/sh\npostgres:x:999:999::/:/bin/sh\n", "etc/group": "root:x:0:\npostgres:x:999:\n"}
-OPTIONS = "--detach --endpoint-mode dnsrr --publish published=5432,target=5432,mode=host --stop-signal INT --stop-grace-period 60s --restart-delay 1s"
+FILES = {
+    "serve": SERVE,
+    "etc/passwd": "root:x:0:0::/:/bin/sh\npostgres:x:999:999::/:/bin/sh\n",
+    "etc/group": "root:x:0:\npostgres:x:999:\n",
+}
+OPTIONS = (
+    "--detach --endpoint-mode dnsrr --publish published=5432,target=5432,mode=host --stop-signal INT"
+    " --stop-grace-period 60s --restart-delay 1s"
+)
 
 
 def output_of(*command, **environment):
@@ -41,10 +48,21 @@ def output_of(*command, **environment):
 
 
 def unpack_packages(root):
-    """Unpacks the server of this machine's release, and the libraries that it would add. It needs LLVM only to compile queries."""
+    """Unpacks the server of this machine's release, and the libraries that it would add.
+
+    It needs LLVM only to compile queries.
+    """
     server = re.search(r"Depends: (postgresql-\d+)", output_of("apt-cache", "depends", "postgresql"))[1]
-    libraries = re.findall(r"^Inst (lib(?!llvm|z3|\S+-perl)\S+) \(", output_of("apt-get", "-s", "install", "--no-install-recommends", server), re.M)
-    subprocess.run(["apt-get", "-qq", "-o", "APT::Sandbox::User=root", "-o", "Acquire::Retries=3", "download", server, *libraries], cwd=root, check=True)
+    libraries = re.findall(
+        r"^Inst (lib(?!llvm|z3|\S+-perl)\S+) \(",
+        output_of("apt-get", "-s", "install", "--no-install-recommends", server),
+        re.M,
+    )
+    subprocess.run(
+        ["apt-get", "-qq", "-o", "APT::Sandbox::User=root", "-o", "Acquire::Retries=3", "download", server, *libraries],
+        cwd=root,
+        check=True,
+    )
     for package in root.glob("*.deb"):
         subprocess.run(["dpkg-deb", "-x", package, root], check=True)
 
@@ -55,7 +73,7 @@ def image_archive():
     with tempfile.TemporaryDirectory() as folder, tarfile.open(fileobj=archive, mode="a", dereference=True) as tar:
         root = pathlib.Path(folder)
         unpack_packages(root)
-        home, = root.glob("usr/lib/postgresql/*")
+        (home,) = root.glob("usr/lib/postgresql/*")
         programs = [home / name for name in ("bin/postgres", "bin/initdb", "lib/plpgsql.so", "lib/dict_snowball.so")]
         linked = output_of("ldd", *programs, LD_LIBRARY_PATH=":".join(map(str, root.glob("usr/lib/*-linux-*"))))
         assert "not found" not in linked, linked
@@ -78,11 +96,24 @@ class Client(Onlooker):
         self.acknowledged = []  # Each row holds the time of its insert, in nanoseconds.
 
     def connect(self):
-        """Returns None if no server answers. The last good address comes first, because a dead machine takes seconds to fail."""
+        """Returns None if no server answers.
+
+        The last good address comes first, because a dead machine takes seconds to fail.
+        """
         for address in self.addresses:
             with contextlib.suppress(psycopg2.OperationalError):
-                connection = psycopg2.connect(host=address, port=5432, user="postgres", dbname="postgres", sslmode="disable", gssencmode="disable",
-                                              connect_timeout=10, tcp_user_timeout=10000, keepalives_idle=5, keepalives_interval=2)
+                connection = psycopg2.connect(
+                    host=address,
+                    port=5432,
+                    user="postgres",
+                    dbname="postgres",
+                    sslmode="disable",
+                    gssencmode="disable",
+                    connect_timeout=10,
+                    tcp_user_timeout=10000,
+                    keepalives_idle=5,
+                    keepalives_interval=2,
+                )
                 connection.autocommit = True
                 self.addresses = [address, *(other for other in self.addresses if other != address)]
                 return connection
@@ -103,7 +134,9 @@ class Client(Onlooker):
             self.connection = None
 
     def query(self, statement):
-        with contextlib.closing(Product.until(self.connect, 600, "PostgreSQL answers")) as connection, connection.cursor() as cursor:
+        with contextlib.closing(
+            Product.until(self.connect, 600, "PostgreSQL answers")
+        ) as connection, connection.cursor() as cursor:
             cursor.execute(statement)
             return [row[0] for row in cursor] if cursor.description else []
 
@@ -121,6 +154,6 @@ class Client(Onlooker):
 
     def summary(self, since=0):
         """`since` is an earlier number of acknowledged rows."""
-        rows = self.acknowledged[max(since - 1, 0):]
+        rows = self.acknowledged[max(since - 1, 0) :]
         gap = max((after - before for before, after in zip(rows, rows[1:])), default=0) / 1e9
         return f"PostgreSQL: {len(self.acknowledged)} rows acknowledged so far, longest gap {gap:.1f} s"

@@ -23,7 +23,11 @@ def program():
                 pytest.skip("this clone does not have the commit " + COMMIT)
             TREE.mkdir(exist_ok=True)
             subprocess.run(["tar", "-x", "-C", TREE], input=archive.stdout, check=True)
-            subprocess.run(["cmake", "--preset", "release", "-DCMAKE_BUILD_TYPE=None", "-DCLUSTERCTL_TESTS=OFF"], cwd=TREE, check=True)
+            subprocess.run(
+                ["cmake", "--preset", "release", "-DCMAKE_BUILD_TYPE=None", "-DCLUSTERCTL_TESTS=OFF"],
+                cwd=TREE,
+                check=True,
+            )
             subprocess.run(["cmake", "--build", "build", "--target", "clusterctl", "-j2"], cwd=TREE, check=True)
     return path
 

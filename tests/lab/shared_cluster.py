@@ -2,9 +2,10 @@
 
     lab, c = shared_cluster.fixtures(managers=3, workers=1)
 
-Before each further file, workloads and backups are removed, and the cluster must pass a verify and equal its first description. If it does not,
-or if a test has failed on it, the file gets a new one. Only history carries over: jobs, events, logs, member ids and who leads.
-Files that ask for the same size should follow each other in scripts/test.d/parts.py, with one that `destroys` the cluster last.
+Before each further file, workloads and backups are removed, and the cluster must pass a verify and equal its first
+description. If it does not, or if a test has failed on it, the file gets a new one. Only history carries over: jobs,
+events, logs, member ids and who leads. Files that ask for the same size should follow each other in
+scripts/test.d/parts.py, with one that `destroys` the cluster last.
 """
 
 import os
@@ -21,7 +22,9 @@ EMPTY_THE_ENGINE = "docker system prune -af && docker volume ls -q | xargs -r do
 # These commands describe a cluster. Add a row if a test leaves something behind that none of them shows.
 ON_ONE_MANAGER = {
     "swarm settings": "docker info -f '{{json .Swarm.Cluster.Spec}}'",
-    "swarm members": "docker node inspect -f '{{.Description.Hostname}} {{.Status.State}} {{json .Spec}}' $(docker node ls -q)",
+    "swarm members": (
+        "docker node inspect -f '{{.Description.Hostname}} {{.Status.State}} {{json .Spec}}' $(docker node ls -q)"
+    ),
     "etcd keys": "set -a; . /etc/etcd/etcdctl.env; etcdctl get --prefix '' --keys-only",
 }
 ON_EACH_NODE = {
@@ -40,7 +43,7 @@ class Cluster:
     def __init__(self, size, directory):
         self.size, self.directory = size, directory
         self.nodes = [f"node{number + 1}" for number in range(sum(size))]
-        self.managers = self.nodes[:size[0]]
+        self.managers = self.nodes[: size[0]]
         self.has_address = size[0] == 3  # The lab's inventory has three managers and the virtual address.
         self.lab = product.Lab(f"shared-{os.getpid()}", directory / "lab")
         self.c, self.when_new = None, {}
@@ -67,8 +70,11 @@ class Cluster:
             self.lab.run("down")
 
     def describe(self):
-        found = {"configuration": self.c.config.read_text(), "globals": self.c.rest("GET", "/v1/globals", status=200)["vars"],
-                 "backup policy": self.c.rest("GET", "/v1/backups/policy", status=200)}
+        found = {
+            "configuration": self.c.config.read_text(),
+            "globals": self.c.rest("GET", "/v1/globals", status=200)["vars"],
+            "backup policy": self.c.rest("GET", "/v1/backups/policy", status=200),
+        }
         for state in ("queued", "running", "paused"):
             found[state + " jobs"] = self.c.rest("GET", "/v1/jobs?state=" + state, status=200)["jobs"]
         for record in self.c.rest("GET", "/v1/nodes", status=200)["nodes"]:
@@ -86,13 +92,21 @@ class Cluster:
     def differences(self):
         """Returns the first and the present value of each part of the description that has changed."""
         now = self.describe()
-        return {name: (self.when_new.get(name), now.get(name)) for name in {**self.when_new, **now} if now.get(name) != self.when_new.get(name)}
+        return {
+            name: (self.when_new.get(name), now.get(name))
+            for name in {**self.when_new, **now}
+            if now.get(name) != self.when_new.get(name)
+        }
 
     def remove_workloads_and_backups(self):
         self.lab.sh("node1", EMPTY_THE_SWARM)
         for node in self.nodes:
             # The swarm may be removing the same containers, so `docker rm` can fail.
-            self.c.until(lambda node=node: not self.lab.sh(node, "docker rm -f $(docker ps -aq) >/dev/null; docker ps -aq"), 60, "the containers end")
+            self.c.until(
+                lambda node=node: not self.lab.sh(node, "docker rm -f $(docker ps -aq) >/dev/null; docker ps -aq"),
+                60,
+                "the containers end",
+            )
             self.lab.sh(node, EMPTY_THE_ENGINE)
         for backup in self.c.rest("GET", "/v1/backups", status=200)["backups"]:
             self.c.rest("DELETE", "/v1/backups/" + backup["id"], status=204)
@@ -104,7 +118,9 @@ class Cluster:
         self.remove_workloads_and_backups()
         self.c.do("verify", self.nodes)
         both_say(self.lab, "node1", self.managers)
-        assert len(holders(self.lab, self.nodes)) == int(self.has_address), "the virtual address has the wrong number of holders"
+        assert len(holders(self.lab, self.nodes)) == int(
+            self.has_address
+        ), "the virtual address has the wrong number of holders"
         assert not any(self.c.conditions(node) for node in self.nodes), "a node has a condition"
         self.c.until(lambda: self.c.rest("GET", "/v1/health", status=200)["verdict"] == "ok", 60, "the verdict is ok")
 
@@ -142,6 +158,7 @@ POOL = Pool()
 
 def fixtures(managers, workers=0, destroys=False):
     """Returns the fixtures `lab` and `c` for a file. The cluster is removed after a file that `destroys` it."""
+
     @pytest.fixture(scope="module", name="lab")
     def shared_lab(request, tmp_path_factory):
         request.session.addfinalizer(POOL.discard)

@@ -26,7 +26,11 @@ echo started
 echo ready
 wait $server
 """
-FILES = {"serve": SERVE, "www/index.html": "hello\n", "www/cgi-bin/slow": "#!/busybox sh\n/busybox sleep 0.1\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n"}
+FILES = {
+    "serve": SERVE,
+    "www/index.html": "hello\n",
+    "www/cgi-bin/slow": "#!/busybox sh\n/busybox sleep 0.1\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n",
+}
 
 
 def busybox_with(files):
@@ -65,7 +69,9 @@ class Tasks(Onlooker):
 
     def look(self):
         try:
-            found = re.search(r" (\w+)/(\w+)\[\d+\]: (started|ready|stopping|gone)", self.socket.recv(4096).decode(errors="replace"))
+            found = re.search(
+                r" (\w+)/(\w+)\[\d+\]: (started|ready|stopping|gone)", self.socket.recv(4096).decode(errors="replace")
+            )
         except TimeoutError:
             return
         if found:
@@ -89,7 +95,10 @@ class Tasks(Onlooker):
 
 
 class Stack:
-    """`services` has the part `deploy` of each service. With a `first_port`, they are published in the routing mesh from that port on."""
+    """`services` has the part `deploy` of each service.
+
+    With a `first_port`, they are published in the routing mesh from that port on.
+    """
 
     def __init__(self, lab, tasks, services, first_port=0):
         self.lab, self.tasks, self.services, self.manager = lab, tasks, services, "node1"
@@ -97,24 +106,43 @@ class Stack:
         self.environment, self.host_ports = {}, {}
 
     def compose(self):
-        check = {"test": ["CMD", "/busybox", "wget", "-qO-", "http://127.0.0.1/"], "interval": "2s", "timeout": "60s", "retries": 30}
+        check = {
+            "test": ["CMD", "/busybox", "wget", "-qO-", "http://127.0.0.1/"],
+            "interval": "2s",
+            "timeout": "60s",
+            "retries": 30,
+        }
         if self.ports:  # Nodes with their own kernel are too slow for frequent checks of all tasks.
             check.update(interval="1h", start_period="10m", start_interval="3s")
         services = {}
         for name, deploy in self.services.items():
             log = {"syslog-address": "udp://%s:%d" % self.tasks.socket.getsockname(), "tag": name + "/{{.ID}}"}
-            services[name] = {"image": IMAGE, "command": ["/serve"], "healthcheck": check, "logging": {"driver": "syslog", "options": log},
-                              "stop_grace_period": "60s", "environment": self.environment.get(name, {}),
-                              **({"ports": [f"{self.ports[name]}:80"], "deploy": deploy} if self.ports else {"deploy": dict(deploy, endpoint_mode="dnsrr")})}
+            services[name] = {
+                "image": IMAGE,
+                "command": ["/serve"],
+                "healthcheck": check,
+                "logging": {"driver": "syslog", "options": log},
+                "stop_grace_period": "60s",
+                "environment": self.environment.get(name, {}),
+                **(
+                    {"ports": [f"{self.ports[name]}:80"], "deploy": deploy}
+                    if self.ports
+                    else {"deploy": dict(deploy, endpoint_mode="dnsrr")}
+                ),
+            }
         for name, port in self.host_ports.items():
             services[name]["ports"] = [{"mode": "host", "published": port, "target": 80}]
-        return yaml.safe_dump({"version": "3.12" if self.ports else "3.8", "services": json.loads(json.dumps(services))})
+        return yaml.safe_dump(
+            {"version": "3.12" if self.ports else "3.8", "services": json.loads(json.dumps(services))}
+        )
 
     def deploy(self):
         self.lab.feed(self.manager, "docker stack deploy --resolve-image never -c - app 2>&1", self.compose().encode())
 
     def listed(self):
-        found = json.loads(self.lab.sh(self.manager, "docker service inspect " + " ".join("app_" + name for name in self.services)))
+        found = json.loads(
+            self.lab.sh(self.manager, "docker service inspect " + " ".join("app_" + name for name in self.services))
+        )
         return {one["Spec"]["Name"].removeprefix("app_"): one for one in found}
 
     def definitions(self):
@@ -122,7 +150,11 @@ class Stack:
 
     def places(self):
         """Returns the node of each running task, by service."""
-        rows = self.lab.sh(self.manager, "docker stack ps -f desired-state=running --format '{{.Name}} {{.Node}} {{.CurrentState}}' app", check=False)
+        rows = self.lab.sh(
+            self.manager,
+            "docker stack ps -f desired-state=running --format '{{.Name}} {{.Node}} {{.CurrentState}}' app",
+            check=False,
+        )
         running = [row.split() for row in rows.splitlines() if " Running " in row]
         return {name: sorted(row[1] for row in running if row[0].startswith(f"app_{name}.")) for name in self.services}
 
@@ -131,7 +163,10 @@ class Stack:
         wanted = {name: deploy.get("replicas", nodes) for name, deploy in self.services.items()}
         end = time.monotonic() + seconds
         while True:
-            counted = {name: (self.tasks.healthy(name), self.tasks.running(name), len(places)) for name, places in self.places().items()}
+            counted = {
+                name: (self.tasks.healthy(name), self.tasks.running(name), len(places))
+                for name, places in self.places().items()
+            }
             if all(counted[name] == (number,) * 3 for name, number in wanted.items()):
                 return
             assert time.monotonic() < end, (counted, self.lab.sh(self.manager, "docker stack ps --no-trunc app"))

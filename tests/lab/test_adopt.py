@@ -1,4 +1,7 @@
-"""A swarm that was made by hand is adopted while it serves, and is then managed. In order: every test builds on the one before."""
+"""A swarm that was made by hand is adopted while it serves, and is then managed.
+
+In order: every test builds on the one before.
+"""
 
 import contextlib
 import json
@@ -44,7 +47,11 @@ def adopt(lab, c):
 
 
 def allocated(c):
-    return sorted(node["name"] for node in c.rest("GET", "/v1/nodes", status=200)["nodes"] if node["status"]["lifecycle"] == "Allocated")
+    return sorted(
+        node["name"]
+        for node in c.rest("GET", "/v1/nodes", status=200)["nodes"]
+        if node["status"]["lifecycle"] == "Allocated"
+    )
 
 
 def stages(job):
@@ -53,7 +60,9 @@ def stages(job):
 
 def test_the_check_points_to_the_adoption(lab, c):
     c.cli("node", "add", "node4", "--addr", lab.address("node4"), "--host-group", "service-master")
-    assert "clusterctl cluster adopt " + lab.address("node1") in json.dumps(c.do("check", ["node4"], state="failed")["problems"])
+    assert "clusterctl cluster adopt " + lab.address("node1") in json.dumps(
+        c.do("check", ["node4"], state="failed")["problems"]
+    )
     c.cli("node", "rm", "node4", "--yes")
 
 
@@ -75,7 +84,9 @@ def test_the_other_is_adopted_later(lab, c):
         code, said = adopt(lab, c)
     assert code == 0 and allocated(c) == MEMBERS, said
     assert json.loads(lab.sh("node5", "cat %s/note.json" % FOLDER))["host_group"] == "service-worker"
-    assert not [path for path in c.state.rglob("*") if path.is_file() and by_hand.PASSWORD.encode() in path.read_bytes()]
+    assert not [
+        path for path in c.state.rglob("*") if path.is_file() and by_hand.PASSWORD.encode() in path.read_bytes()
+    ]
 
 
 def test_the_first_update_disturbs_nothing_and_the_second_only_compares(lab, c):
@@ -114,21 +125,42 @@ def test_a_bare_machine_becomes_a_manager_with_the_settings_that_were_found(lab,
 
 
 def test_an_engine_that_is_not_enabled_comes_back_from_a_reboot(lab, c):
-    job = c.do("reboot", ["node5"], state="failed", accept_downtime=True)  # cron has no restart policy and no port, so it is not run again.
-    assert job["nodes"][0]["state"] == "succeeded" and job["error"].startswith("the container cron has not come back on node5: it is stopped")
+    job = c.do(
+        "reboot", ["node5"], state="failed", accept_downtime=True
+    )  # cron has no restart policy and no port, so it is not run again.
+    assert job["nodes"][0]["state"] == "succeeded" and job["error"].startswith(
+        "the container cron has not come back on node5: it is stopped"
+    )
     c.until(lambda: by_hand.serves(lab), 120, "the stack serves again")
     lab.sh("node5", "docker start cron")
 
 
 def test_a_decommission_leaves_the_engine_and_all_volumes(lab, c):
-    lab.sh("node5", "docker volume create later; docker run -d --name newer --stop-timeout 1 box:1 /busybox sleep 100000")
-    kept = "systemctl show -p MainPID docker; docker inspect -f '{{.State.Pid}}' cron newer; docker volume ls -q; md5sum /etc/docker/daemon.json"
-    c.until(lambda: not lab.sh("node5", "docker volume ls -qf label=clusterctl.guard"), 120, "the guards of the reboot are lifted")
+    lab.sh(
+        "node5", "docker volume create later; docker run -d --name newer --stop-timeout 1 box:1 /busybox sleep 100000"
+    )
+    kept = (
+        "systemctl show -p MainPID docker; docker inspect -f '{{.State.Pid}}' cron newer; docker volume ls -q; md5sum"
+        " /etc/docker/daemon.json"
+    )
+    c.until(
+        lambda: not lab.sh("node5", "docker volume ls -qf label=clusterctl.guard"),
+        120,
+        "the guards of the reboot are lifted",
+    )
     before = lab.sh("node5", kept)
     c.do("decommission", ["node5"], accept_downtime=True)
     assert lab.sh("node5", kept) == before and {"later", "spool"} <= set(before.split())
-    assert "node5" not in real_cluster.swarm(lab, "node1") and lab.sh("node5", "docker info -f '{{.Swarm.LocalNodeState}}'") == "inactive"
-    assert lab.sh("node5", "ls %s/before.json %s/note.json %s/services" % ((FOLDER,) * 3), check=False).replace(FOLDER + "/services:", "") == ""
+    assert (
+        "node5" not in real_cluster.swarm(lab, "node1")
+        and lab.sh("node5", "docker info -f '{{.Swarm.LocalNodeState}}'") == "inactive"
+    )
+    assert (
+        lab.sh("node5", "ls %s/before.json %s/note.json %s/services" % ((FOLDER,) * 3), check=False).replace(
+            FOLDER + "/services:", ""
+        )
+        == ""
+    )
 
 
 def test_a_wipe_deletes_the_volumes(lab, c):
@@ -144,4 +176,6 @@ def test_the_last_manager_stays_in_the_swarm(lab, c):
     assert real_cluster.managers(lab, "node1") == ["node1", "node3", "node6"]
     job = c.do("decommission", MANAGERS + ["node6"], force=True, allow_outage=True, accept_downtime=True)
     assert "swarm_kept" in json.dumps(job["warnings"])
-    assert [lab.sh(node, "docker secret ls --format '{{.Name}}'", check=False) for node in MANAGERS + ["node6"]].count("greeting") == 1
+    assert [lab.sh(node, "docker secret ls --format '{{.Name}}'", check=False) for node in MANAGERS + ["node6"]].count(
+        "greeting"
+    ) == 1

@@ -1,4 +1,5 @@
-"""A cluster of Debian 13 with autolock loses its controller, then its majority, and then its last manager. The tests run in order.
+"""A cluster of Debian 13 with autolock loses its controller, then its majority, and then its last manager. The tests
+run in order.
 
 Other files test each step in depth, on Debian 12.
 """
@@ -31,7 +32,11 @@ def assert_only_manager(lab, c, node, values):
     assert holders(lab, [node]) == [node] and c.lifecycle(node) == "Allocated"
     assert sorted(set(lab.sh(node, "docker config ls --format '{{.Name}}'").split()) - {"clusterctl-volumes"}) == values
     assert lab.sh(node, ETCDCTL + "etcdctl get --prefix /app --print-value-only").split() == values
-    c.until(lambda: "ENCRYPTED" in lab.sh(node, "cat /var/lib/docker/swarm/certificates/swarm-node.key"), 60, "the manager locks its key")
+    c.until(
+        lambda: "ENCRYPTED" in lab.sh(node, "cat /var/lib/docker/swarm/certificates/swarm-node.key"),
+        60,
+        "the manager locks its key",
+    )
 
 
 def test_a_new_controller_adopts_the_cluster_and_restarts_nothing(lab, c):
@@ -47,12 +52,22 @@ def test_a_new_controller_adopts_the_cluster_and_restarts_nothing(lab, c):
     c.start()
     c.cli("cluster", "adopt", lab.address("node1"), "--yes")
     assert [lab.sh(name, "pidof dockerd etcd ucarp") for name in MANAGERS] == before
-    assert all(c.node(name)["status"]["services"][service]["healthy"] for name in MANAGERS for service in ("etcd", "swarm", "ucarp"))
+    assert all(
+        c.node(name)["status"]["services"][service]["healthy"]
+        for name in MANAGERS
+        for service in ("etcd", "swarm", "ucarp")
+    )
 
 
-@pytest.mark.parametrize("what, command", [
-    ("unlock-key", "docker swarm unlock-key -q"), ("join-tokens", "docker swarm join-token -q manager"), ("swarm-ca", "docker swarm ca"),
-    ("etcd-ca", "cat /etc/etcd/ca.crt")])
+@pytest.mark.parametrize(
+    "what, command",
+    [
+        ("unlock-key", "docker swarm unlock-key -q"),
+        ("join-tokens", "docker swarm join-token -q manager"),
+        ("swarm-ca", "docker swarm ca"),
+        ("etcd-ca", "cat /etc/etcd/ca.crt"),
+    ],
+)
 def test_a_rotation_replaces_the_secret_and_loses_no_write(lab, c, what, command):
     before = lab.sh("node1", command)
     with writing(lab):
@@ -82,7 +97,17 @@ def test_a_restore_with_etcd_from_an_archive_has_the_data_of_the_backup(lab, c, 
     lab.run("kill", "node1")
     add_manager(lab, c, "node4")
     c.cli("manager", "ls", "--refresh", code=None)
-    backup, _saved_by_the_recovery = sorted((c.state / "cluster-backups").glob("*.tar.age"), key=lambda path: path.stat().st_mtime)
-    c.cli("cluster", "recover", "--from-backup", backup.name.partition(".")[0], "node4", "--i-have-powered-it-off", "--yes")
+    backup, _saved_by_the_recovery = sorted(
+        (c.state / "cluster-backups").glob("*.tar.age"), key=lambda path: path.stat().st_mtime
+    )
+    c.cli(
+        "cluster",
+        "recover",
+        "--from-backup",
+        backup.name.partition(".")[0],
+        "node4",
+        "--i-have-powered-it-off",
+        "--yes",
+    )
     assert_only_manager(lab, c, "node4", ["first"])
     assert etcd_archives.program(lab, "node4") == etcd_archives.HOME + "/etcd"

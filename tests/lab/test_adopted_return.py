@@ -16,7 +16,10 @@ def test_its_commission_deletes_none_of_its_volumes(lab, c):
     for node in ("node1", "node2"):
         lab.sh(node, lived.ENGINE)
     lab.sh("node1", "docker swarm init --advertise-addr " + lab.address("node1"))
-    lab.sh("node2", f"docker swarm join --token {lab.sh('node1', 'docker swarm join-token -q worker')} {lab.address('node1')}:2377")
+    lab.sh(
+        "node2",
+        f"docker swarm join --token {lab.sh('node1', 'docker swarm join-token -q worker')} {lab.address('node1')}:2377",
+    )
     c.cli("cluster", "adopt", lab.address("node1"), "--yes")
     give_image(lab, "node2")
     lab.sh("node2", "docker volume create precious")

@@ -1,4 +1,7 @@
-"""The authority of etcd is rotated on three managers while a writer uses all members. Every test builds on the one before."""
+"""The authority of etcd is rotated on three managers while a writer uses all members.
+
+Every test builds on the one before.
+"""
 
 import shutil
 
@@ -43,7 +46,12 @@ def rotate(c):
 
 
 def warnings(c):
-    return {one["code"] for name in MANAGERS for one in c.node(name)["status"].get("warnings", []) if one["code"].startswith("authority")}
+    return {
+        one["code"]
+        for name in MANAGERS
+        for one in c.node(name)["status"].get("warnings", [])
+        if one["code"].startswith("authority")
+    }
 
 
 def of_all(lab, command):
@@ -66,6 +74,7 @@ def until_stage_begins(c, job, name):
         now = c.job(job)
         assert now["state"] != "failed", c.explain(now)
         return any(stage["name"] == name and stage["state"] in ("running", "succeeded") for stage in now["stages"])
+
     c.until(has_begun, 900, name)
 
 
@@ -75,8 +84,13 @@ def test_a_rotation_loses_no_write_and_ends_the_old_certificates(lab, c):
     with writing(lab):
         rotate(c)
     assert_finished(lab, c)
-    assert of_all(lab, "pidof dockerd") == engines and not set(keys) & set(of_all(lab, "sha256sum /etc/etcd/member.key"))
-    old_client = "ETCDCTL_CERT=/root/old/member.crt ETCDCTL_KEY=/root/old/member.key etcdctl --command-timeout=1s endpoint health --cluster"
+    assert of_all(lab, "pidof dockerd") == engines and not set(keys) & set(
+        of_all(lab, "sha256sum /etc/etcd/member.key")
+    )
+    old_client = (
+        "ETCDCTL_CERT=/root/old/member.crt ETCDCTL_KEY=/root/old/member.key etcdctl --command-timeout=1s endpoint"
+        " health --cluster"
+    )
     assert lab.sh("node1", ETCDCTL + old_client + " >/dev/null 2>&1 || echo refused") == "refused"
     assert not c.changed(c.do("update", MANAGERS, services=["etcd"])["id"])
 
@@ -93,7 +107,9 @@ def switch_off_meanwhile(lab, c):
     c.rest("POST", f"/v1/jobs/{job}/resume", {})
     ended = c.wait(job)
     assert ended["state"] == "failed" and "node3" in ended["error"], c.explain(ended)
-    assert "rotation of its certificate authority is unfinished" in " ".join(c.cli("status", "-o", "wide", code=None).stdout.split())
+    assert "rotation of its certificate authority is unfinished" in " ".join(
+        c.cli("status", "-o", "wide", code=None).stdout.split()
+    )
     new = (c.state / "pki/etcd/next/ca.crt").read_text()
     lab.up(4)
     c.do("verify", MANAGERS, vars={"etcd_verify_wait": 120})
@@ -113,7 +129,11 @@ def test_members_whose_authority_is_lost_are_repaired_and_keep_their_certificate
     before = certificates(lab)
     lab.sh("node2", "systemctl stop etcd")
     c.do("update", MANAGERS, services=["etcd"])
-    assert certificates(lab) == before and warnings(c) == {"authority_lost"} and etcd(lab, "node2") == dict.fromkeys(MANAGERS, "voter")
+    assert (
+        certificates(lab) == before
+        and warnings(c) == {"authority_lost"}
+        and etcd(lab, "node2") == dict.fromkeys(MANAGERS, "voter")
+    )
     assert "cluster rotate etcd-ca" in " ".join(c.cli("status", "-o", "wide", code=None).stdout.split())
     add_manager(lab, c, "node4")
     job = c.do("commission", ["node4"], state="failed")

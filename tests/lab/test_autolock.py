@@ -49,11 +49,18 @@ def test_a_locked_manager_is_named_and_not_updated(lab, c):
     lab.sh("node2", "systemctl restart docker")
     assert "is locked" in c.do("verify", ["node2"], state="failed")["error"]
     said = c.cli("node", "update", "node2", "--allow-outage", code=None)
-    assert said.returncode != 0 and "is locked" in " ".join(said.stdout.split()) and "censored" not in said.stdout + said.stderr
+    assert (
+        said.returncode != 0
+        and "is locked" in " ".join(said.stdout.split())
+        and "censored" not in said.stdout + said.stderr
+    )
 
 
 def test_only_the_right_key_unlocks(lab, c):
-    assert "does not unlock" in c.do("unlock", ["node2"], state="failed", vars={"swarm_unlock_key": "SWMKEY-1-" + "A" * 43})["error"]
+    assert (
+        "does not unlock"
+        in c.do("unlock", ["node2"], state="failed", vars={"swarm_unlock_key": "SWMKEY-1-" + "A" * 43})["error"]
+    )
     c.cli("global", "set", "swarm_unlock_key=" + c.key)
     c.cli("node", "unlock", "node2")
     assert managers(lab, "node1") == MANAGERS and member_ids(lab) == c.ids

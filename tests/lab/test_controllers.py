@@ -1,4 +1,5 @@
-"""Three controllers from the package, by the commands of docs/controllers.md. In order: every test builds on the one before.
+"""Three controllers from the package, by the commands of docs/controllers.md. In order: every test builds on the one
+before.
 
 node1 to node3 are the cluster. node4 is the first controller, and node5 and node6 are bare machines that join it.
 """
@@ -29,17 +30,29 @@ class Site:
         self.join_line = ""
 
     def attempt(self, node, command):
-        return self.lab.run("exec", node, "sh", "-ec", f"cd /root; export DEBIAN_FRONTEND=noninteractive; {command}", check=False, timeout=1800,
-                            stdin=subprocess.DEVNULL)
+        return self.lab.run(
+            "exec",
+            node,
+            "sh",
+            "-ec",
+            f"cd /root; export DEBIAN_FRONTEND=noninteractive; {command}",
+            check=False,
+            timeout=1800,
+            stdin=subprocess.DEVNULL,
+        )
 
     def on(self, node, command, code=0):
         """Returns both outputs of the command."""
         done = self.attempt(node, "exec 2>&1; " + command)
-        assert done.returncode == code, f"{node}# {command}: {done.returncode}\n{done.stdout[-5000:]}\n{self.journal(node)}"
+        assert (
+            done.returncode == code
+        ), f"{node}# {command}: {done.returncode}\n{done.stdout[-5000:]}\n{self.journal(node)}"
         return done.stdout.strip()
 
     def journal(self, node):
-        return self.attempt(node, "journalctl -u clusterctl -n 30 -o cat; journalctl -u clusterctl-etcd -n 10 -o cat").stdout
+        return self.attempt(
+            node, "journalctl -u clusterctl -n 30 -o cat; journalctl -u clusterctl-etcd -n 10 -o cat"
+        ).stdout
 
     def ask(self, node, command):
         """Returns the JSON of a command, or None while nobody answers it."""
@@ -51,7 +64,11 @@ class Site:
 
     def whole_group(self, node="node4"):
         """Waits until all three are there, and returns the leader and the standbys."""
-        until(lambda: sorted(self.roles(node).values()) == ["leader", "standby", "standby"], 180, "a leader and two standbys")
+        until(
+            lambda: sorted(self.roles(node).values()) == ["leader", "standby", "standby"],
+            180,
+            "a leader and two standbys",
+        )
         roles = self.roles(node)
         return sorted(roles, key=roles.get)
 
@@ -60,7 +77,15 @@ class Site:
 
     def bring_package(self, version, nodes):
         """Packs the program that is built already, which saves five minutes."""
-        command = [product.ROOT / "scripts/package", "--program", product.BINARY, "--version", version, "--output", self.folder]
+        command = [
+            product.ROOT / "scripts/package",
+            "--program",
+            product.BINARY,
+            "--version",
+            version,
+            "--output",
+            self.folder,
+        ]
         package = pathlib.Path(subprocess.check_output(command, text=True).strip())
         for node in nodes:
             self.lab.feed(node, f"cat >/root/{version}.deb", package.read_bytes())
@@ -76,7 +101,9 @@ def one_controller_and_its_cluster(tmp_path_factory):
     try:
         site.lab.up(6)
         site.bring_package("1", ["node4"])
-        site.on("node4", "apt-get update && apt-get install -y --no-install-recommends ./1.deb ansible-core openssh-client")
+        site.on(
+            "node4", "apt-get update && apt-get install -y --no-install-recommends ./1.deb ansible-core openssh-client"
+        )
         site.on("node4", "clusterctl cluster init")
         key = site.on("node4", "cat /etc/clusterctl/id_ed25519.pub")
         for node, group in zip(CLUSTER, ["service-master", "service-worker", "service-worker"]):
@@ -106,7 +133,9 @@ def test_a_join_behind_a_firewall_leaves_nothing(site):
     print(shown)
     assert "the join was undone" in shown and "9009" in shown
     assert site.on("node5", "find /etc/clusterctl /var/lib/clusterctl -mindepth 1 2>/dev/null || true") == ""
-    units = site.on("node5", "systemctl is-enabled clusterctl || systemctl is-active clusterctl clusterctl-etcd || true")
+    units = site.on(
+        "node5", "systemctl is-enabled clusterctl || systemctl is-active clusterctl clusterctl-etcd || true"
+    )
     assert units.split() == ["disabled", "inactive", "inactive"]
     site.on("node4", "clusterctl global set base_reboot_wait=600")
 
@@ -119,7 +148,10 @@ def test_the_pasted_line_makes_standbys_of_two_machines_at_once(site):
     assert "is a controller of a group" in site.on("node5", site.join_line, code=65)
     for node in CONTROLLERS:
         # Debian's own etcd has never run, and will not after a reboot.
-        assert site.on(node, "systemctl is-enabled etcd || systemctl is-active etcd || ls /var/lib/etcd").split() == ["disabled", "inactive"]
+        assert site.on(node, "systemctl is-enabled etcd || systemctl is-active etcd || ls /var/lib/etcd").split() == [
+            "disabled",
+            "inactive",
+        ]
     until(lambda: set(site.checks("node4")) <= {"Drifted"}, 120, "no complaint about the controllers")
 
 
@@ -137,12 +169,18 @@ def test_an_update_ends_by_itself_after_the_leader_has_lost_power(site):
     begin = time.monotonic()
     until(lambda: site.ask("node5", "job ls"), 180, "a new leader")
     print(f"a new leader answered after {time.monotonic() - begin:.0f} s")
-    until(lambda: (site.ask("node5", "job inspect last") or {}).get("state") in ("succeeded", "failed"), 1200, "the end of the update")
+    until(
+        lambda: (site.ask("node5", "job inspect last") or {}).get("state") in ("succeeded", "failed"),
+        1200,
+        "the end of the update",
+    )
     print(site.on("node5", "clusterctl job ls; clusterctl controller ls"))
     assert site.ask("node5", "job inspect last")["state"] == "succeeded"
     for node in CLUSTER:
         assert json.loads(site.on(node, "cat /etc/docker/daemon.json"))["log-opts"]["max-size"] == "77m"
-    assert site.on("node1", "docker node ls --format '{{.Status}} {{.Availability}}'").splitlines() == ["Ready Active"] * 3
+    assert (
+        site.on("node1", "docker node ls --format '{{.Status}} {{.Availability}}'").splitlines() == ["Ready Active"] * 3
+    )
     assert "PLAY RECAP" in site.on("node5", f"clusterctl job logs {job}"), "the lost leader's logs were copied"
     assert site.roles("node5")["node4"] == "missing" and "StandbyMissing" in site.checks("node5")
 

@@ -1,4 +1,7 @@
-"""Three controllers run on the three managers, and reboot their own machines. A global service in host mode answers at the virtual address."""
+"""Three controllers run on the three managers, and reboot their own machines.
+
+A global service in host mode answers at the virtual address.
+"""
 
 import re
 
@@ -21,8 +24,13 @@ def install(lab):
         package_build.install(lab, node)
     with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
         lab.feed("node1", "umask 077; cat >/root/.ssh/id_ed25519", key.read())
-    lab.sh("node1", f"clusterctl cluster init --vip {lab.vip} && clusterctl discover ops@{lab.address('node1')}-13 --host-group service-master --yes && "
-                    "clusterctl node commission --host-group=service-master --yes")
+    lab.sh(
+        "node1",
+        (
+            f"clusterctl cluster init --vip {lab.vip} && clusterctl discover ops@{lab.address('node1')}-13 --host-group"
+            " service-master --yes && clusterctl node commission --host-group=service-master --yes"
+        ),
+    )
     join = re.search(r"clusterctl controller join .*", lab.sh("node1", "clusterctl controller enable"))[0]
     for node in NODES[1:]:
         lab.sh(node, join)

@@ -45,12 +45,20 @@ def cluster_with_a_service_on_its_worker(lab, tmp_path):
 
 def runs_on(lab, c, nodes):
     """The task of a dead node still shows as running."""
-    c.until(lambda: real_cluster.tasks(lab, "-f desired-state=running shop_db") == nodes, 120, f"the service to run on {nodes}")
+    c.until(
+        lambda: real_cluster.tasks(lab, "-f desired-state=running shop_db") == nodes,
+        120,
+        f"the service to run on {nodes}",
+    )
 
 
 def commands(c):
     health = c.rest("GET", "/v1/health", status=200)
-    return {row["code"]: row["remedies"][0].get("command") for row in health["checks"] + health.get("notes", []) if row["code"].startswith("Data")}
+    return {
+        row["code"]: row["remedies"][0].get("command")
+        for row in health["checks"] + health.get("notes", [])
+        if row["code"].startswith("Data")
+    }
 
 
 def follow(c, code):
@@ -62,7 +70,11 @@ def follow(c, code):
 def test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_start(lab, c):
     c.cli("node", "maintenance", "enter", "node2", "--accept-downtime", "--reason", "a new fan")
     assert lab.sh("node1", "docker volume ls -qf label=clusterctl.guard") == "shop_data"
-    c.until(lambda: "waits for node2, which has its data" in " ".join(c.cli("workload", "ls").stdout.split()), 120, "the reason")
+    c.until(
+        lambda: "waits for node2, which has its data" in " ".join(c.cli("workload", "ls").stdout.split()),
+        120,
+        "the reason",
+    )
     lab.sh("node1", DEPLOY)
     c.cli("node", "maintenance", "exit", "node2")
     runs_on(lab, c, ["node2"])

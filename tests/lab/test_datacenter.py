@@ -1,5 +1,5 @@
-"""The fleet of examples/datacenter on seven nodes, from one `apply`, with the stand-ins of UCP, DTR and volplugin. The tests run in order.
-Those of upgrades and those of nodes that come and go can also run by themselves.
+"""The fleet of examples/datacenter on seven nodes, from one `apply`, with the stand-ins of UCP, DTR and volplugin. The
+tests run in order. Those of upgrades and those of nodes that come and go can also run by themselves.
 
 CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call goes on with them.
 """
@@ -16,7 +16,8 @@ from datacenter import CARRIERS, CONTROLLERS, EVERYBODY, WORKER
 from onlookers import Load, ProcessList
 
 pytestmark = pytest.mark.full
-# An upgrade may start the containers of its product. ucarp hands the virtual address over by a restart while a controller is down.
+# An upgrade may start the containers of its product. ucarp hands the virtual address over by a restart while a
+# controller is down.
 OWN = {"ucp": ("/ucp-", "/k8s_", "clusterctl-ucarp.service"), "dtr": ("/dtr-",)}
 MEMBERS = {"swarm": EVERYBODY, "ucp": EVERYBODY, "etcd": CONTROLLERS, "volplugin": CONTROLLERS, "dtr": CARRIERS}
 
@@ -53,13 +54,16 @@ def table(text):
 
 # ---- one document -------------------------------------------------------------------------------
 
+
 def test_one_apply_makes_the_datacenter_although_the_daemon_dies_twice(site, c):
     with ProcessList(site.secrets()) as processes:
         job = site.broken_off(c.kill, ("node1", "ucp-install"), ("node5", "dtr-join"))
     assert job["state"] == "succeeded", c.explain(job)
     print("all seven:", datacenter.seconds(job))
     assert {node: c.lifecycle(node) for node in EVERYBODY} == dict.fromkeys(EVERYBODY, "Allocated")
-    assert site.commands("node1", "ucp-install") == 1 and site.commands("node5", "dtr-join") == 1, "nothing is started twice"
+    assert (
+        site.commands("node1", "ucp-install") == 1 and site.commands("node5", "dtr-join") == 1
+    ), "nothing is started twice"
     assert processes.looks and processes.found == set()
     assert site.told() == []
 
@@ -72,7 +76,16 @@ def test_the_command_line_shows_it(site, c):
     assert [row[1] for row in rows] == EVERYBODY and {row[-3] for row in rows} == {"healthy"}  # (12s ago)
     services = table(shown["service ls"])
     assert {name: int(row["NODES"]) for name, row in services.items()} == {
-        "base": 7, "docker": 7, "registry": 7, "etcd": 3, "volplugin": 7, "ucarp": 3, "swarm": 7, "ucp": 7, "dtr": 3}
+        "base": 7,
+        "docker": 7,
+        "registry": 7,
+        "etcd": 3,
+        "volplugin": 7,
+        "ucarp": 3,
+        "swarm": 7,
+        "ucp": 7,
+        "dtr": 3,
+    }
     assert services["ucp"]["VERSION"] == "3.8.11"
     assert [services["dtr"][heading] for heading in ("VERSION", "HEALTHY", "MEMBERS")] == ["2.9.27", "3", "3 of 3"]
     managers = table(shown["manager ls --refresh"])
@@ -89,18 +102,26 @@ def test_the_address_leaves_a_controller_whose_ucp_is_ill(site, c):
     def holders():
         return [node for node in CONTROLLERS if site.lab.vip in site.lab.sh(node, "ip -4 -o addr")]
 
-    ill, = holders()
+    (ill,) = holders()
     site.order(ill, "ucp-unhealthy")
-    c.until(lambda: holders() not in ([], [ill]) and Load("UCP", [site.lab.vip]).ask() == "", 90, "a healthy UCP at the address")
+    c.until(
+        lambda: holders() not in ([], [ill]) and Load("UCP", [site.lab.vip]).ask() == "",
+        90,
+        "a healthy UCP at the address",
+    )
     site.mend(ill)
-    c.until(lambda: "demoted" not in site.lab.sh(ill, "ls /run/clusterctl-ucarp"), 90, "the controller to take part again")
+    c.until(
+        lambda: "demoted" not in site.lab.sh(ill, "ls /run/clusterctl-ucarp"), 90, "the controller to take part again"
+    )
 
 
 @pytest.mark.usefixtures("applied")
 def test_a_replica_comes_up_after_a_reboot_and_in_maintenance(site, c):
     c.cli("node", "reboot", "node4", "--yes", timeout=900)
     c.cli("node", "maintenance", "enter", "node5", "--reason", "disk", "--yes", timeout=600)
-    site.lab.sh("node5", "docker stop $(docker ps -q --filter name=dtr-)")  # A restart of its engine would leave them so, three minutes later.
+    site.lab.sh(
+        "node5", "docker stop $(docker ps -q --filter name=dtr-)"
+    )  # A restart of its engine would leave them so, three minutes later.
     c.cli("node", "update", "node5", "--yes", timeout=900)
     assert site.lab.sh("node1", "docker node inspect --format '{{.Spec.Availability}}' node5") == "drain"
     c.cli("node", "maintenance", "exit", "node5", "--yes", timeout=900)
@@ -109,13 +130,17 @@ def test_a_replica_comes_up_after_a_reboot_and_in_maintenance(site, c):
 
 # ---- upgrades, and nodes that come and go -------------------------------------------------------
 
+
 def newest(c, kind):
     """The last two jobs of a kind, the newest first."""
     return [c.job(job["id"]) for job in c.rest("GET", f"/v1/jobs?kind={kind}&limit=2")["jobs"]]
 
 
 def upgrade(site, service, old, new, half, reason, load):
-    """Upgrades under load, and tells what that meant for those who use it. The first try stops half-way: then `half` are the nodes with either version."""
+    """Upgrades under load, and tells what that meant for those who use it.
+
+    The first try stops half-way: then `half` are the nodes with either version.
+    """
     c, before = site.c, {node: site.begun(node) for node in EVERYBODY}
     with load:
         stopped = c.cli("service", "upgrade", service, "--version", new, "--yes", code=1, timeout=1800)
@@ -125,7 +150,9 @@ def upgrade(site, service, old, new, half, reason, load):
         site.mend(*EVERYBODY)
         c.cli("job", "resume", newest(c, "service-upgrade")[0]["id"], timeout=1800)
     after = {node: site.begun(node) for node in EVERYBODY}
-    restarted = {node: sorted(name for name in after[node] if before[node].get(name) != after[node][name]) for node in EVERYBODY}
+    restarted = {
+        node: sorted(name for name in after[node] if before[node].get(name) != after[node][name]) for node in EVERYBODY
+    }
     second, first = map(datacenter.seconds, newest(c, "service-upgrade"))
     print(f"upgrade of {service} to {new}: {first}; resumed: {second}\n{load}")
     for node, names in restarted.items():
@@ -149,7 +176,9 @@ def leave(site, leaving, dead=()):
     print("cleanup:", datacenter.seconds(site.c.do("decommission", leaving)))
     gone = [*leaving, *dead]
     stays = next(node for node in CONTROLLERS if node not in gone)
-    assert site.lists(stays) == {name: [node for node in members if node not in gone] for name, members in MEMBERS.items()}
+    assert site.lists(stays) == {
+        name: [node for node in members if node not in gone] for name, members in MEMBERS.items()
+    }
     assert {node: product.leftovers(site.lab, node) for node in leaving} == {node: {} for node in leaving}
 
 
@@ -195,18 +224,34 @@ def test_a_third_round(site):
 
 @pytest.mark.usefixtures("applied")
 def test_ucp_is_upgraded_under_load(site):
-    last = max(CONTROLLERS, key=lambda node: site.lab.sh(node, "docker info --format '{{.Swarm.NodeID}}'"))  # the order in which UCP takes them
+    last = max(
+        CONTROLLERS, key=lambda node: site.lab.sh(node, "docker info --format '{{.Swarm.NodeID}}'")
+    )  # the order in which UCP takes them
     site.order(last, "ucp-reconcile-fails", "no space left on device")
-    upgrade(site, "ucp", "3.8.11", "3.8.12", (5, 2), "UCP cannot be upgraded to 3.8.12", Load("UCP at the virtual address", [site.lab.vip]))
-    assert [site.lab.sh(node, "ls /var/lib/clusterctl-node/ucp-backups", check=False) for node in CONTROLLERS] == ["ucp-3.8.11.tar", "", ""]
+    upgrade(
+        site,
+        "ucp",
+        "3.8.11",
+        "3.8.12",
+        (5, 2),
+        "UCP cannot be upgraded to 3.8.12",
+        Load("UCP at the virtual address", [site.lab.vip]),
+    )
+    assert [site.lab.sh(node, "ls /var/lib/clusterctl-node/ucp-backups", check=False) for node in CONTROLLERS] == [
+        "ucp-3.8.11.tar",
+        "",
+        "",
+    ]
 
 
 # ---- the same folder without UCP ----------------------------------------------------------------
 
+
 def test_two_variables_give_a_swarm_without_ucp(site, c):
     print("cleanup of all:", datacenter.seconds(c.do("decommission", EVERYBODY, seconds=2400)))
     assert {node: product.leftovers(site.lab, node) for node in EVERYBODY} == {node: {} for node in EVERYBODY}
-    # The upgrade of UCP has made a cluster backup, which holds the licence. test_datacenter_restore.py looks for the other secrets there.
+    # The upgrade of UCP has made a cluster backup, which holds the licence. test_datacenter_restore.py looks for the
+    # other secrets there.
     assert [place for place in site.told() if "/cluster-backups/" not in place] == []
     site.apply(scheduler_provider="swarm-mode", registry_provider="none")
     c.cli("manager", "ls", "--refresh")

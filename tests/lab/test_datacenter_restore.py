@@ -1,7 +1,8 @@
-"""The smallest part of examples/datacenter loses its managers and its registry, and gets UCP, DTR and volplugin back. Each test builds on the one before.
+"""The smallest part of examples/datacenter loses its managers and its registry, and gets UCP, DTR and volplugin back.
+Each test builds on the one before.
 
-node1 is the manager, and node4 carries the registry. node2 and node3 become the new managers, and node5 is added afterwards.
-CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call goes on with them.
+node1 is the manager, and node4 carries the registry. node2 and node3 become the new managers, and node5 is added
+afterwards. CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call goes on with them.
 """
 
 import json
@@ -24,7 +25,12 @@ REMOVE_CONTAINERS = "docker rm -f $(docker ps -aq -f name=dtr-)"
 @pytest.fixture(scope="module", name="site")
 def five_nodes(tmp_path_factory):
     keep = os.environ.get("CLUSTERCTL_TEST_KEEP")
-    made = datacenter.Site(pathlib.Path(keep) if keep else tmp_path_factory.mktemp("dc"), "dcrestore", 5, ("mirantis/ucp 3.8.11", "mirantis/dtr 2.9.27"))
+    made = datacenter.Site(
+        pathlib.Path(keep) if keep else tmp_path_factory.mktemp("dc"),
+        "dcrestore",
+        5,
+        ("mirantis/ucp 3.8.11", "mirantis/dtr 2.9.27"),
+    )
     made.begin(again=(made.directory / "state").exists())
     yield made
     if keep:
@@ -48,7 +54,9 @@ def users(site, node):
 
 
 def ask_registry(site, node, path, *options, method="GET"):
-    status, _, body = Https(site.lab.address(node)).ask("/api/v0/" + path, "-u", "admin:" + datacenter.PASSWORD, *options, method=method)
+    status, _, body = Https(site.lab.address(node)).ask(
+        "/api/v0/" + path, "-u", "admin:" + datacenter.PASSWORD, *options, method=method
+    )
     assert status in (200, 201), (status, body)
     return json.loads(body)
 
@@ -66,14 +74,18 @@ def replica(site):
 
 
 def authorities(site, node):
-    urls = site.lab.sh(node, "docker info -f '{{range .Swarm.Cluster.Spec.CAConfig.ExternalCAs}}{{.URL}} {{end}}'").split()
+    urls = site.lab.sh(
+        node, "docker info -f '{{range .Swarm.Cluster.Spec.CAConfig.ExternalCAs}}{{.URL}} {{end}}'"
+    ).split()
     return sorted(name for name in site.nodes for url in urls if f"//{site.lab.address(name)}:12381/" in url)
 
 
 def recover(site, *words):
     """Returns the codes of the job's warnings."""
     site.c.cli("cluster", "recover", *words, "--i-have-powered-it-off", "--yes", timeout=2400)
-    job = site.c.job(site.c.rest("GET", "/v1/jobs?limit=1&kind=" + ("recover" if "--from" in words else "restore"))["jobs"][0]["id"])
+    job = site.c.job(
+        site.c.rest("GET", "/v1/jobs?limit=1&kind=" + ("recover" if "--from" in words else "restore"))["jobs"][0]["id"]
+    )
     print(" ".join(words) + ":", datacenter.seconds(job))
     return {warning["code"] for warning in job["warnings"]}
 
@@ -96,14 +108,20 @@ def test_a_backup_holds_all_services(site):
     add_user(site, "node1", "alice")
     add_repository(site, "saved")
     give_image(site.lab, "node4")
-    site.lab.sh("node4", "docker volume create -d volcontiv -o mount=127.0.0.1:/export/letters shared/letters && " + IN_VOLUME % "echo dear >/data/first")
+    site.lab.sh(
+        "node4",
+        "docker volume create -d volcontiv -o mount=127.0.0.1:/export/letters shared/letters && "
+        + IN_VOLUME % "echo dear >/data/first",
+    )
     site.lab.sh("node1", "docker volume create precious")
     site.c.cli("cluster", "backup")
-    backup, = json.loads(site.c.cli("cluster", "backups", "-o", "json").stdout)
+    (backup,) = json.loads(site.c.cli("cluster", "backups", "-o", "json").stdout)
     assert sorted(backup["services"]) == ["dtr", "etcd", "swarm", "ucp", "volplugin"]
     assert [backup["services"]["dtr"][name] for name in ("member_id", "storage")] == [replica(site), "registry/images"]
     archive = next((site.c.state / "cluster-backups").glob("*.tar")).read_bytes()
-    assert [secret for secret in site.secrets() if secret.encode() in archive] == [datacenter.LICENCE], "UCP saves its licence, but no password"
+    assert [secret for secret in site.secrets() if secret.encode() in archive] == [
+        datacenter.LICENCE
+    ], "UCP saves its licence, but no password"
     add_user(site, "node1", "too-late")
     add_repository(site, "later")
     lose(site, "node1")
@@ -116,7 +134,13 @@ def test_the_restore_brings_back_ucp_and_the_volumes_and_keeps_the_registry(site
     assert users(site, "node3") == ["admin", "alice"]
     assert site.lab.sh("node4", IN_VOLUME % "/busybox cat /data/first") == "dear"
     assert repositories(site) == ["saved", "later"]
-    assert site.lists() == {"swarm": NEW + ["node4"], "ucp": NEW + ["node4"], "etcd": NEW, "volplugin": NEW, "dtr": ["node4"]}
+    assert site.lists() == {
+        "swarm": NEW + ["node4"],
+        "ucp": NEW + ["node4"],
+        "etcd": NEW,
+        "volplugin": NEW,
+        "dtr": ["node4"],
+    }
     assert authorities(site, "node2") == NEW
     assert site.lab.sh("node3", "docker info -f '{{.Swarm.Cluster.Spec.Raft.SnapshotInterval}}'") == "10000"
     authority = site.directory / "ucp-ca.pem"
@@ -141,15 +165,33 @@ def test_a_registry_without_data_returns_to_the_backup(site):
 
 
 def test_a_new_node_and_the_old_manager_join(site):
-    site.c.cli("node", "add", "node5", "--addr", site.lab.address("node5"), "--host-group", "service-worker", "--capabilities", "dtr-replica")
+    site.c.cli(
+        "node",
+        "add",
+        "node5",
+        "--addr",
+        site.lab.address("node5"),
+        "--host-group",
+        "service-worker",
+        "--capabilities",
+        "dtr-replica",
+    )
     site.c.do("commission", ["node5"])
     site.lab.run("start", "node1")
     site.c.do("commission", ["node1"], keep_existing=True)
     managers = ["node1"] + NEW
-    assert site.lists("node1") == {"swarm": site.nodes, "ucp": site.nodes, "etcd": managers, "volplugin": managers, "dtr": ["node4", "node5"]}
+    assert site.lists("node1") == {
+        "swarm": site.nodes,
+        "ucp": site.nodes,
+        "etcd": managers,
+        "volplugin": managers,
+        "dtr": ["node4", "node5"],
+    }
     assert repositories(site, "node5") == ["saved"]
     assert "precious" in site.lab.sh("node1", "docker volume ls -q").split()
-    assert "shared/letters" in site.lab.sh("node1", "/usr/local/lib/clusterctl-volplugin/volcli volume list-all").split()
+    assert (
+        "shared/letters" in site.lab.sh("node1", "/usr/local/lib/clusterctl-volplugin/volcli volume list-all").split()
+    )
 
 
 def test_a_recovery_restores_ucp_with_the_survivors_users(site):

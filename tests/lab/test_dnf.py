@@ -1,4 +1,7 @@
-"""The packages module with a real dnf and rpm and a signed repository. They are Debian's builds, and manage only the empty packages of this test."""
+"""The packages module with a real dnf and rpm and a signed repository.
+
+They are Debian's builds, and manage only the empty packages of this test.
+"""
 
 import json
 import os
@@ -12,9 +15,19 @@ pytestmark = pytest.mark.full
 
 lab = product.running_lab("dnf", 1)
 
-PACKAGES = {"engine": "Requires: runtime-with-a-name-so-long-that-dnf-breaks-its-line", "runtime-with-a-name-so-long-that-dnf-breaks-its-line": "",
-            "rival": "Conflicts: engine", "client": "Conflicts: engine", "successor": "Obsoletes: tool < 9", "tool": "", "compose": "Requires: engine",
-            "iptables-nft": "Provides: iptables", "runc": "", "containerd.io": "Obsoletes: runc\\nConflicts: runc", "needy": "Requires: container-selinux"}
+PACKAGES = {
+    "engine": "Requires: runtime-with-a-name-so-long-that-dnf-breaks-its-line",
+    "runtime-with-a-name-so-long-that-dnf-breaks-its-line": "",
+    "rival": "Conflicts: engine",
+    "client": "Conflicts: engine",
+    "successor": "Obsoletes: tool < 9",
+    "tool": "",
+    "compose": "Requires: engine",
+    "iptables-nft": "Provides: iptables",
+    "runc": "",
+    "containerd.io": "Obsoletes: runc\\nConflicts: runc",
+    "needy": "Requires: container-selinux",
+}
 VERSIONS = ["27.3.1", *(f"28.0.{patch}" for patch in range(20)), "29.1.2", "29.9.0", "29.10.0"]
 RUNTIME = PACKAGES["engine"].split()[1]
 SET_UP = """set -e
@@ -28,7 +41,10 @@ RECORD = "/var/lib/clusterctl-node/installed.json"
 
 
 def build(name, fields="", version="1", release="1"):
-    spec = f"Name: {name}\\nVersion: {version}\\nRelease: {release}\\nSummary: t\\nLicense: MIT\\nBuildArch: noarch\\n{fields}\\n%%description\\n%%files\\n"
+    spec = (
+        f"Name: {name}\\nVersion: {version}\\nRelease: {release}\\nSummary: t\\nLicense: MIT\\nBuildArch:"
+        f" noarch\\n{fields}\\n%%description\\n%%files\\n"
+    )
     return f"printf '{spec}' >spec; rpmbuild --quiet -bb --define '_rpmdir /srv/rpms' spec\n"
 
 
@@ -41,18 +57,43 @@ def kernel_package():
 @pytest.fixture(scope="module", name="run")
 def packages_module(lab, tmp_path_factory):
     name, version, release = kernel_package().rsplit("-", 2)
-    builds = [build(*package) for package in PACKAGES.items()] + [build("docker-ce", "Epoch: 3", one) for one in VERSIONS] + [build(name, "", version, release)]
+    builds = (
+        [build(*package) for package in PACKAGES.items()]
+        + [build("docker-ce", "Epoch: 3", one) for one in VERSIONS]
+        + [build(name, "", version, release)]
+    )
     lab.sh("node1", SET_UP + "".join(builds) + PUBLISH)
     results = tmp_path_factory.mktemp("results")
-    environment = dict(os.environ, LANG="C.UTF-8", ANSIBLE_CONFIG=str(product.ROOT / "ansible.cfg"),
-                       ANSIBLE_SSH_COMMON_ARGS=lab.settings["ANSIBLE_SSH_COMMON_ARGS"])
+    environment = dict(
+        os.environ,
+        LANG="C.UTF-8",
+        ANSIBLE_CONFIG=str(product.ROOT / "ansible.cfg"),
+        ANSIBLE_SSH_COMMON_ARGS=lab.settings["ANSIBLE_SSH_COMMON_ARGS"],
+    )
 
     def run(state, names="", options="", module="clusterctl_packages"):
         step = ("state=" if module == "clusterctl_packages" else "op=") + state
-        subprocess.run(["ansible", "node1", "-b", "-i", lab.settings["LAB_INVENTORY"], "--tree", results, "-m", module, "-a",
-                        f"family=RedHat {step} {options}" + (f" names={names}" if names else "")], env=environment, stdin=subprocess.DEVNULL,
-                       capture_output=True, check=False)
+        subprocess.run(
+            [
+                "ansible",
+                "node1",
+                "-b",
+                "-i",
+                lab.settings["LAB_INVENTORY"],
+                "--tree",
+                results,
+                "-m",
+                module,
+                "-a",
+                f"family=RedHat {step} {options}" + (f" names={names}" if names else ""),
+            ],
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            check=False,
+        )
         return json.loads((results / "node1").read_text())
+
     return run
 
 
@@ -62,16 +103,26 @@ def installed(lab):
 
 def test_conflicts_obsoletes_and_exclusions_are_named(lab, run):
     lab.sh("node1", "rpm -i /srv/rpms/noarch/rival-* /srv/rpms/noarch/tool-*")
-    assert [found["message"] for found in run("offered", "engine")["obstacles"]] == ["installing engine would remove the installed package rival"]
+    assert [found["message"] for found in run("offered", "engine")["obstacles"]] == [
+        "installing engine would remove the installed package rival"
+    ]
     assert run("present", "successor")["msg"] == "installing successor would remove the installed package tool"
     assert installed(lab) == {"rival", "tool"}
     lab.sh("node1", "rpm -e rival; echo exclude=engine >>/etc/yum.repos.d/here.repo")
-    assert [found["message"] for found in run("offered", "engine")["obstacles"]] == ["installing engine would change the held package engine"]
+    assert [found["message"] for found in run("offered", "engine")["obstacles"]] == [
+        "installing engine would change the held package engine"
+    ]
     lab.sh("node1", "sed -i /exclude/d /etc/yum.repos.d/here.repo")
 
 
 def test_a_broken_source_and_an_optional_conflict_stop_nothing(lab, run):
-    lab.sh("node1", "printf '[gone]\\nname=gone\\nbaseurl=file:///gone\\ngpgcheck=0\\nskip_if_unavailable=False\\n' >/etc/yum.repos.d/gone.repo")
+    lab.sh(
+        "node1",
+        (
+            "printf '[gone]\\nname=gone\\nbaseurl=file:///gone\\ngpgcheck=0\\nskip_if_unavailable=False\\n'"
+            " >/etc/yum.repos.d/gone.repo"
+        ),
+    )
     result = run("present", "engine,client?")
     lab.sh("node1", "rm /etc/yum.repos.d/gone.repo")
     assert result["installed"] == ["engine", RUNTIME] and "client is not installed" in result["msg"], result
@@ -80,12 +131,16 @@ def test_a_broken_source_and_an_optional_conflict_stop_nothing(lab, run):
 
 def test_every_missing_package_is_named_and_a_provided_name_is_not(run):
     assert [package["name"] for package in run("offered", "etcd,iptables,engine,ucarp")["missing"]] == ["etcd", "ucarp"]
-    found, = run("offered", "needy")["obstacles"]
-    assert found["code"] == "package_dependencies" and "nothing provides container-selinux" in found["message"] and not found["warning"]
+    (found,) = run("offered", "needy")["obstacles"]
+    assert (
+        found["code"] == "package_dependencies"
+        and "nothing provides container-selinux" in found["message"]
+        and not found["warning"]
+    )
 
 
 def test_an_old_version_is_found_and_the_newest_are_named_first(run):
-    found, = run("offered", "docker-ce=27.3.1,docker-ce=30")["missing"]
+    (found,) = run("offered", "docker-ce=27.3.1,docker-ce=30")["missing"]
     assert found["version"] == "30" and found["offered"] == [f"3:{version}-1" for version in reversed(VERSIONS)]
 
 
@@ -121,7 +176,10 @@ def test_runc_is_not_replaced(lab, run):
 
 
 def test_the_running_kernel_gets_its_extra_modules(lab, run):
-    lab.sh("node1", "mkdir -p /lib/modules/$(uname -r) && echo kernel/fs/xfs/xfs.ko.xz: >/lib/modules/$(uname -r)/modules.dep")
+    lab.sh(
+        "node1",
+        "mkdir -p /lib/modules/$(uname -r) && echo kernel/fs/xfs/xfs.ko.xz: >/lib/modules/$(uname -r)/modules.dep",
+    )
     assert kernel_package() in run("present", options="kernel_modules=xt_addrtype")["installed"]
     assert not run("present", options="kernel_modules=xt_addrtype")["changed"]
     assert run("absent")["removed"] == [kernel_package().rsplit("-", 2)[0]]
@@ -139,21 +197,42 @@ def offer(lab, *builds):
 
 
 def test_a_rollback_restores_engine_client_and_containerd_whose_epochs_differ(lab, run):
-    offer(lab, *(build("docker-ce", f"Epoch: 3\\nRequires: containerd.io >= {runtime}", version) + build("docker-ce-cli", "Epoch: 1", version)
-                 + build("containerd.io", "", runtime) for version, runtime in (("28.5.1", "1.7"), ("29.7.2", "2.1"))))
+    offer(
+        lab,
+        *(
+            build("docker-ce", f"Epoch: 3\\nRequires: containerd.io >= {runtime}", version)
+            + build("docker-ce-cli", "Epoch: 1", version)
+            + build("containerd.io", "", runtime)
+            for version, runtime in (("28.5.1", "1.7"), ("29.7.2", "2.1"))
+        ),
+    )
     lab.sh("node1", "dnf -qy install docker-ce-28.5.1 docker-ce-cli-28.5.1 containerd.io-1.7")
-    names, versions = "docker-ce={0},docker-ce-cli={0},containerd.io", "rpm -q --qf '%{VERSION} ' docker-ce docker-ce-cli containerd.io"
+    names, versions = (
+        "docker-ce={0},docker-ce-cli={0},containerd.io",
+        "rpm -q --qf '%{VERSION} ' docker-ce docker-ce-cli containerd.io",
+    )
     former = run("fetch", names.format("29.7.2"), "service=docker", "base_versions")["former"]
     run("present", names.format("29.7.2"))
     assert lab.sh("node1", versions) == "29.7.2 29.7.2 2.1"
     results = [run("rollback", "", "service=docker", "base_versions"), run("present", names.format(former))]
-    assert lab.sh("node1", versions) == "28.5.1 28.5.1 1.7" and not any(result.get("msg") for result in results), results
+    assert lab.sh("node1", versions) == "28.5.1 28.5.1 1.7" and not any(
+        result.get("msg") for result in results
+    ), results
     assert run("present", names.format("3:29.7.2-1"))["versions"]["docker-ce-cli"] == "1:29.7.2-1"
 
 
 def test_a_patch_names_the_obsolete_package_and_the_kernel_that_it_removes(lab, run):
-    offer(lab, build("tool"), build("successor", PACKAGES["successor"]), *(build("kernel", "", version) for version in "1234"))
+    offer(
+        lab,
+        build("tool"),
+        build("successor", PACKAGES["successor"]),
+        *(build("kernel", "", version) for version in "1234"),
+    )
     lab.sh("node1", "dnf -qy install --setopt=obsoletes=0 tool kernel-1 kernel-2 kernel-3")
     assert run("survey", module="base_patch")["updates"]["remarks"] == ["the patch removes tool, the oldest kernel."]
     assert run("install", module="base_patch")["msg"].endswith("; removed tool, the oldest kernel")
-    assert "tool" not in installed(lab) and sorted(lab.sh("node1", "rpm -q --qf '%{VERSION}' kernel")) == ["2", "3", "4"]
+    assert "tool" not in installed(lab) and sorted(lab.sh("node1", "rpm -q --qf '%{VERSION}' kernel")) == [
+        "2",
+        "3",
+        "4",
+    ]

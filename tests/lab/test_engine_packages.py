@@ -1,6 +1,8 @@
-"""An adopted manager and a worker of Debian 13 meet needrestart, containerd 2 and its image store. The tests run in order.
+"""An adopted manager and a worker of Debian 13 meet needrestart, containerd 2 and its image store. The tests run in
+order.
 
-The newer engine and containerd come from Debian testing. Like Docker's own package, that engine is made to depend on containerd 2.
+The newer engine and containerd come from Debian testing. Like Docker's own package, that engine is made to depend on
+containerd 2.
 """
 
 import hashlib
@@ -39,8 +41,14 @@ def running_containerd(lab):
 
 
 def make_image(lab, name):
-    lab.feed("node2", f"cd $(mktemp -d) && cat >busybox && chmod 755 busybox && head -c 2000000 /dev/urandom >data && tar -c . | docker import - {name}",
-             pathlib.Path("/bin/busybox").read_bytes())
+    lab.feed(
+        "node2",
+        (
+            "cd $(mktemp -d) && cat >busybox && chmod 755 busybox && head -c 2000000 /dev/urandom >data && tar -c . |"
+            f" docker import - {name}"
+        ),
+        pathlib.Path("/bin/busybox").read_bytes(),
+    )
 
 
 def push(lab, name):
@@ -57,7 +65,10 @@ def upgrade(lab, c, last_number, broken="", state="succeeded"):
 
 
 def test_an_adoption_names_the_update_that_holds_unattended_upgrades_back_and_it_restarts_nothing(lab, c):
-    lab.sh("node1", f"apt-get -qq update; {INSTALL} docker.io docker-cli needrestart && docker swarm init --advertise-addr eth0")
+    lab.sh(
+        "node1",
+        f"apt-get -qq update; {INSTALL} docker.io docker-cli needrestart && docker swarm init --advertise-addr eth0",
+    )
     before = starts(lab, "node1")
     said = c.cli("cluster", "adopt", lab.address("node1"), "--yes")
     command = re.search(r"(?s)Later work.*?unattended.*?clusterctl([^`,]*)", said.stdout + said.stderr)[1]
@@ -70,8 +81,24 @@ def test_an_adoption_names_the_update_that_holds_unattended_upgrades_back_and_it
 
 def test_needrestart_restarts_other_services_but_not_the_clusters(lab, c):
     lab.sh("node2", f"apt-get -qq update; {INSTALL} needrestart cron")
-    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--capabilities", "dtr-controller,can-run-user-containers")
-    c.cli("global", "set", "registry_provider=distribution", f"registry_address={lab.address('node2')}:5000", "docker_version-")
+    c.cli(
+        "node",
+        "add",
+        "node2",
+        "--addr",
+        lab.address("node2"),
+        "--host-group",
+        "service-worker",
+        "--capabilities",
+        "dtr-controller,can-run-user-containers",
+    )
+    c.cli(
+        "global",
+        "set",
+        "registry_provider=distribution",
+        f"registry_address={lab.address('node2')}:5000",
+        "docker_version-",
+    )
     c.do("commission", ["node2"])
     units = "docker containerd clusterctl-registry cron"
     before = starts(lab, "node2", units)
@@ -88,7 +115,9 @@ def test_a_failed_upgrade_brings_the_former_containerd_back(lab, c):
     before = starts(lab, "node2", "containerd")
     assert upgrade(lab, c, "8", "/usr/sbin/dockerd", "failed")["nodes"][0]["cleanup"] == "rolled back"
     assert starts(lab, "node2", "containerd") != before and running_containerd(lab) == "1"
-    assert lab.sh("node2", "docker run --rm built:1 /busybox echo runs") == "runs" and c.lifecycle("node2") == "Allocated"
+    assert (
+        lab.sh("node2", "docker run --rm built:1 /busybox echo runs") == "runs" and c.lifecycle("node2") == "Allocated"
+    )
 
 
 def test_a_replaced_containerd_that_still_works_is_no_reason_for_a_restart(lab, c):
@@ -103,7 +132,13 @@ def test_an_update_restarts_a_containerd_that_cannot_use_the_installed_shim(lab,
     assert "shim" in lab.sh("node2", "docker run --rm built:1 /busybox true 2>&1", check=False)
     c.do("update", ["node2"])
     assert running_containerd(lab) == "2"
-    lab.sh("node2", f"{INSTALL} --allow-downgrades /var/cache/clusterctl-former-packages/docker/containerd*.deb && systemctl restart containerd docker")
+    lab.sh(
+        "node2",
+        (
+            f"{INSTALL} --allow-downgrades /var/cache/clusterctl-former-packages/docker/containerd*.deb && systemctl"
+            " restart containerd docker"
+        ),
+    )
 
 
 def test_an_upgrade_that_brings_containerd_2_restarts_it(lab, c):
@@ -114,19 +149,42 @@ def test_an_upgrade_that_brings_containerd_2_restarts_it(lab, c):
 
 def test_a_prune_deletes_what_the_swarm_has_pulled_into_containerds_store(lab, c):
     # Overlay file systems do not nest, and only /var/lib/docker of a lab node is none.
-    lab.sh("node2", "mkdir -p /var/lib/docker/lab && mount --bind /var/lib/docker/lab /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots")
-    c.rest("PATCH", "/v1/nodes/node2", {"spec": {"vars": {"docker_daemon_options": {"features": {"containerd-snapshotter": True}}}}}, status=200)
+    lab.sh(
+        "node2",
+        (
+            "mkdir -p /var/lib/docker/lab && mount --bind /var/lib/docker/lab"
+            " /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots"
+        ),
+    )
+    c.rest(
+        "PATCH",
+        "/v1/nodes/node2",
+        {"spec": {"vars": {"docker_daemon_options": {"features": {"containerd-snapshotter": True}}}}},
+        status=200,
+    )
     c.do("update", ["node2"])
     make_image(lab, "built:1")
-    lab.feed("node1", "mkdir -p /root/.docker && cat >/root/.docker/config.json", lab.feed("node2", "cat /root/.docker/config.json", b""))
+    lab.feed(
+        "node1",
+        "mkdir -p /root/.docker && cat >/root/.docker/config.json",
+        lab.feed("node2", "cat /root/.docker/config.json", b""),
+    )
     for number in range(3):
-        lab.sh("node1", f"docker service create -d --name web{number} --with-registry-auth --no-resolve-image --constraint node.role==worker "
-                        f"--stop-grace-period 0s {push(lab, f'web:{number}')} /busybox sleep 9999")
+        lab.sh(
+            "node1",
+            (
+                f"docker service create -d --name web{number} --with-registry-auth --no-resolve-image --constraint"
+                f" node.role==worker --stop-grace-period 0s {push(lab, f'web:{number}')} /busybox sleep 9999"
+            ),
+        )
     c.until(lambda: len(lab.sh("node2", "docker ps -q").split()) == 3)
     lab.sh("node1", "docker service rm web0 web1")
     c.until(lambda: len(lab.sh("node2", "docker ps -aq").split()) == 1)
     said = json.dumps(c.do("prune", ["node2"]).get("freed"))
-    assert "docker has deleted 2 unused images" in said and "keeps 2 images: 1 needed by a container or a service, 1 that may be in no registry" in said
+    assert (
+        "docker has deleted 2 unused images" in said
+        and "keeps 2 images: 1 needed by a container or a service, 1 that may be in no registry" in said
+    )
     assert len(set(lab.sh("node2", "docker images -aq").split())) == 2
 
 
@@ -137,11 +195,20 @@ def test_a_repository_that_never_had_a_tag_stays_and_the_other_garbage_goes(lab,
     manifest, digest = json.loads(text), "sha256:" + hashlib.sha256(text).hexdigest()
     for blob in [manifest["config"], *manifest["layers"]]:
         lab.sh("node2", f"{CURL} -X POST '{API}new/blobs/uploads/?from=app&mount={blob['digest']}'")
-    lab.feed("node2", f"{CURL} -X PUT -H 'Content-Type: {manifest['mediaType']}' --data-binary @- {API}new/manifests/{digest}", text)
+    lab.feed(
+        "node2",
+        f"{CURL} -X PUT -H 'Content-Type: {manifest['mediaType']}' --data-binary @- {API}new/manifests/{digest}",
+        text,
+    )
     garbage, newest = push(lab, "other:1"), push(lab, "other:1")
     c.do("prune", ["node2"])
     images = [old.replace("/app:1", "/new"), tagged, newest, garbage]
-    assert [bool(lab.sh("node2", "docker pull -q " + image, check=False)) for image in images] == [True, True, True, False]
+    assert [bool(lab.sh("node2", "docker pull -q " + image, check=False)) for image in images] == [
+        True,
+        True,
+        True,
+        False,
+    ]
 
 
 def test_a_decommission_removes_both_files(lab, c):

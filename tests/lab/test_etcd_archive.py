@@ -1,6 +1,7 @@
 """etcd runs from a release archive on real nodes. Every test builds on the one before.
 
-The archives hold Debian's programs in the layout of etcd's releases. The newer one has another version number in its programs.
+The archives hold Debian's programs in the layout of etcd's releases. The newer one has another version number in its
+programs.
 """
 
 import json
@@ -35,7 +36,10 @@ def test_a_wrong_checksum_is_refused_before_anything_is_installed(lab, c, releas
     set_globals(c, etcd_version=old, etcd_checksums={old: "ab" * 32})
     c.rest("PATCH", "/v1/nodes/node1", {"spec": {"vars": {"etcd_archive": archive}}}, status=200)
     job = c.do("commission", ["node1"], state="failed", host_group="service-master")
-    assert "does not have the SHA-256" in json.dumps(job) and lab.sh("node1", f"ls -d {HOME} /usr/bin/docker", check=False) == ""
+    assert (
+        "does not have the SHA-256" in json.dumps(job)
+        and lab.sh("node1", f"ls -d {HOME} /usr/bin/docker", check=False) == ""
+    )
 
 
 def test_a_manager_with_the_archive_founds_a_cluster_with_one_that_has_the_package(lab, c, releases):
@@ -76,7 +80,17 @@ def test_an_update_finds_nothing_to_do_and_needs_no_archive(c, releases, tmp_pat
 
 def test_the_programs_go_with_the_packages_and_the_operators_stay(lab, c):
     c.do("decommission", ["node2"], force=True, allow_outage=True)
-    assert lab.sh("node2", f"ls {HOME}/etcd; id -un etcd").split() == [HOME + "/etcd", "etcd"] and not product.leftovers(lab, "node2")
+    assert lab.sh("node2", f"ls {HOME}/etcd; id -un etcd").split() == [
+        HOME + "/etcd",
+        "etcd",
+    ] and not product.leftovers(lab, "node2")
     c.do("decommission", ["node1"], level="packages", force=True)
-    assert lab.sh("node1", f"ls -d {HOME} /etc/systemd/system/etcd* /etc/etcd /var/lib/etcd; getent passwd etcd; getent group etcd", check=False) == ""
+    assert (
+        lab.sh(
+            "node1",
+            f"ls -d {HOME} /etc/systemd/system/etcd* /etc/etcd /var/lib/etcd; getent passwd etcd; getent group etcd",
+            check=False,
+        )
+        == ""
+    )
     assert lab.sh("node1", "cat /usr/local/bin/etcd /usr/local/bin/etcdctl") == OPERATORS + "\n" + OPERATORS

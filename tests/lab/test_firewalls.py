@@ -21,12 +21,16 @@ STRANGER = "198.51.100.2"  # node2 takes this address to come from outside the c
 PIN_MIRRORS = """(apt-get indextargets --format '$(SITE)'; apt-config dump | grep Proxy) | sed -nE 's|.*://([^/@]*@)?([^/:"]+).*|\\2|p' | sort -u |
   while read -r name; do getent ahostsv4 $name | sed -n "1s/ .*/ $name/p"; done >/tmp/mirrors; cat /tmp/mirrors >>/etc/hosts
 """
-RICH_RULE = "for p in '' --permanent; do firewall-cmd $p --%s-rich-rule='rule %s family=ipv4 source address={net} port port={port} protocol=udp %s'; done"
+RICH_RULE = (
+    "for p in '' --permanent; do firewall-cmd $p --%s-rich-rule='rule %s family=ipv4 source address={net} port"
+    " port={port} protocol=udp %s'; done"
+)
 UFW_RULE = "ufw %s from {net} to any port {port} proto udp"
 
 
 class Firewall(NamedTuple):
     """The fields from `start` on are shell commands. The last four are about one UDP port."""
+
     name: str
     mark: str
     start: str
@@ -39,12 +43,32 @@ class Firewall(NamedTuple):
 
 
 FIREWALLS = [
-    Firewall("firewalld", 'priority="32123"', "systemctl enable --now firewalld && firewall-cmd --state", "firewall-cmd --reload",
-             "firewall-cmd --zone=public --list-rich-rules; firewall-cmd --permanent --zone=public --list-rich-rules | sed 's/^./saved &/'",
-             RICH_RULE % ("add", "", "accept"), RICH_RULE % ("add", "", "drop"), RICH_RULE % ("remove", "", "drop"),
-             RICH_RULE % ("remove", "priority=32123", "accept")),
-    Firewall("ufw", "managed by clusterctl", "ufw allow 22/tcp && ufw --force enable && systemctl enable ufw", "ufw reload", "ufw show added",
-             UFW_RULE % "allow", UFW_RULE % "deny", UFW_RULE % "delete deny", UFW_RULE % "delete allow")]
+    Firewall(
+        "firewalld",
+        'priority="32123"',
+        "systemctl enable --now firewalld && firewall-cmd --state",
+        "firewall-cmd --reload",
+        (
+            "firewall-cmd --zone=public --list-rich-rules; firewall-cmd --permanent --zone=public --list-rich-rules |"
+            " sed 's/^./saved &/'"
+        ),
+        RICH_RULE % ("add", "", "accept"),
+        RICH_RULE % ("add", "", "drop"),
+        RICH_RULE % ("remove", "", "drop"),
+        RICH_RULE % ("remove", "priority=32123", "accept"),
+    ),
+    Firewall(
+        "ufw",
+        "managed by clusterctl",
+        "ufw allow 22/tcp && ufw --force enable && systemctl enable ufw",
+        "ufw reload",
+        "ufw show added",
+        UFW_RULE % "allow",
+        UFW_RULE % "deny",
+        UFW_RULE % "delete deny",
+        UFW_RULE % "delete allow",
+    ),
+]
 
 
 @pytest.fixture(scope="module", name="firewall", params=FIREWALLS, ids=lambda firewall: firewall.name)
@@ -59,7 +83,11 @@ def nodes_behind_a_firewall(firewall, tmp_path_factory):
     try:
         lab.up(len(NODES))
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda node: sh(lab, node, PIN_MIRRORS + INSTALL + firewall.name + " && " + firewall.start), NODES))
+            list(
+                pool.map(
+                    lambda node: sh(lab, node, PIN_MIRRORS + INSTALL + firewall.name + " && " + firewall.start), NODES
+                )
+            )
         sh(lab, "node1", firewall.allow, port=7946)
         yield lab
     finally:
@@ -89,7 +117,9 @@ def ours(lab, firewall, node):
 
 
 def notices(answer):
-    return {warning["node"]: warning["message"] for warning in answer["warnings"] if warning["code"] == "firewall_ports"}
+    return {
+        warning["node"]: warning["message"] for warning in answer["warnings"] if warning["code"] == "firewall_ports"
+    }
 
 
 def test_the_check_names_the_ports_or_refuses_those_that_stay_closed(lab, c, firewall):
@@ -97,8 +127,10 @@ def test_the_check_names_the_ports_or_refuses_those_that_stay_closed(lab, c, fir
     found = notices(c.do("check", NODES))
     assert found["node2"] == f"the commission opens {WORKER_PORTS} to {network(lab)} in {firewall.name}"
     assert all(port in found["node1"] for port in ("2377/tcp", "2379-2380/tcp", "IP protocol 112"))
-    for variables, refusal in (({"base_open_ports": False}, "of node1 are closed to node2"),
-                               ({"base_cluster_networks": [lab.address("node1")]}, f"which leaves out node2 ({lab.address('node2')})")):
+    for variables, refusal in (
+        ({"base_open_ports": False}, "of node1 are closed to node2"),
+        ({"base_cluster_networks": [lab.address("node1")]}, f"which leaves out node2 ({lab.address('node2')})"),
+    ):
         job = c.do("check", NODES, state="failed", vars=variables)
         assert refusal in job["nodes"][0]["message"], c.explain(job)
     assert not ours(lab, firewall, "node1")
@@ -127,12 +159,19 @@ def test_a_node_that_comes_later_changes_no_other(lab, c, firewall):
 
 def test_only_the_network_of_the_cluster_gets_in(lab):
     def connects(source, port):
-        script = f"import socket; socket.create_connection(('{lab.address('node1')}', {port}), 2, ('{source}', 0)); print('yes')"
+        script = (
+            f"import socket; socket.create_connection(('{lab.address('node1')}', {port}), 2, ('{source}', 0));"
+            " print('yes')"
+        )
         return lab.sh("node2", f'python3 -c "{script}"', check=False) == "yes"
 
     sh(lab, "node1", f"ip route add {STRANGER} dev eth0")
     sh(lab, "node2", f"ip address add {STRANGER}/32 dev lo")
-    assert [connects(lab.address("node2"), 2377), connects(STRANGER, 22), connects(STRANGER, 2377)] == [True, True, False]
+    assert [connects(lab.address("node2"), 2377), connects(STRANGER, 22), connects(STRANGER, 2377)] == [
+        True,
+        True,
+        False,
+    ]
 
 
 @pytest.mark.parametrize("protocol, arrives", [(50, True), (112, True), (253, False)])
@@ -151,10 +190,19 @@ def test_encrypted_overlays_and_the_virtual_address_get_in(lab, protocol, arrive
 def containers_reach_each_other(lab):
     """Each node's container pings the other's over the overlay network."""
     container = "$(docker ps -qf name=echo)"
-    addresses = [lab.sh(node, "docker inspect -f '{{.NetworkSettings.Networks.shop.IPAddress}}' " + container, check=False) for node in NODES]
-    return all(addresses) and addresses[0] != addresses[1] and all(
-        "1 packets received" in lab.sh(node, f"docker exec {container} /busybox ping -c 1 -W 2 {address}", check=False)
-        for node, address in zip(NODES, reversed(addresses)))
+    addresses = [
+        lab.sh(node, "docker inspect -f '{{.NetworkSettings.Networks.shop.IPAddress}}' " + container, check=False)
+        for node in NODES
+    ]
+    return (
+        all(addresses)
+        and addresses[0] != addresses[1]
+        and all(
+            "1 packets received"
+            in lab.sh(node, f"docker exec {container} /busybox ping -c 1 -W 2 {address}", check=False)
+            for node, address in zip(NODES, reversed(addresses))
+        )
+    )
 
 
 def test_containers_reach_each_other_after_a_reload_and_a_reboot(lab, c, firewall):
@@ -169,7 +217,9 @@ def test_containers_reach_each_other_after_a_reload_and_a_reboot(lab, c, firewal
         lab.run("reboot", node)
     c.until(lambda: containers_reach_each_other(lab), 120, "traffic after the reboot")
     job = c.do("verify", NODES)
-    assert not [warning for warning in job["warnings"] if warning["code"] in ("port_closed", "drifted", "firewall_failed")]
+    assert not [
+        warning for warning in job["warnings"] if warning["code"] in ("port_closed", "drifted", "firewall_failed")
+    ]
     assert all(ours(lab, firewall, node) for node in NODES)
     sh(lab, "node1", "docker service rm echo")
 
@@ -178,7 +228,9 @@ def test_an_update_restores_a_rule_but_opens_an_older_node_only_on_request(lab, 
     complete = rules(lab, firewall, "node2")
     sh(lab, "node2", firewall.delete_ours, port=4789)
     job = c.do("verify", ["node2"], state="failed")
-    assert f"an update would open 4789/udp to {network(lab)} in {firewall.name}" in str(job["warnings"]), job["warnings"]
+    assert f"an update would open 4789/udp to {network(lab)} in {firewall.name}" in str(job["warnings"]), job[
+        "warnings"
+    ]
     assert c.changed(c.do("update", NODES, allow_outage=True)["id"]) == {"node2": {"base"}}
     assert rules(lab, firewall, "node2") == complete
     # An earlier release has left neither rules nor a note.
@@ -212,9 +264,15 @@ print("systemctl daemon-reload; systemctl start", *(unit["name"] for unit in par
 def test_the_chain_that_guards_the_store_of_volplugin_comes_back(lab, c, firewall):
     """Lays down only the role's firewall files, which need no volplugin."""
     guarded = "/usr/local/lib/clusterctl-volplugin/firewall check && iptables -C FORWARD -j DOCKER-USER && echo yes"
-    sh(lab, "node1", subprocess.check_output([sys.executable, "-B", "-c", LAYOUT, product.ROOT, network(lab)], text=True))
+    sh(
+        lab,
+        "node1",
+        subprocess.check_output([sys.executable, "-B", "-c", LAYOUT, product.ROOT, network(lab)], text=True),
+    )
     for command in (firewall.reload, "systemctl restart " + firewall.name):
-        sh(lab, "node1", command + " && " + firewall.rules)  # firewalld lists its rules only after it has emptied iptables.
+        sh(
+            lab, "node1", command + " && " + firewall.rules
+        )  # firewalld lists its rules only after it has emptied iptables.
         c.until(lambda: lab.sh("node1", guarded, check=False) == "yes", 40, "the chain after " + command)
     sh(lab, "node1", "systemctl stop 'clusterctl-volplugin-*'; rm -r /etc/clusterctl-volplugin")
 
@@ -225,6 +283,11 @@ def test_a_decommission_leaves_only_the_rules_of_the_operator(lab, c, firewall):
     assert "7946" in str(theirs["node1"]) and "4789" in str(theirs["node2"])
     sh(lab, "node2", "systemctl stop firewalld" if firewall.name == "firewalld" else "ufw disable")
     c.do("decommission", NODES, force=True)
-    assert lab.sh("node2", "firewall-cmd --state 2>&1; ufw status 2>&1", check=False).count("not running" if firewall.name == "firewalld" else "inactive") == 1
+    assert (
+        lab.sh("node2", "firewall-cmd --state 2>&1; ufw status 2>&1", check=False).count(
+            "not running" if firewall.name == "firewalld" else "inactive"
+        )
+        == 1
+    )
     sh(lab, "node2", firewall.start)
     assert {node: rules(lab, firewall, node) for node in NODES} == theirs

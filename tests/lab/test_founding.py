@@ -1,4 +1,7 @@
-"""A new cluster is founded on all nodes at once. Wherever that is interrupted or fails, exactly one healthy cluster comes of it."""
+"""A new cluster is founded on all nodes at once.
+
+Wherever that is interrupted or fails, exactly one healthy cluster comes of it.
+"""
 
 import json
 import time
@@ -23,13 +26,30 @@ rm -rf /etc/etcd /var/lib/etcd/clusterctl /etc/clusterctl-ucarp /var/lib/cluster
 rm -rf /etc/systemd/system/etcd.service.d; systemctl daemon-reload
 if ss -ltn | grep -q ':7946 '; then systemctl restart docker; fi  # The engine sometimes keeps its gossip port after it has left.
 """
-KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3); done"
+KILL_MODULES = (
+    "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3);"
+    " done"
+)
 
 START, ADMIT = "Start the member together with the others", "Admit the nodes and promote the managers in turn"
 # The run is killed this many seconds after the task has begun on its first node.
-MOMENTS = [("Prepare key and certificate request", 0), ("Write the secret", 0.3), ("Sign the certificate", 0.1), ("Make a swarm", 0.4),
-           ("Install ucarp and its watchdog", 0.3), ("Fetch the join token", 0), (START, 0), ("Join as a worker", 0.2), (START, 0.5), (START, 0.9),
-           ("Wait until the member is healthy", 0), (ADMIT, 0.3), (ADMIT, 0.6), (ADMIT, 1.0), ("Conclude the founding", 0)]
+MOMENTS = [
+    ("Prepare key and certificate request", 0),
+    ("Write the secret", 0.3),
+    ("Sign the certificate", 0.1),
+    ("Make a swarm", 0.4),
+    ("Install ucarp and its watchdog", 0.3),
+    ("Fetch the join token", 0),
+    (START, 0),
+    ("Join as a worker", 0.2),
+    (START, 0.5),
+    (START, 0.9),
+    ("Wait until the member is healthy", 0),
+    (ADMIT, 0.3),
+    (ADMIT, 0.6),
+    (ADMIT, 1.0),
+    ("Conclude the founding", 0),
+]
 # The seed chooses two moments for each way to go on.
 KILLS = [(moment, "resume") for moment in repetitions.choose(2, range(len(MOMENTS)))]
 KILLS += [(moment, "retry") for moment in repetitions.choose(2, reversed(range(len(MOMENTS))))]
@@ -66,11 +86,21 @@ def assert_one_cluster(lab, c):
     real_cluster.both_say(lab, "node1", MANAGERS)
     assert sorted(real_cluster.swarm(lab, "node1")) == ALL and len(real_cluster.holders(lab, ALL)) == 1
     assert len({lab.sh(node, "docker info -f '{{.Swarm.Cluster.ID}}'") for node in MANAGERS}) == 1
-    statuses = [json.loads(lab.sh(node, "set -a; . /etc/etcd/etcdctl.env; etcdctl endpoint status -w json")) for node in MANAGERS]
+    statuses = [
+        json.loads(lab.sh(node, "set -a; . /etc/etcd/etcdctl.env; etcdctl endpoint status -w json"))
+        for node in MANAGERS
+    ]
     assert len({status[0]["Status"]["header"]["cluster_id"] for status in statuses}) == 1
     for node in MANAGERS:
-        assert lab.sh(node, "ls /var/lib/clusterctl-node | grep founding; grep 'state: .new' /etc/etcd/etcd.yml", check=False) == ""
-    assert not [path for path in c.state.rglob("*") if path.is_file() and b"SWMTKN-1-" in path.read_bytes()], "a join token was stored"
+        assert (
+            lab.sh(
+                node, "ls /var/lib/clusterctl-node | grep founding; grep 'state: .new' /etc/etcd/etcd.yml", check=False
+            )
+            == ""
+        )
+    assert not [
+        path for path in c.state.rglob("*") if path.is_file() and b"SWMTKN-1-" in path.read_bytes()
+    ], "a join token was stored"
 
 
 @pytest.mark.parametrize("moment, way", KILLS)
@@ -98,7 +128,11 @@ def test_data_that_never_had_a_majority_is_no_obstacle(lab, c, way):
 def test_the_first_manager_runs_ucarp_before_the_others(lab, c):
     job = c.do("commission", ALL)
     events = c.events(job["id"])
-    starts = {e["host"]: e["n"] for e in events if e["event"] == "result" and "started clusterctl-ucarp.service" in e.get("msg", "")}
+    starts = {
+        e["host"]: e["n"]
+        for e in events
+        if e["event"] == "result" and "started clusterctl-ucarp.service" in e.get("msg", "")
+    }
     next_phase = next(e["n"] for e in events if e.get("task") == "Start the cluster")
     assert starts["node1"] < next_phase < min(starts["node2"], starts["node3"])
     assert not [e for e in events if e.get("door") == "main" and e["service"] == "ucarp"], "the founding was complete"

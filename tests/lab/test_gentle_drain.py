@@ -1,4 +1,6 @@
-"""Tasks leave a node a few at a time, and each service ends as its owner wrote it. node1 is the manager, and runs no task."""
+"""Tasks leave a node a few at a time, and each service ends as its owner wrote it. node1 is the manager, and runs no
+task.
+"""
 
 import contextlib
 import subprocess
@@ -24,6 +26,7 @@ RECORD = "clusterctl.temporary-change"
 @pytest.fixture(name="heaped")
 def stack_on_node2(lab, c):
     """Returns a function that deploys services with all their tasks on node2."""
+
     def deploy(**services):
         stack = Stack(lab, tasks, services)
         lab.sh("node1", "docker node update --availability pause node3")
@@ -38,7 +41,13 @@ def stack_on_node2(lab, c):
         yield deploy
         lab.sh("node1", "docker service ls -q | xargs -r docker service rm")
         for node in WORKERS:
-            c.until(lambda node=node: not lab.sh(node, "docker rm -f $(docker ps -aq) >/dev/null; docker ps -aq", check=False), 60, "the containers end")
+            c.until(
+                lambda node=node: not lab.sh(
+                    node, "docker rm -f $(docker ps -aq) >/dev/null; docker ps -aq", check=False
+                ),
+                60,
+                "the containers end",
+            )
     if "Drain" in lab.sh("node1", "docker node ls") or "Pause" in lab.sh("node1", "docker node ls"):
         c.do("activate", WORKERS)
 
@@ -75,8 +84,15 @@ def test_a_service_with_a_history_keeps_its_rollback_and_its_last_task(c, heaped
     give_history(stack)
     before = stack.listed()["three"]
     c.do("drain", ["node2"])
-    assert (stack.tasks.fewest, stack.tasks.most, stack.places()) == ({"three": 2}, {"three": 3}, {"three": ["node3"] * 3})
-    assert [stack.listed()["three"][key] for key in ("Spec", "PreviousSpec")] == [before["Spec"], before["PreviousSpec"]]
+    assert (stack.tasks.fewest, stack.tasks.most, stack.places()) == (
+        {"three": 2},
+        {"three": 3},
+        {"three": ["node3"] * 3},
+    )
+    assert [stack.listed()["three"][key] for key in ("Spec", "PreviousSpec")] == [
+        before["Spec"],
+        before["PreviousSpec"],
+    ]
 
 
 def test_a_node_without_ssh_keeps_both_replicas_until_the_option_that_the_failure_names(lab, c, heaped):
@@ -98,11 +114,17 @@ def test_a_service_that_swarm_would_not_restart_needs_the_option_that_the_refusa
     stack = heaped(pair=dict(PAIR, restart_policy={"condition": "on-failure"}))
     give_history(stack)
     refused = c.cli("node", "drain", "node2", "--yes", code=None)
-    assert refused.returncode and "app_pair" in refused.stdout + refused.stderr and "--change-services" in refused.stdout + refused.stderr
+    assert (
+        refused.returncode
+        and "app_pair" in refused.stdout + refused.stderr
+        and "--change-services" in refused.stdout + refused.stderr
+    )
     assert stack.tasks.starts == {"pair": 0}
     job = c.do("drain", ["node2"], change_services=True)
     assert (stack.tasks.fewest, stack.places()) == ({"pair": 1}, {"pair": ["node3"] * 2})
-    assert "rollback_lost: docker service rollback app_pair no longer returns to its former definition" in warnings_of(job)
+    assert "rollback_lost: docker service rollback app_pair no longer returns to its former definition" in warnings_of(
+        job
+    )
 
 
 def test_an_abrupt_drain_stops_both_replicas_and_says_so(c, heaped):
@@ -115,8 +137,13 @@ def test_an_abrupt_drain_stops_both_replicas_and_says_so(c, heaped):
 
 def test_a_service_that_was_ill_before_does_not_block_the_drain(lab, c, heaped):
     stack = heaped(pair=dict(PAIR, placement=dict(ON_WORKERS["placement"], max_replicas_per_node=2)))
-    lab.sh("node1", f"docker service create --detach --no-resolve-image --endpoint-mode dnsrr --name ill --replicas 2 --restart-delay 2s "
-                    f"--constraint node.role==worker {IMAGE} /busybox false")
+    lab.sh(
+        "node1",
+        (
+            "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --name ill --replicas 2"
+            f" --restart-delay 2s --constraint node.role==worker {IMAGE} /busybox false"
+        ),
+    )
     c.until(lambda: lab.sh("node1", "docker service ps ill").count("Failed") >= 4, 90, "the tasks fail")
     c.do("drain", ["node2"], seconds=200)
     assert (stack.tasks.fewest, stack.places()) == ({"pair": 1}, {"pair": ["node3"] * 2})
@@ -125,8 +152,13 @@ def test_a_service_that_was_ill_before_does_not_block_the_drain(lab, c, heaped):
 def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab, c, heaped):
     stack = heaped(pinned=PINNED)
     lab.sh("node1", "docker network create -d overlay --attachable plain")
-    lab.sh("node2", f"docker run -d --name stays --restart always --network plain --stop-timeout 1 {IMAGE} /busybox sleep 9999; "
-                    f"docker run -d --name ends --stop-timeout 1 {IMAGE} /busybox sleep 9999")
+    lab.sh(
+        "node2",
+        (
+            f"docker run -d --name stays --restart always --network plain --stop-timeout 1 {IMAGE} /busybox sleep 9999;"
+            f" docker run -d --name ends --stop-timeout 1 {IMAGE} /busybox sleep 9999"
+        ),
+    )
     assert "app_pinned" in c.cli("node", "reboot", "node2", "--plan", "--accept-downtime").stdout
     job = c.do("reboot", ["node2"], state="failed", accept_downtime=True)
     assert job["error"].startswith("the container ends has not come back on node2")
@@ -140,11 +172,17 @@ def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab
 def test_the_summary_has_what_was_down_with_and_without_a_drain(lab, c, heaped):
     heaped(pinned=PINNED, pair=PAIR)
     lab.sh("node2", f"docker run -d --name vpn --restart always --stop-timeout 1 {IMAGE} /busybox sleep 9999")
-    for kind, fields in (("reboot", {"accept_downtime": True}), ("update", {"drain": "never", "vars": {"docker_log_max_size": "32m"}})):
+    for kind, fields in (
+        ("reboot", {"accept_downtime": True}),
+        ("update", {"drain": "never", "vars": {"docker_log_max_size": "32m"}}),
+    ):
         job = c.do(kind, ["node2"], **fields)
         summary = job["summary"]
         print(summary["text"])
-        assert [(one["service"], one["container"]) for one in summary["downtimes"]] == [("app_pinned", False), ("vpn", True)] and summary["watched"]
+        assert [(one["service"], one["container"]) for one in summary["downtimes"]] == [
+            ("app_pinned", False),
+            ("vpn", True),
+        ] and summary["watched"]
         assert all(job["started"] < one["from"] < one["until"] < job["ended"] for one in summary["downtimes"])
         assert summary["downtimes"][0]["at_most"] == (kind == "update")
 
@@ -164,7 +202,10 @@ def test_a_rebalance_moves_as_few_tasks_as_it_can_and_ends_the_warning(lab, c, h
     c.cli("workload", "rebalance", "--yes")
     stack.wait_until_whole()
     assert stack.places() == {"pair": WORKERS, "four": sorted(WORKERS * 2), "one": ["node2"]}
-    assert (stack.tasks.starts, stack.tasks.fewest) == ({"pair": 1, "four": 2, "one": 0}, {"pair": 1, "four": 3, "one": 1})
+    assert (stack.tasks.starts, stack.tasks.fewest) == (
+        {"pair": 1, "four": 2, "one": 0},
+        {"pair": 1, "four": 3, "one": 1},
+    )
     assert stack.definitions() == definitions
     c.until(lambda: not warned(), 120, "the warning ends")
 
@@ -214,7 +255,10 @@ def test_a_daemon_that_is_killed_at_each_step_finishes_the_reboot(c, heaped):
     with ends_as_written(stack):
         job, seen = c.submit("reboot", ["node2"]), set()
         while not (record := c.job(job))["ended"]:
-            step = (len([stage for stage in record["stages"] if stage["state"] != "pending"]), sum(stack.tasks.starts.values()))
+            step = (
+                len([stage for stage in record["stages"] if stage["state"] != "pending"]),
+                sum(stack.tasks.starts.values()),
+            )
             if step not in seen:
                 seen.add(step)
                 c.kill()

@@ -45,10 +45,16 @@ def test_a_data_disk_keeps_its_other_files(lab, controllers):
     c = controllers()
     lab.sh("node1", "mkdir -p /mnt/data/backups; echo rows >/mnt/data/backups/dump.sql; ln -s /mnt/data /srv/docker")
     before = lived.manifest(lab, "node1")
-    variables = {"docker_data_root": "/srv/docker/", "docker_daemon_options": {"log-driver": "journald", "storage-driver": "vfs"}}
+    variables = {
+        "docker_data_root": "/srv/docker/",
+        "docker_daemon_options": {"log-driver": "journald", "storage-driver": "vfs"},
+    }
     assert "data_folder_in_use" in said(c.do("commission", ["node1"], state="failed", vars=variables))
     broken = dict(variables, docker_daemon_options={"storage-driver": "none-such"})
-    assert c.do("commission", ["node1"], state="failed", vars=broken, keep_existing=True)["nodes"][0]["cleanup"] == "cleaned"
+    assert (
+        c.do("commission", ["node1"], state="failed", vars=broken, keep_existing=True)["nodes"][0]["cleanup"]
+        == "cleaned"
+    )
     assert lived.missing(lab, "node1", before) == [] and lab.sh("node1", "ls /mnt/data") == "backups"
     c.cli("global", "set", "-e", json.dumps(variables))
     c.do("commission", ["node1"], keep_existing=True)
@@ -59,7 +65,11 @@ def test_a_data_disk_keeps_its_other_files(lab, controllers):
 def test_a_stopped_engine_with_flags_keeps_its_volume(lab, controllers):
     c = controllers()
     lived.install_engine(lab, "node1")
-    lab.sh("node1", FLAGS + "docker volume create pgdata; echo rows >/var/lib/docker/volumes/pgdata/_data/db; systemctl stop docker")
+    lab.sh(
+        "node1",
+        FLAGS
+        + "docker volume create pgdata; echo rows >/var/lib/docker/volumes/pgdata/_data/db; systemctl stop docker",
+    )
     before = lived.manifest(lab, "node1")
     job = c.do("commission", ["node1"], state="failed")
     assert "1 volume (pgdata)" in said(job) and "data-root, log-opts" in said(job, "warnings")
@@ -71,10 +81,20 @@ def test_a_stopped_engine_with_flags_keeps_its_volume(lab, controllers):
 
 def test_a_swarm_made_by_hand_is_refused_and_never_dissolved(lab, controllers):
     c = controllers()
-    lab.sh("node1", "docker swarm init --advertise-addr eth0 --availability drain; echo x | docker secret create db_password -")
+    lab.sh(
+        "node1",
+        "docker swarm init --advertise-addr eth0 --availability drain; echo x | docker secret create db_password -",
+    )
     assert "foreign_cluster" in said(c.do("commission", ["node1"], state="failed"))
     assert "--availability drain" in said(c.do("commission", ["node1"], state="failed", keep_existing=True))
-    failed = c.do("commission", ["node1"], state="failed", keep_existing=True, availability="drain", vars={"etcd_log_level": "info", "etcd_election_ms": 1})
+    failed = c.do(
+        "commission",
+        ["node1"],
+        state="failed",
+        keep_existing=True,
+        availability="drain",
+        vars={"etcd_log_level": "info", "etcd_election_ms": 1},
+    )
     assert failed["nodes"][0]["cleanup"] == "cleaned" and "db_password" in lab.sh("node1", "docker secret ls")
     c.do("commission", ["node1"], keep_existing=True, availability="drain")
     c.do("decommission", ["node1"], force=True)
@@ -94,7 +114,14 @@ def test_a_controller_that_lost_its_state_leaves_its_cluster_alone(lab, controll
     before = {node: lived.manifest(lab, node) for node in BOTH}
     second = controllers()
     refusal = said(second.do("commission", BOTH, state="failed"))
-    for word in ("foreign_cluster", "etcd_unmanaged", "orders", "clusterctl restore", "clusterctl cluster adopt", "--wipe"):
+    for word in (
+        "foreign_cluster",
+        "etcd_unmanaged",
+        "orders",
+        "clusterctl restore",
+        "clusterctl cluster adopt",
+        "--wipe",
+    ):
         assert word in refusal
     assert "etcd_unmanaged" in said(second.do("commission", BOTH, state="failed", keep_existing=True))
     assert {node: lived.manifest(lab, node) for node in BOTH} == before
@@ -106,7 +133,9 @@ def test_a_controller_that_lost_its_state_leaves_its_cluster_alone(lab, controll
 def test_bad_settings_leave_the_engine_running(lab, controllers):
     c = controllers()
     c.do("commission", BOTH, wipe=True)
-    settings, started = lab.sh("node2", "cat /etc/docker/daemon.json"), lab.sh("node2", "systemctl show -p InvocationID docker")
+    settings, started = lab.sh("node2", "cat /etc/docker/daemon.json"), lab.sh(
+        "node2", "systemctl show -p InvocationID docker"
+    )
     job = c.do("update", ["node2"], state="failed", vars={"docker_daemon_options": {"no-such-key": 1}})
     assert "no-such-key" in said(job) and lab.sh("node2", "systemctl show -p InvocationID docker") == started
     job = c.do("update", ["node2"], state="failed", vars={"docker_daemon_options": {"storage-driver": "none-such"}})

@@ -1,4 +1,7 @@
-"""A swarm and a container of the operator outlast a commission that goes wrong, and the decommission of every manager. The tests run in order."""
+"""A swarm and a container of the operator outlast a commission that goes wrong, and the decommission of every manager.
+
+The tests run in order.
+"""
 
 import pytest
 
@@ -28,14 +31,21 @@ FAILURE = """
   ansible.builtin.fail: {msg: failed on request}
   when: fail_verify | default(false)
 """
-KILL_MODULES = "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3); done"
+KILL_MODULES = (
+    "for file in $(grep -lsa '^CLUSTERCTL_RUN_ID=' -z /proc/[0-9]*/environ); do kill -9 $(echo $file | cut -d/ -f3);"
+    " done"
+)
 
 
 @pytest.fixture(scope="module")
 def manifest(lab):
     lived.install_engine(lab, "node1")
     lab.sh("node1", LIFE)
-    product.Product.until(lambda: lab.sh("node1", "docker network ls -q --filter name=docker_gwbridge"), 60, "the new swarm has made its bridge")
+    product.Product.until(
+        lambda: lab.sh("node1", "docker network ls -q --filter name=docker_gwbridge"),
+        60,
+        "the new swarm has made its bridge",
+    )
     return lived.manifest(lab, "node1")
 
 
@@ -54,8 +64,12 @@ def c(lab, manifest, tmp_path_factory):
 
 
 def assert_only_member(lab, c, node):
-    c.until(lambda: lab.sh(node, "docker node ls --format '{{.Self}} {{.Availability}} {{.ManagerStatus}}'", check=False) == "true Active Leader", 60,
-            node + " leads the swarm alone")
+    c.until(
+        lambda: lab.sh(node, "docker node ls --format '{{.Self}} {{.Availability}} {{.ManagerStatus}}'", check=False)
+        == "true Active Leader",
+        60,
+        node + " leads the swarm alone",
+    )
     assert lab.sh(node, "docker secret ls --format '{{.Name}}'") == "db_password"
 
 
@@ -64,7 +78,9 @@ def codes(job):
 
 
 def test_nothing_changes_if_the_record_does_not_fit_on_the_disk(lab, c, manifest):
-    lab.sh("node1", f"mkdir {FOLDER} && mount -t tmpfs -o size=4k full {FOLDER} && head -c 4096 /dev/zero >{FOLDER}/filler")
+    lab.sh(
+        "node1", f"mkdir {FOLDER} && mount -t tmpfs -o size=4k full {FOLDER} && head -c 4096 /dev/zero >{FOLDER}/filler"
+    )
     try:
         job = c.do("commission", ["node1"], state="failed", keep_existing=True)
         assert FOLDER + "/before.json: No space left on device" in job["nodes"][0]["message"], c.explain(job)
@@ -75,7 +91,14 @@ def test_nothing_changes_if_the_record_does_not_fit_on_the_disk(lab, c, manifest
 
 
 def test_the_cleanup_before_a_repeated_commission_spares_the_swarm_and_what_was_added(lab, c, manifest):
-    c.do("commission", ["node1", "node2"], state="failed", keep_existing=True, keep_on_failure=True, vars={"fail_verify": True})
+    c.do(
+        "commission",
+        ["node1", "node2"],
+        state="failed",
+        keep_existing=True,
+        keep_on_failure=True,
+        vars={"fail_verify": True},
+    )
     assert len(lab.sh("node1", "docker node ls -q -f role=manager").split()) == 2
     lab.sh("node1", "docker volume create added; docker network create added")
     # In this order node1 is cleaned first, and the check then refuses node2 as the first manager.
@@ -83,13 +106,22 @@ def test_the_cleanup_before_a_repeated_commission_spares_the_swarm_and_what_was_
     assert job["reason"] == "check_failed", c.explain(job)
     assert_only_member(lab, c, "node1")
     assert lived.missing(lab, "node1", manifest) == []
-    assert lab.sh("node1", "docker volume ls -q -f name=added; docker network ls -f name=added --format '{{.Name}}'").split() == ["added"] * 2
+    assert (
+        lab.sh(
+            "node1", "docker volume ls -q -f name=added; docker network ls -f name=added --format '{{.Name}}'"
+        ).split()
+        == ["added"] * 2
+    )
 
 
 def test_a_resumed_commission_starts_the_containers_that_the_killed_one_stopped(lab, c):
     lab.sh("node1", "touch /run/hold")
     job = c.submit("commission", ["node1"], keep_existing=True, vars={"docker_log_max_size": "11m"})
-    c.until(lambda: lab.sh("node1", "ls /run/held", check=False) or c.job(job)["state"] == "failed", 600, "the engine restarts")
+    c.until(
+        lambda: lab.sh("node1", "ls /run/held", check=False) or c.job(job)["state"] == "failed",
+        600,
+        "the engine restarts",
+    )
     c.power_cut()
     lab.sh("node1", KILL_MODULES + "; rm /run/hold", check=False)
     c.start()
@@ -111,7 +143,9 @@ def test_a_promotion_warns_of_autolock_without_its_key(lab, c):
 
 def test_a_manager_that_was_added_keeps_the_swarm_when_it_leaves_last(lab, c):
     assert "swarm_kept" not in codes(c.do("decommission", ["node1"], force=True, allow_outage=True))
-    assert lab.sh("node1", "docker exec db /busybox cat /data/db; docker info -f '{{.Swarm.LocalNodeState}}'").split() == ["rows", "inactive"]
+    assert lab.sh(
+        "node1", "docker exec db /busybox cat /data/db; docker info -f '{{.Swarm.LocalNodeState}}'"
+    ).split() == ["rows", "inactive"]
     assert "swarm_kept" in codes(c.do("decommission", ["node2"], level="images", force=True))
     assert_only_member(lab, c, "node2")
     assert lab.sh("node2", "systemctl is-enabled docker") == "enabled"

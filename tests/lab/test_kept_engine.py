@@ -1,4 +1,7 @@
-"""The operator's containers outlast every restart of a kept engine, and verify sees what cuts them off. The tests run in order."""
+"""The operator's containers outlast every restart of a kept engine, and verify sees what cuts them off.
+
+The tests run in order.
+"""
 
 import pytest
 
@@ -11,8 +14,18 @@ lab = product.running_lab("keptengine", nodes=1)
 controller = product.running_controller(imported=False)
 
 RUN = "docker run -d --init --name %s box:1 /busybox sleep 100000"
-LIFE = "; ".join(["set -e", "apt-get install -qy --no-install-recommends nftables >/dev/null", RUN % "web", RUN % "scratch --rm -v /data",
-                  RUN % "frozen", "docker pause frozen", RUN % "retired --restart always", "docker stop retired"])
+LIFE = "; ".join(
+    [
+        "set -e",
+        "apt-get install -qy --no-install-recommends nftables >/dev/null",
+        RUN % "web",
+        RUN % "scratch --rm -v /data",
+        RUN % "frozen",
+        "docker pause frozen",
+        RUN % "retired --restart always",
+        "docker stop retired",
+    ]
+)
 STATES = ["frozen paused", "retired exited", "scratch running", "web running"]
 NFT = "nft add table inet own; nft add chain inet own forward '{ type filter hook forward priority 0; policy drop; }'"
 
@@ -47,7 +60,9 @@ def test_verify_names_what_blocks_forwarding(lab, c):
     lab.sh("node1", NFT + "; iptables -I FORWARD -j REJECT; sysctl -w net.ipv4.conf.eth0.forwarding=0")
     c.do("verify", ["node1"], state="failed")
     said = " ".join(warning["message"] for warning in c.node("node1")["status"]["warnings"])
-    lab.sh("node1", "nft delete table inet own; iptables -D FORWARD -j REJECT; sysctl -w net.ipv4.conf.eth0.forwarding=1")
+    lab.sh(
+        "node1", "nft delete table inet own; iptables -D FORWARD -j REJECT; sysctl -w net.ipv4.conf.eth0.forwarding=1"
+    )
     for cause in ("`inet own forward`", "-A FORWARD -j REJECT", "forwarding is off on eth0"):
         assert cause in said
     c.do("verify", ["node1"])
@@ -62,8 +77,17 @@ def test_an_update_restores_the_bridges(lab, c):
 
 
 def test_an_update_does_not_hide_the_kept_containers(c):
-    job = c.do("update", ["node1"], state="failed", allow_outage=True, vars={"docker_daemon_options": {"storage-driver": "vfs"}})
-    assert job["problems"][0]["code"] == "engine_store" and "frozen, retired, scratch, web" in job["problems"][0]["message"]
+    job = c.do(
+        "update",
+        ["node1"],
+        state="failed",
+        allow_outage=True,
+        vars={"docker_daemon_options": {"storage-driver": "vfs"}},
+    )
+    assert (
+        job["problems"][0]["code"] == "engine_store"
+        and "frozen, retired, scratch, web" in job["problems"][0]["message"]
+    )
 
 
 def test_an_invalid_file_is_a_fault_and_stops_a_reboot(lab, c):
@@ -79,7 +103,9 @@ def test_an_invalid_file_is_a_fault_and_stops_a_reboot(lab, c):
 
 def test_no_later_job_deletes_a_container_that_runs_with_rm(lab, c):
     lab.sh("node1", "docker rm -f scratch; " + RUN % "scratch --rm")
-    job = c.do("update", ["node1"], state="failed", allow_outage=True, drain="never", vars={"docker_log_max_size": "9m"})
+    job = c.do(
+        "update", ["node1"], state="failed", allow_outage=True, drain="never", vars={"docker_log_max_size": "9m"}
+    )
     assert "--rm (scratch)" in job["nodes"][0]["message"] and states(lab) == STATES
     lab.sh("node1", "sed -i '1s/{/{\"mtu\": 1380,/' /etc/docker/daemon.json")
     assert "scratch" in warnings_of(c.do("decommission", ["node1"], force=True))["restart_due"]

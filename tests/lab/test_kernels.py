@@ -1,6 +1,7 @@
 """What containers cannot show, on nodes with a kernel of their own.
 
-node1 is the manager, and has its data on a disk that is mounted late. node2 is a worker with the registry. node3 is their NFS server.
+node1 is the manager, and has its data on a disk that is mounted late. node2 is a worker with the registry. node3 is
+their NFS server.
 """
 
 import contextlib
@@ -55,11 +56,40 @@ def prepare(lab, c):
     lab.sh("node1", LATE_DISK)
     lab.sh("node2", "dpkg --remove docker.io")  # So clusterctl installs the engine here, and finds one on node1.
     lab.sh("node3", SHARES)
-    c.cli("global", "set", "slices_workload_memory=200M", "slices_protected_memory=256M", "docker_data_root=/data/docker",
-          "etcd_data_dir=/data/etcd", "registry_provider=distribution", f"registry_address={lab.address('node2')}:5000", "dtr_storage=nfs",
-          f"dtr_nfs_url=nfs://{lab.address('node3')}/export/images")
-    c.cli("node", "add", "node1", "--addr", lab.address("node1"), "--host-group", "service-master", "--var", "slices_enabled=true")
-    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--capabilities", "dtr-controller,can-run-user-containers")
+    c.cli(
+        "global",
+        "set",
+        "slices_workload_memory=200M",
+        "slices_protected_memory=256M",
+        "docker_data_root=/data/docker",
+        "etcd_data_dir=/data/etcd",
+        "registry_provider=distribution",
+        f"registry_address={lab.address('node2')}:5000",
+        "dtr_storage=nfs",
+        f"dtr_nfs_url=nfs://{lab.address('node3')}/export/images",
+    )
+    c.cli(
+        "node",
+        "add",
+        "node1",
+        "--addr",
+        lab.address("node1"),
+        "--host-group",
+        "service-master",
+        "--var",
+        "slices_enabled=true",
+    )
+    c.cli(
+        "node",
+        "add",
+        "node2",
+        "--addr",
+        lab.address("node2"),
+        "--host-group",
+        "service-worker",
+        "--capabilities",
+        "dtr-controller,can-run-user-containers",
+    )
     for node in NODES:
         # The kernel would write files by itself after 30 s, and a slow job would then hide a missing sync.
         lab.sh(node, "sync; sysctl vm.dirty_expire_centisecs=360000 vm.dirty_background_ratio=50 vm.dirty_ratio=60")
@@ -71,7 +101,9 @@ def cluster(lab, tmp_path_factory):
     try:
         prepare(lab, c)
         c.do("commission", NODES, seconds=1800)
-        lab.sh("node1", "docker swarm update --dispatcher-heartbeat 60s")  # A slow node misses the usual one while it starts containers.
+        lab.sh(
+            "node1", "docker swarm update --dispatcher-heartbeat 60s"
+        )  # A slow node misses the usual one while it starts containers.
         yield c
     finally:
         c.stop()
@@ -84,7 +116,12 @@ def in_container(lab, node, command, options=""):
 
 def fetch(url, *options):
     """Returns the body, or None."""
-    result = subprocess.run(["curl", "-fsS", "--noproxy", "*", "--max-time", "10", *options, url], capture_output=True, text=True, check=False)
+    result = subprocess.run(
+        ["curl", "-fsS", "--noproxy", "*", "--max-time", "10", *options, url],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     return None if result.returncode else result.stdout.strip()
 
 
@@ -111,15 +148,28 @@ def test_an_update_replaces_the_registrys_files_that_a_power_cut_has_emptied(lab
 
 def test_the_routing_mesh_reaches_both_tasks_from_every_address(lab, c):
     lab.feed("node2", f"docker import - {IMAGE}", volplugin_archive.box())
-    lab.sh("node1", "docker service create --detach --no-resolve-image --name web --replicas 2 --constraint node.hostname==node2 --stop-grace-period 1s "
-                    f"-p 8080:80 -e 'SLOT={{{{.Task.Slot}}}}' {IMAGE} /busybox sh -c 'echo $SLOT >/index.html; exec /busybox httpd -f -h /'")
+    lab.sh(
+        "node1",
+        (
+            "docker service create --detach --no-resolve-image --name web --replicas 2 --constraint"
+            f" node.hostname==node2 --stop-grace-period 1s -p 8080:80 -e 'SLOT={{{{.Task.Slot}}}}' {IMAGE} /busybox sh"
+            " -c 'echo $SLOT >/index.html; exec /busybox httpd -f -h /'"
+        ),
+    )
     for address in (lab.address("node2"), lab.address("node1"), lab.vip):
-        c.until(lambda url=f"http://{address}:8080/": {fetch(url) for _ in range(4)} == {"1", "2"}, 240, f"both tasks answer at {address}")
+        c.until(
+            lambda url=f"http://{address}:8080/": {fetch(url) for _ in range(4)} == {"1", "2"},
+            240,
+            f"both tasks answer at {address}",
+        )
     lab.sh("node1", "docker service rm web")
 
 
 def expires_connections(lab):
-    return lab.sh("node2", "nsenter --net=/run/docker/netns/ingress_sbox cat /proc/sys/net/ipv4/vs/expire_nodest_conn") == "1"
+    return (
+        lab.sh("node2", "nsenter --net=/run/docker/netns/ingress_sbox cat /proc/sys/net/ipv4/vs/expire_nodest_conn")
+        == "1"
+    )
 
 
 @pytest.fixture(name="untuned_mesh")
@@ -129,13 +179,17 @@ def published_service_behind_an_untuned_worker(lab, c):
     with Tasks(lab) as tasks:
         stack = Stack(lab, tasks, {"web": {"replicas": 4}}, first_port=8081)
         stack.deploy()
-        lab.sh("node1", "docker service update --detach --label-add release=2 app_web")  # With a version to roll back to, a drain stops its containers.
+        lab.sh(
+            "node1", "docker service update --detach --label-add release=2 app_web"
+        )  # With a version to roll back to, a drain stops its containers.
         stack.wait_until_whole(seconds=600)
         assert stack.places()["web"] == sorted(NODES * 2) and not expires_connections(lab)
         yield stack
     lab.sh("node1", "docker stack rm app")
     c.do("activate", ["node1"], seconds=600)
-    c.until(lambda: not any(lab.sh(node, "docker network ls -q -f name=app_") for node in NODES), 300, "the stack is gone")
+    c.until(
+        lambda: not any(lab.sh(node, "docker network ls -q -f name=app_") for node in NODES), 300, "the stack is gone"
+    )
 
 
 def test_a_drain_goes_on_and_names_the_worker_whose_load_balancer_it_cannot_tune(lab, c, untuned_mesh):
@@ -147,7 +201,9 @@ def test_a_drain_goes_on_and_names_the_worker_whose_load_balancer_it_cannot_tune
         lab.sh("node2", "systemctl start ssh")
     untuned_mesh.wait_until_whole(seconds=600)
     assert untuned_mesh.places()["web"] == ["node2"] * 4
-    assert [one["message"].rpartition(" on ")[2] for one in job["warnings"] if one["code"] == "ipvs_not_tuned"] == ["node2 (it did not answer)"]
+    assert [one["message"].rpartition(" on ")[2] for one in job["warnings"] if one["code"] == "ipvs_not_tuned"] == [
+        "node2 (it did not answer)"
+    ]
 
 
 @pytest.mark.usefixtures("untuned_mesh")
@@ -165,7 +221,10 @@ def test_a_drain_fails_no_request_that_enters_at_a_worker_which_has_just_booted(
 
 @pytest.mark.usefixtures("c")
 def test_the_slices_protect_services_and_limit_containers_on_cgroup_v2(lab):
-    assert lab.sh("node1", "cd /sys/fs/cgroup/clusterctl.slice; cat memory.low cpu.weight").split() == [str(256 << 20), "1000"]
+    assert lab.sh("node1", "cd /sys/fs/cgroup/clusterctl.slice; cat memory.low cpu.weight").split() == [
+        str(256 << 20),
+        "1000",
+    ]
     # Without this option, the protection of a slice would not reach the services in it.
     assert "memory_recursiveprot" in lab.sh("node1", "findmnt -no OPTIONS /sys/fs/cgroup")
     for name in ("dockerd", "containerd", "etcd"):
@@ -175,8 +234,16 @@ def test_the_slices_protect_services_and_limit_containers_on_cgroup_v2(lab):
 
 
 def test_a_new_engine_confines_containers_and_an_existing_one_gets_a_warning(lab, c):
-    assert [in_container(lab, node, "cat /proc/self/attr/current") for node in NODES] == ["unconfined", "docker-default (enforce)"]
-    assert [node for node in NODES for warning in c.node(node)["status"].get("warnings", []) if warning["code"] == "apparmor"] == ["node1"]
+    assert [in_container(lab, node, "cat /proc/self/attr/current") for node in NODES] == [
+        "unconfined",
+        "docker-default (enforce)",
+    ]
+    assert [
+        node
+        for node in NODES
+        for warning in c.node(node)["status"].get("warnings", [])
+        if warning["code"] == "apparmor"
+    ] == ["node1"]
 
 
 def test_a_pushed_image_is_stored_on_the_nfs_server(lab, c):
@@ -200,10 +267,16 @@ def test_a_replica_that_boots_without_its_nfs_server_starts_when_the_server_retu
 
 
 def test_an_update_adds_the_boot_settings_to_nodes_of_an_earlier_release_without_a_restart(lab, c):
-    added = {"node1": "/etc/systemd/system/*.d/clusterctl-disk.conf", "node2": "/etc/systemd/system/clusterctl-registry-boot.service"}
+    added = {
+        "node1": "/etc/systemd/system/*.d/clusterctl-disk.conf",
+        "node2": "/etc/systemd/system/clusterctl-registry-boot.service",
+    }
 
     def state():
-        return [lab.sh(node, f"ls {added[node]}; systemctl show -p InvocationID docker containerd etcd clusterctl-registry") for node in NODES]
+        return [
+            lab.sh(node, f"ls {added[node]}; systemctl show -p InvocationID docker containerd etcd clusterctl-registry")
+            for node in NODES
+        ]
 
     before = state()
     for node in NODES:
@@ -234,7 +307,11 @@ def test_a_volume_of_volplugin_is_stored_on_the_nfs_server(lab, c):
     if not volplugin_archive.REAL:  # The stand-in mounts nothing, and hands out this folder.
         lab.sh("node2", f"mount --mkdir -t nfs4 {share} /var/lib/standin-shares/{share.replace('/', '_')}")
     policy = {"backends": {"crud": "", "mount": "nfs", "snapshot": ""}, "driver": {}, "create": {}, "runtime": {}}
-    settings = dict(volplugin_archive.Archive("v0.3.0").variables(), volplugin_policies={"shared": policy}, volplugin_trials={"shared": {"mount": share}})
+    settings = dict(
+        volplugin_archive.Archive("v0.3.0").variables(),
+        volplugin_policies={"shared": policy},
+        volplugin_trials={"shared": {"mount": share}},
+    )
     c.rest("PATCH", "/v1/globals", {"vars": settings}, status=200)
     c.do("update", NODES, services=["volplugin"], allow_outage=True)
     lab.sh("node2", f"docker volume create -d volcontiv -o mount={share} shared/notes")
@@ -250,6 +327,6 @@ def test_a_node_can_be_frozen_rebooted_and_switched_off(lab):
     lab.run("reboot", "node3")
     text, new_boot = lab.run("ssh", "node3", "sudo cat /root/unsynced /proc/sys/kernel/random/boot_id").stdout.split()
     assert text == "text" and new_boot != boot
-    assert lab.sh("node3", "systemctl stop ssh; ip link set eth0 down; echo \"it's here\"") == "it's here"
+    assert lab.sh("node3", 'systemctl stop ssh; ip link set eth0 down; echo "it\'s here"') == "it's here"
     lab.sh("node3", "systemctl poweroff", check=False)
     product.Product.until(lambda: lab.run("ls").stdout.splitlines()[-1].split()[1] == "exited", 240, "node3 is off")

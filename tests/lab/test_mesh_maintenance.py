@@ -1,7 +1,7 @@
 """All rolling work under request load, through the routing mesh at the virtual address.
 
-Three managers have a kernel of their own and run the tasks. node4 is a container that serves newer packages. Each test prints its figures.
-The reboot always runs, and the seed chooses one other kind.
+Three managers have a kernel of their own and run the tasks. node4 is a container that serves newer packages. Each test
+prints its figures. The reboot always runs, and the seed chooses one other kind.
 """
 
 import contextlib
@@ -29,13 +29,23 @@ SERVICES = {
 FEWEST = {"pair": 1, "six": 5, "first": 1, "global": 2}
 SECONDS = 2400
 # With the usual timers, three of these nodes would do little else than heartbeats and probes, and would miss some.
-SLOW_TIMERS = ["etcd_heartbeat_ms=2000", "etcd_election_ms=20000", "ucarp_interval=20", "ucarp_check_interval=120", "ucarp_check_timeout=60",
-               "ucarp_deadratio=20", "ucarp_verify_wait=90", "ucarp_handover_wait=90"]
+SLOW_TIMERS = [
+    "etcd_heartbeat_ms=2000",
+    "etcd_election_ms=20000",
+    "ucarp_interval=20",
+    "ucarp_check_interval=120",
+    "ucarp_check_timeout=60",
+    "ucarp_deadratio=20",
+    "ucarp_verify_wait=90",
+    "ucarp_handover_wait=90",
+]
 CHOSEN = repetitions.choose(1, ["maintenance", "update", "upgrade", "patch", "decommission"])
 
 
 def if_chosen(kind):
-    return pytest.mark.skipif(kind not in CHOSEN and not repetitions.soaking(), reason="does not apply: only --soak runs all kinds")
+    return pytest.mark.skipif(
+        kind not in CHOSEN and not repetitions.soaking(), reason="does not apply: only --soak runs all kinds"
+    )
 
 
 @pytest.fixture(scope="module", name="lab")
@@ -55,8 +65,12 @@ def commission(lab, c):
     for node in NODES:
         c.cli("node", "add", node, "--addr", lab.address(node), "--host-group", "service-master")
     c.do("commission", NODES, seconds=SECONDS)
-    lab.sh("node1", "docker swarm update --dispatcher-heartbeat 60s")  # A slow node misses the usual one while it starts containers.
-    for node in NODES:  # On a node's one slow processor, Ansible would delay the engine until the others call it failed.
+    lab.sh(
+        "node1", "docker swarm update --dispatcher-heartbeat 60s"
+    )  # A slow node misses the usual one while it starts containers.
+    for (
+        node
+    ) in NODES:  # On a node's one slow processor, Ansible would delay the engine until the others call it failed.
         lab.sh(node, "systemctl set-property ssh.service CPUWeight=10")
     give_image(lab, *NODES)
     site = Site(lab, "node4")
@@ -77,8 +91,14 @@ def cluster(lab, tmp_path_factory):
 
 
 def wait_until_recovered(c):
-    """A node that starts many tasks at once is too slow for its health checks, and clusterctl takes no other manager away meanwhile."""
-    c.until(lambda: c.rest("GET", "/v1/health", status=200)["verdict"] == "ok", 600, "the nodes have recovered from the start of many tasks")
+    """A node that starts many tasks at once is too slow for its health checks, and clusterctl takes no other manager
+    away meanwhile.
+    """
+    c.until(
+        lambda: c.rest("GET", "/v1/health", status=200)["verdict"] == "ok",
+        600,
+        "the nodes have recovered from the start of many tasks",
+    )
 
 
 @pytest.fixture(scope="module", name="stack")
@@ -89,7 +109,11 @@ def slow_services(lab, c):
         lab.sh("node1", "docker service update --detach --label-add release=2 app_six")
         stack.wait_until_whole(len(NODES), 600)
         for port in stack.ports.values():
-            c.until(lambda port=port: not any(Load("", [f"{lab.vip}:{port}"], "/", tls=False).ask() for _ in range(6)), 120, f"the port {port} answers")
+            c.until(
+                lambda port=port: not any(Load("", [f"{lab.vip}:{port}"], "/", tls=False).ask() for _ in range(6)),
+                120,
+                f"the port {port} answers",
+            )
         wait_until_recovered(c)
         yield stack
 
@@ -106,7 +130,10 @@ def show_figures(capsys):
 @contextlib.contextmanager
 def measured(stack, what, nodes=len(NODES)):
     """Yields the loads by service. The requests to `six` take a tenth of a second, so some are always in flight."""
-    loads = {name: Load(name, [f"{stack.lab.vip}:{port}"], "/cgi-bin/slow" if name == "six" else "/", tls=False) for name, port in stack.ports.items()}
+    loads = {
+        name: Load(name, [f"{stack.lab.vip}:{port}"], "/cgi-bin/slow" if name == "six" else "/", tls=False)
+        for name, port in stack.ports.items()
+    }
     stack.tasks.count_anew()
     try:
         with contextlib.ExitStack() as running:
@@ -116,7 +143,11 @@ def measured(stack, what, nodes=len(NODES)):
             yield loads
             stack.wait_until_whole(nodes, 600)
     finally:
-        print(f"\n{what}", *(f"  {load}; at least {stack.tasks.fewest[name]} healthy" for name, load in loads.items()), sep="\n")
+        print(
+            f"\n{what}",
+            *(f"  {load}; at least {stack.tasks.fewest[name]} healthy" for name, load in loads.items()),
+            sep="\n",
+        )
 
 
 @contextlib.contextmanager
@@ -176,7 +207,11 @@ def test_a_patch_that_reboots_all_nodes_fails_no_request(lab, c, stack):
     site, before = Site(lab, "node4"), boots(lab)
     site.offer_own("lab-tool", "1")
     for node in NODES:
-        lab.feed(node, "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb", lab.feed("node4", "cat /srv/archive/lab-tool_1.deb", b""))
+        lab.feed(
+            node,
+            "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb",
+            lab.feed("node4", "cat /srv/archive/lab-tool_1.deb", b""),
+        )
     site.offer_own("lab-tool", "2", "touch /run/reboot-required")
     with unnoticed(stack, "patch"):
         c.do("patch", NODES, seconds=SECONDS, accept_downtime=True)
@@ -185,16 +220,24 @@ def test_a_patch_that_reboots_all_nodes_fails_no_request(lab, c, stack):
 
 def test_a_reboot_of_all_nodes_fails_no_request(lab, c, stack):
     before = boots(lab)
-    with unnoticed(stack, "reboot"), Client(lab.vip, "long", stack.ports["pair"]) as long, Client(lab.vip, "stream", stack.ports["global"]) as stream:
+    with unnoticed(stack, "reboot"), Client(lab.vip, "long", stack.ports["pair"]) as long, Client(
+        lab.vip, "stream", stack.ports["global"]
+    ) as stream:
         roll(c, "reboot", all=True)
-        print(f"\n{len(long.failures)} of {long.sent} requests of 15 s failed, and the stream broke {len(stream.failures)} times")
+        print(
+            f"\n{len(long.failures)} of {long.sent} requests of 15 s failed, and the stream broke"
+            f" {len(stream.failures)} times"
+        )
     assert not long.failures
     assert not before & boots(lab)
 
 
 @if_chosen("by hand")
 def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
-    """This is the baseline. Each node is active again as soon as it is empty, and the next one waits until all services are whole."""
+    """This is the baseline.
+
+    Each node is active again as soon as it is empty, and the next one waits until all services are whole.
+    """
     with measured(stack, "docker node update --availability drain"):
         for node in NODES:
             lab.sh("node1", "docker node update --availability drain " + node)
@@ -207,7 +250,7 @@ def test_the_same_drains_by_hand_take_more_than_the_limits_allow(lab, c, stack):
 @if_chosen("decommission")
 def test_a_decommission_of_the_addresss_holder_fails_no_request(lab, c, stack):
     wait_until_recovered(c)
-    holder, = holders(lab, NODES)
+    (holder,) = holders(lab, NODES)
     stack.manager = next(node for node in NODES if node != holder)
     if holder == "node2":
         lab.sh(stack.manager, "docker service rm app_pinned")

@@ -1,4 +1,5 @@
-"""Ordinary mistakes on real nodes: none of them costs a healthy machine its place. In order: every test builds on the one before.
+"""Ordinary mistakes on real nodes: none of them costs a healthy machine its place. In order: every test builds on the
+one before.
 
 Nodes are scarce and a commission takes long, so one prepares several tests. Nothing builds on the last test.
 """
@@ -19,7 +20,9 @@ EVERYBODY = ["node1", "node2", "node3", "node4"]
 HOSTS = pathlib.Path("/etc/hosts")
 WORKER = "worker.lab.example"  # by this name the controller knows node4
 # Holds the package lists as apt-daily does after a first boot.
-HOLD = "import fcntl, time; lock = open('/var/lib/apt/lists/lock', 'w'); fcntl.lockf(lock, fcntl.LOCK_EX); time.sleep(600)"
+HOLD = (
+    "import fcntl, time; lock = open('/var/lib/apt/lists/lock', 'w'); fcntl.lockf(lock, fcntl.LOCK_EX); time.sleep(600)"
+)
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; "
 
 lab = product.running_lab("mistakes")
@@ -31,7 +34,11 @@ def running_daemon(lab, tmp_path_factory):
     directory = tmp_path_factory.mktemp("c")
     address, hosts = lab.address("node4"), HOSTS.read_text()
     inventory = directory / "hosts.yml"
-    inventory.write_text(pathlib.Path(lab.settings["LAB_INVENTORY"]).read_text().replace(f"ansible_host: {address}\n", f"ansible_host: {WORKER}\n"))
+    inventory.write_text(
+        pathlib.Path(lab.settings["LAB_INVENTORY"])
+        .read_text()
+        .replace(f"ansible_host: {address}\n", f"ansible_host: {WORKER}\n")
+    )
     daemon = product.Product(lab, directory, product.playbooks_with(directory / "ansible", "fragile"))
     try:
         HOSTS.write_text(f"{hosts}\n{address.rsplit('.', 1)[0]}.3 {WORKER}\n{address} {WORKER}\n")
@@ -46,7 +53,9 @@ def running_daemon(lab, tmp_path_factory):
 
 def engine_of_the_worker(lab):
     """With what and since when it runs."""
-    return lab.sh("node4", "systemctl show -p InvocationID docker; cat /etc/systemd/system/docker.service.d/clusterctl-proxy.conf")
+    return lab.sh(
+        "node4", "systemctl show -p InvocationID docker; cat /etc/systemd/system/docker.service.d/clusterctl-proxy.conf"
+    )
 
 
 @pytest.fixture(scope="module", name="engine")
@@ -75,14 +84,27 @@ def test_a_name_of_which_one_address_leads_nowhere(c):
 
 def test_package_lists_that_are_locked_after_the_first_boot(lab, c):
     # For a later test the certificate of etcd ends soon, and node3 becomes a worker halfway.
-    c.rest("PATCH", "/v1/nodes/node3", {"spec": {"host_group": "service-worker", "vars": {"fragile_fails": True}}}, status=200)
+    c.rest(
+        "PATCH",
+        "/v1/nodes/node3",
+        {"spec": {"host_group": "service-worker", "vars": {"fragile_fails": True}}},
+        status=200,
+    )
     lab.sh("node4", f'systemd-run -q --unit=holder python3 -c "{HOLD}"')
     job = c.submit("commission", ["node1", "node4", "node3"], keep_on_failure=True, vars={"etcd_cert_days": 50})
-    c.until(lambda: "Install the packages of all services" in c.rest("GET", f"/v1/jobs/{job}/log"), 300, "the installation of packages")
+    c.until(
+        lambda: "Install the packages of all services" in c.rest("GET", f"/v1/jobs/{job}/log"),
+        300,
+        "the installation of packages",
+    )
     time.sleep(10)  # apt finds the lists locked
     lab.sh("node4", "systemctl stop holder")
     ended = c.wait(job)
-    assert [c.lifecycle(node) for node in ("node1", "node4", "node3")] == ["Allocated", "Allocated", "Unallocated"], c.explain(ended)
+    assert [c.lifecycle(node) for node in ("node1", "node4", "node3")] == [
+        "Allocated",
+        "Allocated",
+        "Unallocated",
+    ], c.explain(ended)
     assert "told to break" in ended["error"]
 
 
@@ -103,8 +125,13 @@ def test_a_machine_that_was_copied_from_the_disk_of_another_one(lab, c, engine):
     assert "no_proxy=" in engine
     original = member_of(lab, "node4")
     state = lab.sh("node4", "tar -C /var/lib/docker -cz swarm | base64 -w0")
-    lab.sh("node3", f"systemctl stop docker.socket docker && rm -rf /var/lib/docker/swarm && echo {state} | base64 -d | tar -C /var/lib/docker -xz && "
-                    "systemctl start docker.socket docker")
+    lab.sh(
+        "node3",
+        (
+            f"systemctl stop docker.socket docker && rm -rf /var/lib/docker/swarm && echo {state} | base64 -d | tar -C"
+            " /var/lib/docker -xz && systemctl start docker.socket docker"
+        ),
+    )
     c.until(lambda: member_of(lab, "node3") == original, 30, "node3 to take itself for node4")
     job = c.do("check", ["node3"], state="failed")
     print(job["error"])
@@ -112,7 +139,11 @@ def test_a_machine_that_was_copied_from_the_disk_of_another_one(lab, c, engine):
     # It owes a cleanup, with which its next commission begins.
     c.rest("PATCH", "/v1/nodes/node3", {"spec": {"vars": {"fragile_fails": False}}}, status=200)
     c.do("commission", ["node2", "node3"], host_group="service-master")
-    c.until(lambda: sorted(members(lab).values()) == [(name, "Ready") for name in EVERYBODY], 90, "all nodes to be ready, and no other member")
+    c.until(
+        lambda: sorted(members(lab).values()) == [(name, "Ready") for name in EVERYBODY],
+        90,
+        "all nodes to be ready, and no other member",
+    )
     assert members(lab)[original][0] == "node4" and member_of(lab, "node3") != original
 
 
@@ -121,7 +152,10 @@ def test_a_version_that_does_not_exist(lab, c):
     print(job["error"])
     assert "version 99.0 of docker.io, only " + engine_series(lab, "node4") in job["error"]
     assert not {"drain", "site"} & {stage["name"] for stage in job["stages"] if stage["run"]}
-    assert c.lifecycle("node4") == "Allocated" and lab.sh("node1", "docker node inspect --format '{{.Spec.Availability}}' node4") == "active"
+    assert (
+        c.lifecycle("node4") == "Allocated"
+        and lab.sh("node1", "docker node inspect --format '{{.Spec.Availability}}' node4") == "active"
+    )
 
 
 def test_a_further_manager_changes_no_other_node(lab, c, engine):
@@ -139,7 +173,11 @@ def test_a_further_manager_changes_no_other_node(lab, c, engine):
 def test_a_manager_that_was_removed_by_force_and_is_switched_on_again(lab, c):
     tokens = "for role in worker manager; do docker swarm join-token -q $role; done"
     # As a variable: beside one, etcdctl refuses the option.
-    health = ETCDCTL + f"ETCDCTL_ENDPOINTS=https://{lab.address('node1')}:2379 etcdctl --command-timeout=5s endpoint health -w json 2>&1 || true"
+    health = (
+        ETCDCTL
+        + f"ETCDCTL_ENDPOINTS=https://{lab.address('node1')}:2379 etcdctl --command-timeout=5s endpoint health -w json"
+        " 2>&1 || true"
+    )
     before = lab.sh("node1", tokens).split()
     assert '"health":true' in lab.sh("node3", health)
     lab.run("kill", "node3")

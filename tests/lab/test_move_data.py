@@ -1,4 +1,5 @@
-"""Services take their data to another node, whatever breaks meanwhile. In order: every test builds on the one before."""
+"""Services take their data to another node, whatever breaks meanwhile. In order: every test builds on the one before.
+"""
 
 import json
 
@@ -21,12 +22,23 @@ def spec_of(lab, name):
 def assert_settled(lab, c, node):
     assert_has_all_rows(lab, c, node)
     assert [one for one in NODES if lab.sh(one, f"ls {VOLUMES}/db/_data", check=False)] == [node]
-    assert lab.sh(node, f"cd {VOLUMES}/db/_data; sha256sum -c sum; stat -c %u:%a .; docker volume inspect -f '{{{{.Labels.team}}}}' db").split() == [
-        "table:", "OK", "999:750", "shop"]
+    assert lab.sh(
+        node,
+        f"cd {VOLUMES}/db/_data; sha256sum -c sum; stat -c %u:%a .; docker volume inspect -f '{{{{.Labels.team}}}}' db",
+    ).split() == ["table:", "OK", "999:750", "shop"]
     assert "clusterctl-move" not in lab.sh("node1", "docker config ls")
-    assert "clusterctl" not in lab.sh("node1", "docker service inspect db; docker node inspect -f '{{.Spec}}' $(docker node ls -q)")
+    assert "clusterctl" not in lab.sh(
+        "node1", "docker service inspect db; docker node inspect -f '{{.Spec}}' $(docker node ls -q)"
+    )
     for one in NODES:
-        assert lab.sh(one, f"grep clusterctl-move ~ops/.ssh/authorized_keys; ls -d /run/clusterctl-move* {VOLUMES}/clusterctl*", check=False) == ""
+        assert (
+            lab.sh(
+                one,
+                f"grep clusterctl-move ~ops/.ssh/authorized_keys; ls -d /run/clusterctl-move* {VOLUMES}/clusterctl*",
+                check=False,
+            )
+            == ""
+        )
 
 
 def failure_of(c, job):
@@ -49,8 +61,13 @@ def test_a_database_runs_on_a_node_where_root_may_not_log_in(lab, c):
         lab.sh(node, "echo PermitRootLogin no >/etc/ssh/sshd_config.d/00-root.conf; systemctl reload ssh")
     c.do("commission", NODES)
     give_image(lab, *NODES)
-    lab.sh("node2", f"docker volume create --label team=shop db; cd {VOLUMES}/db/_data; head -c 20M /dev/urandom >table; sha256sum table >sum; "
-                    "chown 999 .; chmod 750 .")
+    lab.sh(
+        "node2",
+        (
+            f"docker volume create --label team=shop db; cd {VOLUMES}/db/_data; head -c 20M /dev/urandom >table;"
+            " sha256sum table >sum; chown 999 .; chmod 750 ."
+        ),
+    )
     create(lab, "db", "src=db", "--constraint node.hostname==node2 --update-order start-first")
     assert_settled(lab, c, "node2")
 
@@ -73,7 +90,10 @@ def test_pinned_services_that_share_a_volume_move_together(lab, c):
     create(lab, "indexer", "src=db", "--constraint node.hostname==node2")
     c.until(lambda: tasks(lab, "indexer") == ["node2"])
     said = move(c, "node2", "node3")
-    assert 'change the constraint "node.hostname==node2" to "node.hostname == node3"' in said and "with its volume db (20 MiB); it was down for" in said
+    assert (
+        'change the constraint "node.hostname==node2" to "node.hostname == node3"' in said
+        and "with its volume db (20 MiB); it was down for" in said
+    )
     assert_settled(lab, c, "node3")
     assert_has_all_rows(lab, c, "node3", "indexer")
     assert "table" in lab.sh("node2", f"ls {VOLUMES}/db.old-*/_data")
@@ -110,7 +130,11 @@ def test_a_move_is_undone_after_a_power_cut_of_the_controller(lab, c):
     job = move_until_it_stops(lab, c, "node2", "node3")
     c.power_cut()
     c.start()
-    c.until(lambda: "db: stopping on node2" in c.rest("GET", f"/v1/jobs/{job}/log").rpartition("PLAY [")[2], 300, "the undo waits for the old task")
+    c.until(
+        lambda: "db: stopping on node2" in c.rest("GET", f"/v1/jobs/{job}/log").rpartition("PLAY [")[2],
+        300,
+        "the undo waits for the old task",
+    )
     assert len(lab.sh("node2", "docker ps -q").split()) == 1
     let_it_stop(lab, "node2")
     failure_of(c, job)
@@ -168,7 +192,9 @@ def test_one_replica_moves_with_the_volume_of_its_slot(lab, c):
     move(c, "node2", "node1", name="ring")
     assert tasks(lab, "ring") == ["node1", "node3"] and lab.sh("node3", "docker ps -aqf name=ring") == other
     assert lab.sh("node1", without_guards) == volume
-    assert lab.sh("node1", f"cat {VOLUMES}/{volume}/_data/rows").startswith(lab.sh("node2", "cat /run/lock/ring.acks") + "\n")
+    assert lab.sh("node1", f"cat {VOLUMES}/{volume}/_data/rows").startswith(
+        lab.sh("node2", "cat /run/lock/ring.acks") + "\n"
+    )
     lab.sh("node1", "docker service rm ring")
 
 
@@ -179,13 +205,17 @@ def test_a_bind_mount_is_copied_only_on_request(lab, c):
     assert "/srv/shop/up loads is copied only on request" in move(c, "node2", "node1", name="files", succeeds=False)
     move(c, "node2", "node1", "--copy-binds", name="files")
     assert_has_all_rows(lab, c, "node1", "files", "'/srv/shop/up loads'")
-    assert lab.sh("node1", "ls -A /srv/shop") == "up loads" and lab.sh("node2", "ls -A /srv/shop").startswith("up loads.old-")
+    assert lab.sh("node1", "ls -A /srv/shop") == "up loads" and lab.sh("node2", "ls -A /srv/shop").startswith(
+        "up loads.old-"
+    )
     lab.sh("node1", "docker service rm files")
 
 
 def test_a_decommission_is_refused_until_it_may_move_the_data(lab, c):
     lab.sh("node1", "docker service update -d --no-resolve-image --constraint-add node.role==worker db")
-    assert "without its data" in c.do("decommission", ["node3"], state="failed", accept_downtime=True, force=True)["error"]
+    assert (
+        "without its data" in c.do("decommission", ["node3"], state="failed", accept_downtime=True, force=True)["error"]
+    )
     assert_settled(lab, c, "node3")
     c.cli("node", "drain", "node3", "--accept-downtime")
     assert tasks(lab, "db") == []
@@ -209,7 +239,10 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
     lab.sh("node2", "docker rm dump")
     said = c.cli(*command).stderr
     print(said)
-    assert json.loads(lab.sh("node1", "docker node inspect -f '{{json .Spec.Labels}}' node3")).items() >= {"db": "true", "rack": "7"}.items()
+    assert (
+        json.loads(lab.sh("node1", "docker node inspect -f '{{json .Spec.Labels}}' node3")).items()
+        >= {"db": "true", "rack": "7"}.items()
+    )
     assert_settled(lab, c, "node3")
     assert spec_of(lab, "db") == before and "agent (agent), idle.old-" in said
     assert len(lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()) == 2

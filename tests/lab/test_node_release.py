@@ -1,4 +1,7 @@
-"""An adopted and a commissioned cluster are released, run on, and are adopted again. In order: every test builds on the one before."""
+"""An adopted and a commissioned cluster are released, run on, and are adopted again.
+
+In order: every test builds on the one before.
+"""
 
 import contextlib
 import subprocess
@@ -20,7 +23,9 @@ lab = product.running_lab("release")
 
 @contextlib.contextmanager
 def controller_with_own_key(lab, folder):
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "clusterctl", "-f", folder / "id_ed25519"], check=True)
+    subprocess.run(
+        ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "clusterctl", "-f", folder / "id_ed25519"], check=True
+    )
     controller = product.Product(lab, folder, ssh={"user": "clusterctl", "private_key": str(folder / "id_ed25519")})
     controller.start()
     try:
@@ -32,7 +37,12 @@ def controller_with_own_key(lab, folder):
 def let_in(lab, c, node, user="clusterctl"):
     """Does what `discover` does on the machine, without reading the SSH settings of whoever runs the test."""
     key = " ".join((c.directory / "id_ed25519.pub").read_text().split()[:2])
-    lab.feed(node, "sh", (product.ROOT / "packaging/first-contact").read_bytes() + f"let_controller_in {user} '{key}' clusterctl\n".encode())
+    lab.feed(
+        node,
+        "sh",
+        (product.ROOT / "packaging/first-contact").read_bytes()
+        + f"let_controller_in {user} '{key}' clusterctl\n".encode(),
+    )
 
 
 def adopt(lab, c, nodes):
@@ -92,9 +102,15 @@ def test_adopted_nodes_are_left_as_they_were_found(lab, c):
     lab.sh("node2", "mv /root/away /root/.ssh")
     c.do("verify", ["node1"])
     release(c, "--all", "--yes")
-    assert by_hand.state(lab, ADOPTED) == before and "clusterctl" not in before["swarm"] + lab.sh("node1", "docker service inspect db web")
+    assert by_hand.state(lab, ADOPTED) == before and "clusterctl" not in before["swarm"] + lab.sh(
+        "node1", "docker service inspect db web"
+    )
     assert on(lab, ADOPTED, f"{ACCESS}; {TRACES}") == c.untouched
-    c.until(lambda: not any(on(lab, ADOPTED, "pgrep -f '^sshd.*: clusterctl' || true").values()), 60, "the controller's logins end")
+    c.until(
+        lambda: not any(on(lab, ADOPTED, "pgrep -f '^sshd.*: clusterctl' || true").values()),
+        60,
+        "the controller's logins end",
+    )
     adopt(lab, c, ADOPTED)
     c.do("update", ADOPTED, allow_outage=True)
     assert by_hand.state(lab, ADOPTED) == before
@@ -105,11 +121,29 @@ def test_accounts_that_the_owner_brought_or_uses_stay(lab, c):
     lab.sh("node1", "echo mine >/home/clusterctl/notes")
     before = lab.sh("node3", f"{ACCESS}; {TRACES}")
     let_in(lab, c, "node3", "ops")
-    c.rest("POST", "/v1/nodes", {"name": "node3", "spec": {"addr": lab.address("node3"), "ssh": {"user": "ops"}}}, status=201)
+    c.rest(
+        "POST",
+        "/v1/nodes",
+        {"name": "node3", "spec": {"addr": lab.address("node3"), "ssh": {"user": "ops"}}},
+        status=201,
+    )
     said = release(c, "--all", "--yes")
     assert "keeps its sudo rule" in said and "holds other files" in said
-    lab.sh("node2", "cmp /home/ops/.ssh/authorized_keys /home/clusterctl/.ssh/authorized_keys && runuser -u clusterctl -- sudo -n true")
-    assert lab.sh("node1", "cat /home/clusterctl/notes /home/clusterctl/.ssh/authorized_keys /etc/sudoers.d/clusterctl-*", check=False) == "mine"
+    lab.sh(
+        "node2",
+        (
+            "cmp /home/ops/.ssh/authorized_keys /home/clusterctl/.ssh/authorized_keys && runuser -u clusterctl -- sudo"
+            " -n true"
+        ),
+    )
+    assert (
+        lab.sh(
+            "node1",
+            "cat /home/clusterctl/notes /home/clusterctl/.ssh/authorized_keys /etc/sudoers.d/clusterctl-*",
+            check=False,
+        )
+        == "mine"
+    )
     assert lab.sh("node3", f"{ACCESS}; {TRACES}") == before
 
 
@@ -119,24 +153,43 @@ def test_a_commissioned_cluster_survives_its_release_and_a_reboot(lab, tmp_path_
         for node in COMMISSIONED:
             let_in(lab, c, node)
             c.cli("node", "add", node, "--addr", lab.address(node))
-        c.cli("global", "set", "service_vip=" + lab.vip, "registry_provider=distribution", "registry_address=" + image.partition("/")[0])
+        c.cli(
+            "global",
+            "set",
+            "service_vip=" + lab.vip,
+            "registry_provider=distribution",
+            "registry_address=" + image.partition("/")[0],
+        )
         c.do("commission", ["node3"], host_group="service-master")
         c.do("commission", ["node4"], host_group="service-worker", capabilities=["registry", "can-run-user-containers"])
         c.do("update", COMMISSIONED, allow_outage=True)
         real_cluster.give_image(lab, "node3")
-        lab.sh("node3", f"docker tag box:1 {image} && docker push {image} && docker service create --with-registry-auth --name web --mode global "
-                        f"--endpoint-mode dnsrr --stop-grace-period 1s {image} /busybox sleep 100000")
+        lab.sh(
+            "node3",
+            (
+                f"docker tag box:1 {image} && docker push {image} && docker service create --with-registry-auth --name"
+                f" web --mode global --endpoint-mode dnsrr --stop-grace-period 1s {image} /busybox sleep 100000"
+            ),
+        )
         processes = "docker ps -q; systemctl show -p MainPID docker etcd clusterctl-ucarp clusterctl-registry"
-        before, services = on(lab, COMMISSIONED, processes), [c.node(node)["status"]["applied"]["services"] for node in COMMISSIONED]
+        before, services = on(lab, COMMISSIONED, processes), [
+            c.node(node)["status"]["applied"]["services"] for node in COMMISSIONED
+        ]
         assert "certificates of etcd" in release(c, "--all", "--plan")
         release(c, "--all", "--yes")
         assert on(lab, COMMISSIONED, processes) == before
-        assert "clusterctl" not in str(on(lab, COMMISSIONED, "getent passwd clusterctl; ls /home /etc/sudoers.d /etc/apt/apt.conf.d"))
+        assert "clusterctl" not in str(
+            on(lab, COMMISSIONED, "getent passwd clusterctl; ls /home /etc/sudoers.d /etc/apt/apt.conf.d")
+        )
 
         for node in COMMISSIONED:
             lab.run("kill", node)
         lab.up(4)
-        c.until(lambda: all(lab.sh(node, "docker ps -q", check=False) for node in COMMISSIONED), 180, "the service runs again")
+        c.until(
+            lambda: all(lab.sh(node, "docker ps -q", check=False) for node in COMMISSIONED),
+            180,
+            "the service runs again",
+        )
         c.until(lambda: real_cluster.holders(lab, COMMISSIONED) == ["node3"], 120, "the address is back")
         real_cluster.both_say(lab, "node3", ["node3"])
         lab.sh("node3", "docker pull " + image)

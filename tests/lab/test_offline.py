@@ -1,4 +1,6 @@
-"""Follows docs/install.md. node3 has the Internet and serves the mirror; the cluster's nodes reach only the lab's network."""
+"""Follows docs/install.md. node3 has the Internet and serves the mirror; the cluster's nodes reach only the lab's
+network.
+"""
 
 import pathlib
 import subprocess
@@ -18,8 +20,14 @@ controller = product.running_controller(imported=False)
 
 
 def cut_off(lab, node):
-    lab.sh(node, f"iptables -A OUTPUT -d {lab.settings['LAB_SUBNET']} -j ACCEPT && iptables -A OUTPUT -d 224.0.0.0/4 -j ACCEPT && "
-                 "iptables -A OUTPUT -o eth0 -j REJECT && rm -f /etc/apt/apt.conf.d/80host && rm -rf /var/lib/apt/lists/*")
+    lab.sh(
+        node,
+        (
+            f"iptables -A OUTPUT -d {lab.settings['LAB_SUBNET']} -j ACCEPT && iptables -A OUTPUT -d 224.0.0.0/4 -j"
+            " ACCEPT && iptables -A OUTPUT -o eth0 -j REJECT && rm -f /etc/apt/apt.conf.d/80host && rm -rf"
+            " /var/lib/apt/lists/*"
+        ),
+    )
 
 
 def test_a_cluster_is_built_from_a_mirror_and_a_folder(lab, c):
@@ -27,15 +35,34 @@ def test_a_cluster_is_built_from_a_mirror_and_a_folder(lab, c):
     lab.sh("node3", collect)
     folder = pathlib.Path(c.directory).parent / "offline-engine"
     folder.mkdir(exist_ok=True)
-    subprocess.run(["tar", "-C", folder, "-x"], input=lab.feed("node3", "cd /srv/mirror && tar -c docker.io_*.deb", b""), check=True)
-    lab.sh("node3", "cd /srv/mirror && rm docker.io_*.deb && apt-ftparchive packages . >Packages && "
-                    "systemd-run --unit mirror --working-directory /srv/mirror python3 -m http.server 8000")
+    subprocess.run(
+        ["tar", "-C", folder, "-x"],
+        input=lab.feed("node3", "cd /srv/mirror && tar -c docker.io_*.deb", b""),
+        check=True,
+    )
+    lab.sh(
+        "node3",
+        (
+            "cd /srv/mirror && rm docker.io_*.deb && apt-ftparchive packages . >Packages && "
+            "systemd-run --unit mirror --working-directory /srv/mirror python3 -m http.server 8000"
+        ),
+    )
     registry = lab.address("node2") + ":5000"
     for node in NODES:
         cut_off(lab, node)
         lab.sh(node, point.replace("10.0.0.9", lab.address("node3")))
     c.cli("node", "add", "node1", "--addr", lab.address("node1"), "--host-group", "service-master")
-    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--capabilities", "dtr-controller")
+    c.cli(
+        "node",
+        "add",
+        "node2",
+        "--addr",
+        lab.address("node2"),
+        "--host-group",
+        "service-worker",
+        "--capabilities",
+        "dtr-controller",
+    )
     c.cli("global", "set", "registry_provider=distribution", "registry_address=" + registry, "haproxy_on=managers")
     assert "docker.io" in c.do("check", ["node1"], state="failed")["error"]
 

@@ -1,6 +1,7 @@
 """Three managers and three workers with the open registry on S3 and haproxy, upgraded and patched under load.
 
-Each test leaves the cluster healthy. The newer versions are Debian's own packages with a higher number (site_server.py).
+Each test leaves the cluster healthy. The newer versions are Debian's own packages with a higher number
+(site_server.py).
 """
 
 import json
@@ -11,8 +12,19 @@ import pytest
 
 import product
 from etcd_writer import MANAGERS, writing
-from open_stack import (NODES, REPLICAS, at_registry, describe_cluster, holders, image, push_and_pull, registry_vip, run_web, states_in_haproxy,
-                        through_haproxy)
+from open_stack import (
+    NODES,
+    REPLICAS,
+    at_registry,
+    describe_cluster,
+    holders,
+    image,
+    push_and_pull,
+    registry_vip,
+    run_web,
+    states_in_haproxy,
+    through_haproxy,
+)
 from site_server import Site, needs_s3
 
 pytestmark = [pytest.mark.full, needs_s3]
@@ -51,7 +63,10 @@ def starts(lab, but, also=""):
     """Returns when each of the cluster's services has started on each node."""
     show = "systemctl show -p Id,ActiveEnterTimestampMonotonic docker.service etcd.service 'clusterctl-*.service'"
     left_out = {f"Id={but}.service", f"Id={also}.service"}
-    return {node: sorted(block for block in lab.sh(node, show).split("\n\n") if left_out.isdisjoint(block.splitlines())) for node in NODES}
+    return {
+        node: sorted(block for block in lab.sh(node, show).split("\n\n") if left_out.isdisjoint(block.splitlines()))
+        for node in NODES
+    }
 
 
 def labels(lab, node):
@@ -77,7 +92,10 @@ def test_an_update_has_nothing_to_do(c):
 
 
 def test_the_registry_asks_for_a_password_and_is_behind_haproxy(lab, c):
-    curl = f"curl -s --noproxy '*' -o /dev/null -w '%{{http_code}}' --cacert /etc/docker/certs.d/{registry_vip(lab)}:5000/ca.crt"
+    curl = (
+        "curl -s --noproxy '*' -o /dev/null -w '%{http_code}' --cacert"
+        f" /etc/docker/certs.d/{registry_vip(lab)}:5000/ca.crt"
+    )
     assert lab.sh("node6", f"{curl} https://{registry_vip(lab)}:5000/v2/") == "401"
     assert lab.sh("node6", f"{curl} https://{lab.vip}:5443/v2/") == "401"
     assert states_in_haproxy(lab, "node4") == {"registry": "UP", "registry-storage": "UP", "port-8080": "UP"}
@@ -128,8 +146,13 @@ def test_the_registry_is_upgraded_while_images_are_pushed(lab, c):
 def test_labels_reach_the_swarm_and_those_of_others_stay(lab, c):
     assert labels(lab, "node1") == labels(lab, "node6") == {"tier": "web"}
     lab.sh("node1", "docker node update --label-add zone=theirs --label-add rack=r9 node6")
-    lab.sh("node1", f"docker service create --detach --with-registry-auth --name front --mode global --constraint node.labels.tier==web "
-                    f"--stop-grace-period 1s {image(lab)} /busybox sleep 100000")
+    lab.sh(
+        "node1",
+        (
+            "docker service create --detach --with-registry-auth --name front --mode global --constraint"
+            f" node.labels.tier==web --stop-grace-period 1s {image(lab)} /busybox sleep 100000"
+        ),
+    )
     c.until(lambda: replicas_of(lab, "front") == "2/2", 120, "its tasks run")
     c.cli("node", "label", "node6", "tier=db", "zone=ours")
     assert c.conditions("node6") == {"Drifted"} and labels(lab, "node6")["tier"] == "web"
@@ -183,14 +206,19 @@ def test_etcd_is_upgraded_under_writes_in_maintenance_and_by_one_job(lab, c):
     before = starts(lab, but="etcd")
     with writing(lab):
         c.cli("node", "maintenance", "enter", "node3")
-        assert states_in_haproxy(lab, "node3")["managers"] == "DRAIN" and "UP" not in states_in_haproxy(lab, "node3").values()
+        assert (
+            states_in_haproxy(lab, "node3")["managers"] == "DRAIN"
+            and "UP" not in states_in_haproxy(lab, "node3").values()
+        )
         c.cli("service", "upgrade", "etcd", "node3", "--version", "3.4.23-9", "--yes")
         assert c.lifecycle("node3") == "Maintenance" and "etcd_version" not in c.rest("GET", "/v1/globals")["vars"]
         c.cli("node", "maintenance", "exit", "node3")
         c.cli("service", "upgrade", "etcd", "node1", "node2", "--version", "3.4.23-9", "--yes")
     assert c.rest("GET", "/v1/globals")["vars"]["etcd_version"] == "3.4.23-9"
     after = starts(lab, but="etcd")
-    assert {node: [unit for unit in before[node] if unit not in after[node] and "ucarp" not in unit] for node in NODES} == {node: [] for node in NODES}
+    assert {
+        node: [unit for unit in before[node] if unit not in after[node] and "ucarp" not in unit] for node in NODES
+    } == {node: [] for node in NODES}
 
 
 def test_a_patch_reboots_only_the_nodes_that_need_it(lab, c):
@@ -212,12 +240,20 @@ def test_a_patch_reboots_only_the_nodes_that_need_it(lab, c):
     print(load)
     after = starts(lab, but="")
     assert not load.failures() and [node for node in NODES if after[node] != before[node]] == rebooted
-    assert {lab.sh(node, "dpkg-query -W lab-tool") for node in NODES} == {"lab-tool\t2"} and lab.sh("node1", "dpkg-query -W docker.io") == engine
-    assert not {"SecurityUpdates", "RebootDue"} & set(checks(c)) and {c.lifecycle(node) for node in NODES} == {"Allocated"}
+    assert {lab.sh(node, "dpkg-query -W lab-tool") for node in NODES} == {"lab-tool\t2"} and lab.sh(
+        "node1", "dpkg-query -W docker.io"
+    ) == engine
+    assert not {"SecurityUpdates", "RebootDue"} & set(checks(c)) and {c.lifecycle(node) for node in NODES} == {
+        "Allocated"
+    }
 
 
 def test_haproxy_follows_a_decommission_that_leaves_nothing(lab, c):
     c.do("decommission", ["node5"])
     assert not product.leftovers(lab, "node5") and holders(lab) == ["node4"]
-    c.until(lambda: not states_in_haproxy(lab, "node5") and not any(c.conditions(name) for name in MANAGERS), 300, "the daemon updates haproxy")
+    c.until(
+        lambda: not states_in_haproxy(lab, "node5") and not any(c.conditions(name) for name in MANAGERS),
+        300,
+        "the daemon updates haproxy",
+    )
     push_and_pull(lab, "last:1")

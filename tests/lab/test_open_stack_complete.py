@@ -17,7 +17,13 @@ from site_server import Site, needs_s3
 
 sys.path.append(str(product.ROOT / "tests" / "contract"))
 
-from volplugin_archive import POLICY, SERVE_SHARE, SHARE, SHARE_FOLDER, Archive  # noqa: E402  pylint: disable=wrong-import-order
+from volplugin_archive import (
+    POLICY,
+    SERVE_SHARE,
+    SHARE,
+    SHARE_FOLDER,
+    Archive,
+)  # noqa: E402  pylint: disable=wrong-import-order
 
 pytestmark = [pytest.mark.full, needs_s3]
 
@@ -35,13 +41,25 @@ def test_a_commission_makes_every_service_healthy(lab, c, tmp_path_factory):
     site, volplugin = Site(lab, "node7"), Archive("git-3865691")
     lab.sh(WORKER, SERVE_SHARE)
     open_stack.describe_cluster(lab, c, site)
-    settings = {**etcd_archives.variables(lab, tmp_path_factory.mktemp("etcd")), **volplugin.variables(),
-                "volplugin_archive": site.serve_by_https(volplugin.path, *MANAGERS, WORKER), "volplugin_policies": {"shared": POLICY},
-                "volplugin_trials": {"shared": {"mount": SHARE}}, "vip_provider": "keepalived", "slices_enabled": True, "slices_workload_memory": "200M"}
+    settings = {
+        **etcd_archives.variables(lab, tmp_path_factory.mktemp("etcd")),
+        **volplugin.variables(),
+        "volplugin_archive": site.serve_by_https(volplugin.path, *MANAGERS, WORKER),
+        "volplugin_policies": {"shared": POLICY},
+        "volplugin_trials": {"shared": {"mount": SHARE}},
+        "vip_provider": "keepalived",
+        "slices_enabled": True,
+        "slices_workload_memory": "200M",
+    }
     c.rest("PATCH", "/v1/globals", {"vars": settings}, status=200)
     c.do("commission", NODES)
-    found = {(name, service["healthy"]) for node in NODES for name, service in c.node(node)["status"]["services"].items()}
-    assert found == {(name, True) for name in "base slices docker registry etcd volplugin ucarp swarm distribution registry_vip haproxy_agent haproxy".split()}
+    found = {
+        (name, service["healthy"]) for node in NODES for name, service in c.node(node)["status"]["services"].items()
+    }
+    assert found == {
+        (name, True)
+        for name in "base slices docker registry etcd volplugin ucarp swarm distribution registry_vip haproxy_agent haproxy".split()
+    }
     open_stack.run_web(lab, c)
 
 
@@ -74,7 +92,11 @@ def test_a_reboot_of_the_holder_moves_the_address_of_keepalived_and_haproxy_answ
     c.do("reboot", [before])
     [after] = real_cluster.holders(lab, MANAGERS)
     assert after != before and lab.sh(after, "pgrep -x keepalived") and not c.conditions(before)
-    c.until(lambda: open_stack.states_in_haproxy(lab, before) == {"managers": "UP", "port-8080": "UP"}, 120, "the manager takes requests again")
+    c.until(
+        lambda: open_stack.states_in_haproxy(lab, before) == {"managers": "UP", "port-8080": "UP"},
+        120,
+        "the manager takes requests again",
+    )
     assert open_stack.through_haproxy(lab).ask() == ""
 
 
@@ -82,8 +104,12 @@ def test_the_address_of_the_registry_moves_when_its_replica_stops(lab, c):
     [holder] = open_stack.holders(lab)
     open_stack.push(lab, "node1", "before:1")
     lab.sh(holder, "systemctl stop clusterctl-registry")
-    c.until(lambda: open_stack.holders(lab) == [name for name in REPLICAS if name != holder] and not open_stack.at_registry(lab).ask(), 60,
-            "the other replica answers")
+    c.until(
+        lambda: open_stack.holders(lab) == [name for name in REPLICAS if name != holder]
+        and not open_stack.at_registry(lab).ask(),
+        60,
+        "the other replica answers",
+    )
     assert lab.sh("node2", "docker pull -q " + open_stack.image(lab, "before:1"))
     open_stack.push_and_pull(lab, "after:1")
     lab.sh(holder, "systemctl start clusterctl-registry")
@@ -94,6 +120,15 @@ def test_a_decommission_of_each_kind_of_node_leaves_nothing(lab, c):
     c.do("decommission", leaving, force=True)
     for node in leaving:
         # A cleanup never stops a slice, so systemd keeps the empty one until the next boot.
-        assert lab.sh(node, "systemctl show --value -p TasksCurrent -p FragmentPath clusterctl.slice && systemctl stop clusterctl.slice") == "0"
+        assert (
+            lab.sh(
+                node,
+                (
+                    "systemctl show --value -p TasksCurrent -p FragmentPath clusterctl.slice && systemctl stop"
+                    " clusterctl.slice"
+                ),
+            )
+            == "0"
+        )
         assert not product.leftovers(lab, node)
     assert lab.sh(WORKER, f"cat {SHARE_FOLDER}/note") == "kept"

@@ -1,6 +1,8 @@
-"""The open registry, its address and haproxy come to a cluster whose machines have lived, and take nothing that others use.
+"""The open registry, its address and haproxy come to a cluster whose machines have lived, and take nothing that others
+use.
 
-The tests build on each other. node1 is the manager and node2 becomes the replica; node3 is no member and serves packages.
+The tests build on each other. node1 is the manager and node2 becomes the replica; node3 is no member and serves
+packages.
 """
 
 import pytest
@@ -13,7 +15,7 @@ pytestmark = pytest.mark.full
 NODES = ["node1", "node2"]
 REPLICA = {"capabilities": ["dtr-controller"]}
 # Like another haproxy, this program offers to share its port.
-SQUATTER = "import socket, time; s = socket.create_server((\"\", %d), reuse_port=True); time.sleep(9999)"
+SQUATTER = 'import socket, time; s = socket.create_server(("", %d), reuse_port=True); time.sleep(9999)'
 
 lab = product.running_lab("stack-lived", nodes=3)
 
@@ -64,9 +66,16 @@ def test_the_registry_takes_no_port_folder_or_address_of_others(lab, c):
     c.cli("global", "set", "registry_provider=distribution", f"registry_vip={vip}", f"registry_address={vip}:5000")
     told = c.explain(c.do("update", ["node2"], state="failed", **REPLICA))
     mac = lab.sh("node3", "cat /sys/class/net/eth0/address")
-    for text in ("port 5000 is in use by python3", "holds files that are no registry's, such as notes", f"{vip} is taken: {mac} answers"):
+    for text in (
+        "port 5000 is in use by python3",
+        "holds files that are no registry's, such as notes",
+        f"{vip} is taken: {mac} answers",
+    ):
         assert text in told
-    assert lab.sh("node2", "stat -c %U /var/lib/clusterctl-registry; ls -d /etc/clusterctl-registry*", check=False) == "root"
+    assert (
+        lab.sh("node2", "stat -c %U /var/lib/clusterctl-registry; ls -d /etc/clusterctl-registry*", check=False)
+        == "root"
+    )
     vacate(lab, "node2")
     lab.sh("node2", "rm /var/lib/clusterctl-registry/notes")
     lab.sh("node3", f"ip address del {vip}/32 dev eth0")
@@ -80,8 +89,15 @@ def test_haproxy_and_its_agent_take_no_port_of_others(lab, c):
     assert "port 80 is in use by python3" in told and "port 8405 is in use by python3" in told
     vacate(lab, "node1")
     c.do("update", NODES, allow_outage=True)
-    curl = f"curl -s --noproxy '*' -o /dev/null -w '%{{http_code}}' --cacert /etc/docker/certs.d/{registry_vip(lab)}:5000/ca.crt"
-    c.until(lambda: lab.sh("node1", f"{curl} https://{lab.vip}:5443/v2/", check=False) == "401", 60, "the certificate is good for the managers' address")
+    curl = (
+        "curl -s --noproxy '*' -o /dev/null -w '%{http_code}' --cacert"
+        f" /etc/docker/certs.d/{registry_vip(lab)}:5000/ca.crt"
+    )
+    c.until(
+        lambda: lab.sh("node1", f"{curl} https://{lab.vip}:5443/v2/", check=False) == "401",
+        60,
+        "the certificate is good for the managers' address",
+    )
 
 
 def test_a_haproxy_that_lacks_a_port_is_noticed_and_repaired(lab, c):
@@ -123,7 +139,9 @@ def test_a_package_on_hold_is_named(lab, c):
     site.offer_own("lab-tool", "2")
     c.cli("service", "ls", "--refresh")
     assert warnings(c, "node2")["updates_held"].endswith("the updates of lab-tool")
-    assert "node2: the patch leaves out what is on hold (apt-mark hold): lab-tool." in said(c.cli("node", "patch", "node2", "--plan"))
+    assert "node2: the patch leaves out what is on hold (apt-mark hold): lab-tool." in said(
+        c.cli("node", "patch", "node2", "--plan")
+    )
 
 
 def test_haproxy_is_removed_without_a_drain(lab, c):
@@ -131,6 +149,9 @@ def test_haproxy_is_removed_without_a_drain(lab, c):
     job = c.do("update", NODES, allow_outage=True)
     assert "drain" not in [stage["name"] for stage in job["stages"] if stage["state"] != "skipped"]
     for node in NODES:
-        assert lab.sh(node, "ls -d /etc/systemd/system/clusterctl-haproxy* /var/lib/clusterctl-haproxy*", check=False) == ""
+        assert (
+            lab.sh(node, "ls -d /etc/systemd/system/clusterctl-haproxy* /var/lib/clusterctl-haproxy*", check=False)
+            == ""
+        )
         assert not listeners(lab, node, 8405) and not c.conditions(node)
     assert registry_vip(lab) + "/" in lab.sh("node2", "ip -4 -o address")

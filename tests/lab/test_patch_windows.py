@@ -1,7 +1,8 @@
-"""Windows of the patch policy under the services of usual_stacks.py, in which nobody types. Each step builds on the one before.
+"""Windows of the patch policy under the services of usual_stacks.py, in which nobody types. Each step builds on the one
+before.
 
-The packaged controller and a mail server run on node1, and node5 serves packages. Each node needs a reboot in one of the windows.
-With CLUSTERCTL_TEST_KEEP the nodes stay, so that another run can go on with later steps (pytest -k).
+The packaged controller and a mail server run on node1, and node5 serves packages. Each node needs a reboot in one of
+the windows. With CLUSTERCTL_TEST_KEEP the nodes stay, so that another run can go on with later steps (pytest -k).
 With CLUSTERCTL_SCREENSHOTS=FOLDER the test saves pictures of the page there.
 """
 
@@ -29,7 +30,9 @@ ExecStart=python3 -m aiosmtpd -n -l 127.0.0.1:2525 -c aiosmtpd.handlers.Mailbox 
 [Install]
 WantedBy=multi-user.target
 """
-RECEIVER = b'notifications: [{url: "smtp://127.0.0.1:2525", from: cluster@example.com, to: ops@example.com, tls: false}]\n'
+RECEIVER = (
+    b'notifications: [{url: "smtp://127.0.0.1:2525", from: cluster@example.com, to: ops@example.com, tls: false}]\n'
+)
 BROKEN = "/var/lib/docker/volumes/store_objects1/_data/broken"
 
 
@@ -74,21 +77,33 @@ def incomplete_services(lab):
 
 
 def new_mails(lab):
-    return [email.message_from_string(lab.sh("node1", "cat " + path), policy=email.policy.default)
-            for path in lab.sh("node1", "ls -tr /var/mail/box/new/*", check=False).split()]
+    return [
+        email.message_from_string(lab.sh("node1", "cat " + path), policy=email.policy.default)
+        for path in lab.sh("node1", "ls -tr /var/mail/box/new/*", check=False).split()
+    ]
 
 
 def has_told_everything(lab):
     """A slow deployment opens an incident, whose end is a mail too."""
-    events = lab.sh("node1", "curl -fsS --unix-socket /run/clusterctl/clusterctl.sock 'http://localhost/v1/events?limit=1000'")
-    is_open = {event["incident"]: event["type"] == "health.raised" for event in json.loads(events)["events"] if event.get("incident")}
+    events = lab.sh(
+        "node1", "curl -fsS --unix-socket /run/clusterctl/clusterctl.sock 'http://localhost/v1/events?limit=1000'"
+    )
+    is_open = {
+        event["incident"]: event["type"] == "health.raised"
+        for event in json.loads(events)["events"]
+        if event.get("incident")
+    }
     return not any(is_open.values()) and not ask(lab, "notification ls")["receivers"][0]["pending"]
 
 
 class Night:
     """Sets a window that starts in a moment, and notes what has changed when its mail has come."""
 
-    FACTS = ("dpkg-query -W lab-tool", "cat /proc/sys/kernel/random/boot_id", "find /var/lib/docker/volumes -name mark -printf '%l\\n' | sort")
+    FACTS = (
+        "dpkg-query -W lab-tool",
+        "cat /proc/sys/kernel/random/boot_id",
+        "find /var/lib/docker/volumes -name mark -printf '%l\\n' | sort",
+    )
 
     def __init__(self, lab, seconds=3600):
         until(lambda: has_told_everything(lab), 300, "earlier incidents are over")
@@ -97,28 +112,51 @@ class Night:
         start = time.time() + 10
         hours = "-".join(time.strftime("%T", time.gmtime(moment)) for moment in (start, start + seconds))
         window = ask(lab, f"cluster patch-policy --days daily --window {hours} --time-zone UTC")["next"][0]
-        until(lambda: (ask(lab, "cluster patch-policy").get("last") or {}).get("window") == window, seconds + 600, "the window ends")
+        until(
+            lambda: (ask(lab, "cluster patch-policy").get("last") or {}).get("window") == window,
+            seconds + 600,
+            "the window ends",
+        )
         self.policy = ask(lab, "cluster patch-policy")
         self.last = self.policy["last"]
-        own, = until(lambda: [mail for mail in new_mails(lab) if window["text"] in " ".join(mail.get_content().split())], 120, "the mail")
+        (own,) = until(
+            lambda: [mail for mail in new_mails(lab) if window["text"] in " ".join(mail.get_content().split())],
+            120,
+            "the mail",
+        )
         self.text, self.mails = " ".join(own.get_content().split()), new_mails(lab)
         for mail in self.mails:
             print(f"\nSubject: {mail['subject']}\n\n{mail.get_content()}")
         self.patched, self.rebooted, with_other_data = (
-            [node for node, value in on_each(lab, fact).items() if value != old[node]] for fact, old in zip(self.FACTS, before))
+            [node for node, value in on_each(lab, fact).items() if value != old[node]]
+            for fact, old in zip(self.FACTS, before)
+        )
         assert not with_other_data
 
 
 def take_screenshots(lab, name, user):
     if folder := os.environ.get("CLUSTERCTL_SCREENSHOTS"):
         clusterctl(lab, "cluster patch-policy --days sun --window 02:00-05:00 --time-zone Europe/Berlin")
-        subprocess.run([sys.executable, product.ROOT / "tests/web/screenshots.py", f"https://{lab.address('node1')}:9007", f"{folder}/{name}"],
-                       input=clusterctl(lab, f"cluster token create --name {user} -q"), text=True, check=False)
+        subprocess.run(
+            [
+                sys.executable,
+                product.ROOT / "tests/web/screenshots.py",
+                f"https://{lab.address('node1')}:9007",
+                f"{folder}/{name}",
+            ],
+            input=clusterctl(lab, f"cluster token create --name {user} -q"),
+            text=True,
+            check=False,
+        )
 
 
 def test_the_package_makes_a_cluster_that_sends_mail(lab):
     package_build.install(lab, "node1")
-    lab.feed("node1", "cat >/etc/systemd/system/mail.service && apt-get -qqy install python3-aiosmtpd && systemctl enable --now mail", MAIL_UNIT)
+    lab.feed(
+        "node1",
+        "cat >/etc/systemd/system/mail.service && apt-get -qqy install python3-aiosmtpd && systemctl enable --now mail",
+        MAIL_UNIT,
+    )
     with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
         lab.feed("node1", "umask 077; cat >/root/.ssh/id_ed25519", key.read())
     clusterctl(lab, "cluster init --cluster-name prod --vip " + lab.vip)
@@ -136,7 +174,11 @@ def test_the_plan_of_a_policy_lists_the_deployed_services_and_none_stops_it(lab)
     site.offer_own("lab-tool", "1")
     for node in NODES:  # Debian's pending updates would make each run differ.
         lab.sh(node, "rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*")
-        lab.feed(node, "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb", lab.feed("node5", "cat /srv/archive/lab-tool_1.deb", b""))
+        lab.feed(
+            node,
+            "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb",
+            lab.feed("node5", "cat /srv/archive/lab-tool_1.deb", b""),
+        )
     site.make_known(*NODES)
     with Records(lab) as records:
         stacks = Stacks(lab, records)
@@ -178,7 +220,9 @@ def test_a_service_that_does_not_come_back_stops_the_night_and_the_policy(lab):
     take_screenshots(lab, "failed", "ann")
     assert (night.last["result"], night.rebooted, night.policy["hold"]["code"]) == ("failed", ["node3"], "job_failed")
     assert not {"node1", "node4"} & set(night.patched)
-    assert "store_objects1 has not come back" in night.text and "clusterctl job resume " + night.last["job"] in night.text
+    assert (
+        "store_objects1 has not come back" in night.text and "clusterctl job resume " + night.last["job"] in night.text
+    )
 
 
 def test_the_resume_from_the_mail_finishes_the_patch_and_ends_the_wait(lab):

@@ -30,10 +30,12 @@ def serial(name):
 
 def switch_of(lab, name):
     """The faked serial is lost with the power."""
+
     def switch(on):
         lab_switch(name, lab.env)(on)
         if on:
             dmi(lab, name, product_serial=serial(name))
+
     return switch
 
 
@@ -42,7 +44,10 @@ def simulators(lab):
     with contextlib.ExitStack() as stack:
         for name in NODES:
             dmi(lab, name, product_serial=serial(name))
-        yield {name: stack.enter_context(IpmiSim([Server(serial(name), model="UCSC-C220-M4", hook=switch_of(lab, name))])) for name in NODES}
+        yield {
+            name: stack.enter_context(IpmiSim([Server(serial(name), model="UCSC-C220-M4", hook=switch_of(lab, name))]))
+            for name in NODES
+        }
 
 
 @pytest.fixture(scope="module", name="c")
@@ -85,12 +90,20 @@ def freeze(lab, c, name):
 
 
 def serves_again(lab, c):
-    assert c.lifecycle(WORKER) == "Allocated" and not c.conditions(WORKER) and swarm(lab, "node1")[WORKER][0] == "Active"
-    c.until(lambda: lab.sh(WORKER, "docker ps -q --filter label=com.docker.swarm.service.name=pinned"), 180, "its task runs again")
+    assert (
+        c.lifecycle(WORKER) == "Allocated" and not c.conditions(WORKER) and swarm(lab, "node1")[WORKER][0] == "Active"
+    )
+    c.until(
+        lambda: lab.sh(WORKER, "docker ps -q --filter label=com.docker.swarm.service.name=pinned"),
+        180,
+        "its task runs again",
+    )
 
 
 def test_nodes_are_matched_after_the_scan(c):
-    found = {one["serial"]: one["node"] for one in json.loads(c.cli("bmc", "machines", "-o", "json").stdout)["machines"]}
+    found = {
+        one["serial"]: one["node"] for one in json.loads(c.cli("bmc", "machines", "-o", "json").stdout)["machines"]
+    }
     assert found == {serial(name): "" if name == SPARE else name for name in NODES}
 
 

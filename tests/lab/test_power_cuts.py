@@ -1,4 +1,7 @@
-"""The services of usual_stacks.py keep their data when machines lose power, and come back without a command. With `-s`, it prints the mails."""
+"""The services of usual_stacks.py keep their data when machines lose power, and come back without a command.
+
+With `-s`, it prints the mails.
+"""
 
 import contextlib
 import time
@@ -76,27 +79,45 @@ def test_all_services_return_with_their_data_after_a_power_cut(lab, c, mail, sta
     with stacks.keep_their_data():
         cut_power(lab, stacks, node)
         # The question fails while the managers elect a leader.
-        c.until(lambda: lab.sh(manager, "docker node inspect -f {{.Status.State}} " + node, check=False) == "down", 180, "swarm to miss the node")
-        c.until(lambda: all(any(name in one.get_body(("plain",)).get_content() for one in mail.mails[before:]) for name in alone), 300,
-                f"a mail that names {alone}")
+        c.until(
+            lambda: lab.sh(manager, "docker node inspect -f {{.Status.State}} " + node, check=False) == "down",
+            180,
+            "swarm to miss the node",
+        )
+        c.until(
+            lambda: all(
+                any(name in one.get_body(("plain",)).get_content() for one in mail.mails[before:]) for name in alone
+            ),
+            300,
+            f"a mail that names {alone}",
+        )
         assert not any(stacks.records.places(name) for name in alone)
         lab.run("start", node)
         began = time.monotonic()
         stacks.wait_until_whole()
-        print(f"{node} has been back for {time.monotonic() - began:.0f} s, and all services run; these had waited: {sorted(alone)}")
+        print(
+            f"{node} has been back for {time.monotonic() - began:.0f} s, and all services run; these had waited:"
+            f" {sorted(alone)}"
+        )
     c.until(lambda: c.rest("GET", "/v1/health", status=200)["verdict"] == "ok", 150, "health")
 
 
 def test_a_deploy_and_a_prune_during_a_wait_start_nothing_empty(lab, c, stacks):
-    node, = stacks.records.places("vote_db")
+    (node,) = stacks.records.places("vote_db")
     marks = stacks.records.marks()
     c.do("maintenance-enter", [node], accept_downtime=True)
     stacks.release = "3"
     stacks.deploy("vote")
     manager = next(one for one in NODES if one != node)
-    c.until(lambda: f"the-data-is-on-{node}" in lab.sh(manager, "docker service ps --no-trunc vote_db"), 120, "the error of a task")
+    c.until(
+        lambda: f"the-data-is-on-{node}" in lab.sh(manager, "docker service ps --no-trunc vote_db"),
+        120,
+        "the error of a task",
+    )
     lab.sh(node, "docker container prune -f; docker volume prune -f")
     c.do("maintenance-exit", [node])
     stacks.wait_until_whole()
     assert stacks.records.marks() == marks and stacks.records.places("vote_db") == [node]
-    assert '"release":"2"' in lab.sh(manager, "docker service inspect -f '{{json .PreviousSpec.Labels}}' vote_db"), "the rollback version has stayed"
+    assert '"release":"2"' in lab.sh(
+        manager, "docker service inspect -f '{{json .PreviousSpec.Labels}}' vote_db"
+    ), "the rollback version has stayed"

@@ -1,4 +1,7 @@
-"""A worker with Debian's own kernel and a DMI table, in QEMU. Its manager is an ordinary lab node. The tests run in order."""
+"""A worker with Debian's own kernel and a DMI table, in QEMU. Its manager is an ordinary lab node.
+
+The tests run in order.
+"""
 
 import pytest
 
@@ -38,7 +41,11 @@ def cluster(lab, tmp_path_factory):
 def test_a_commission_reads_the_blade_and_its_chassis_from_the_dmi_table(c):
     node = c.node(WORKER)
     status = node["status"]
-    assert [status["hardware"][name] for name in ("series", "model", "serial")] == ["b-series", "UCSB-B200-M5", "FCH2100A2"]
+    assert [status["hardware"][name] for name in ("series", "model", "serial")] == [
+        "b-series",
+        "UCSB-B200-M5",
+        "FCH2100A2",
+    ]
     assert status["identity"]["uuid"].startswith("5c1c0a52-7e11-4d0b-9a35-")
     assert [node["failure_domain"][name] for name in ("source", "chassis", "slot")] == ["dmi", "FOX2100CHS1", "2"]
 
@@ -50,6 +57,12 @@ def test_a_patch_installs_a_new_kernel_and_the_node_returns_with_it(lab, c):
     c.do("patch", [WORKER], seconds=2400)
     newest = lab.sh(WORKER, "linux-version list | linux-version sort | tail -n 1")
     assert lab.sh(WORKER, "uname -r") == newest != before
-    assert (c.lifecycle(WORKER), c.conditions(WORKER), c.node(WORKER)["status"]["identity"]) == ("Allocated", set(), identity)
+    assert (c.lifecycle(WORKER), c.conditions(WORKER), c.node(WORKER)["status"]["identity"]) == (
+        "Allocated",
+        set(),
+        identity,
+    )
     assert swarm(lab, "node1")[WORKER][0] == "Active"
-    assert "reboot" not in [stage["name"] for stage in c.do("patch", [WORKER])["stages"] if stage["state"] == "succeeded"]
+    assert "reboot" not in [
+        stage["name"] for stage in c.do("patch", [WORKER])["stages"] if stage["state"] == "succeeded"
+    ]

@@ -31,7 +31,11 @@ with open("/run/connections", "w", buffering=1) as out:
 @contextlib.contextmanager
 def connections(lab, c):
     """Gives a list, which afterwards holds the times of the node's new connections."""
-    lab.feed("node1", "cat >/run/counter.py; rm -f /run/connections; systemd-run -q -u counter python3 /run/counter.py", COUNTER.encode())
+    lab.feed(
+        "node1",
+        "cat >/run/counter.py; rm -f /run/connections; systemd-run -q -u counter python3 /run/counter.py",
+        COUNTER.encode(),
+    )
     c.until(lambda: lab.sh("node1", "ls /run/connections", check=False), 60, "the counter starts")
     times = []
     try:
@@ -59,7 +63,9 @@ def test_updates_in_a_row_stay_within_five_connections_in_30_seconds(lab, c):
 
 def test_the_logins_of_jobs_end_and_the_looks_go_on_without_a_failure(lab, c):
     c.do("verify", ["node1"])
-    c.until(lambda: not product.processes_with("run-shim\0" + str(c.state)), 180, "the shims end with their connections")
+    c.until(
+        lambda: not product.processes_with("run-shim\0" + str(c.state)), 180, "the shims end with their connections"
+    )
     c.until(lambda: len(sessions(lab)) == 1, 60, "the quick looks have a login of their own")
     assert "the look at node1 has failed" not in c.log.read_text()
 
@@ -83,5 +89,5 @@ def test_the_next_job_tries_a_new_host_key_in_the_record(lab, c):
     c.do("verify", ["node1"])
     other = lab.sh("node1", "ssh-keygen -q -t ed25519 -N '' -C '' -f /run/other && cat /run/other.pub")
     c.rest("PATCH", "/v1/nodes/node1", {"spec": {"ssh": {"host_key": other}}}, status=200)
-    row, = c.do("verify", ["node1"], state="failed")["nodes"]
+    (row,) = c.do("verify", ["node1"], state="failed")["nodes"]
     assert row["code"] == "host_key_changed"

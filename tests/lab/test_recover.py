@@ -16,7 +16,9 @@ pytestmark = pytest.mark.full
 MANAGERS = ["node1", "node2", "node3"]
 WORKERS = ["node4", "node5"]
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; etcdctl "
-CREATE = "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --restart-delay 1s "
+CREATE = (
+    "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --restart-delay 1s "
+)
 SLEEP = " box:1 /busybox sleep 100000"
 
 lab = product.running_lab("recover", nodes=5)
@@ -38,7 +40,9 @@ ROUNDS = {
     "engine-stopped": Round("leader", "systemctl stop docker.socket docker", "save", "Know this node", power_cut=True),
     "etcd-stopped": Round("follower", "systemctl stop etcd", "recover", "Start or end the redirection", power_cut=True),
     "cut-in-swarm": Round("leader", "", "recover", "Make this manager the only one", power_cut=True),
-    "cut-in-etcd": Round("follower", "systemctl restart etcd", "recover", "Make the member the only one", power_cut=True),
+    "cut-in-etcd": Round(
+        "follower", "systemctl restart etcd", "recover", "Make the member the only one", power_cut=True
+    ),
     "cut-in-verify": Round("follower", "", "verify", "Begin", power_cut=True),
     "autolock": Round("leader", "", "recover", "Remove lost members", autolock=True),
     "locked": Round("follower", "systemctl restart docker", "recover", "Wait until the other nodes", autolock=True),
@@ -54,9 +58,15 @@ def fill(lab, on):
     """Creates what a recovery has to keep. `roaming` runs only on managers, so the dead ones take tasks with them."""
     lab.sh(on, "docker network inspect net || docker network create -d overlay --attachable net")
     lab.sh(on, "head -c 24 /dev/urandom | base64 | docker secret create word -")
-    lab.sh(on, CREATE + "--name steady --mode global --constraint node.role==worker --network net --secret word" + SLEEP)
-    lab.sh(on, CREATE + "--name roaming --replicas 3 --constraint node.role==manager --network net --secret word" + SLEEP)
-    product.Product.until(lambda: all(containers(lab, node, "steady") for node in WORKERS), 120, "the workers run their tasks")
+    lab.sh(
+        on, CREATE + "--name steady --mode global --constraint node.role==worker --network net --secret word" + SLEEP
+    )
+    lab.sh(
+        on, CREATE + "--name roaming --replicas 3 --constraint node.role==manager --network net --secret word" + SLEEP
+    )
+    product.Product.until(
+        lambda: all(containers(lab, node, "steady") for node in WORKERS), 120, "the workers run their tasks"
+    )
 
 
 @pytest.fixture(scope="module", name="c")
@@ -86,18 +96,25 @@ def contents(lab, on):
         "settings": json.loads(lab.sh(on, "docker info --format '{{json .Swarm.Cluster.Spec}}'")),
         "secrets": lab.sh(on, "docker secret ls -q"),
         "keys": lab.sh(on, ETCDCTL + "get --prefix /round"),
-        "processes": [lab.sh(node, "docker inspect --format '{{.Id}} {{.State.Pid}}' $(docker ps -q | sort)") for node in WORKERS],
+        "processes": [
+            lab.sh(node, "docker inspect --format '{{.Id}} {{.State.Pid}}' $(docker ps -q | sort)") for node in WORKERS
+        ],
     }
 
 
 def seconds_until_it_schedules(lab, survivor, began):
     """Returns the time until a service that is created after the loss runs on a worker."""
+
     def runs():
         lab.sh(survivor, "timeout 3 " + CREATE + "--name probe --constraint node.role==worker" + SLEEP, check=False)
         return any(containers(lab, node, "probe") for node in WORKERS)
 
     # A request would start a stopped engine, and the job has to do that.
-    product.Product.until(lambda: lab.sh(survivor, "systemctl is-active docker", check=False) == "active" and runs() or time.sleep(1), 400, "a task")
+    product.Product.until(
+        lambda: lab.sh(survivor, "systemctl is-active docker", check=False) == "active" and runs() or time.sleep(1),
+        400,
+        "a task",
+    )
     seconds = time.monotonic() - began
     lab.sh(survivor, "docker service rm probe")
     product.Product.until(lambda: not any(containers(lab, node, "probe") for node in WORKERS), 120, "the probe ends")
@@ -105,11 +122,14 @@ def seconds_until_it_schedules(lab, survivor, began):
 
 
 def recover(c, survivor, plan, *options):
-    job = c.cli("cluster", "recover", "--from", survivor, "--i-have-powered-it-off", "--yes", "--detach", "-o", "name", *options).stdout.strip()
+    job = c.cli(
+        "cluster", "recover", "--from", survivor, "--i-have-powered-it-off", "--yes", "--detach", "-o", "name", *options
+    ).stdout.strip()
 
     def reached():
         return c.job(job)["state"] not in ("queued", "running") or any(
-            event.get("stage") == plan.stage and event.get("task", "").startswith(plan.task) for event in c.events(job))
+            event.get("stage") == plan.stage and event.get("task", "").startswith(plan.task) for event in c.events(job)
+        )
 
     c.until(reached, 400, plan.task)
     (c.power_cut if plan.power_cut else c.kill)()
@@ -127,24 +147,48 @@ def check_recovered(lab, c, survivor, before):
     assert holders(lab, [survivor]) == [survivor]
     for name in set(MANAGERS) - {survivor}:
         reasons = {one["type"]: one["reason"] for one in c.node(name)["status"]["conditions"]}
-        assert (c.lifecycle(name), reasons["NotCleaned"]) == ("Decommissioned", "removed by cluster recover without reaching it")
+        assert (c.lifecycle(name), reasons["NotCleaned"]) == (
+            "Decommissioned",
+            "removed by cluster recover without reaching it",
+        )
     c.until(lambda: len(containers(lab, survivor, "roaming")) == 3, 120, "the tasks of the dead managers are replaced")
     # These containers are new, so they have their secret from the rebuilt swarm.
-    assert inside(lab, survivor, "roaming", "cat /run/secrets/word") == inside(lab, WORKERS[0], "steady", "cat /run/secrets/word") != ""
-    c.until(lambda: " 0% packet loss" in inside(lab, survivor, "roaming", "ping -c 1 -W 1 steady"), 120, "the overlay network works")
+    assert (
+        inside(lab, survivor, "roaming", "cat /run/secrets/word")
+        == inside(lab, WORKERS[0], "steady", "cat /run/secrets/word")
+        != ""
+    )
+    c.until(
+        lambda: " 0% packet loss" in inside(lab, survivor, "roaming", "ping -c 1 -W 1 steady"),
+        120,
+        "the overlay network works",
+    )
     assert not any("clusterctl-recover" in lab.sh(node, "iptables -t nat -S OUTPUT") for node in WORKERS)
 
 
 def replace_dead(lab, c, survivor):
-    """Each dead manager is wiped before the next one starts, so they never form the old majority. A commission cleans the rest."""
+    """Each dead manager is wiped before the next one starts, so they never form the old majority.
+
+    A commission cleans the rest.
+    """
     dead = [name for name in MANAGERS if name != survivor]
     for name in dead:
         lab.run("start", name)
-        lab.sh(name, "systemctl stop docker.socket docker etcd clusterctl-ucarp; rm -rf /var/lib/docker/swarm /var/lib/etcd/clusterctl")
+        lab.sh(
+            name,
+            (
+                "systemctl stop docker.socket docker etcd clusterctl-ucarp; rm -rf /var/lib/docker/swarm"
+                " /var/lib/etcd/clusterctl"
+            ),
+        )
     c.do("commission", dead)
     give_image(lab, *dead)
     lab.sh(survivor, "systemctl restart etcd")
-    c.until(lambda: lab.sh(survivor, ETCDCTL + "endpoint health --cluster 2>&1", check=False).count("is healthy") == 3, 120, "etcd keeps its members")
+    c.until(
+        lambda: lab.sh(survivor, ETCDCTL + "endpoint health --cluster 2>&1", check=False).count("is healthy") == 3,
+        120,
+        "etcd keeps its members",
+    )
     both_say(lab, survivor, MANAGERS)
     lab.sh(survivor, "docker service scale --detach roaming=0 && docker service scale --detach roaming=3")
 

@@ -16,9 +16,18 @@ controller = product.running_controller(commission=MANAGERS)
 
 
 def type_block(lab, c, block):
-    commands = f'clusterctl() {{ "{product.BINARY}" "$@"; }}\nssh() {{ "{product.ROOT}/scripts/lab" ssh "$@"; }}\n{block}'
-    done = subprocess.run(["bash", "-c", commands], env=dict(lab.env, CLUSTERCTL_SERVER=f"unix:{c.socket}"),
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=1500, check=False)
+    commands = (
+        f'clusterctl() {{ "{product.BINARY}" "$@"; }}\nssh() {{ "{product.ROOT}/scripts/lab" ssh "$@"; }}\n{block}'
+    )
+    done = subprocess.run(
+        ["bash", "-c", commands],
+        env=dict(lab.env, CLUSTERCTL_SERVER=f"unix:{c.socket}"),
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=1500,
+        check=False,
+    )
     assert done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:]
 
 

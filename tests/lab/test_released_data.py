@@ -1,4 +1,7 @@
-"""The last release lets one service wait for its node, and begins to move another. This tree's program then takes over its state."""
+"""The last release lets one service wait for its node, and begins to move another.
+
+This tree's program then takes over its state.
+"""
 
 import json
 
@@ -32,7 +35,15 @@ def cluster_of_the_release(lab, tmp_path):
     c.start()
     try:
         for node in NODES:
-            c.cli("node", "add", node, "--addr", lab.address(node), "--host-group", "service-master" if node == "node1" else "service-worker")
+            c.cli(
+                "node",
+                "add",
+                node,
+                "--addr",
+                lab.address(node),
+                "--host-group",
+                "service-master" if node == "node1" else "service-worker",
+            )
         c.do("commission", NODES)
         give_image(lab, *NODES)
         for name, home in zip(SERVICES, NODES[1:]):
@@ -58,8 +69,12 @@ def start_this_release(c):
 
 def await_no_guards_or_records(lab, c):
     """The daemon lifts a job's guards after the job has ended."""
-    c.until(lambda: not lab.sh("node1", "docker config ls -q") and not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES),
-            120, "the guards and records are gone")
+    c.until(
+        lambda: not lab.sh("node1", "docker config ls -q")
+        and not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES),
+        120,
+        "the guards and records are gone",
+    )
 
 
 @pytest.mark.parametrize("how, home", [("stop", "node1"), ("power_cut", "node2")])
@@ -72,7 +87,11 @@ def test_a_wait_and_a_move_of_the_last_release_end_with_all_rows_and_leave_no_gu
     getattr(c, how)()
     start_this_release(c)
     if how == "power_cut":
-        c.until(lambda: "db: stopping on node2" in c.rest("GET", f"/v1/jobs/{job}/log").rpartition("PLAY [")[2], 300, "the undo waits for the old task")
+        c.until(
+            lambda: "db: stopping on node2" in c.rest("GET", f"/v1/jobs/{job}/log").rpartition("PLAY [")[2],
+            300,
+            "the undo waits for the old task",
+        )
     let_it_stop(lab, "node2")
     ended = c.wait(job)
     assert (ended["state"] == "succeeded") == (how == "stop"), c.explain(ended)

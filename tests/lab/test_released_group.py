@@ -1,4 +1,5 @@
-"""The last release builds a cluster with three controllers on its managers, and pauses an update. This tree's package then takes over.
+"""The last release builds a cluster with three controllers on its managers, and pauses an update. This tree's package
+then takes over.
 
 The tests run in order, and follow docs/upgrading.md.
 """
@@ -24,7 +25,13 @@ until = product.Product.until
 
 def install(lab, node, package):
     lab.feed(node, "cat >/root/clusterctl.deb", package)
-    lab.sh(node, "apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends /root/clusterctl.deb ansible-core")
+    lab.sh(
+        node,
+        (
+            "apt-get -qq update; DEBIAN_FRONTEND=noninteractive apt-get -qy install --no-install-recommends"
+            " /root/clusterctl.deb ansible-core"
+        ),
+    )
 
 
 def starts(lab):
@@ -54,8 +61,14 @@ def cluster_of_the_release(tmp_path_factory):
             install(lab, node, package)
         with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
             lab.feed("node1", "umask 077; cat >/root/.ssh/id_ed25519", key.read())
-        lab.sh("node1", f"clusterctl cluster init --vip {lab.vip} && clusterctl discover ops@{lab.address('node1')}-13 --host-group service-master --yes && "
-                        f"clusterctl discover ops@{lab.address('node4')} --host-group service-worker --yes && clusterctl node commission 'node[1-4]' --yes")
+        lab.sh(
+            "node1",
+            (
+                f"clusterctl cluster init --vip {lab.vip} && clusterctl discover ops@{lab.address('node1')}-13"
+                f" --host-group service-master --yes && clusterctl discover ops@{lab.address('node4')} --host-group"
+                " service-worker --yes && clusterctl node commission 'node[1-4]' --yes"
+            ),
+        )
         join = re.search(r"clusterctl controller join .*", lab.sh("node1", "clusterctl controller enable"))[0]
         for node in MANAGERS[1:]:
             lab.sh(node, join)
@@ -72,7 +85,13 @@ def cluster_of_the_release(tmp_path_factory):
 def update_paused_after_its_first_node(lab):
     lab.sh("node1", "clusterctl global set docker_log_max_size=20m")
     job = lab.sh("node1", "clusterctl node update --yes --detach -o name")
-    until(lambda: any(stage["name"] == "drain" and stage.get("started") for stage in ask(lab, "job inspect " + job)["stages"]), 300, "the first drain")
+    until(
+        lambda: any(
+            stage["name"] == "drain" and stage.get("started") for stage in ask(lab, "job inspect " + job)["stages"]
+        ),
+        300,
+        "the first drain",
+    )
     lab.sh("node1", "clusterctl job pause " + job)
     until(lambda: ask(lab, "job inspect " + job).get("state") == "paused", 600, "the pause")
     assert len(nodes_with_new_setting(lab)) == 1
@@ -104,9 +123,15 @@ def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job
         assert lab.sh(node, "systemctl show -P InvocationID clusterctl") != old
         wait_for_the_group(lab)
         if node == standbys[0]:
-            until(lambda: ", and the leader " + VERSION in json.dumps(ask(lab, "health")), 180, "a report of the unfinished upgrade")
+            until(
+                lambda: ", and the leader " + VERSION in json.dumps(ask(lab, "health")),
+                180,
+                "a report of the unfinished upgrade",
+            )
             for new_command in ("cluster update --guards on", "workload pin shop --yes"):
-                assert f"the daemon {VERSION} (API 1): use the same version" in complaint(lab, node, "clusterctl " + new_command)
+                assert f"the daemon {VERSION} (API 1): use the same version" in complaint(
+                    lab, node, "clusterctl " + new_command
+                )
     assert ask(lab, "job inspect " + job)["state"] == "paused"
     assert restarted_since(lab, before) == set() and containers(lab) == running
 
@@ -117,7 +142,7 @@ def start_database_away_from(lab, node):
     real_cluster.create(lab, "db", "--mount source=rows,target=/data")
     until(lambda: real_cluster.tasks(lab, "db"))
     lab.sh("node1", "docker node update --availability active " + node)
-    home, = real_cluster.tasks(lab, "db")
+    (home,) = real_cluster.tasks(lab, "db")
     lab.sh(home, "echo row >/var/lib/docker/volumes/rows/_data/table")
     return home
 
@@ -128,10 +153,14 @@ def test_the_paused_update_restarts_only_the_remaining_engines_and_keeps_a_servi
     lab.sh("node1", "clusterctl job resume " + job)
     assert ask(lab, "job inspect " + job)["state"] == "succeeded"
     assert nodes_with_new_setting(lab) == NODES
-    assert real_cluster.tasks(lab, "db") == [home] == [node for node in NODES if "rows" in real_cluster.volumes(lab, node)]
+    assert (
+        real_cluster.tasks(lab, "db") == [home] == [node for node in NODES if "rows" in real_cluster.volumes(lab, node)]
+    )
     restarted = restarted_since(lab, before)
     print("restarted:", sorted(restarted))
-    assert {key for key in restarted if key[1] != "clusterctl-ucarp"} == {(node, "docker") for node in NODES if node not in done}
+    assert {key for key in restarted if key[1] != "clusterctl-ucarp"} == {
+        (node, "docker") for node in NODES if node not in done
+    }
     assert not [key for key in restarted if key[0] in done]
 
 
@@ -142,8 +171,13 @@ def test_the_next_update_restarts_only_nodes_that_its_plan_takes_out_of_service(
     print(lab.sh("node1", "clusterctl node update --plan; clusterctl node update --yes 2>&1"))
     restarted = restarted_since(lab, before)
     print("restarted:", sorted(restarted))
-    named = {(node, unit) for stage, unit in (("drain", "docker"), ("handover", "clusterctl-ucarp"))
-             for one in plan["stages"] if one["name"] == stage for node in one["nodes"]}
+    named = {
+        (node, unit)
+        for stage, unit in (("drain", "docker"), ("handover", "clusterctl-ucarp"))
+        for one in plan["stages"]
+        if one["name"] == stage
+        for node in one["nodes"]
+    }
     assert restarted <= named
     until(lambda: len(real_cluster.tasks(lab, "shop")) == 4)
     until(lambda: ask(lab, "health").get("verdict") == "ok", 180, "a healthy cluster")

@@ -17,9 +17,14 @@ ALL = MANAGERS + ["node4"]
 
 
 # Releases that the nodes take in turn, and the one whose ansible-core runs the playbooks (None: the machine's own).
-# A Debian 13 etcd joins members of Debian 12, not the other way round, so the first manager of a mixed cluster has Debian 12.
-@pytest.fixture(scope="module", name="lab", params=[("bookworm", "trixie"), ("trixie", "trixie"), ("bookworm trixie", None)],
-                ids=["debian12", "debian13", "mixed"])
+# A Debian 13 etcd joins members of Debian 12, not the other way round, so the first manager of a mixed cluster has
+# Debian 12.
+@pytest.fixture(
+    scope="module",
+    name="lab",
+    params=[("bookworm", "trixie"), ("trixie", "trixie"), ("bookworm trixie", None)],
+    ids=["debian12", "debian13", "mixed"],
+)
 def nodes_of_releases(request, tmp_path_factory):
     releases, controller = request.param
     lab = product.Lab("releases-" + releases.replace(" ", "-"), tmp_path_factory.mktemp("lab"), releases)
@@ -42,7 +47,9 @@ def running_daemon(lab, tmp_path_factory):
 
 def all_is_well(lab, c, managers, workers):
     both_say(lab, managers[0], managers)
-    assert {name: state for name, (state, _) in swarm(lab, managers[0]).items()} == dict.fromkeys(managers + workers, "Active")
+    assert {name: state for name, (state, _) in swarm(lab, managers[0]).items()} == dict.fromkeys(
+        managers + workers, "Active"
+    )
     assert len(holders(lab, managers)) == 1
     for node in managers + workers:
         assert c.lifecycle(node) == "Allocated" and c.conditions(node) == set()
@@ -95,7 +102,13 @@ def test_an_update_of_docker_alone(lab, c):
 
 def test_a_cancelled_run_leaves_no_process(lab, c):
     job = c.submit("update", ["node4"], vars={"docker_daemon_options": {"debug": False}})
-    site = c.until(lambda: next((s for s in c.job(job)["stages"] if s["name"] == "site" and s["state"] == "running" and s["run"]), None), 300, "the site stage")
+    site = c.until(
+        lambda: next(
+            (s for s in c.job(job)["stages"] if s["name"] == "site" and s["state"] == "running" and s["run"]), None
+        ),
+        300,
+        "the site stage",
+    )
     c.until(lambda: product.processes_with(site["run"]), 60, "ansible-playbook")
     c.rest("POST", f"/v1/jobs/{job}/cancel", {"now": True}, status=202)
     ended = c.wait(job)

@@ -1,4 +1,7 @@
-"""Runs the rows of the table of remedies that need real nodes. If a failed row leaves the cluster broken, the next one gets a new one."""
+"""Runs the rows of the table of remedies that need real nodes.
+
+If a failed row leaves the cluster broken, the next one gets a new one.
+"""
 
 import subprocess
 
@@ -31,7 +34,10 @@ class Site:
         self.operator.take([IMPATIENT, "node update --allow-outage"])
         give_image(self.lab, *cluster.nodes)
         for node in cluster.nodes:
-            self.lab.sh(node, f"echo {node} >$(docker volume inspect -f '{{{{.Mountpoint}}}}' $(docker volume create kept))/owner")
+            self.lab.sh(
+                node,
+                f"echo {node} >$(docker volume inspect -f '{{{{.Mountpoint}}}}' $(docker volume create kept))/owner",
+            )
             self.lab.sh("node1", f"docker node update --label-add place={node} {node}")
         create(self.lab, "web", "--mode global")
         self.wait_for_tasks()
@@ -42,14 +48,21 @@ class Site:
         return {code for code, _text in self.operator.rows()}
 
     def wait_for_tasks(self):
-        self.operator.until(lambda: all(self.lab.sh(node, "docker ps -q -f name=web") for node in self.cluster.nodes), "a task on each node")
+        self.operator.until(
+            lambda: all(self.lab.sh(node, "docker ps -q -f name=web") for node in self.cluster.nodes),
+            "a task on each node",
+        )
 
     def assert_whole(self):
         nodes, lab = self.cluster.nodes, self.lab
         self.operator.until(lambda: self.checks() <= self.usual, "all rows to go")
         both_say(lab, "node1", self.cluster.managers)
         # A restarted leader lists the other nodes as unknown until they have registered again.
-        self.operator.until(lambda: {node: state for node, (state, _role) in swarm(lab, "node1").items()} == dict.fromkeys(nodes, "Active"), "active nodes")
+        self.operator.until(
+            lambda: {node: state for node, (state, _role) in swarm(lab, "node1").items()}
+            == dict.fromkeys(nodes, "Active"),
+            "active nodes",
+        )
         assert sorted(lab.sh("node1", LABELS).split()) == [f"{node}={node}" for node in nodes]
         assert [lab.sh(node, "cat /var/lib/docker/volumes/kept/_data/owner") for node in nodes] == nodes
         self.wait_for_tasks()
@@ -82,7 +95,9 @@ def whole_site(request, sites, tmp_path_factory):
 
 
 def rows(where):
-    return pytest.mark.parametrize("site, row", [pytest.param(where, row, id=name_of(row)) for row in rows_for(where)], indirect=["site"])
+    return pytest.mark.parametrize(
+        "site, row", [pytest.param(where, row, id=name_of(row)) for row in rows_for(where)], indirect=["site"]
+    )
 
 
 @rows(THREE_MANAGERS)
@@ -110,7 +125,9 @@ def test_a_decommission_ends_the_membership_although_the_engine_does_not_start(s
     site.operator.take([restarted("node3", f"rm -r {SWARM}/raft")])
     site.operator.read("EngineDown", "raft log", "fix: *")
     site.operator.run("clusterctl node decommission node3 --level membership")
-    assert site.lab.sh("node3", f"ls -A {SWARM}; docker info -f '{{{{.Swarm.LocalNodeState}}}}'") == "inactive" and "node3" not in swarm(site.lab, "node1")
+    assert site.lab.sh(
+        "node3", f"ls -A {SWARM}; docker info -f '{{{{.Swarm.LocalNodeState}}}}'"
+    ) == "inactive" and "node3" not in swarm(site.lab, "node1")
     site.operator.run("clusterctl node commission node3 --keep-existing")
     site.lab.sh("node1", "docker node update --label-add place=node3 node3")
     site.assert_whole()
@@ -119,9 +136,16 @@ def test_a_decommission_ends_the_membership_although_the_engine_does_not_start(s
 @pytest.mark.parametrize("site", [ONE_MANAGER], indirect=True)
 def test_an_update_leaves_the_damaged_data_of_the_only_manager_alone(site):
     logs = f"{SWARM}/raft/wal*/*.wal {MEMBER}/wal/*.wal"
-    stop, start = "systemctl stop etcd docker.socket docker", "systemctl reset-failed; systemctl start --no-block etcd docker"
-    site.operator.take([On("node1", f"{stop}; tar -cPf /root/logs.tar {logs}"),
-                        *(On("node1", overwritten(log, place, 20)) for log, place in zip(logs.split(), (1200, 400)))])
+    stop, start = (
+        "systemctl stop etcd docker.socket docker",
+        "systemctl reset-failed; systemctl start --no-block etcd docker",
+    )
+    site.operator.take(
+        [
+            On("node1", f"{stop}; tar -cPf /root/logs.tar {logs}"),
+            *(On("node1", overwritten(log, place, 20)) for log, place in zip(logs.split(), (1200, 400))),
+        ]
+    )
     damaged = site.lab.sh("node1", f"sha256sum {logs}; {start}")
     site.operator.read("DataLost", "has made no backup", "show: clusterctl cluster backups")
     site.operator.take(["node update node1 --allow-outage", "node update node2"])

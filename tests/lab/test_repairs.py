@@ -9,7 +9,11 @@ pytestmark = pytest.mark.full
 
 MANAGERS = ["node1", "node2", "node3"]
 NODES = MANAGERS + ["node4"]
-IMPATIENT = {"swarm_verify_wait": 1, "etcd_verify_wait": 1, "ucarp_verify_wait": 1}  # for a verify that is meant to fail
+IMPATIENT = {
+    "swarm_verify_wait": 1,
+    "etcd_verify_wait": 1,
+    "ucarp_verify_wait": 1,
+}  # for a verify that is meant to fail
 
 lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
 
@@ -47,11 +51,19 @@ def move(lab, c, node):
 def assert_kept(lab, node, address):
     assert lab.sh(node, "docker volume ls -q") == "pgdata"
     assert lab.sh(node, "docker info --format '{{.Swarm.NodeAddr}}'") == address
-    assert lab.sh("node1", "docker node inspect --format '{{.Spec.Labels.tier}} {{.Status.State}} {{.Spec.Availability}}' " + node) == "db ready active"
+    assert (
+        lab.sh(
+            "node1",
+            "docker node inspect --format '{{.Spec.Labels.tier}} {{.Status.State}} {{.Spec.Availability}}' " + node,
+        )
+        == "db ready active"
+    )
 
 
 def test_an_upgrade_to_the_installed_version_drains_nothing(lab, c):
-    assert stages(c.do("service-upgrade", NODES, services=["docker"], version=engine_series(lab, "node1"))) == ["verify"]
+    assert stages(c.do("service-upgrade", NODES, services=["docker"], version=engine_series(lab, "node1"))) == [
+        "verify"
+    ]
     assert not any(c.conditions(node) for node in NODES)
 
 
@@ -97,7 +109,10 @@ def test_managers_that_a_new_cluster_left_behind_do_not_vote(lab, c):
         lab.run("kill", node)
     lab.sh("node1", f"docker swarm init --force-new-cluster --advertise-addr {lab.address('node1')}")
     lab.sh("node1", "echo 'force-new-cluster: true' >>/etc/etcd/etcd.yml; systemctl restart etcd")
-    c.until(lambda: "is healthy" in lab.sh("node1", "set -a; . /etc/etcd/etcdctl.env; etcdctl endpoint health 2>&1", check=False))
+    c.until(
+        lambda: "is healthy"
+        in lab.sh("node1", "set -a; . /etc/etcd/etcdctl.env; etcdctl endpoint health 2>&1", check=False)
+    )
     lab.sh("node1", "sed -i /^force-new-cluster/d /etc/etcd/etcd.yml")
     c.do("verify", ["node1"])
     services = c.rest("GET", "/v1/status")["services"]

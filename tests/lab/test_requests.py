@@ -1,6 +1,7 @@
 """With the default intervals, the verdict says whether requests get through. Run it with -s to see how soon.
 
-node1 to node3 are managers with haproxy, node4 and node5 replicas of the registry, and node6 serves their S3. Each test leaves them healthy.
+node1 to node3 are managers with haproxy, node4 and node5 replicas of the registry, and node6 serves their S3. Each test
+leaves them healthy.
 """
 
 import contextlib
@@ -24,12 +25,30 @@ lab = product.running_lab("requests", nodes=6)
 
 
 def build_cluster(lab, c):
-    settings = {"service_vip": lab.vip, "registry_provider": "distribution", "registry_vip": registry_vip(lab), "registry_address": registry_vip(lab) + ":5000",
-                "dtr_storage": "s3", "dtr_storage_settings": Site(lab, "node6").serve_s3(), "haproxy_on": "managers"}
+    settings = {
+        "service_vip": lab.vip,
+        "registry_provider": "distribution",
+        "registry_vip": registry_vip(lab),
+        "registry_address": registry_vip(lab) + ":5000",
+        "dtr_storage": "s3",
+        "dtr_storage_settings": Site(lab, "node6").serve_s3(),
+        "haproxy_on": "managers",
+    }
     c.rest("PATCH", "/v1/globals", {"vars": settings}, status=200)
     for name in NODES:
-        capabilities = {"node4": ["--capabilities", "dtr-controller"], "node5": ["--capabilities", "dtr-replica"]}.get(name, [])
-        c.cli("node", "add", name, "--addr", lab.address(name), "--host-group", "service-master" if name in MANAGERS else "service-worker", *capabilities)
+        capabilities = {"node4": ["--capabilities", "dtr-controller"], "node5": ["--capabilities", "dtr-replica"]}.get(
+            name, []
+        )
+        c.cli(
+            "node",
+            "add",
+            name,
+            "--addr",
+            lab.address(name),
+            "--host-group",
+            "service-master" if name in MANAGERS else "service-worker",
+            *capabilities,
+        )
     c.do("commission", NODES)
     real_cluster.give_image(lab, *NODES)
 
@@ -72,7 +91,9 @@ def wait_until_well(c):
 
 def named(c, code, nodes):
     """Waits until this is the only row, and returns it."""
-    row, = wait_for(c, f"{code} names {nodes}", lambda found: [(row["code"], row["nodes"]) for row in found] == [(code, nodes)])
+    (row,) = wait_for(
+        c, f"{code} names {nodes}", lambda found: [(row["code"], row["nodes"]) for row in found] == [(code, nodes)]
+    )
     print(c.cli("health", code=None).stdout)
     return row
 
@@ -95,7 +116,13 @@ def filtered(lab, c, nodes, rule):
 
 @contextlib.contextmanager
 def service(lab, name, options):
-    lab.sh("node1", f"docker service create --detach --no-resolve-image --stop-grace-period 1s --name {name} {options} box:1 /busybox sleep 100000")
+    lab.sh(
+        "node1",
+        (
+            f"docker service create --detach --no-resolve-image --stop-grace-period 1s --name {name} {options} box:1"
+            " /busybox sleep 100000"
+        ),
+    )
     try:
         yield
     finally:
@@ -119,11 +146,16 @@ def test_an_unplanned_reboot_is_not_taken_for_a_cut(lab, c):
 @pytest.mark.parametrize("nodes", [NODES, ["node4"]], ids=["everywhere", "on one node"])
 def test_a_closed_data_port_is_named_with_its_nodes(lab, c, nodes):
     with filtered(lab, c, nodes, DROP_VXLAN):
-        assert named(c, "OverlayCut", nodes)["detail"] == "the network ingress carries nothing to or from there (UDP port 4789)"
+        assert (
+            named(c, "OverlayCut", nodes)["detail"]
+            == "the network ingress carries nothing to or from there (UDP port 4789)"
+        )
 
 
 def test_large_packets_that_get_lost_in_one_direction_name_the_two_nodes(lab, c):
-    with filtered(lab, c, ["node5"], f"INPUT -s {lab.address('node2')} -p udp --dport 4789 -m length --length 1000: -j DROP"):
+    with filtered(
+        lab, c, ["node5"], f"INPUT -s {lab.address('node2')} -p udp --dport 4789 -m length --length 1000: -j DROP"
+    ):
         assert "only small packets between node2 and node5" in named(c, "OverlayCut", ["node2", "node5"])["detail"]
 
 
@@ -137,8 +169,13 @@ def joins_ingress(lab, node):
 
 def test_without_ingress_the_network_of_a_service_is_tried(lab, c):
     lab.sh("node1", "yes | docker network rm ingress; docker network create --driver overlay back")
-    with service(lab, "db", "--mode global --network back --endpoint-mode dnsrr"), filtered(lab, c, ["node3"], DROP_VXLAN):
-        assert named(c, "OverlayCut", ["node3"])["detail"] == "the network back carries nothing to or from there (UDP port 4789)"
+    with service(lab, "db", "--mode global --network back --endpoint-mode dnsrr"), filtered(
+        lab, c, ["node3"], DROP_VXLAN
+    ):
+        assert (
+            named(c, "OverlayCut", ["node3"])["detail"]
+            == "the network back carries nothing to or from there (UDP port 4789)"
+        )
     lab.sh("node1", "docker network create --driver overlay --ingress ingress")
     for node in NODES:
         c.until(lambda node=node: joins_ingress(lab, node), 120, node + " joins ingress")
@@ -159,7 +196,11 @@ def through_haproxy(lab):
 
 
 def test_the_address_and_haproxy_leave_a_replica_whose_storage_hangs(lab, c):
-    c.until(lambda: all(states_in_haproxy(lab, node)["registry-storage"] == "UP" for node in REPLICAS), 60, "haproxy has both replicas")
+    c.until(
+        lambda: all(states_in_haproxy(lab, node)["registry-storage"] == "UP" for node in REPLICAS),
+        60,
+        "haproxy has both replicas",
+    )
     [holder], began = holders(lab), time.monotonic()
     with filtered(lab, c, [holder], f"OUTPUT -d {lab.address('node6')} -j DROP"):
         c.until(lambda: holders(lab) == [node for node in REPLICAS if node != holder], 120, "the address moves")
@@ -190,7 +231,10 @@ def test_a_stopped_registry_is_down_and_its_cure_starts_it(lab, c):
     for node in REPLICAS:
         lab.sh(node, "systemctl stop clusterctl-registry")
     row = named(c, "RegistryDown", REPLICAS)
-    assert (row["title"], row["remedies"][0]["command"]) == ("the registry is down", "clusterctl node update 'node[4-5]'")
+    assert (row["title"], row["remedies"][0]["command"]) == (
+        "the registry is down",
+        "clusterctl node update 'node[4-5]'",
+    )
     c.cli("node", "update", "node[4-5]", "--yes")
 
 
@@ -213,7 +257,10 @@ def test_services_that_get_little_processor_time_are_slow_and_get_no_restart(lab
 
 def test_overridden_settings_are_named_until_they_are_taken_out_and_the_node_is_rebooted(lab, c):
     before = events(c)[-1]["seq"]
-    drop_ins = {"docker": "Environment=HTTPS_PROXY=http://127.0.0.1:8", "clusterctl-registry": "Environment=REGISTRY_STORAGE_DELETE_ENABLED=false"}
+    drop_ins = {
+        "docker": "Environment=HTTPS_PROXY=http://127.0.0.1:8",
+        "clusterctl-registry": "Environment=REGISTRY_STORAGE_DELETE_ENABLED=false",
+    }
     paths = [f"/etc/systemd/system/{unit}.service.d/site.conf" for unit in drop_ins]
     for path, line in zip(paths, drop_ins.values()):
         lab.sh("node5", f"mkdir -p $(dirname {path}); printf '[Service]\\n{line}\\n' >{path}; systemctl daemon-reload")
@@ -227,17 +274,27 @@ def test_overridden_settings_are_named_until_they_are_taken_out_and_the_node_is_
     assert lab.sh("node5", "docker info --format '{{.HTTPSProxy}}'") == "http://127.0.0.1:9"
     wait_until_well(c)
     changes = [one["message"] for one in events(c, before) if one["type"] == "health.changed"]
-    assert not [one for one in changes if any(title in one for title in NEW_TITLES)], "the update and the reboot raise no alarm"
+    assert not [
+        one for one in changes if any(title in one for title in NEW_TITLES)
+    ], "the update and the reboot raise no alarm"
 
 
 def test_a_folder_that_hangs_or_is_missing_is_named(lab, c):
     """One replica is moved to a folder by hand. A FIFO in place of a file blocks its reader, as a dead share does."""
-    config, folder, restart = "/etc/clusterctl-registry/config.yml", "/srv/images", "systemctl restart clusterctl-registry"
-    to_folder = (f"install -d -o clusterctl-registry {folder}; cp -p {config} /root/; "
-                 f"sed -i 's|^  s3: .*|  filesystem: {{rootdirectory: {folder}}}|' {config}; {restart}")
+    config, folder, restart = (
+        "/etc/clusterctl-registry/config.yml",
+        "/srv/images",
+        "systemctl restart clusterctl-registry",
+    )
+    to_folder = (
+        f"install -d -o clusterctl-registry {folder}; cp -p {config} /root/; "
+        f"sed -i 's|^  s3: .*|  filesystem: {{rootdirectory: {folder}}}|' {config}; {restart}"
+    )
     with broken(lab, c, ["node5"], to_folder, f"cp /root/config.yml {config}; {restart}"):
         c.do("verify", ["node5"])
-        link = lab.sh("node5", f"ls {folder}/docker/registry/v2/repositories/clusterctl/verify-node5/_layers/sha256/5f70*/link")
+        link = lab.sh(
+            "node5", f"ls {folder}/docker/registry/v2/repositories/clusterctl/verify-node5/_layers/sha256/5f70*/link"
+        )
         lab.sh("node5", f"rm {link}; mkfifo {link}")
         assert named(c, "RegistryStorageDown", ["node5"])["detail"].startswith("the replica cannot read from")
         lab.sh("node5", f"rm -r {folder}")

@@ -1,4 +1,7 @@
-"""A cluster lives through a chain of steps that the seed draws, loses managers, and is brought back. Its applications must find what they had."""
+"""A cluster lives through a chain of steps that the seed draws, loses managers, and is brought back.
+
+Its applications must find what they had.
+"""
 
 import os
 import random
@@ -16,8 +19,13 @@ FIRST = int(os.environ.get("CLUSTERCTL_TEST_SEED") or 0)
 BEFORE_THE_BACKUP = ["adopt", "label_by_hand", "move_books", "pause", "rejoin", "rotate", "upgrade"]
 AFTER_THE_BACKUP = ["deploy", "label_by_hand", "pause", "rejoin", "remove_worker", "rotate"]
 # Five seeds in a row go through all of these.
-STORIES = [("commission", "restore_on_a_former_worker"), ("found_by_hand", "restore_on_an_old_manager"), ("commission", "recover_after_a_power_cut"),
-           ("commission", "restore_on_an_old_manager"), ("found_by_hand", "recover")]
+STORIES = [
+    ("commission", "restore_on_a_former_worker"),
+    ("found_by_hand", "restore_on_an_old_manager"),
+    ("commission", "recover_after_a_power_cut"),
+    ("commission", "restore_on_an_old_manager"),
+    ("found_by_hand", "recover"),
+]
 
 
 @pytest.fixture(name="life")

@@ -1,4 +1,5 @@
-"""The controller and all managers are destroyed, and come back from an S3 server alone. Each test builds on the one before.
+"""The controller and all managers are destroyed, and come back from an S3 server alone. Each test builds on the one
+before.
 
 node1 to node3 are the old managers, node4 is a worker, and node5 is the fresh machine. node6 runs SeaweedFS.
 """
@@ -18,7 +19,9 @@ pytestmark = [pytest.mark.full, needs_s3]
 
 OLD = ["node1", "node2", "node3"]
 ETCDCTL = "set -a; . /etc/etcd/etcdctl.env; etcdctl "
-SERVICE = "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --secret word "
+SERVICE = (
+    "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --stop-grace-period 1s --secret word "
+)
 
 lab = product.running_lab("from-s3", nodes=6)
 c = product.running_controller(imported=False)
@@ -26,10 +29,16 @@ c = product.running_controller(imported=False)
 
 def content(lab, on):
     def specs(kind):
-        return {one["ID"]: one["Spec"] for one in json.loads(lab.sh(on, f"docker {kind} inspect $(docker {kind} ls -q)"))}
+        return {
+            one["ID"]: one["Spec"] for one in json.loads(lab.sh(on, f"docker {kind} inspect $(docker {kind} ls -q)"))
+        }
 
     keys = json.loads(lab.sh(on, ETCDCTL + "get --prefix '' -w json"))["kvs"]
-    return {"services": specs("service"), "secrets": specs("secret"), "etcd": {one["key"]: one["value"] for one in keys}}
+    return {
+        "services": specs("service"),
+        "secrets": specs("secret"),
+        "etcd": {one["key"]: one["value"] for one in keys},
+    }
 
 
 def container_of(lab, c, service):
@@ -43,19 +52,41 @@ def what_the_operator_keeps_and_the_tests_have_seen(lab, tmp_path_factory):
     (folder / "secret").write_text(s3["secretkey"])
     (folder / "wrong").write_text("not the secret")
     subprocess.run(["age-keygen", "-o", folder / "key.txt"], check=True, capture_output=True)
-    return {"safe": folder, "key": folder / "key.txt",
-            "place": [f"{s3['regionendpoint']}/{s3['bucket']}/site", "--access-key", s3["accesskey"], "--secret-key-file", folder / "secret"]}
+    return {
+        "safe": folder,
+        "key": folder / "key.txt",
+        "place": [
+            f"{s3['regionendpoint']}/{s3['bucket']}/site",
+            "--access-key",
+            s3["accesskey"],
+            "--secret-key-file",
+            folder / "secret",
+        ],
+    }
 
 
 def test_a_cluster_is_filled(lab, c):
     c.cli("global", "set", "service_vip=" + lab.vip)
     for name in OLD + ["node4"]:
-        c.cli("node", "add", name, "--addr", lab.address(name), "--host-group", "service-master" if name in OLD else "service-worker")
+        c.cli(
+            "node",
+            "add",
+            name,
+            "--addr",
+            lab.address(name),
+            "--host-group",
+            "service-master" if name in OLD else "service-worker",
+        )
     c.do("commission", OLD + ["node4"])
     give_image(lab, "node4")
-    lab.sh("node1", "set -e; echo sesame | docker secret create word -; "
-                    + SERVICE + "--name kept --constraint node.hostname==node4 box:1 /busybox sleep 100000; "
-                    + ETCDCTL + "put /app/colour blue; etcdctl put /app/size 7")
+    lab.sh(
+        "node1",
+        "set -e; echo sesame | docker secret create word -; "
+        + SERVICE
+        + "--name kept --constraint node.hostname==node4 box:1 /busybox sleep 100000; "
+        + ETCDCTL
+        + "put /app/colour blue; etcdctl put /app/size 7",
+    )
     container_of(lab, c, "kept")
 
 
@@ -66,7 +97,9 @@ def test_the_schedule_copies_both_backups_and_old_copies_expire(lab, c, seen):
     seen["content"], seen["task"] = content(lab, "node1"), container_of(lab, c, "kept")
     c.cli(*policy, *seen["place"])
     c.until(lambda: c.rest("GET", "/v1/backups/policy")["copy"]["backups"], 300, "the copy")
-    c.until(lambda: len(c.cli("restore", *seen["place"], "--list", "-q").stdout.split()) == 1, 60, "only the newest set")
+    c.until(
+        lambda: len(c.cli("restore", *seen["place"], "--list", "-q").stdout.split()) == 1, 60, "only the newest set"
+    )
     assert "Backup" not in json.dumps(c.rest("GET", "/v1/health"))
 
 
@@ -81,13 +114,25 @@ def test_controller_and_managers_are_destroyed_and_come_back(lab, c, seen):
     c.config, c.state = c.directory / "clusterctl.yml", c.directory / "state"
 
     began = time.monotonic()
-    print(c.cli("restore", *seen["place"], "--identity", seen["key"], "--config", c.config, "--state-dir", c.state).stdout)
+    print(
+        c.cli("restore", *seen["place"], "--identity", seen["key"], "--config", c.config, "--state-dir", c.state).stdout
+    )
     assert f"{c.directory}/ssh.private_key" in c.config.read_text(), "the SSH key is that of the backup"
     c.start()
     print(f"the controller runs after {time.monotonic() - began:.1f} s")
     c.cli("node", "add", "node5", "--addr", lab.address("node5"))
     c.cli("manager", "ls", "--refresh", code=None)
-    c.cli("cluster", "recover", "--from-backup", "latest", "node5", "--identity", seen["key"], "--i-have-powered-it-off", "--yes")
+    c.cli(
+        "cluster",
+        "recover",
+        "--from-backup",
+        "latest",
+        "node5",
+        "--identity",
+        seen["key"],
+        "--i-have-powered-it-off",
+        "--yes",
+    )
     print(f"the cluster runs after {time.monotonic() - began:.0f} s")
     assert [c.lifecycle(name) for name in ("node4", "node5")] == ["Allocated"] * 2
 
@@ -105,4 +150,6 @@ def test_the_restored_controller_goes_on_copying(c, seen):
     newest = c.rest("GET", "/v1/backups/latest")["id"]
     assert f"backup {newest} belongs to it" in c.cli("cluster", "backups", "copy").stdout
     assert c.rest("GET", "/v1/backups/policy")["copy"]["backups"] == [newest]
-    assert newest in c.cli("restore", *seen["place"], "--identity", seen["key"], "--trial", seen["safe"] / "trial").stdout
+    assert (
+        newest in c.cli("restore", *seen["place"], "--identity", seen["key"], "--trial", seen["safe"] / "trial").stdout
+    )

@@ -23,7 +23,7 @@ def test_the_survivor_is_saved_and_recovered(lab, c):
     print(c.cli("cluster", "recover", "--from", "node1", "--i-have-powered-it-off", "--yes").stdout)
     print([(stage["name"], stage["started"], stage["ended"]) for stage in c.job()["stages"]])
     both_say(lab, "node1", ["node1"])
-    saved, = c.rest("GET", "/v1/backups", status=200)["backups"]
+    (saved,) = c.rest("GET", "/v1/backups", status=200)["backups"]
     assert (saved["cause"], sorted(saved["services"])) == ("recovery", ["etcd", "swarm"])
 
 
@@ -36,7 +36,11 @@ def test_they_never_hold_the_address_and_are_critical_together(lab, c):
         lab.run("start", node)
     c.until(both_are_reported, 180, "the check OldMajority")
     assert c.rest("GET", "/v1/health")["verdict"] == "critical"
-    c.until(lambda: all(lab.sh(node, "systemctl is-enabled clusterctl-ucarp", check=False) == "disabled" for node in DEAD), 180, "the release")
+    c.until(
+        lambda: all(lab.sh(node, "systemctl is-enabled clusterctl-ucarp", check=False) == "disabled" for node in DEAD),
+        180,
+        "the release",
+    )
     assert all(lab.sh(node, "systemctl is-active clusterctl-ucarp", check=False) != "active" for node in DEAD)
 
 

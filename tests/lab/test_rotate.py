@@ -1,4 +1,7 @@
-"""Each rotation on one cluster with autolock, while a manager is switched off. In order: every test builds on the one before."""
+"""Each rotation on one cluster with autolock, while a manager is switched off.
+
+In order: every test builds on the one before.
+"""
 
 import http.client
 import subprocess
@@ -32,23 +35,43 @@ def set_up(lab, directory):
     config["ssh"]["private_key"] = str(key)
     # The jump host's key is learnt in a file of this test.
     (c.directory / "bin").mkdir()
-    (c.directory / "bin/ssh").write_text(f'#!/bin/sh\ncase "$*" in *HostKeyAlias*) ;; *) set -- -o UserKnownHostsFile={c.directory}/jumps "$@" ;; esac\n'
-                                         'exec /usr/bin/ssh "$@"\n')
+    (c.directory / "bin/ssh").write_text(
+        f'#!/bin/sh\ncase "$*" in *HostKeyAlias*) ;; *) set -- -o UserKnownHostsFile={c.directory}/jumps "$@" ;; esac\n'
+        'exec /usr/bin/ssh "$@"\n'
+    )
     (c.directory / "bin/ssh").chmod(0o755)
     config["ansible"]["env"] = {"PATH": f"{c.directory}/bin:/usr/bin:/bin"}
     c.config.write_text(yaml.safe_dump(config))
-    lab.sh(WORKER, "mkdir /etc/ssh/keys && cat ~ops/.ssh/authorized_keys >/etc/ssh/keys/ops && "
-                   "printf 'Match User ops\\n  AuthorizedKeysFile /etc/ssh/keys/%%u\\n' >>/etc/ssh/sshd_config && systemctl try-restart ssh")
+    lab.sh(
+        WORKER,
+        (
+            "mkdir /etc/ssh/keys && cat ~ops/.ssh/authorized_keys >/etc/ssh/keys/ops && printf 'Match User ops\\n "
+            " AuthorizedKeysFile /etc/ssh/keys/%%u\\n' >>/etc/ssh/sshd_config && systemctl try-restart ssh"
+        ),
+    )
     c.start()
     c.cli("global", "set", "vip_provider=external")
     for name in NODES:
         lab.feed(name, "cat >>" + KEY_FILES[name], OPTIONS.encode() + b" " + key.with_suffix(".pub").read_bytes())
-        c.cli("node", "add", name, "--addr", lab.address(name), "--host-group", "service-master" if name in MANAGERS else "service-worker")
+        c.cli(
+            "node",
+            "add",
+            name,
+            "--addr",
+            lab.address(name),
+            "--host-group",
+            "service-master" if name in MANAGERS else "service-worker",
+        )
     c.rest("PATCH", "/v1/nodes/" + WORKER, {"spec": {"ssh": {"jump": "ops@" + lab.address("node1")}}}, status=200)
     c.do("commission", NODES)
     give_image(lab, WORKER)
-    lab.sh("node1", "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --name web --constraint node.role==worker "
-                    "--publish mode=host,target=80,published=8080 box:1 /busybox httpd -f -h /")
+    lab.sh(
+        "node1",
+        (
+            "docker service create --detach --no-resolve-image --endpoint-mode dnsrr --name web --constraint"
+            " node.role==worker --publish mode=host,target=80,published=8080 box:1 /busybox httpd -f -h /"
+        ),
+    )
     c.until(lambda: answers(lab), 60, "the service")
     return c
 
@@ -73,13 +96,17 @@ def answers(lab):
 
 @pytest.fixture(name="load", autouse=True)
 def requests_meanwhile(lab, c):
-    """Sends at most 6,000 requests to the worker's service during a test. None may fail, and its container must stay the same."""
+    """Sends at most 6,000 requests to the worker's service during a test.
+
+    None may fail, and its container must stay the same.
+    """
     assert c.process.poll() is None
     results, ended, container = [], threading.Event(), lab.sh(WORKER, "docker ps -q --filter name=web")
 
     def ask():
         while len(results) < 6000 and not ended.wait(0.1):
             results.append(answers(lab))
+
     thread = threading.Thread(target=ask)
     thread.start()
     yield
@@ -101,13 +128,30 @@ def having(c, condition):
 
 def logs_in(lab, node, key):
     options = ["BatchMode=yes", "IdentitiesOnly=yes", "StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null"]
-    return subprocess.run(["ssh", "-F", "none", *(f"-o{option}" for option in options), "-i", key, "ops@" + lab.address(node), "true"],
-                          capture_output=True, check=False).returncode == 0
+    return (
+        subprocess.run(
+            [
+                "ssh",
+                "-F",
+                "none",
+                *(f"-o{option}" for option in options),
+                "-i",
+                key,
+                "ops@" + lab.address(node),
+                "true",
+            ],
+            capture_output=True,
+            check=False,
+        ).returncode
+        == 0
+    )
 
 
 def assert_rotated(lab, c, node):
     cluster = c.rest("GET", "/v1/cluster")
-    assert lab.sh(node, "cat " + KEY_FILES[node]).splitlines()[1:] == [f"{OPTIONS} {cluster['ssh_public_key']} clusterctl-{cluster['id']}"]
+    assert lab.sh(node, "cat " + KEY_FILES[node]).splitlines()[1:] == [
+        f"{OPTIONS} {cluster['ssh_public_key']} clusterctl-{cluster['id']}"
+    ]
     keys = (lab.settings["LAB_SSH_KEY"], c.directory / "id_ed25519", c.directory / "first_key")
     assert [logs_in(lab, node, key) for key in keys] == [True, True, False]
 
@@ -150,7 +194,10 @@ def test_the_unlock_key_is_stored_although_a_manager_is_off(lab, c):
 
 def test_the_ca_waits_for_the_manager_that_is_off(lab, c):
     assert "while node3 does not answer" in " ".join(rotate(c, "swarm-ca", code=1).split())
-    assert having(c, "OldSwarmCa") == [OFF] and lab.sh("node1", "docker info -f '{{.Swarm.Cluster.RootRotationInProgress}}'") == "true"
+    assert (
+        having(c, "OldSwarmCa") == [OFF]
+        and lab.sh("node1", "docker info -f '{{.Swarm.Cluster.RootRotationInProgress}}'") == "true"
+    )
     status = c.cli("status", "-o", "wide", code=None).stdout
     assert all("clusterctl cluster rotate " + what in status for what in ("ssh-key", "swarm-ca", "unlock-key")), status
 
@@ -158,9 +205,14 @@ def test_the_ca_waits_for_the_manager_that_is_off(lab, c):
 def test_the_same_commands_finish_when_it_returns(lab, c):
     def facts():
         return lab.sh("node1", "docker swarm unlock-key -q"), c.rest("GET", "/v1/cluster")["ssh_public_key"]
+
     before, old_ca, old_tokens = facts(), lab.sh("node1", "docker swarm ca"), tokens(lab)
     lab.run("start", OFF)
-    c.until(lambda: lab.sh(OFF, "docker info -f '{{.Swarm.LocalNodeState}}'", check=False) == "locked", 120, "the locked engine")
+    c.until(
+        lambda: lab.sh(OFF, "docker info -f '{{.Swarm.LocalNodeState}}'", check=False) == "locked",
+        120,
+        "the locked engine",
+    )
     for what in ("unlock-key", "swarm-ca", "ssh-key"):
         rotate(c, what)
     assert facts() == before and lab.sh("node1", "docker swarm ca") != old_ca and not tokens(lab) & old_tokens
@@ -172,5 +224,10 @@ def test_the_same_commands_finish_when_it_returns(lab, c):
 def test_the_stored_key_unlocks_and_no_log_has_a_secret(lab, c):
     lab.sh(OFF, "systemctl restart docker")
     c.cli("node", "unlock", OFF)
-    files = [c.log, *c.state.glob("runs/*/output.log"), *c.state.glob("runs/*/events.jsonl"), *c.state.glob("pki/.unlock-key*")]
+    files = [
+        c.log,
+        *c.state.glob("runs/*/output.log"),
+        *c.state.glob("runs/*/events.jsonl"),
+        *c.state.glob("pki/.unlock-key*"),
+    ]
     assert not [path for path in files if b"SWMKEY-1" in path.read_bytes() or b"SWMTKN-1" in path.read_bytes()]

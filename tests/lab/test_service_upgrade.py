@@ -36,7 +36,11 @@ controller = product.running_controller(imported=False)
 def starts(lab, node):
     """Unit -> since when it runs."""
     out = lab.sh(node, "systemctl show -p Id,ActiveEnterTimestampMonotonic docker 'etcd*' ssh")
-    return {block.split("Id=")[1].split()[0]: block.split("Monotonic=")[1].split()[0] for block in out.split("\n\n") if "Id=" in block}
+    return {
+        block.split("Id=")[1].split()[0]: block.split("Monotonic=")[1].split()[0]
+        for block in out.split("\n\n")
+        if "Id=" in block
+    }
 
 
 @pytest.mark.full

@@ -1,4 +1,6 @@
-"""The two examples of a site's steps, with Debian's HAProxy on the loopback address and Debian's PostgreSQL on the nodes."""
+"""The two examples of a site's steps, with Debian's HAProxy on the loopback address and Debian's PostgreSQL on the
+nodes.
+"""
 
 import contextlib
 import shutil
@@ -51,8 +53,13 @@ c = product.running_controller(imported=False)
 @pytest.fixture(scope="module", autouse=True)
 def adopted_swarm(lab, c):
     by_hand.build_pair(lab)
-    lab.sh("node1", "docker service create --no-resolve-image --name web --mode global --endpoint-mode dnsrr --stop-grace-period 1s "
-                    "--publish published=8080,target=80,mode=host box:1 /busybox httpd -f -h /etc")
+    lab.sh(
+        "node1",
+        (
+            "docker service create --no-resolve-image --name web --mode global --endpoint-mode dnsrr"
+            " --stop-grace-period 1s --publish published=8080,target=80,mode=host box:1 /busybox httpd -f -h /etc"
+        ),
+    )
     c.cli("cluster", "adopt", lab.address("node1"), "--yes")
 
 
@@ -70,7 +77,9 @@ class Requests(Onlooker):
     def ask(self):
         """Returns the node that has answered, or the error."""
         try:
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url + "/hostname", timeout=30) as answer:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+                self.url + "/hostname", timeout=30
+            ) as answer:
                 return answer.headers["Node"]
         except OSError as error:
             return repr(error)
@@ -86,9 +95,18 @@ class Requests(Onlooker):
 def balancer(lab, c):
     config = c.directory / "haproxy.cfg"
     with socket.create_server(("127.0.0.1", 0)) as port:
-        config.write_text(HAPROXY.format(fd=port.fileno(), password=PASSWORD, one=lab.address("node1"), two=lab.address("node2")))
+        config.write_text(
+            HAPROXY.format(fd=port.fileno(), password=PASSWORD, one=lab.address("node1"), two=lab.address("node2"))
+        )
         url = f"http://127.0.0.1:{port.getsockname()[1]}"
-        use_example(c, "haproxy", balancer_url=url + "/stats", balancer_backend="web", balancer_user="ops", balancer_password=PASSWORD)
+        use_example(
+            c,
+            "haproxy",
+            balancer_url=url + "/stats",
+            balancer_backend="web",
+            balancer_user="ops",
+            balancer_password=PASSWORD,
+        )
         with subprocess.Popen(["haproxy", "-db", "-f", config], pass_fds=[port.fileno()]) as process:
             try:
                 yield Requests(url)
@@ -129,9 +147,20 @@ def test_a_return_that_ansible_cannot_load_keeps_the_node_in_service(lab, c):
 
 def test_the_primary_stays_until_its_replica_has_caught_up(lab, c):
     by_hand.on_each(["node1", "node2"], lambda node: lab.sh(node, POSTGRES))
-    sql(lab, "node1", f"create role watcher login password '{PASSWORD}' in role pg_monitor; create table orders (id int);")
+    sql(
+        lab,
+        "node1",
+        f"create role watcher login password '{PASSWORD}' in role pg_monitor; create table orders (id int);",
+    )
     lab.sh("node2", REPLICA % lab.address("node1"))
-    use_example(c, "postgresql", database_primary=lab.address("node1"), database_replica=lab.address("node2"), database_user="watcher", database_tries=1)
+    use_example(
+        c,
+        "postgresql",
+        database_primary=lab.address("node1"),
+        database_replica=lab.address("node2"),
+        database_user="watcher",
+        database_tries=1,
+    )
     (c.directory / "site/pgpass").touch(0o600)
     (c.directory / "site/pgpass").write_text(f"*:*:*:watcher:{PASSWORD}\n")
     sql(lab, "node2", "select pg_wal_replay_pause()")
@@ -150,5 +179,7 @@ def test_the_steps_of_a_dead_node_still_reach_haproxy(lab, c):
         steps.write_text(steps.read_text().replace("---\n", "- {name: Ask the node, command: hostname}\n"))
         lab.run("kill", "node2")
         job = c.do("decommission", ["node2"], force=True, powered_off=True)
-        assert "Set the server's state" in [event.get("task") for event in c.events(job["id"]) if event.get("status") == "ok"]
+        assert "Set the server's state" in [
+            event.get("task") for event in c.events(job["id"]) if event.get("status") == "ok"
+        ]
         assert requests.servers() == {"node1"}

@@ -28,7 +28,10 @@ def test_containers_are_limited_and_services_run_beside_them(lab, c):
     lab.sh("node1", "docker run -d --name early --stop-timeout 1 --network none box:1 /busybox sleep 1000")
     c.cli("global", "set", "slices_enabled=true", "slices_workload_memory=200M")
     # A client such as a monitoring agent must not start the stopped engine early through its socket.
-    lab.sh("node1", "systemd-run -q --unit client -p RuntimeMaxSec=300 sh -c 'while sleep 0.1; do docker version >/dev/null; done'")
+    lab.sh(
+        "node1",
+        "systemd-run -q --unit client -p RuntimeMaxSec=300 sh -c 'while sleep 0.1; do docker version >/dev/null; done'",
+    )
     starts = engine_starts(lab)
     c.do("update", ["node1"], allow_outage=True)
     lab.sh("node1", "systemctl stop client")
@@ -37,7 +40,10 @@ def test_containers_are_limited_and_services_run_beside_them(lab, c):
     assert lab.sh("node1", "docker inspect --format '{{.State.Running}}' early") == "true"
     assert slice_of(lab, "docker inspect --format '{{.State.Pid}}' idle") == "workloads.slice"
     assert {slice_of(lab, f"pgrep -x {name}") for name in ("dockerd", "containerd", "etcd")} == {"clusterctl.slice"}
-    greedy = "docker run --rm --network none box:1 /busybox dd if=/dev/zero of=/dev/null bs=300M count=1 >/dev/null 2>&1; echo $?"
+    greedy = (
+        "docker run --rm --network none box:1 /busybox dd if=/dev/zero of=/dev/null bs=300M count=1 >/dev/null 2>&1;"
+        " echo $?"
+    )
     assert lab.sh("node1", greedy) == "137"
 
     c.cli("global", "set", "slices_workload_memory=1G")
@@ -53,10 +59,13 @@ def test_verify_warns_of_an_engine_that_a_left_process_has_kept_outside_its_slic
         return [warning["code"] for warning in c.node("node1")["status"].get("warnings", [])]
 
     assert "unprotected_services" not in warnings()
-    lab.sh("node1", f"""docker rm -f idle early; systemctl stop docker.socket docker; mv {DROP_IN} /root; systemctl daemon-reload; systemctl start docker
+    lab.sh(
+        "node1",
+        f"""docker rm -f idle early; systemctl stop docker.socket docker; mv {DROP_IN} /root; systemctl daemon-reload; systemctl start docker
         systemd-run -q --unit left sleep 300; sleep 1
         for file in $(find /sys/fs/cgroup -path '*/docker.service/cgroup.procs'); do systemctl show -P MainPID left >$file; done
-        mv /root/clusterctl-slice.conf {DROP_IN}; systemctl daemon-reload; systemctl restart docker""")
+        mv /root/clusterctl-slice.conf {DROP_IN}; systemctl daemon-reload; systemctl restart docker""",
+    )
     assert "unprotected_services" in warnings()
     c.do("reboot", ["node1"], allow_outage=True, force=True)
     assert "unprotected_services" not in warnings()
@@ -65,6 +74,8 @@ def test_verify_warns_of_an_engine_that_a_left_process_has_kept_outside_its_slic
 def test_the_slices_can_be_switched_off(lab, c):
     c.cli("global", "set", "slices_enabled=false")
     c.do("update", ["node1"], allow_outage=True)
-    assert lab.sh("node1", "find /etc/systemd/system /etc/docker -name '*slice*' -type f -o -name workloads.slice") == ""
+    assert (
+        lab.sh("node1", "find /etc/systemd/system /etc/docker -name '*slice*' -type f -o -name workloads.slice") == ""
+    )
     assert "cgroup-parent" not in lab.sh("node1", "cat /etc/docker/daemon.json") and not c.conditions("node1")
     assert {slice_of(lab, f"pgrep -x {name}") for name in ("dockerd", "containerd")} == {"system.slice"}

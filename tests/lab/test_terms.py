@@ -28,7 +28,12 @@ def live_controller(lab, tmp_path_factory):
     live.start()
     lab.sh("node2", "mount -o remount,noexec /run && echo 'Defaults umask=0077, umask_override' >/etc/sudoers.d/umask")
     for name, group, user in (("node1", "service-master", "root"), ("node2", "service-worker", "ops")):
-        live.rest("POST", "/v1/nodes", {"name": name, "spec": {"addr": lab.address(name), "host_group": group, "ssh": {"user": user}}}, status=201)
+        live.rest(
+            "POST",
+            "/v1/nodes",
+            {"name": name, "spec": {"addr": lab.address(name), "host_group": group, "ssh": {"user": user}}},
+            status=201,
+        )
     yield live
     live.stop()
     live.kill_workers()
@@ -50,7 +55,9 @@ def restored_controller(lab, live, tmp_path_factory):
 
 
 def write(c, node, name, rounds=1):
-    return c.submit("update", [node], services=["scribe"], allow_outage=True, vars={"scribe_name": name, "scribe_rounds": rounds})
+    return c.submit(
+        "update", [node], services=["scribe"], allow_outage=True, vars={"scribe_name": name, "scribe_rounds": rounds}
+    )
 
 
 def writers(lab, node):

@@ -1,4 +1,5 @@
-"""Rolling jobs with default settings, under the services of usual_stacks.py and their clients. node5 serves packages."""
+"""Rolling jobs with default settings, under the services of usual_stacks.py and their clients. node5 serves packages.
+"""
 
 import re
 import time
@@ -16,7 +17,10 @@ pytestmark = pytest.mark.full
 lab, c = shared_cluster.fixtures(managers=3, workers=1, destroys=True)
 stacks_fixture = pytest.fixture(deployed_stacks, scope="module", name="stacks")
 NEEDS_ANOTHER = {"vote_worker"}  # The table judges each service by itself.
-WANTED_TASKS = "docker service ps --no-trunc -f desired-state=running -f desired-state=ready $(docker service ls -qf mode=replicated)"
+WANTED_TASKS = (
+    "docker service ps --no-trunc -f desired-state=running -f desired-state=ready $(docker service ls -qf"
+    " mode=replicated)"
+)
 
 
 @pytest.fixture(scope="module", name="site")
@@ -36,30 +40,44 @@ def restarted(lab, before):
 
 
 def is_ready(lab, node):
-    return (lab.sh(node, "docker info -f '{{.Swarm.LocalNodeState}}'", check=False) == "active"
-            and lab.sh("node1", "docker node inspect -f '{{.Status.State}}' " + node, check=False) == "ready")
+    return (
+        lab.sh(node, "docker info -f '{{.Swarm.LocalNodeState}}'", check=False) == "active"
+        and lab.sh("node1", "docker node inspect -f '{{.Status.State}}' " + node, check=False) == "ready"
+    )
 
 
 def print_failures(clients, outcomes, records):
     for name, client in sorted(clients.items()):
-        print(f"  {name:20} {outcomes.get(name, ''):10} {len(client.failures):3} of {client.sent:3} failed; down {records.gaps[name]} s")
+        print(
+            f"  {name:20} {outcomes.get(name, ''):10} {len(client.failures):3} of {client.sent:3} failed; down"
+            f" {records.gaps[name]} s"
+        )
 
 
 def roll(c, stacks, capsys, request):
     """Runs the job, prints what each service's clients have seen, and compares that with the plan's table."""
     lab, records = stacks.lab, stacks.records
     before, held = boots(lab), (holders(lab, NODES), leader(lab, "node1"))
-    table = {row["name"]: row for row in c.rest("POST", "/v1/jobs", dict(request, dry_run=True, look=True), status=200)["plan"]["services"]}
+    table = {
+        row["name"]: row
+        for row in c.rest("POST", "/v1/jobs", dict(request, dry_run=True, look=True), status=200)["plan"]["services"]
+    }
     with clients_of(lab.vip, set(stacks.replicas()) - {CONTAINER}) as clients, stacks.keep_their_data() as marks:
         job = c.wait(c.rest("POST", "/v1/jobs", request, status=202)["id"], 3600)
         assert job["state"] == "succeeded", c.explain(job)
     with capsys.disabled():
         order = [stage["nodes"][0] for stage in job["stages"] if stage["name"] == "drain"]
-        print(f"\n{request['kind']} of {order} from {job['started']} to {job['ended']}; holder and leader before: {held}")
+        print(
+            f"\n{request['kind']} of {order} from {job['started']} to {job['ended']}; holder and leader before: {held}"
+        )
         print_failures(clients, {name: row["outcome"] for name, row in table.items()}, records)
     assert restarted(lab, before) == NODES
-    assert {name: table[name]["outcome"] for name in stacks.replicas()} == {name: records.outcome(name, marks) for name in stacks.replicas()}
-    assert {name for name, row in table.items() if len(records.gaps[name]) > 1 + ("moves twice" in row["why"])} <= NEEDS_ANOTHER
+    assert {name: table[name]["outcome"] for name in stacks.replicas()} == {
+        name: records.outcome(name, marks) for name in stacks.replicas()
+    }
+    assert {
+        name for name, row in table.items() if len(records.gaps[name]) > 1 + ("moves twice" in row["why"])
+    } <= NEEDS_ANOTHER
     undisturbed = ["long"] + [name for name in clients if table.get(name, {}).get("outcome") == "stays_up"]
     assert {name: clients[name].failures for name in undisturbed if clients[name].failures} == {}
     assert len(clients["stream"].failures) == 1, "the address moves once, and a stream without an end outlasts the wait"
@@ -69,7 +87,9 @@ def test_a_reboot_of_all_nodes_does_what_the_table_says(c, stacks, capsys):
     roll(c, stacks, capsys, {"kind": "reboot", "all": True})
 
 
-def test_a_reboot_stops_after_the_node_whose_service_does_not_come_back_and_the_printed_cure_finishes_it(lab, c, stacks):
+def test_a_reboot_stops_after_the_node_whose_service_does_not_come_back_and_the_printed_cure_finishes_it(
+    lab, c, stacks
+):
     flag = "$(docker volume inspect -f '{{.Mountpoint}}' store_objects1)/broken"
     lab.sh("node3", "touch " + flag)
     before = boots(lab)
@@ -83,12 +103,21 @@ def test_a_reboot_stops_after_the_node_whose_service_does_not_come_back_and_the_
 
 
 def test_a_drain_stops_nothing_while_a_job_runs_on_the_node(lab, c, stacks):
-    lab.sh("node1", f"docker service create -d --no-resolve-image --name import --mode replicated-job --constraint node.hostname==node4 {IMAGE}")
+    lab.sh(
+        "node1",
+        (
+            "docker service create -d --no-resolve-image --name import --mode replicated-job --constraint"
+            f" node.hostname==node4 {IMAGE}"
+        ),
+    )
     c.until(lambda: lab.sh("node4", "docker ps -q -f name=import"), 60, "the job runs")
     with stacks.keep_their_data():
         said = c.cli("node", "reboot", "node4", "--yes", "--deadline", "10s", code=None)
     lab.sh("node1", "docker service rm import")
-    assert "job import still runs on node4" in " ".join((said.stdout + said.stderr).split()) and not stacks.records.interrupted
+    assert (
+        "job import still runs on node4" in " ".join((said.stdout + said.stderr).split())
+        and not stacks.records.interrupted
+    )
 
 
 def test_an_upgrade_of_docker_with_keepalived_does_what_the_table_says(c, stacks, site, capsys):
@@ -105,17 +134,28 @@ def test_a_patch_with_reboots_does_what_the_table_says(lab, c, stacks, site, cap
     site.offer_own("lab-tool", "1")
     for node in NODES:  # Debian's pending updates would make each run differ.
         lab.sh(node, "rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*")
-        lab.feed(node, "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb", lab.feed("node5", "cat /srv/archive/lab-tool_1.deb", b""))
+        lab.feed(
+            node,
+            "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb",
+            lab.feed("node5", "cat /srv/archive/lab-tool_1.deb", b""),
+        )
     site.make_known(*NODES)
     site.offer_own("lab-tool", "2", "touch /run/reboot-required")
     roll(c, stacks, capsys, {"kind": "patch", "all": True})
 
 
 def reboot_by_hand(c, stacks, capsys, pauses):
-    """Each node reboots when it is empty, and the next one waits until swarm has started what it can. Returns the outcome of each service."""
+    """Each node reboots when it is empty, and the next one waits until swarm has started what it can.
+
+    Returns the outcome of each service.
+    """
     lab, records = stacks.lab, stacks.records
     c.cli("cluster", "update", "--guards", "off")
-    c.until(lambda: not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES), 300, "the guards are lifted")
+    c.until(
+        lambda: not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES),
+        300,
+        "the guards are lifted",
+    )
     records.count_anew()
     marks, began = records.marks(), time.monotonic()
     with clients_of(lab.vip, set(stacks.replicas()) - {CONTAINER}) as clients:
@@ -127,13 +167,19 @@ def reboot_by_hand(c, stacks, capsys, pauses):
             lab.run("reboot", node)
             c.until(lambda node=node: is_ready(lab, node), 300, "the node is back")
             stacks.set_availability("active", node)
-            c.until(lambda: not pauses or "no suitable node" not in lab.sh("node1", WANTED_TASKS), 300, "the tasks have their node")
+            c.until(
+                lambda: not pauses or "no suitable node" not in lab.sh("node1", WANTED_TASKS),
+                300,
+                "the tasks have their node",
+            )
             stacks.set_availability("active", *others)
             end = time.monotonic() + 60  # Swarm gives some tasks up for good.
             c.until(lambda end=end: not stacks.incomplete("") or time.monotonic() > end, 300, "the services are back")
     outcomes = {name: records.outcome(name, marks) for name in clients if name in stacks.replicas()}
     with capsys.disabled():
-        print(f"\nby hand{' with pauses' * pauses} in {time.monotonic() - began:.0f} s; not back: {stacks.incomplete('')}")
+        print(
+            f"\nby hand{' with pauses' * pauses} in {time.monotonic() - began:.0f} s; not back: {stacks.incomplete('')}"
+        )
         print_failures(clients, outcomes, records)
     return outcomes
 

@@ -1,4 +1,7 @@
-"""With clusterctl_bundle=false, Ansible runs every task itself. Runs fall back to that when a new Ansible changes its internals."""
+"""With clusterctl_bundle=false, Ansible runs every task itself.
+
+Runs fall back to that when a new Ansible changes its internals.
+"""
 
 import pytest
 

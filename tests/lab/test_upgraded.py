@@ -1,6 +1,8 @@
-"""A cluster that the previous release has commissioned is updated, rebooted and decommissioned, and nothing restarts unasked.
+"""A cluster that the previous release has commissioned is updated, rebooted and decommissioned, and nothing restarts
+unasked.
 
-The previous release's playbooks come from git. CLUSTERCTL_RELEASED_BIN names its program; without it, today's program runs those playbooks.
+The previous release's playbooks come from git. CLUSTERCTL_RELEASED_BIN names its program; without it, today's program
+runs those playbooks.
 """
 
 import os
@@ -22,7 +24,9 @@ lab = product.running_lab("upgraded")
 @pytest.fixture(scope="module")
 def c(lab, tmp_path_factory):
     released, directory = tmp_path_factory.mktemp("released"), tmp_path_factory.mktemp("c")
-    archive = subprocess.run(["git", "-C", product.ROOT, "archive", RELEASE, "ansible.cfg", "playbooks", "roles"], capture_output=True)
+    archive = subprocess.run(
+        ["git", "-C", product.ROOT, "archive", RELEASE, "ansible.cfg", "playbooks", "roles"], capture_output=True
+    )
     if archive.returncode != 0:
         pytest.skip("this clone does not have the commit " + RELEASE)
     subprocess.run(["tar", "-x", "-C", released], input=archive.stdout, check=True)
@@ -43,7 +47,12 @@ def c(lab, tmp_path_factory):
 
 
 def invocations(lab, nodes):
-    return {node: lab.sh(node, "systemctl show -p InvocationID docker containerd etcd clusterctl-ucarp; docker ps -q | sort") for node in nodes}
+    return {
+        node: lab.sh(
+            node, "systemctl show -p InvocationID docker containerd etcd clusterctl-ucarp; docker ps -q | sort"
+        )
+        for node in nodes
+    }
 
 
 def test_verify_and_update_restart_nothing_and_write_no_record(lab, c):
@@ -51,7 +60,10 @@ def test_verify_and_update_restart_nothing_and_write_no_record(lab, c):
     c.do("verify", NODES)
     c.do("update", NODES)
     assert invocations(lab, NODES) == before
-    assert lab.sh("node1", "cat /usr/local/lib/clusterctl-ucarp/vip") == (product.ROOT / "roles/ucarp/files/vip").read_text().strip()
+    assert (
+        lab.sh("node1", "cat /usr/local/lib/clusterctl-ucarp/vip")
+        == (product.ROOT / "roles/ucarp/files/vip").read_text().strip()
+    )
     assert [lab.sh(node, "ls " + RECORD, check=False) for node in NODES] == [""] * 4
     assert [c.conditions(node) for node in NODES] == [set()] * 4
 
@@ -72,7 +84,13 @@ def test_a_commission_after_level_membership_needs_no_option(lab, c):
 
 
 def test_a_decommission_removes_only_what_is_known_to_be_ours(lab, c):
-    lab.sh("node3", "echo a >/var/lib/docker/notes.txt; echo b >/var/lib/etcd/clusterctl/snapshot.db; docker volume create cache")
+    lab.sh(
+        "node3",
+        "echo a >/var/lib/docker/notes.txt; echo b >/var/lib/etcd/clusterctl/snapshot.db; docker volume create cache",
+    )
     c.do("decommission", ["node3"], level="images", force=True, allow_outage=True)
-    assert lab.sh("node3", "find /var/lib/docker /var/lib/etcd -type f | sort").split() == ["/var/lib/docker/notes.txt", "/var/lib/etcd/clusterctl/snapshot.db"]
+    assert lab.sh("node3", "find /var/lib/docker /var/lib/etcd -type f | sort").split() == [
+        "/var/lib/docker/notes.txt",
+        "/var/lib/etcd/clusterctl/snapshot.db",
+    ]
     assert set(product.leftovers(lab, "node3")) == {"etcd data"}

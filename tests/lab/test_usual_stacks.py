@@ -1,4 +1,7 @@
-"""The services of usual_stacks.py keep their data through a failed reboot, a maintenance and a shutdown. The last two tests leave the stacks changed."""
+"""The services of usual_stacks.py keep their data through a failed reboot, a maintenance and a shutdown.
+
+The last two tests leave the stacks changed.
+"""
 
 import contextlib
 
@@ -24,7 +27,9 @@ def health_says(c, code):
 
 
 def table_of_reboot(c):
-    plan = c.rest("POST", "/v1/jobs", {"kind": "reboot", "all": True, "dry_run": True, "look": True}, status=200)["plan"]
+    plan = c.rest("POST", "/v1/jobs", {"kind": "reboot", "all": True, "dry_run": True, "look": True}, status=200)[
+        "plan"
+    ]
     return {row["name"]: row["outcome"] for row in plan["services"]}
 
 
@@ -41,7 +46,7 @@ def test_health_names_the_services_that_a_nodes_death_would_start_empty(c, stack
 
 
 def test_the_table_names_an_anonymous_volume_once_it_holds_data(lab, c, stacks):
-    node, = stacks.records.places("vote_queue")
+    (node,) = stacks.records.places("vote_queue")
     in_queue = "docker exec $(docker ps -q -f name=vote_queue) /busybox "
     lab.sh(node, in_queue + "cp /serve /data/dump")
     table = table_of_reboot(c)
@@ -63,16 +68,28 @@ def test_services_wait_for_a_node_that_is_late_after_a_shutdown_whatever_other_j
         c.cli("workload", "rebalance", "vote_front", "--yes")
         assert stacks.records.places("chat_app") == []
         lab.run("start", late)
-        c.until(lambda: swarm(lab, "node1")[late][0] != "Down" and c.node(late)["status"]["presence"] != "Disappeared", 180, "the node is back")
+        c.until(
+            lambda: swarm(lab, "node1")[late][0] != "Down" and c.node(late)["status"]["presence"] != "Disappeared",
+            180,
+            "the node is back",
+        )
         c.do("activate", [late])
 
 
 def test_a_node_takes_no_tasks_while_a_mount_of_theirs_is_missing(lab, c, stacks):
     mount = "mount --bind /var/lib/docker/disk /mnt/disk"  # Only that folder of a lab node is on another file system.
     lab.sh("node4", "mkdir /var/lib/docker/disk /mnt/disk && " + mount)
-    stacks.stacks["disk"] = {"version": "3.8", "services": {"archive": {
-        "image": IMAGE, "environment": {"WRITES": "/data"}, "volumes": ["/mnt/disk:/data"],
-        "deploy": {"placement": {"constraints": ["node.hostname == node4"]}}}}}
+    stacks.stacks["disk"] = {
+        "version": "3.8",
+        "services": {
+            "archive": {
+                "image": IMAGE,
+                "environment": {"WRITES": "/data"},
+                "volumes": ["/mnt/disk:/data"],
+                "deploy": {"placement": {"constraints": ["node.hostname == node4"]}},
+            }
+        },
+    }
     stacks.deploy("disk")
     stacks.wait_until_whole()
     with stacks.keep_their_data():
@@ -85,12 +102,16 @@ def test_a_node_takes_no_tasks_while_a_mount_of_theirs_is_missing(lab, c, stacks
 
 def test_a_deploy_during_a_wait_without_guards_raises_the_alarm_and_a_pin_returns_the_service(c, stacks):
     records = stacks.records
-    before, = (run for run in list(records.running.values()) if run.service == "monitor_alerts")
+    (before,) = (run for run in list(records.running.values()) if run.service == "monitor_alerts")
     c.do("maintenance-enter", [before.node], accept_downtime=True)
     assert records.places("monitor_alerts") == [] and not health_says(c, "DataLeftBehind")
     stacks.deploy("monitor")
-    c.until(lambda: records.places("monitor_alerts") and "monitor_alerts" in health_says(c, "DataLeftBehind"), 180, "the alarm")
-    alarm, = health_rows(c, "DataLeftBehind")
+    c.until(
+        lambda: records.places("monitor_alerts") and "monitor_alerts" in health_says(c, "DataLeftBehind"),
+        180,
+        "the alarm",
+    )
+    (alarm,) = health_rows(c, "DataLeftBehind")
     assert "monitor_alerts started empty" in c.do("maintenance-exit", [before.node], state="failed")["error"]
     c.cli(*alarm["remedies"][0]["command"].split()[1:], "--yes")
     stacks.wait_until_whole()

@@ -1,6 +1,8 @@
-"""A real PostgreSQL comes back from S3 after its machine is destroyed, and after the controller and all nodes are. Each test builds on the one before.
+"""A real PostgreSQL comes back from S3 after its machine is destroyed, and after the controller and all nodes are. Each
+test builds on the one before.
 
-node1 is the manager, node2 has the database, node3 replaces it, node4 is the fresh machine after the total loss, and node5 runs SeaweedFS.
+node1 is the manager, node2 has the database, node3 replaces it, node4 is the fresh machine after the total loss, and
+node5 runs SeaweedFS.
 """
 
 import os
@@ -72,22 +74,32 @@ def about_volumes(c):
 
 def test_the_plan_shows_the_volumes_and_a_backup_takes_them(lab, c, shop):
     c.cli("node", "add", "node1", "--addr", lab.address("node1"), "--host-group", "service-master")
-    c.cli("node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--ssh-user", "root")
+    c.cli(
+        "node", "add", "node2", "--addr", lab.address("node2"), "--host-group", "service-worker", "--ssh-user", "root"
+    )
     c.do("commission", ["node1", "node2"])
     shop.give_images("node2")
     box = "docker service create -d --no-resolve-image --stop-grace-period 1s"
-    lab.sh("node1", f"set -e; docker node update --availability pause node1; "
-                    f"docker service create --name shop_db {postgres.OPTIONS} --no-resolve-image --constraint node.hostname==node2 "
-                    f"--mount src=shop_data,dst=/data {postgres.IMAGE} /serve; "
-                    f"{box} --name shop_notes --mount src=shop_notes,dst=/data box:1 /busybox sh -c 'echo start >>/data/starts; sleep 99999'; "
-                    f"{box} --name cache --label clusterctl.leave-data=true --mount src=cache,dst=/data box:1 /busybox sleep 99999")
+    lab.sh(
+        "node1",
+        (
+            "set -e; docker node update --availability pause node1; docker service create --name shop_db"
+            f" {postgres.OPTIONS} --no-resolve-image --constraint node.hostname==node2 --mount src=shop_data,dst=/data"
+            f" {postgres.IMAGE} /serve; {box} --name shop_notes --mount src=shop_notes,dst=/data box:1 /busybox sh -c"
+            f" 'echo start >>/data/starts; sleep 99999'; {box} --name cache --label clusterctl.leave-data=true --mount"
+            " src=cache,dst=/data box:1 /busybox sleep 99999"
+        ),
+    )
     shop.query("node2", "create table orders as select generate_series(1, 1000)::bigint as id")
     c.until(lambda: tasks(lab, "shop_notes") == tasks(lab, "cache") == ["node2"], 120, "the services run")
     lab.sh("node1", "docker node update --availability active node1")
     public = subprocess.check_output(["age-keygen", "-y", shop.key], text=True).strip()
     c.cli("cluster", "backup-policy", "--recipient", public, "--keep", "2", "--to", *shop.place)
     plan = shown(c, "cluster", "backup-policy", "--volumes", "--plan")
-    assert "shop_db: volume shop_data (" in plan and "cache has data that is left out: it has the label clusterctl.leave-data=true" in plan
+    assert (
+        "shop_db: volume shop_data (" in plan
+        and "cache has data that is left out: it has the label clusterctl.leave-data=true" in plan
+    )
     shown(c, "cluster", "backup-policy", "--volumes")
     assert "shop_db" in str(c.until(lambda: about_volumes(c), 120, "health names the services"))
     client = postgres.Client(lab, ["node2"])
@@ -105,12 +117,18 @@ def test_the_plan_shows_the_volumes_and_a_backup_takes_them(lab, c, shop):
 def test_plain_restic_restores_as_the_manual_says(lab, c, shop):
     folder = c.rest("GET", "/v1/backups/policy")["copy"]["folder"]
     repository = c.rest("GET", "/v1/backups/volumes")["backups"][0]["repository"]
-    key_file = lab.feed("node5", f"curl -fsS http://127.0.0.1:8888/buckets/images/site/{folder}/{repository}.key.age", b"")
+    key_file = lab.feed(
+        "node5", f"curl -fsS http://127.0.0.1:8888/buckets/images/site/{folder}/{repository}.key.age", b""
+    )
     (shop.safe / "volumes-ID.key.age").write_bytes(key_file)
     login = {"AWS_ACCESS_KEY_ID": shop.s3["accesskey"], "AWS_SECRET_ACCESS_KEY": shop.s3["secretkey"]}
-    block, = blocks_of("volume-backup.md", "test_volume_backup.py runs it")
-    subprocess.run(["sh", "-c", block.replace("/mnt/backups/NAME-ID/volumes-ID", f"s3:{shop.url}/{folder}/{repository}")], cwd=shop.safe, check=True,
-                   env={"PATH": os.environ["PATH"], "HOME": shop.safe, **login})
+    (block,) = blocks_of("volume-backup.md", "test_volume_backup.py runs it")
+    subprocess.run(
+        ["sh", "-c", block.replace("/mnt/backups/NAME-ID/volumes-ID", f"s3:{shop.url}/{folder}/{repository}")],
+        cwd=shop.safe,
+        check=True,
+        env={"PATH": os.environ["PATH"], "HOME": shop.safe, **login},
+    )
     assert (shop.safe / "shop_data/pg/PG_VERSION").stat().st_uid == 999
 
 
@@ -158,7 +176,9 @@ def test_a_destination_that_is_absent_fails_the_backup(lab, c):
 
 def test_a_drill_touches_no_service(lab, c):
     before = lab.sh("node1", "docker service inspect shop_db")
-    assert "docker volume rm shop_data.restored-" in shown(c, "workload", "restore", "shop_db", "--to", "node1", "--drill", "--yes")
+    assert "docker volume rm shop_data.restored-" in shown(
+        c, "workload", "restore", "shop_db", "--to", "node1", "--drill", "--yes"
+    )
     assert lab.sh("node1", "cat /var/lib/docker/volumes/shop_data.restored-*/_data/pg/PG_VERSION")
     assert lab.sh("node1", "docker service inspect shop_db") == before
 
@@ -167,7 +187,9 @@ def test_a_pin_undoes_a_restore_to_another_node(lab, c):
     give_image(lab, "node1")
     c.until(lambda: tasks(lab, "shop_notes") == ["node2"], 120, "shop_notes runs")
     lab.sh("node2", f"touch {NOTES}/later")
-    assert "stays on node2 as shop_notes.old-" in shown(c, "workload", "restore", "shop_notes", "--to", "node1", "--yes")
+    assert "stays on node2 as shop_notes.old-" in shown(
+        c, "workload", "restore", "shop_notes", "--to", "node1", "--yes"
+    )
     assert "is the volume shop_notes again" in shown(c, "workload", "pin", "shop_notes", "--to", "node2", "--yes")
     assert tasks(lab, "shop_notes") == ["node2"] and lab.sh("node2", f"ls {NOTES}").split() == ["later", "starts"]
 
@@ -181,12 +203,17 @@ def test_the_database_comes_back_on_the_replacement_of_its_destroyed_machine(lab
     began = time.monotonic()
     c.cli("node", "add", "node3", "--addr", lab.address("node3"))
     c.until(lambda: c.node("node2")["status"]["presence"] == "Disappeared", 180, "the loss is noticed")
-    assert "clusterctl workload restore shop_db" in shown(c, "node", "replace", "node2", "--with", "node3", "--force", "--i-have-powered-it-off", "--yes")
+    assert "clusterctl workload restore shop_db" in shown(
+        c, "node", "replace", "node2", "--with", "node3", "--force", "--i-have-powered-it-off", "--yes"
+    )
     shop.give_images("node3")
     replaced = time.monotonic()
     shown(c, "workload", "restore", "shop_db", "--to", "node3", "--yes")
     assert shop.query("node3") == rows
-    print(f"the database answers {time.monotonic() - began:.0f} s after the loss, and {time.monotonic() - replaced:.0f} s after the replacement")
+    print(
+        f"the database answers {time.monotonic() - began:.0f} s after the loss, and {time.monotonic() - replaced:.0f} s"
+        " after the replacement"
+    )
     shown(c, "workload", "restore", "shop_notes", "--to", "node3", "--yes")
     c.until(lambda: lab.sh("node3", f"cat {NOTES}/starts").split() == starts + ["start"], 60, "shop_notes goes on")
 
@@ -196,7 +223,9 @@ def test_the_application_comes_back_after_the_controller_and_all_nodes_are_lost(
     lab.sh("node1", "docker service update -d --constraint-rm 'node.hostname == node3' shop_notes")
     rows = shop.query("node3")
     c.cli("cluster", "backup")
-    c.until(lambda: not c.rest("GET", "/v1/backups/policy")["copy"]["pending"], 120, "the controller's backup is copied")
+    c.until(
+        lambda: not c.rest("GET", "/v1/backups/policy")["copy"]["pending"], 120, "the controller's backup is copied"
+    )
     c.power_cut()
     shutil.rmtree(c.state)
     for name in ("node1", "node3"):
@@ -209,7 +238,19 @@ def test_the_application_comes_back_after_the_controller_and_all_nodes_are_lost(
     c.start()
     c.cli("node", "add", "node4", "--addr", lab.address("node4"))
     c.cli("manager", "ls", "--refresh", code=None)
-    shown(c, "cluster", "recover", "--from-backup", "latest", "node4", "--identity", shop.key, "--i-have-powered-it-off", "--yes", code=None)
+    shown(
+        c,
+        "cluster",
+        "recover",
+        "--from-backup",
+        "latest",
+        "node4",
+        "--identity",
+        shop.key,
+        "--i-have-powered-it-off",
+        "--yes",
+        code=None,
+    )
     shop.give_images("node4")
     shown(c, "cluster", "backups", "ls", "--volumes")
     shown(c, "workload", "restore", "shop_db", "--to", "node4", "--yes")

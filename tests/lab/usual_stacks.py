@@ -1,8 +1,10 @@
-"""Thirty-three services with the shapes of public stacks, and a plain container, for three managers and a worker. The stack files are in stacks/.
+"""Thirty-three services with the shapes of public stacks, and a plain container, for three managers and a worker. The
+stack files are in stacks/.
 
-The five services whose constraints allow only one node accept their downtime by a label. The files say nothing else to clusterctl.
-One idle program stands in for all applications. It marks the folder WRITES at its first start, and exits whenever the service NEEDS does not answer.
-It also exits at its first CRASHES starts, and if its folder has the file `broken`.
+The five services whose constraints allow only one node accept their downtime by a label. The files say nothing else to
+clusterctl. One idle program stands in for all applications. It marks the folder WRITES at its first start, and exits
+whenever the service NEEDS does not answer. It also exits at its first CRASHES starts, and if its folder has the file
+`broken`.
 It prints what it does and which mark it finds, and its engine sends those lines to the test by syslog.
 """
 
@@ -67,7 +69,9 @@ class Records(Onlooker):
         self.log_options = {"syslog-address": "udp://%s:%d" % self.socket.getsockname(), "tag": "{{.Name}}"}
         self.nodes = {lab.address(node): node for node in NODES}
         self.running, self.runs, self.interrupted, self.wrote_at_once = {}, [], {}, set()
-        self.gaps = collections.defaultdict(list)  # the seconds of each time without a task; `interrupted` has the start of the last
+        self.gaps = collections.defaultdict(
+            list
+        )  # the seconds of each time without a task; `interrupted` has the start of the last
 
     def __exit__(self, *error):
         super().__exit__(*error)
@@ -109,7 +113,11 @@ class Records(Onlooker):
             return "loses_data"
         if service not in self.interrupted:
             return "stays_up"
-        return "waits" if {run.node for run in self.runs if run.service == service} == set(self.places(service)) else "short_gap"
+        return (
+            "waits"
+            if {run.node for run in self.runs if run.service == service} == set(self.places(service))
+            else "short_gap"
+        )
 
 
 class Stacks:
@@ -118,25 +126,44 @@ class Stacks:
         self.stacks = {path.stem: yaml.safe_load(path.read_text(encoding="utf-8")) for path in FILES}
 
     def deploy(self, name):
-        """Adds what the lab needs to the stack file: the test gets the log, and the kernel may lack IPVS. A new `release` restarts no task."""
+        """Adds what the lab needs to the stack file: the test gets the log, and the kernel may lack IPVS. A new
+        `release` restarts no task.
+        """
         stack = json.loads(json.dumps(self.stacks[name]))
         for service in stack["services"].values():
             service["logging"] = {"driver": "syslog", "options": self.records.log_options}
             service["dns"] = "127.0.0.1"  # The name of a service that is down is not asked for outside.
             service.setdefault("deploy", {})["endpoint_mode"] = "dnsrr"
             service["deploy"].setdefault("labels", {})["release"] = self.release
-        self.lab.feed("node1", f"IMAGE={IMAGE} IMAGE_WITH_VOLUME={IMAGE_WITH_VOLUME} docker stack deploy --resolve-image never -c - {name}",
-                      json.dumps(stack).encode())
+        self.lab.feed(
+            "node1",
+            (
+                f"IMAGE={IMAGE} IMAGE_WITH_VOLUME={IMAGE_WITH_VOLUME} docker stack deploy --resolve-image never -c -"
+                f" {name}"
+            ),
+            json.dumps(stack).encode(),
+        )
 
     def install(self):
         """Deploys everything twice, which gives each service a version to roll back to."""
         archive = busybox_with({"serve": PROGRAM, "www/index.html": "hello\n", **PAGES})
         for node in NODES:
             self.lab.feed(node, f"""mkdir -p /srv/alerts && docker import -c 'CMD ["/serve"]' - {IMAGE}""", archive)
-            self.lab.feed(node, f"""docker import -c 'CMD ["/serve"]' -c 'VOLUME /data' - {IMAGE_WITH_VOLUME}""", archive)
-        self.lab.sh("node1", "docker node update --label-add certificates=true node1; docker network create -d overlay --attachable plain")
+            self.lab.feed(
+                node, f"""docker import -c 'CMD ["/serve"]' -c 'VOLUME /data' - {IMAGE_WITH_VOLUME}""", archive
+            )
+        self.lab.sh(
+            "node1",
+            (
+                "docker node update --label-add certificates=true node1; docker network create -d overlay --attachable"
+                " plain"
+            ),
+        )
         options = " ".join(f"--log-opt '{key}={value}'" for key, value in self.records.log_options.items())
-        self.lab.sh("node2", f"docker run -d --name {CONTAINER} --restart always --network plain --log-driver syslog {options} {IMAGE}")
+        self.lab.sh(
+            "node2",
+            f"docker run -d --name {CONTAINER} --restart always --network plain --log-driver syslog {options} {IMAGE}",
+        )
         self.lab.sh("node4", f"docker tag {IMAGE} {IMAGE}-local")
         self.set_availability("pause", "node1", "node2", "node3")
         self.deploy("chores")
@@ -167,20 +194,34 @@ class Stacks:
         return found
 
     def incomplete(self, prefix):
-        """Returns the services that lack a task by the containers' records, or by swarm's, which also waits for health checks."""
-        rows = re.findall(r"(\w+) (\d+)/(\d+)", self.lab.sh("node1", "docker service ls --format '{{.Name}} {{.Replicas}}'"))
+        """Returns the services that lack a task by the containers' records, or by swarm's, which also waits for health
+        checks.
+        """
+        rows = re.findall(
+            r"(\w+) (\d+)/(\d+)", self.lab.sh("node1", "docker service ls --format '{{.Name}} {{.Replicas}}'")
+        )
         starting = {name for name, running, wanted in rows if running != wanted}
-        return [name for name, count in self.replicas().items() if name.startswith(prefix) and (len(self.records.places(name)) != count or name in starting)]
+        return [
+            name
+            for name, count in self.replicas().items()
+            if name.startswith(prefix) and (len(self.records.places(name)) != count or name in starting)
+        ]
 
     def wait_until_whole(self, prefix=""):
         end = time.monotonic() + 300
         while names := self.incomplete(prefix):
-            assert time.monotonic() < end, (names, self.lab.sh("node1", "docker service ps --no-trunc " + " ".join(names), check=False))
+            assert time.monotonic() < end, (
+                names,
+                self.lab.sh("node1", "docker service ps --no-trunc " + " ".join(names), check=False),
+            )
             time.sleep(2)
 
     @contextlib.contextmanager
     def keep_their_data(self):
-        """No task starts without its data, and all definitions end as their owners wrote them. Yields the marks in the data."""
+        """No task starts without its data, and all definitions end as their owners wrote them.
+
+        Yields the marks in the data.
+        """
         definitions = self.definitions()
         self.records.count_anew()
         marks = self.records.marks()
@@ -188,7 +229,9 @@ class Stacks:
         self.wait_until_whole()
         assert self.records.marks() == marks, f"tasks have started on an empty volume: {self.records.marks() - marks}"
         assert not self.records.wrote_at_once
-        assert self.definitions() == definitions, {name: now for name, now in self.definitions().items() if now != definitions.get(name)}
+        assert self.definitions() == definitions, {
+            name: now for name, now in self.definitions().items() if now != definitions.get(name)
+        }
 
     def definitions(self):
         """Returns the definition of each service, and of each node with its labels."""
@@ -196,7 +239,10 @@ class Stacks:
         for one in (one for one in services if one["Spec"]["Name"] == "chores_shaky"):
             del one["Spec"]["TaskTemplate"]["ForceUpdate"]  # A forced update starts it again after a power cut.
         nodes = json.loads(self.lab.sh("node1", "docker node inspect $(docker node ls -q)"))
-        return {**{one["Spec"]["Name"]: one["Spec"] for one in services}, **{one["Description"]["Hostname"]: one["Spec"] for one in nodes}}
+        return {
+            **{one["Spec"]["Name"]: one["Spec"] for one in services},
+            **{one["Description"]["Hostname"]: one["Spec"] for one in nodes},
+        }
 
 
 def deployed_stacks(lab):

@@ -1,4 +1,6 @@
-"""Watches a controller's health through the command line, the page, the metrics and a webhook, and notes when each first names a fault."""
+"""Watches a controller's health through the command line, the page, the metrics and a webhook, and notes when each
+first names a fault.
+"""
 
 import re
 import subprocess
@@ -29,7 +31,9 @@ class Watchers:
         controller.config.write_text(yaml.safe_dump(config))
 
     def open_page(self):
-        port = self.c.until(lambda: re.findall(r"listening on \S*127\.0\.0\.1:(\d+)", self.c.log.read_text()), 30, "the port")[-1]
+        port = self.c.until(
+            lambda: re.findall(r"listening on \S*127\.0\.0\.1:(\d+)", self.c.log.read_text()), 30, "the port"
+        )[-1]
         self.page.open(None, token=(self.c.state / "token").read_text().strip(), base=f"http://127.0.0.1:{port}/")
 
     def end(self):
@@ -48,13 +52,25 @@ class Watchers:
         ways = {
             "command line": lambda: code in self.c.cli("health", code=None).stdout,
             "page": lambda: any(title in text.lower() for text in self.page.texts("main")),
-            "metric": lambda: re.search(r'^clusterctl_health_check\{code="%s",state="cause"\} [1-9]' % code, self.c.rest("GET", "/metrics"), re.M),
+            "metric": lambda: re.search(
+                r'^clusterctl_health_check\{code="%s",state="cause"\} [1-9]' % code,
+                self.c.rest("GET", "/metrics"),
+                re.M,
+            ),
             "webhook": lambda: any(title in one["event"]["message"] for one in self.incidents()[told:]),
         }
         seconds = {}
         while len(seconds) < len(ways):
-            assert time.monotonic() < began + limit, f"only {seconds} have named {code}: {self.health()} {self.incidents()[told:]}"
-            seconds.update({way: round(time.monotonic() - began) for way, names_it in ways.items() if way not in seconds and names_it()})
+            assert (
+                time.monotonic() < began + limit
+            ), f"only {seconds} have named {code}: {self.health()} {self.incidents()[told:]}"
+            seconds.update(
+                {
+                    way: round(time.monotonic() - began)
+                    for way, names_it in ways.items()
+                    if way not in seconds and names_it()
+                }
+            )
             time.sleep(1)
         return seconds
 
@@ -65,9 +81,11 @@ class Watchers:
 
     def wait_until_well(self):
         """Waits until the verdict is ok and the receiver has heard of the end of each incident."""
+
         def is_well():
             last = {one["event"]["incident"]: one["event"]["type"] for one in self.incidents()}
             return self.health()["verdict"] == "ok" and "health.raised" not in last.values()
+
         try:
             self.c.until(is_well, 240, "all to be well")
         except AssertionError as error:

@@ -1,4 +1,5 @@
-"""Runs real Docker engines without a lab. Each has namespaces of its own, in which the modules find it at the usual paths.
+"""Runs real Docker engines without a lab. Each has namespaces of its own, in which the modules find it at the usual
+paths.
 
 Their network has no way to the host. They run no containers, and a script stands in for systemctl.
 """
@@ -11,7 +12,13 @@ import time
 from harness import TOP
 
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-SETTINGS = {"iptables": False, "ip6tables": False, "bridge": "none", "storage-driver": "vfs", "containerd": "/run/containerd/containerd.sock"}
+SETTINGS = {
+    "iptables": False,
+    "ip6tables": False,
+    "bridge": "none",
+    "storage-driver": "vfs",
+    "containerd": "/run/containerd/containerd.sock",
+}
 CONTAINERD = 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n'
 BOOT = """
 hostname "$(basename "$HOME")"
@@ -53,13 +60,42 @@ class Namespaces:
     def __init__(self, script, environment):
         self.environment = environment
         self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-            ["unshare", "--net", "--uts", "--pid", "--kill-child", "--mount-proc", "sh", "-ec", script + "\necho ready; cat; exit"],
-            env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+            [
+                "unshare",
+                "--net",
+                "--uts",
+                "--pid",
+                "--kill-child",
+                "--mount-proc",
+                "sh",
+                "-ec",
+                script + "\necho ready; cat; exit",
+            ],
+            env=environment,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+        )
         assert self.process.stdout.readline() == "ready\n"
 
     def run(self, *command, check=True, data=""):
-        enter = ["nsenter", f"--target={self.process.pid}", "--net", "--uts", "--mount", f"--pid=/proc/{self.process.pid}/ns/pid_for_children"]
-        done = subprocess.run([*enter, *command], env=self.environment, input=data, capture_output=True, text=True, timeout=600, check=False)
+        enter = [
+            "nsenter",
+            f"--target={self.process.pid}",
+            "--net",
+            "--uts",
+            "--mount",
+            f"--pid=/proc/{self.process.pid}/ns/pid_for_children",
+        ]
+        done = subprocess.run(
+            [*enter, *command],
+            env=self.environment,
+            input=data,
+            capture_output=True,
+            text=True,
+            timeout=600,
+            check=False,
+        )
         assert done.returncode == 0 or not check, done.stdout + done.stderr
         return done.stdout.strip()
 
@@ -77,8 +113,23 @@ class Switch(Namespaces):
 
     def connect(self, machine):
         port = machine.folder.name
-        subprocess.run(["ip", "link", "add", port, "netns", str(self.process.pid), "type", "veth", "peer", "eth0", "netns", str(machine.process.pid)],
-                       check=True)
+        subprocess.run(
+            [
+                "ip",
+                "link",
+                "add",
+                port,
+                "netns",
+                str(self.process.pid),
+                "type",
+                "veth",
+                "peer",
+                "eth0",
+                "netns",
+                str(machine.process.pid),
+            ],
+            check=True,
+        )
         self.sh(f"ip link set {port} master switch up")
         machine.sh(f"ip address add {machine.address}/24 dev eth0; ip link set eth0 up")
 
@@ -100,7 +151,10 @@ class Machine(Namespaces):
     def restart_engine(self):
         before = self.sh("cat /run/docker.pid", check=False)
         self.sh("systemctl restart docker")
-        until(lambda: self.sh("cat /run/docker.pid", check=False) not in ("", before) and self.state(), f"the engine answers; see {self.folder}")
+        until(
+            lambda: self.sh("cat /run/docker.pid", check=False) not in ("", before) and self.state(),
+            f"the engine answers; see {self.folder}",
+        )
 
     def crash_engine(self):
         """What the engine has not written to its files is lost, as in a power cut."""

@@ -1,4 +1,7 @@
-"""Lets the CA of a swarm sign a manager's certificate again, with a time that is over. The argument is the engine's folder `swarm`."""
+"""Lets the CA of a swarm sign a manager's certificate again, with a time that is over.
+
+The argument is the engine's folder `swarm`.
+"""
 
 import datetime
 import pathlib
@@ -21,9 +24,15 @@ def expire(folder):
     authority = protobuf(SavedManager(str(folder), path.with_suffix(".key").read_text()).cluster()[ROOT_CA])
     old = x509.load_pem_x509_certificate(path.read_bytes())
     end = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(minutes=1)
-    new = x509.CertificateBuilder(old.issuer, old.subject, old.public_key(), old.serial_number, extensions=list(old.extensions))
+    new = x509.CertificateBuilder(
+        old.issuer, old.subject, old.public_key(), old.serial_number, extensions=list(old.extensions)
+    )
     new = new.not_valid_before(end - datetime.timedelta(hours=1)).not_valid_after(end)
-    path.write_bytes(new.sign(serialization.load_pem_private_key(authority[CA_KEY], None), hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
+    path.write_bytes(
+        new.sign(serialization.load_pem_private_key(authority[CA_KEY], None), hashes.SHA256()).public_bytes(
+            serialization.Encoding.PEM
+        )
+    )
 
 
 if __name__ == "__main__":

@@ -1,4 +1,7 @@
-"""States made by hand on real nodes. A comparison names each of them and changes nothing; after a converge it names nothing."""
+"""States made by hand on real nodes.
+
+A comparison names each of them and changes nothing; after a converge it names nothing.
+"""
 
 import pytest
 
@@ -14,12 +17,22 @@ STATES = {
         ("node2", "echo '# edited' >>/usr/local/lib/clusterctl-ucarp/vip-up", "ucarp", "vip-up"),
         ("node2", "chmod 644 /etc/etcd/member.key", "etcd", "mode or owner of /etc/etcd/member.key"),
         ("node3", "grep -v ' node1$' /etc/hosts >/tmp/hosts; cat /tmp/hosts >/etc/hosts", "base", "block hosts"),
-        ("node4", "echo '{}' >/etc/docker/daemon.json", "docker", "to do: write /etc/docker/daemon.json, restart docker.service"),
+        (
+            "node4",
+            "echo '{}' >/etc/docker/daemon.json",
+            "docker",
+            "to do: write /etc/docker/daemon.json, restart docker.service",
+        ),
     ],
     "stopped units, removed members and a removed package": [
         ("node1", "systemctl stop clusterctl-ucarp-watchdog", "ucarp", "clusterctl-ucarp-watchdog.service is inactive"),
         ("node2", "dpkg --remove --force-depends procps", "base", "install the package procps"),
-        ("node3", ETCDCTL + "etcdctl member remove $(etcdctl member list | awk -F, '/node3/ {print $1}') || true", "etcd", "not a member"),
+        (
+            "node3",
+            ETCDCTL + "etcdctl member remove $(etcdctl member list | awk -F, '/node3/ {print $1}') || true",
+            "etcd",
+            "not a member",
+        ),
         ("node4", "docker swarm leave", "swarm", "not in a swarm"),
     ],
 }
@@ -34,8 +47,11 @@ def compare(lab, **more):
 def differences(run):
     facts = run.must().facts("clusterctl_differences")
     assert len(facts) == 4
-    return {(node, one["service"]): " ".join(other["message"] for other in found if other["service"] == one["service"])
-            for node, found in facts.items() for one in found}
+    return {
+        (node, one["service"]): " ".join(other["message"] for other in found if other["service"] == one["service"])
+        for node, found in facts.items()
+        for one in found
+    }
 
 
 def test_a_new_cluster_has_no_differences(cluster):
@@ -62,15 +78,27 @@ def test_a_stopped_engine_is_seen_although_asking_it_starts_it(cluster):
 
 
 def test_changed_variables_and_a_due_certificate_are_differences(cluster):
-    variables = {"node1": {"etcd_cert_renew_days": 2000}, "node2": {"ucarp_advskew": 7}, "node4": {"docker_log_max_size": "1m"}}
+    variables = {
+        "node1": {"etcd_cert_renew_days": 2000},
+        "node2": {"ucarp_advskew": 7},
+        "node4": {"docker_log_max_size": "1m"},
+    }
     found = differences(compare(cluster, node_vars=variables))
-    assert set(found) == {("node1", "etcd"), ("node2", "ucarp"), ("node4", "docker")} and "renew" in found["node1", "etcd"]
+    assert (
+        set(found) == {("node1", "etcd"), ("node2", "ucarp"), ("node4", "docker")} and "renew" in found["node1", "etcd"]
+    )
 
 
 def test_a_foreign_address_and_a_full_disk_are_problems(cluster):
     address = cluster.variables["service_vip"] + "/32 dev eth0"
-    cluster.on("node4", f"ip address add {address}; mkdir -p /tmp/lib; mount --rbind /var/lib /tmp/lib; mount --make-rprivate /tmp/lib;"
-                        "mount -t tmpfs -o size=1m full /var/lib; ln -s /tmp/lib/* /var/lib/; head -c 2M /dev/zero >/var/lib/filler || true")
+    cluster.on(
+        "node4",
+        (
+            f"ip address add {address}; mkdir -p /tmp/lib; mount --rbind /var/lib /tmp/lib; mount --make-rprivate"
+            " /tmp/lib;mount -t tmpfs -o size=1m full /var/lib; ln -s /tmp/lib/* /var/lib/; head -c 2M /dev/zero"
+            " >/var/lib/filler || true"
+        ),
+    )
     try:
         run = compare(cluster, **IMPATIENT)
     finally:

@@ -1,6 +1,8 @@
-"""The role dtr on real nodes, with the stand-ins of UCP and DTR: node1 is the controller, the others carry the registry.
+"""The role dtr on real nodes, with the stand-ins of UCP and DTR: node1 is the controller, the others carry the
+registry.
 
-The tests build on each other: they install the registry, let two nodes join, break it, upgrade it and take it away again."""
+The tests build on each other: they install the registry, let two nodes join, break it, upgrade it and take it away
+again."""
 
 import sys
 import threading
@@ -18,11 +20,20 @@ UCP, OLD, NEW = "docker/ucp:3.2.0", "docker/dtr:2.7.1", "mirantis/dtr:2.8.2"
 PASSWORD = ADMIN[3]
 CARRIERS = ["node2", "node3", "node4"]
 VARIABLES = {
-    "scheduler_provider": "ucp-swarm", "ucp_version": "3.2.0", "ucp_admin_password": PASSWORD, "ucp_pull": "never",
-    "registry_address": "registry.lab:9002", "dtr_version": "2.7.1", "dtr_https_port": 9002, "dtr_http_port": 9001,
+    "scheduler_provider": "ucp-swarm",
+    "ucp_version": "3.2.0",
+    "ucp_admin_password": PASSWORD,
+    "ucp_pull": "never",
+    "registry_address": "registry.lab:9002",
+    "dtr_version": "2.7.1",
+    "dtr_https_port": 9002,
+    "dtr_http_port": 9001,
     # A volume of each node stands for the shared storage: the stand-in keeps no images.
-    "dtr_storage": "volplugin", "dtr_volume": "images", "dtr_volume_driver": "local",
-    "dtr_start_wait": 60, "dtr_verify_wait": 5,
+    "dtr_storage": "volplugin",
+    "dtr_volume": "images",
+    "dtr_volume_driver": "local",
+    "dtr_start_wait": 60,
+    "dtr_verify_wait": 5,
 }
 
 
@@ -39,12 +50,27 @@ class Registry(Lab):
 
     def run(self, playbook, *targets, services=("dtr",), common=None, **variables):
         """One playbook. `variables` are those of the targets, `common` those of the run."""
-        everybody = {**VARIABLES, "image_archives": self.archives, "clusterctl_services": ["base", "docker", *services], **variables}
-        given = {name: {**everybody, "clusterctl_capabilities": ["dtr-controller" if name == "node2" else "dtr-replica"],
-                        "clusterctl_recorded": {"dtr": self.recorded.get(name, "")}} for name in targets}
+        everybody = {
+            **VARIABLES,
+            "image_archives": self.archives,
+            "clusterctl_services": ["base", "docker", *services],
+            **variables,
+        }
+        given = {
+            name: {
+                **everybody,
+                "clusterctl_capabilities": ["dtr-controller" if name == "node2" else "dtr-replica"],
+                "clusterctl_recorded": {"dtr": self.recorded.get(name, "")},
+            }
+            for name in targets
+        }
         given["node1"] = {**everybody, "clusterctl_services": ["base", "docker"]}
         peers = [] if "node1" in targets else ["node1"]
-        run = {"clusterctl_only_services": list(services), "clusterctl_endpoint": self.cluster.address("node1"), **(common or {})}
+        run = {
+            "clusterctl_only_services": list(services),
+            "clusterctl_endpoint": self.cluster.address("node1"),
+            **(common or {}),
+        }
         return self.play(playbook, self.inventory(list(targets), peers, node_vars=given, **run))
 
     def verify(self, node, **variables):
@@ -76,13 +102,20 @@ def registry_nodes(tmp_path_factory):
 
 # ---- before anything is changed ---------------------------------------------------------------
 
+
 def test_check(registry):
     def codes(**variables):
         found = registry.run("check", "node2", **variables).facts("clusterctl_problems")["node2"]
         return {problem["code"] for problem in found if problem["service"] == "dtr"}
 
     assert codes() == set()
-    registry.on("node2", "ip link add vx-001001-left type vxlan id 4097 dstport 4789 dev eth0; systemd-run -q --unit taken python3 -m http.server 9002")
+    registry.on(
+        "node2",
+        (
+            "ip link add vx-001001-left type vxlan id 4097 dstport 4789 dev eth0; systemd-run -q --unit taken python3"
+            " -m http.server 9002"
+        ),
+    )
     until(lambda: 9002 in registry.cluster.listening("node2"))
     assert codes() == {"dtr_vxlan_links", "dtr_port_taken"}
     registry.on("node2", "ip link delete vx-001001-left; systemctl stop taken")
@@ -96,13 +129,20 @@ def test_a_replica_alone_is_refused(registry):
 
 # ---- install and join -------------------------------------------------------------------------
 
+
 def test_install(registry):
     run = registry.run("site", "node2", services=("registry", "dtr")).must()
     assert PASSWORD not in run.output and "PRIVATE KEY" not in run.output
     fact = registry.verify("node2")
     assert fact["healthy"] and registry.replicas("node2") == {fact["member_id"]}, fact
     # The engine of this node got the authority before the registry was there.
-    registry.on("node2", f"echo '{PASSWORD}' | docker login -u admin --password-stdin registry.lab:9002 && docker logout registry.lab:9002")
+    registry.on(
+        "node2",
+        (
+            f"echo '{PASSWORD}' | docker login -u admin --password-stdin registry.lab:9002 && docker logout"
+            " registry.lab:9002"
+        ),
+    )
 
 
 def test_a_join_goes_on_without_its_run(registry):
@@ -112,7 +152,14 @@ def test_a_join_goes_on_without_its_run(registry):
     thread = threading.Thread(target=lambda: first.update(run=registry.run("site", "node3")))
     thread.start()
     until(lambda: "dtr-phase2" in registry.cluster.names("node3", "dtr-"), 180)
-    registry.on("node3", "for p in $(grep -lz '^CLUSTERCTL_RUN_ID=run-' /proc/[0-9]*/environ 2>/dev/null | cut -d/ -f3); do kill -9 $p; done", check=False)
+    registry.on(
+        "node3",
+        (
+            "for p in $(grep -lz '^CLUSTERCTL_RUN_ID=run-' /proc/[0-9]*/environ 2>/dev/null | cut -d/ -f3); do kill -9"
+            " $p; done"
+        ),
+        check=False,
+    )
     thread.join()
     assert first["run"].code != 0
     registry.cluster.mend("node3")
@@ -144,31 +191,47 @@ def test_compare_names_a_difference_and_changes_nothing(registry):
     def differences(**more):
         run = registry.run("check", "node2", common={"clusterctl_compare": True}, **more).must()
         assert run.changed() == {}
-        return {host: [entry["message"] for entry in found if entry["service"] == "dtr"] for host, found in run.facts("clusterctl_differences").items()}
+        return {
+            host: [entry["message"] for entry in found if entry["service"] == "dtr"]
+            for host, found in run.facts("clusterctl_differences").items()
+        }
 
     assert differences() == {"node2": []}
     assert differences(dtr_certificate_renew_days=36500) == {"node2": ["to do: give the registry a new certificate"]}
-    assert registry.commands("node2", "reconfigure") == "0" and registry.on("node2", "ls /run/clusterctl-dtr 2>/dev/null || true") == ""
+    assert (
+        registry.commands("node2", "reconfigure") == "0"
+        and registry.on("node2", "ls /run/clusterctl-dtr 2>/dev/null || true") == ""
+    )
 
 
 def test_no_secret_is_left(registry):
     for node in registry.cluster.nodes:
-        found = registry.on(node, f"exec 2>/dev/null; ps axww -o args | grep -F '{PASSWORD}' | grep -v grep; journalctl --no-pager | grep -F '{PASSWORD}'; "
-                                  f"grep -rlF '{PASSWORD}' /run /etc /root /tmp /var/lib/clusterctl-node; ls /run/clusterctl-dtr/* /run/clusterctl-vendor/*",
-                            check=False)
+        found = registry.on(
+            node,
+            (
+                f"exec 2>/dev/null; ps axww -o args | grep -F '{PASSWORD}' | grep -v grep; journalctl --no-pager | grep"
+                f" -F '{PASSWORD}'; grep -rlF '{PASSWORD}' /run /etc /root /tmp /var/lib/clusterctl-node; ls"
+                " /run/clusterctl-dtr/* /run/clusterctl-vendor/*"
+            ),
+            check=False,
+        )
         assert found == "", (node, found)
 
 
 # ---- faults -----------------------------------------------------------------------------------
 
-@pytest.mark.parametrize("node, fault, value, verify, converge", [
-    ("node3", "dtr-unhealthy", "", "not healthy: ordered by the test", "not healthy: ordered by the test"),
-    ("node3", "dtr-wrong-authority", "", "clients do not trust", "clients do not trust"),
-    ("node3", "dtr-slow", "30", "does not answer", "does not answer"),
-    ("node1", "ucp-unhealthy", "", "", "no controller of UCP is healthy"),
-    ("node1", "ucp-slow", "30", "", "no controller of UCP is healthy"),
-    ("node1", "ucp-wrong-authority", "", "refuses the administrator", "no controller of UCP is healthy"),
-])
+
+@pytest.mark.parametrize(
+    "node, fault, value, verify, converge",
+    [
+        ("node3", "dtr-unhealthy", "", "not healthy: ordered by the test", "not healthy: ordered by the test"),
+        ("node3", "dtr-wrong-authority", "", "clients do not trust", "clients do not trust"),
+        ("node3", "dtr-slow", "30", "does not answer", "does not answer"),
+        ("node1", "ucp-unhealthy", "", "", "no controller of UCP is healthy"),
+        ("node1", "ucp-slow", "30", "", "no controller of UCP is healthy"),
+        ("node1", "ucp-wrong-authority", "", "refuses the administrator", "no controller of UCP is healthy"),
+    ],
+)
 def test_each_fault(registry, node, fault, value, verify, converge):
     """What verify and a converge of node3 say. An empty text: the replica works all the same."""
     registry.cluster.order(node, fault, value)
@@ -201,12 +264,18 @@ def test_stopped_and_missing_containers_come_back(registry):
 
 # ---- upgrade ----------------------------------------------------------------------------------
 
+
 def test_upgrade_that_stops_half_way(registry):
     """The role brings the images of the new version to all nodes first."""
     for node in CARRIERS:  # the tool works on the node of a replica that it chooses
         registry.cluster.order(node, "dtr-upgrade-stops", "lost connection to the database")
     failed = registry.run("site", *CARRIERS, dtr_version="2.8.2").failed()["node2"]["msg"]
-    assert "lost connection to the database (" in failed and "). Versions now: " in failed and "2.8.2" in failed and "2.7.1" in failed
+    assert (
+        "lost connection to the database (" in failed
+        and "). Versions now: " in failed
+        and "2.8.2" in failed
+        and "2.7.1" in failed
+    )
     for node in CARRIERS:
         registry.cluster.mend(node)
     registry.run("site", *CARRIERS, dtr_version="2.8.2").must()
@@ -219,6 +288,7 @@ def test_no_way_back(registry):
 
 
 # ---- leaving ----------------------------------------------------------------------------------
+
 
 def test_leaves_and_comes_back(registry):
     before = registry.recorded.pop("node2")  # the node that has installed the registry
@@ -235,9 +305,15 @@ def test_forget_a_dead_one(registry):
     refused = registry.run("cleanup", "node3", dtr_version="2.8.2").failed()["node3"]["msg"]
     assert registry.recorded["node4"] in refused and registry.replicas("node3")
     lost = [{"name": "node4", "addr": registry.cluster.address("node4"), "ids": {"dtr": registry.recorded["node4"]}}]
-    registry.run("forget", "node1", common={"clusterctl_lost": lost, "clusterctl_peer": "node1"}, dtr_version="2.8.2").must()
-    assert sorted(member["name"] for member in registry.verify("node3", dtr_version="2.8.2")["members"]) == ["node2", "node3"]
-    # The role swarm does this in a whole forget. Until then the containers of the dead node hold the registry's network.
+    registry.run(
+        "forget", "node1", common={"clusterctl_lost": lost, "clusterctl_peer": "node1"}, dtr_version="2.8.2"
+    ).must()
+    assert sorted(member["name"] for member in registry.verify("node3", dtr_version="2.8.2")["members"]) == [
+        "node2",
+        "node3",
+    ]
+    # The role swarm does this in a whole forget. Until then the containers of the dead node hold the registry's
+    # network.
     registry.on("node1", "docker node rm --force node4")
 
 

@@ -1,4 +1,7 @@
-"""The engine from packages of the operator. Debian's engine stands for Docker's own: the same program under the vendor's names."""
+"""The engine from packages of the operator.
+
+Debian's engine stands for Docker's own: the same program under the vendor's names.
+"""
 
 import subprocess
 
@@ -47,7 +50,9 @@ def one_node():
 @pytest.fixture(scope="module", name="folder")
 def packages_on_the_control_host(lab, tmp_path_factory):
     folder = tmp_path_factory.mktemp("packages")
-    packed = subprocess.run([lab.script, "exec", "node1", "sh", "-c", REPACK], env=lab.environment, capture_output=True, check=True).stdout
+    packed = subprocess.run(
+        [lab.script, "exec", "node1", "sh", "-c", REPACK], env=lab.environment, capture_output=True, check=True
+    ).stdout
     subprocess.run(["tar", "-C", str(folder), "-x"], input=packed, check=True)
     assert len(list(folder.glob("*.deb"))) == 4
     return folder
@@ -71,11 +76,22 @@ def comes_and_goes(lab, **variables):
     assert play(lab, "site", **variables).must().changed() == {}
 
     found = play(lab, "check").facts("clusterctl_problems")["node1"]
-    assert {problem["code"] for problem in found} == {"engine_edition", "package_conflict"}, "Debian's engine does not replace it silently"
+    assert {problem["code"] for problem in found} == {
+        "engine_edition",
+        "package_conflict",
+    }, "Debian's engine does not replace it silently"
 
     play(lab, "cleanup", clusterctl_leaving=["node1"], clusterctl_cleanup_level="packages", **variables).must()
-    assert not [name for name in ("docker-ce", "docker-ce-cli", "containerd.io", "containerd") if "ii" in installed(lab, name)]
-    assert lab.on("node1", "ls /etc/apt/sources.list.d /etc/apt/keyrings /var/lib/clusterctl-node 2>/dev/null | grep docker || true") == ""
+    assert not [
+        name for name in ("docker-ce", "docker-ce-cli", "containerd.io", "containerd") if "ii" in installed(lab, name)
+    ]
+    assert (
+        lab.on(
+            "node1",
+            "ls /etc/apt/sources.list.d /etc/apt/keyrings /var/lib/clusterctl-node 2>/dev/null | grep docker || true",
+        )
+        == ""
+    )
 
 
 def test_from_a_folder(lab, folder):
@@ -86,8 +102,14 @@ def test_from_a_folder(lab, folder):
 def test_from_a_signed_repository(lab, tmp_path):
     lab.on("node1", SERVE)
     (tmp_path / "key.asc").write_text(lab.on("node1", KEY) + "\n")
-    comes_and_goes(lab, docker_edition="ce", docker_repository="http://127.0.0.1:8000/", docker_repository_suite="./", docker_repository_components=[],
-                   docker_repository_key_file=str(tmp_path / "key.asc"))
+    comes_and_goes(
+        lab,
+        docker_edition="ce",
+        docker_repository="http://127.0.0.1:8000/",
+        docker_repository_suite="./",
+        docker_repository_components=[],
+        docker_repository_key_file=str(tmp_path / "key.asc"),
+    )
 
 
 def test_the_usual_engine_afterwards(lab):

@@ -1,4 +1,7 @@
-"""Patches and reboots of one manager, with its real dpkg and apt. After the commission, its only source has packages that the tests build there."""
+"""Patches and reboots of one manager, with its real dpkg and apt.
+
+After the commission, its only source has packages that the tests build there.
+"""
 
 import pytest
 
@@ -60,7 +63,13 @@ def install(lab, name, **parts):
 def begin_slow_installation(lab, name):
     """The package's script ends when there is a file /root/go."""
     build(lab, name, "1", script=WAITS)
-    lab.on(NODE, f"rm -f /root/began /root/go; systemd-run --unit {name} dpkg -i /root/built.deb; until [ -e /root/began ]; do sleep 0.2; done")
+    lab.on(
+        NODE,
+        (
+            f"rm -f /root/began /root/go; systemd-run --unit {name} dpkg -i /root/built.deb; until [ -e /root/began ];"
+            " do sleep 0.2; done"
+        ),
+    )
 
 
 def play(lab, playbook, **variables):
@@ -72,7 +81,13 @@ def report(lab, playbook, **variables):
 
 
 def warnings(lab):
-    run = play(lab, "verify", clusterctl_only_services=["base"], clusterctl_asks_for_updates=True, base_refresh_package_lists=True)
+    run = play(
+        lab,
+        "verify",
+        clusterctl_only_services=["base"],
+        clusterctl_asks_for_updates=True,
+        base_refresh_package_lists=True,
+    )
     return {one["code"]: one["message"] for one in run.must().facts("clusterctl_service_base")[NODE]["warnings"]}
 
 
@@ -102,7 +117,13 @@ def test_a_failing_script_fails_each_patch_in_its_own_words_until_it_is_mended(l
 def test_an_interrupted_installation_is_named_and_a_patch_finishes_it(lab):
     offer(lab, "lab-tool", "3")
     begin_slow_installation(lab, "lab-killed")
-    lab.on(NODE, "systemctl kill --signal=KILL lab-killed; while systemctl -q is-active lab-killed; do sleep 0.2; done; touch /root/go")
+    lab.on(
+        NODE,
+        (
+            "systemctl kill --signal=KILL lab-killed; while systemctl -q is-active lab-killed; do sleep 0.2; done;"
+            " touch /root/go"
+        ),
+    )
     assert warnings(lab)["packages_unfinished"] == "the installation of lab-killed is not finished"
     assert report(lab, "fetch")["work"] and not report(lab, "patch")["needs_reboot"]
     assert (state(lab, "lab-killed"), state(lab, "lab-tool")) == ("ii 1", "ii 3")
@@ -119,9 +140,18 @@ def test_a_replaced_library_that_a_service_uses_makes_a_reboot_due(lab):
 def test_a_reboot_waits_for_dpkg_and_is_refused_if_that_does_not_end(lab):
     before = boot(lab)
     begin_slow_installation(lab, "lab-slow")
-    assert "the node was not rebooted: dpkg (process" in play(lab, "reboot", base_lock_wait=1).failed()[NODE]["msg"] and boot(lab) == before
+    assert (
+        "the node was not rebooted: dpkg (process" in play(lab, "reboot", base_lock_wait=1).failed()[NODE]["msg"]
+        and boot(lab) == before
+    )
     # The script ends some seconds after the next run has reached the node.
-    lab.on(NODE, "systemd-run sh -c 'until grep -qsa CLUSTERCTL_RUN_ID=patien[t] /proc/*/environ; do sleep 0.1; done; sleep 10; touch /root/go'")
+    lab.on(
+        NODE,
+        (
+            "systemd-run sh -c 'until grep -qsa CLUSTERCTL_RUN_ID=patien[t] /proc/*/environ; do sleep 0.1; done; sleep"
+            " 10; touch /root/go'"
+        ),
+    )
     play(lab, "reboot", clusterctl_run_id="patient").must()
     assert boot(lab) != before and state(lab, "lab-slow") == "ii 1" and warnings(lab) == {}
 
@@ -129,10 +159,16 @@ def test_a_reboot_waits_for_dpkg_and_is_refused_if_that_does_not_end(lab):
 def test_a_fix_of_runc_is_named_and_only_a_patch_with_the_services_installs_it_at_the_reboot(lab):
     old, before, services = state(lab, "runc"), boot(lab), {"clusterctl_with_services": True}
     offer(lab, "runc", old[3:] + "+fix1", contents=SAME_RUNC)
-    assert warnings(lab) == {"service_updates": "there are security updates for runc"} and not report(lab, "fetch")["work"]
+    assert (
+        warnings(lab) == {"service_updates": "there are security updates for runc"} and not report(lab, "fetch")["work"]
+    )
     planned = play(lab, "survey", clusterctl_patched=[NODE], **services).must().facts("clusterctl_updates")[NODE]
     assert (planned["packages"], planned["needs_reboot"]) == (["runc"], True)
-    assert report(lab, "fetch", **services)["work"] and report(lab, "patch", **services)["needs_reboot"] and state(lab, "runc") == old
+    assert (
+        report(lab, "fetch", **services)["work"]
+        and report(lab, "patch", **services)["needs_reboot"]
+        and state(lab, "runc") == old
+    )
     play(lab, "reboot", **services).must()
     assert state(lab, "runc") == old + "+fix1" and boot(lab) != before
     assert play(lab, "verify").must().unhealthy() == {} and warnings(lab) == {}

@@ -1,4 +1,6 @@
-"""The role registry with a real one in swarm mode: a registry of somebody's own, with TLS and passwords, on the second node."""
+"""The role registry with a real one in swarm mode: a registry of somebody's own, with TLS and passwords, on the second
+node.
+"""
 
 import subprocess
 
@@ -47,8 +49,16 @@ def node_and_registry(tmp_path_factory):
 
 
 def run(lab, playbook, **variables):
-    given = {"registry_provider": "external", "registry_address": PLACE, "registry_ca_file": str(lab.authority), "registry_username": USER,
-             "registry_password": PASSWORD, "clusterctl_services": SERVICES, "registry_wait": 2, **variables}
+    given = {
+        "registry_provider": "external",
+        "registry_address": PLACE,
+        "registry_ca_file": str(lab.authority),
+        "registry_username": USER,
+        "registry_password": PASSWORD,
+        "clusterctl_services": SERVICES,
+        "registry_wait": 2,
+        **variables,
+    }
     return lab.play(playbook, lab.inventory(["node1"], node_vars={"node1": given}))
 
 
@@ -58,7 +68,9 @@ def verdict(lab, **variables):
 
 def pull(lab):
     """(exit code, output) of a pull for which nothing is there yet."""
-    done = lab.lab("exec", "node1", "sh", "-c", f"docker image rm {IMAGE} >/dev/null 2>&1; docker pull {IMAGE}", check=False)
+    done = lab.lab(
+        "exec", "node1", "sh", "-c", f"docker image rm {IMAGE} >/dev/null 2>&1; docker pull {IMAGE}", check=False
+    )
     return done.returncode, done.stdout
 
 
@@ -81,7 +93,12 @@ def test_with_the_role_it_pulls(nodes):
     first = run(nodes, "site").must()
     assert "registry" in first.changed_services()["node1"] and PASSWORD not in first.output
     archive = subprocess.run(["tar", "-C", "/bin", "-c", "busybox"], check=True, stdout=subprocess.PIPE).stdout
-    subprocess.run([TOP / "scripts" / "lab", "exec", "node1", "docker", "import", "-", IMAGE], env=nodes.environment, input=archive, check=True)
+    subprocess.run(
+        [TOP / "scripts" / "lab", "exec", "node1", "docker", "import", "-", IMAGE],
+        env=nodes.environment,
+        input=archive,
+        check=True,
+    )
     nodes.on("node1", f"docker push {IMAGE}")
     code, output = pull(nodes)
     assert code == 0, output

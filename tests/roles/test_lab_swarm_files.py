@@ -1,4 +1,7 @@
-"""The modules that read and write a swarm's private files run against each of Debian's Docker engines. Most swarms have autolock."""
+"""The modules that read and write a swarm's private files run against each of Debian's Docker engines.
+
+Most swarms have autolock.
+"""
 
 import contextlib
 import functools
@@ -79,9 +82,15 @@ def get(manager, path):
 
 def content(manager):
     swarm = get(manager, "/swarm")
-    return {"swarm": {name: swarm[name] for name in ("ID", "Spec", "TLSInfo", "DefaultAddrPool", "DataPathPort")}, "unlock key": unlock_key(manager),
-            "networks": {one["Id"]: one["IPAM"]["Config"] for one in get(manager, "/networks") if one["Scope"] == "swarm"},
-            **{path: {one["ID"]: one["Spec"] for one in get(manager, path)} for path in ("/services", "/secrets", "/configs")}}
+    return {
+        "swarm": {name: swarm[name] for name in ("ID", "Spec", "TLSInfo", "DefaultAddrPool", "DataPathPort")},
+        "unlock key": unlock_key(manager),
+        "networks": {one["Id"]: one["IPAM"]["Config"] for one in get(manager, "/networks") if one["Scope"] == "swarm"},
+        **{
+            path: {one["ID"]: one["Spec"] for one in get(manager, path)}
+            for path in ("/services", "/secrets", "/configs")
+        },
+    }
 
 
 def restart_and_unlock(manager, key):
@@ -106,8 +115,15 @@ def save(manager, **arguments):
 def restore(machine, archive, **arguments):
     path = machine.folder / "swarm.tar.gz"
     path.write_bytes(archive)
-    return machine.module("swarm_data", op="restore", archive=str(path), sha256=hashlib.sha256(archive).hexdigest(), address=machine.address,
-                          name=machine.folder.name, **arguments)
+    return machine.module(
+        "swarm_data",
+        op="restore",
+        archive=str(path),
+        sha256=hashlib.sha256(archive).hexdigest(),
+        address=machine.address,
+        name=machine.folder.name,
+        **arguments,
+    )
 
 
 @pytest.mark.parametrize("saved_by, restored_by", [*zip(VERSIONS, VERSIONS), *itertools.pairwise(VERSIONS)])
@@ -119,7 +135,9 @@ def test_a_restore_at_another_address_keeps_everything_and_takes_a_new_manager(s
     before, archive = content(old), save(old)
     old.switch_off()
     restore(new, archive)
-    assert content(new) == before and [node["ManagerStatus"]["Addr"] for node in get(new, "/nodes")] == [new.address + ":2377"]
+    assert content(new) == before and [node["ManagerStatus"]["Addr"] for node in get(new, "/nodes")] == [
+        new.address + ":2377"
+    ]
     assert not restore(new, archive)["changed"]
     restart_and_unlock(new, key)
     second = start(restored_by)
@@ -134,16 +152,27 @@ def labels(manager):
 def admit(machine, manager):
     """Joins as the role does, by the machine's name."""
     machine.sh(f"docker swarm join --token {manager.sh('docker swarm join-token -q worker')} {manager.address}:2377")
-    manager.module("clusterctl_swarm", op="admit", node_id=machine.sh("docker info -f '{{.Swarm.NodeID}}'"), names=[machine.folder.name])
+    manager.module(
+        "clusterctl_swarm",
+        op="admit",
+        node_id=machine.sh("docker info -f '{{.Swarm.NodeID}}'"),
+        names=[machine.folder.name],
+    )
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_a_restore_gives_the_saved_managers_labels_and_pinned_services_to_no_other_machine(start, version):
     old, new = start(version), start(version)
     found(old)
-    service = "docker service create --detach --no-resolve-image --restart-delay 0s --name %s --constraint %s localhost/box:1; "
-    old.sh("docker node update --label-add disk=one node1; " + service % ("db", "node.labels.disk==one") +
-           service % ("mail", "node.id==$(docker info -f '{{.Swarm.NodeID}}')"))
+    service = (
+        "docker service create --detach --no-resolve-image --restart-delay 0s --name %s --constraint %s"
+        " localhost/box:1; "
+    )
+    old.sh(
+        "docker node update --label-add disk=one node1; "
+        + service % ("db", "node.labels.disk==one")
+        + service % ("mail", "node.id==$(docker info -f '{{.Swarm.NodeID}}')")
+    )
     settings, archive = get(old, "/swarm")["Spec"], save(old)
     old.sh("docker swarm leave --force")
     assert [notice["code"] for notice in restore(new, archive)["notices"]] == ["labels_wait", "pinned_by_name"]
@@ -163,9 +192,15 @@ def test_the_saved_manager_is_refused_when_it_boots_after_a_restore_on_its_peer(
     peer.sh("docker swarm leave --force")
     restore(peer, archive)
     saved.restart_engine()
-    until(lambda: "was removed from swarm" in (saved.folder / "dockerd.log").read_text(), "the saved manager is refused")
-    node, = get(peer, "/nodes")
-    assert node["ID"] not in old_ids and node["Description"]["Hostname"] == "node2" and not peer.sh("docker network ls -q -f scope=swarm")
+    until(
+        lambda: "was removed from swarm" in (saved.folder / "dockerd.log").read_text(), "the saved manager is refused"
+    )
+    (node,) = get(peer, "/nodes")
+    assert (
+        node["ID"] not in old_ids
+        and node["Description"]["Hostname"] == "node2"
+        and not peer.sh("docker network ls -q -f scope=swarm")
+    )
 
 
 def test_the_backup_of_a_restored_manager_is_restored_on_it_with_the_same_id(start):
@@ -221,7 +256,12 @@ def test_a_forced_recovery_keeps_everything_and_the_lock(start, version, state):
     lost.switch_off()
     given = {"address": survivor.address, "unlock_key": key}
     standing = survivor.module("swarm_recovery", op="assess", **given)["standing"]
-    assert (standing["state"], standing["has_data"], standing["leader"], standing.get("problem")) == (state, True, False, None)
+    assert (standing["state"], standing["has_data"], standing["leader"], standing.get("problem")) == (
+        state,
+        True,
+        False,
+        None,
+    )
     assert "forced a new cluster" in survivor.module("swarm_recovery", op="force", **given)["changes"]
     assert content(survivor) == before and not survivor.module("swarm_recovery", op="force", **given)["changed"]
     restart_and_unlock(survivor, key)
@@ -265,10 +305,14 @@ def test_rotations_replace_the_tokens_the_ca_and_the_unlock_key(start, version):
     assert not set(get(manager, "/swarm")["JoinTokens"].values()) & set(before["JoinTokens"].values())
     rotate_ca(manager)
     assert get(manager, "/swarm")["TLSInfo"]["TrustRoot"] != before["TLSInfo"]["TrustRoot"]
-    key = manager.module("swarm_rotation", step="renew-unlock-key", replaces=hashlib.sha256(old_key.encode()).hexdigest())["key"]
+    key = manager.module(
+        "swarm_rotation", step="renew-unlock-key", replaces=hashlib.sha256(old_key.encode()).hexdigest()
+    )["key"]
     assert key != old_key
     restart_and_unlock(manager, key)
-    assert content(manager)["swarm"]["Spec"] == dict(before["Spec"], CAConfig=dict(before["Spec"]["CAConfig"], ForceRotate=1))
+    assert content(manager)["swarm"]["Spec"] == dict(
+        before["Spec"], CAConfig=dict(before["Spec"]["CAConfig"], ForceRotate=1)
+    )
 
 
 CHURN = """(n=0; while :; do n=$((n + 1)); echo x | docker secret create s$n -; docker network create -d overlay n$n
@@ -281,7 +325,13 @@ def test_a_follower_is_verified_and_saved_while_the_swarm_keeps_changing(start, 
     found(leader)
     leader.sh("head -c 400000 /dev/urandom | docker config create large -")
     join(follower, leader)
-    assert follower.module("swarm_data", op="save")["report"]["verified"] == {"services": 1, "secrets": 1, "configs": 2, "networks": 2, "nodes": 2}
+    assert follower.module("swarm_data", op="save")["report"]["verified"] == {
+        "services": 1,
+        "secrets": 1,
+        "configs": 2,
+        "networks": 2,
+        "nodes": 2,
+    }
     leader.sh(CHURN)
     until(lambda: get(leader, "/services/web")["Spec"]["Labels"], "the swarm changes")
     for _ in range(6):
@@ -295,7 +345,10 @@ def test_a_damaged_file_fails_verify_the_backup_and_the_restore(start, pattern):
     found(old)
     old.sh("docker swarm update --snapshot-interval 10000")
     assert old.module("swarm_own_data")["fault"] == {}
-    old.sh(f"for file in /var/lib/docker/swarm/raft/{pattern}; do echo damaged | dd of=$file bs=1 seek=1000 conv=notrunc; done")
+    old.sh(
+        f"for file in /var/lib/docker/swarm/raft/{pattern}; do echo damaged | dd of=$file bs=1 seek=1000 conv=notrunc;"
+        " done"
+    )
     assert old.module("swarm_own_data")["fault"]["cause"] == "data_incomplete"
     assert "would not restore the swarm" in old.module("swarm_data", op="save", check=False)["msg"]
     assert "data_incomplete" in old.sh("cat /run/clusterctl-swarm-damage.json")

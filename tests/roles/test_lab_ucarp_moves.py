@@ -1,11 +1,32 @@
-"""The virtual address has one holder whatever happens, with both providers. With -s, the first two tests print how long it does not answer."""
+"""The virtual address has one holder whatever happens, with both providers.
+
+With -s, the first two tests print how long it does not answer.
+"""
 
 import time
 
 import pytest
 import repetitions
-from vip_lab import (MANAGERS, SHARE, UNIT, WATCHDOG, alone, answering, converge, everywhere, fixtures, holder, holders, look, moved, others, seconds_until,
-                     settled, timed_silence, vip)
+from vip_lab import (
+    MANAGERS,
+    SHARE,
+    UNIT,
+    WATCHDOG,
+    alone,
+    answering,
+    converge,
+    everywhere,
+    fixtures,
+    holder,
+    holders,
+    look,
+    moved,
+    others,
+    seconds_until,
+    settled,
+    timed_silence,
+    vip,
+)
 
 ROUNDS = repetitions.rounds(1, 3)
 
@@ -14,7 +35,9 @@ only_with_ucarp = pytest.mark.parametrize("founded", ["ucarp"], indirect=True, i
 
 
 def report(lab, what, silences):
-    print("\n%s, %s: %s s without an answer" % (lab.provider, what, ", ".join("%.2f" % seconds for seconds in silences)))
+    print(
+        "\n%s, %s: %s s without an answer" % (lab.provider, what, ", ".join("%.2f" % seconds for seconds in silences))
+    )
 
 
 def hand_over(lab, node, in_service=False, **more):
@@ -23,7 +46,9 @@ def hand_over(lab, node, in_service=False, **more):
 
 def power_on(lab, node):
     lab.lab("start", node)
-    seconds_until(lab, lambda: lab.on(node, "systemctl is-active " + UNIT, check=False) == "active", "the node is up again", 90)
+    seconds_until(
+        lab, lambda: lab.on(node, "systemctl is-active " + UNIT, check=False) == "active", "the node is up again", 90
+    )
 
 
 def stays_with(lab, node):
@@ -139,11 +164,16 @@ def test_address_on_a_backup_goes_away_even_after_the_watchdog_was_killed(ucarp)
 
 @pytest.mark.parametrize("victims", ["head -n 9", "head -n 1", "tail -n 1"], ids=["all", "first", "last"])
 def test_processes_killed(ucarp, victims):
-    """With keepalived the unit has three processes. Whichever dies, the unit starts anew and leaves no address behind."""
+    """With keepalived the unit has three processes.
+
+    Whichever dies, the unit starts anew and leaves no address behind.
+    """
     node = holder(ucarp)
     before = ucarp.on(node, "systemctl show -p InvocationID " + UNIT)
     ucarp.on(node, "kill -KILL $(grep -l /%s /proc/[0-9]*/cgroup | cut -d/ -f3 | sort -n | %s)" % (UNIT, victims))
-    seconds_until(ucarp, lambda: ucarp.on(node, "systemctl show -p InvocationID " + UNIT) != before, "the unit has started again")
+    seconds_until(
+        ucarp, lambda: ucarp.on(node, "systemctl show -p InvocationID " + UNIT) != before, "the unit has started again"
+    )
     seconds_until(ucarp, lambda: settled(ucarp), "one holder again")
     assert ucarp.on(holder(ucarp), "cat /run/clusterctl-ucarp/held") == "eth0 " + vip(ucarp)
 
@@ -173,14 +203,20 @@ def test_own_check_command_and_a_cluster_where_all_are_unhealthy(ucarp):
     mark = "/tmp/may hold $(false)"
     for node in MANAGERS:
         ucarp.on(node, "touch '%s'" % mark)
-    converge(ucarp, **everywhere(ucarp_check_command=["test", "-e", mark], ucarp_check_interval=1, ucarp_interval=1)).must()
+    converge(
+        ucarp, **everywhere(ucarp_check_command=["test", "-e", mark], ucarp_check_interval=1, ucarp_interval=1)
+    ).must()
     seconds_until(ucarp, lambda: settled(ucarp), "settings changed, one holder")
     node = holder(ucarp)
     ucarp.on(node, "rm '%s'" % mark)
     seconds_until(ucarp, lambda: moved(ucarp, node), "the check fails on the holder, another one holds")
     for other in others(node):
         ucarp.on(other, "rm '%s'" % mark)
-    seconds_until(ucarp, lambda: all("demoted" in ucarp.on(name, "ls /run/clusterctl-ucarp") for name in MANAGERS), "the check fails everywhere")
+    seconds_until(
+        ucarp,
+        lambda: all("demoted" in ucarp.on(name, "ls /run/clusterctl-ucarp") for name in MANAGERS),
+        "the check fails everywhere",
+    )
     seconds_until(ucarp, lambda: has_steady_holder(ucarp), "the address is still somewhere")
     last = others(holder(ucarp))[0]
     ucarp.on(last, "touch '%s'" % mark)
@@ -191,12 +227,20 @@ def test_own_check_command_and_a_cluster_where_all_are_unhealthy(ucarp):
 def test_verify_of_a_survivor_whose_services_are_back_ends_after_the_provider_has_restarted(ucarp):
     mark, main_pid = "/tmp/healthy", "systemctl show -p MainPID --value " + UNIT
     # The watchdog needs longer for ten checks than verify does for one look.
-    settings = everywhere(ucarp_check_command=["test", "-e", mark], ucarp_check_interval=1, ucarp_interval=1, ucarp_check_failures=10)
+    settings = everywhere(
+        ucarp_check_command=["test", "-e", mark], ucarp_check_interval=1, ucarp_interval=1, ucarp_check_failures=10
+    )
     converge(ucarp, **settings).must()
     for other in others("node1"):
         ucarp.on(other, f"systemctl stop {WATCHDOG} {UNIT}")
-    seconds_until(ucarp, lambda: "demoted" in ucarp.on("node1", "ls /run/clusterctl-ucarp") and has_steady_holder(ucarp), "the unhealthy survivor holds")
-    assert look(ucarp, ["node1"], {"ucarp_verify_wait": 1}, **settings)["node1"]["healthy"], "dead services are no fault of the address"
+    seconds_until(
+        ucarp,
+        lambda: "demoted" in ucarp.on("node1", "ls /run/clusterctl-ucarp") and has_steady_holder(ucarp),
+        "the unhealthy survivor holds",
+    )
+    assert look(ucarp, ["node1"], {"ucarp_verify_wait": 1}, **settings)["node1"][
+        "healthy"
+    ], "dead services are no fault of the address"
     before = ucarp.on("node1", f"touch {mark}; {main_pid}")
     assert look(ucarp, ["node1"], {"ucarp_verify_wait": 60}, **settings)["node1"]["healthy"]
     assert ucarp.on("node1", main_pid) != before and holders(ucarp) == ["node1"]

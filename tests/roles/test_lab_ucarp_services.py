@@ -10,7 +10,9 @@ founded, ucarp = fixtures("services", ("base", "docker", "etcd", "ucarp"))
 def wait_until_watched(lab, service):
     """The watchdog ignores a service that it has never seen working."""
     armed = "cat /var/lib/clusterctl-node/ucarp-armed.json"
-    seconds_until(lab, lambda: all(service in lab.on(node, armed, check=False) for node in MANAGERS), service + " is watched")
+    seconds_until(
+        lab, lambda: all(service in lab.on(node, armed, check=False) for node in MANAGERS), service + " is watched"
+    )
 
 
 def test_dead_etcd_hands_over(ucarp):
@@ -23,7 +25,11 @@ def test_dead_etcd_hands_over(ucarp):
     finally:
         ucarp.on(node, "systemctl start etcd")
     new = holder(ucarp)
-    seconds_until(ucarp, lambda: "demoted" not in ucarp.on(node, "ls /run/clusterctl-ucarp"), "etcd started, the node takes part again")
+    seconds_until(
+        ucarp,
+        lambda: "demoted" not in ucarp.on(node, "ls /run/clusterctl-ucarp"),
+        "etcd started, the node takes part again",
+    )
     time.sleep(6)
     assert holders(ucarp) == [new] and len(answering(ucarp)) == 1
     assert converge(ucarp).must().changed() == {}

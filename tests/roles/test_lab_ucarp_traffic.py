@@ -10,11 +10,20 @@ import pytest
 from vip_lab import MANAGERS, UNIT, alone, answering, fixtures, holder, look, moved, others, seconds_until, vip
 
 PROXY, ON_HOST = 80, 8000
-SERVICE = ("docker service create -q --name proxy --no-resolve-image --stop-grace-period 1s --publish mode=host,published=80,target=80 "
-           "--mount type=bind,source=/usr,target=/usr,readonly %s empty:1 /usr/bin/python3 /usr/vip_traffic.py serve 80")
-TRACES = "iptables -t mangle -S PREROUTING; ip route show table local dev lo; cd /proc/sys/net/ipv4/conf/eth0; cat arp_ignore arp_announce"
+SERVICE = (
+    "docker service create -q --name proxy --no-resolve-image --stop-grace-period 1s --publish"
+    " mode=host,published=80,target=80 --mount type=bind,source=/usr,target=/usr,readonly %s empty:1 /usr/bin/python3"
+    " /usr/vip_traffic.py serve 80"
+)
+TRACES = (
+    "iptables -t mangle -S PREROUTING; ip route show table local dev lo; cd /proc/sys/net/ipv4/conf/eth0; cat"
+    " arp_ignore arp_announce"
+)
 # Like ufw and firewalld, this drops what belongs to no known connection.
-FIREWALL = "for chain in INPUT FORWARD; do iptables -I $chain -i eth0 -p tcp ! --syn -m conntrack --ctstate NEW,INVALID -j DROP; done"
+FIREWALL = (
+    "for chain in INPUT FORWARD; do iptables -I $chain -i eth0 -p tcp ! --syn -m conntrack --ctstate NEW,INVALID -j"
+    " DROP; done"
+)
 
 founded, ucarp = fixtures("traffic", ("base", "docker", "ucarp", "swarm"))
 only_with_ucarp = pytest.mark.parametrize("founded", ["ucarp"], indirect=True, ids=["by_ucarp"])
@@ -27,13 +36,28 @@ def cluster_with_a_server_on_each_manager(request, founded):  # pylint: disable=
         for node in lab.everyone():
             lab.on(node, f"cat >/usr/vip_traffic.py <<'END'\n{program}END")
         for node in MANAGERS:
-            lab.on(node, f"set -e; cd /; tar c lib* | docker import - empty:1; systemd-run python3 /usr/vip_traffic.py serve {ON_HOST}; {FIREWALL}")
+            lab.on(
+                node,
+                (
+                    "set -e; cd /; tar c lib* | docker import - empty:1; systemd-run python3 /usr/vip_traffic.py serve"
+                    f" {ON_HOST}; {FIREWALL}"
+                ),
+            )
     yield request.getfixturevalue("ucarp")
     lab.on("node1", "docker service rm proxy", check=False)
 
 
 def play(lab, playbook, node, availability="active", **more):
-    return lab.play(playbook, alone(lab, node, node_vars={node: {"clusterctl_availability": availability}}, clusterctl_accept_downtime=True, **more))
+    return lab.play(
+        playbook,
+        alone(
+            lab,
+            node,
+            node_vars={node: {"clusterctl_availability": availability}},
+            clusterctl_accept_downtime=True,
+            **more,
+        ),
+    )
 
 
 def step_aside(lab, node, **more):
@@ -56,7 +80,9 @@ def answers(lab):
 def clients(lab, *ports):
     result = {}
     with ThreadPoolExecutor() as pool:
-        output = pool.submit(lab.on, "node4", f"python3 /usr/vip_traffic.py call {vip(lab)} " + " ".join(map(str, ports)))
+        output = pool.submit(
+            lab.on, "node4", f"python3 /usr/vip_traffic.py call {vip(lab)} " + " ".join(map(str, ports))
+        )
         lab.on("node4", "timeout 30 sh -c 'until rm /tmp/calling; do sleep 0.2; done'")
         yield result
     result.update(json.loads(output.result()))
@@ -82,7 +108,9 @@ def test_a_handover_and_a_drain_move_the_address_once_and_break_no_connection(si
         assert notices(play(site, "availability", finished, "drain", clusterctl_still_due=[node])) == []
     assert (result, holder(site)) == ({"failed": [], "servers": 2}, due)
     site.on(due, "systemctl stop " + UNIT)
-    seconds_until(site, lambda: moved(site, due) and answers(site), "the holder has failed, and the active manager has taken over")
+    seconds_until(
+        site, lambda: moved(site, due) and answers(site), "the holder has failed, and the active manager has taken over"
+    )
     site.on(due, "systemctl start " + UNIT)
     play(site, "availability", finished).must()
     assert holder(site) == node and "ucarp-a" not in site.on(finished, "ls /var/lib/clusterctl-node | grep -v armed")
@@ -91,16 +119,26 @@ def test_a_handover_and_a_drain_move_the_address_once_and_break_no_connection(si
 def test_a_move_has_one_holder_and_leaves_nothing_if_its_run_is_killed(site):
     node, before = holder(site), traces(site)
     with endless_connection(site, ON_HOST), ThreadPoolExecutor() as pool:
-        run = pool.submit(step_aside, site, node, clusterctl_run_id="killed", ucarp_connections_wait=15, ucarp_handover_wait=5)
+        run = pool.submit(
+            step_aside, site, node, clusterctl_run_id="killed", ucarp_connections_wait=15, ucarp_handover_wait=5
+        )
         seconds_until(site, lambda: moved(site, node), "the address has moved", 90)
         for name in others(node):  # The run must not get to tidy up there.
             site.on(name, "iptables -I INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset")
-        site.on(node, "sleep 2; kill -KILL $(grep -lsz '^CLUSTERCTL_RUN_ID=killed$' /proc/[0-9]*/environ | cut -d/ -f3)", check=False)
+        site.on(
+            node,
+            "sleep 2; kill -KILL $(grep -lsz '^CLUSTERCTL_RUN_ID=killed$' /proc/[0-9]*/environ | cut -d/ -f3)",
+            check=False,
+        )
         assert run.result().code != 0
         for name in others(node):
             site.on(name, "iptables -D INPUT 1")
         assert len(answering(site)) == 1 and sum(now != then for now, then in zip(traces(site), before)) == 2
-        assert sorted((fact["role"], fact["healthy"]) for fact in look(site).values()) == [("backup", True), ("backup", True), ("holder", True)]
+        assert sorted((fact["role"], fact["healthy"]) for fact in look(site).values()) == [
+            ("backup", True),
+            ("backup", True),
+            ("holder", True),
+        ]
         seconds_until(site, lambda: traces(site) == before, "the rules, the route and the settings are gone", 90)
     play(site, "handover", node).must()
 
@@ -117,7 +155,13 @@ def test_a_move_says_when_it_cuts_connections(site):
 
     node, without_tee = holder(site), "/usr/local/sbin/iptables"
     for name in MANAGERS:
-        site.on(name, f"printf '#!/bin/bash\\nexec /usr/sbin/iptables \"${{@/TEE/ABSENT}}\"' >{without_tee}; chmod +x {without_tee}")
+        site.on(
+            name,
+            (
+                f"printf '#!/bin/bash\\nexec /usr/sbin/iptables \"${{@/TEE/ABSENT}}\"' >{without_tee}; chmod +x"
+                f" {without_tee}"
+            ),
+        )
     with clients(site, ON_HOST) as result:
         run = step_aside(site, node)
     for name in MANAGERS:
@@ -134,7 +178,11 @@ def take_out(lab, node):
     run = play(lab, "availability", node, "drain", clusterctl_coming_back=[node], clusterctl_job_returns=True).must()
     assert moved(lab, node)
     play(lab, "handover", node).must()
-    return {"clusterctl_departures": run.facts("clusterctl_report"), "clusterctl_job_returns": True, "clusterctl_drain_deadline": 0}
+    return {
+        "clusterctl_departures": run.facts("clusterctl_report"),
+        "clusterctl_job_returns": True,
+        "clusterctl_drain_deadline": 0,
+    }
 
 
 @only_with_ucarp
@@ -158,5 +206,11 @@ def test_the_address_stays_with_a_single_proxy(site):
     site.on(other, f"iptables -I OUTPUT -p tcp --dport {PROXY} -j REJECT")
     run = play(site, "availability", node, ucarp_ports_wait=1, **back)
     site.on(other, "iptables -D OUTPUT 1")
-    stops = [one["message"] for one in run.must().facts("clusterctl_scheduling")[node]["warnings"] if one["code"] == "not_back"]
-    assert stops == [f"port 80 of service proxy no longer answers at the virtual address {vip(site)}, which {other} holds"]
+    stops = [
+        one["message"]
+        for one in run.must().facts("clusterctl_scheduling")[node]["warnings"]
+        if one["code"] == "not_back"
+    ]
+    assert stops == [
+        f"port 80 of service proxy no longer answers at the virtual address {vip(site)}, which {other} holds"
+    ]

@@ -49,32 +49,66 @@ class Site(Lab):
         self.groups = {"service-master": ["node1"], "service-worker": WORKERS}
         self.address, self.admin = self.hosts["node1"]["ansible_host"], None
         self.given = {
-            "scheduler_provider": "ucp-swarm", "ucp_version": OLD, "ucp_admin_password": PASSWORD, "ucp_force_minimums": True,
-            "ucp_pod_cidr": "100.64.0.0/16", "ucp_image": MIRROR + "/site/ucp", "dtr_image": MIRROR + "/site/dtr", "dtr_version": MSR,
-            "image_registry_username": "robot", "image_registry_password": "of-the-mirror", "service_vip": "", "registry_address": "registry.lab",
+            "scheduler_provider": "ucp-swarm",
+            "ucp_version": OLD,
+            "ucp_admin_password": PASSWORD,
+            "ucp_force_minimums": True,
+            "ucp_pod_cidr": "100.64.0.0/16",
+            "ucp_image": MIRROR + "/site/ucp",
+            "dtr_image": MIRROR + "/site/dtr",
+            "dtr_version": MSR,
+            "image_registry_username": "robot",
+            "image_registry_password": "of-the-mirror",
+            "service_vip": "",
+            "registry_address": "registry.lab",
             "docker_daemon_options": {"dns": [self.address], "insecure-registries": [MIRROR]},
         }
 
     def fill_mirror(self):
-        names = "".join(f"127.0.0.1 {name}\n" for name in REGISTRIES) + f"{self.address} mirror.lab\n{self.hosts['node2']['ansible_host']} registry.lab\n"
+        names = (
+            "".join(f"127.0.0.1 {name}\n" for name in REGISTRIES)
+            + f"{self.address} mirror.lab\n{self.hosts['node2']['ansible_host']} registry.lab\n"
+        )
         for node in self.everyone():
             self.on(node, f"printf '%s' '{names}' >>/etc/hosts")
         self.run("site", *self.everyone(), only=["base", "docker"]).must()
         self.on("node1", SERVE)
         for image in (("mirantis/ucp", OLD), ("mirantis/ucp", NEW), ("mirantis/dtr", MSR)):
             with open(build(*image), "rb") as archive:
-                subprocess.run([self.script, "exec", "node1", "docker", "load"], stdin=archive, env=self.environment, capture_output=True, check=True)
+                subprocess.run(
+                    [self.script, "exec", "node1", "docker", "load"],
+                    stdin=archive,
+                    env=self.environment,
+                    capture_output=True,
+                    check=True,
+                )
         self.on("node1", PUSH)
 
     def run(self, playbook, *targets, only=(), **more):
         common = {name: more.pop(name) for name in list(more) if name in ("clusterctl_leaving", "clusterctl_managers")}
-        services = {node: ["base", "docker", "swarm", "ucp"] + (["dtr"] if node == "node2" and "dtr" in only else []) for node in self.everyone()}
-        given = {node: {**self.given, "clusterctl_services": services[node], **(more if node in targets else {})} for node in self.everyone()}
+        services = {
+            node: ["base", "docker", "swarm", "ucp"] + (["dtr"] if node == "node2" and "dtr" in only else [])
+            for node in self.everyone()
+        }
+        given = {
+            node: {**self.given, "clusterctl_services": services[node], **(more if node in targets else {})}
+            for node in self.everyone()
+        }
         given["node2"]["clusterctl_capabilities"] = ["dtr-controller"]
         peers = [] if "node1" in targets else ["node1"]
         initiator = None if peers or self.admin else "node1"
-        return self.play(playbook, self.inventory(list(targets), peers, initiator, given, clusterctl_only_services=list(only),
-                                                  clusterctl_endpoint=self.address, **common))
+        return self.play(
+            playbook,
+            self.inventory(
+                list(targets),
+                peers,
+                initiator,
+                given,
+                clusterctl_only_services=list(only),
+                clusterctl_endpoint=self.address,
+                **common,
+            ),
+        )
 
     def sessions(self):
         return Ucp(self.address).json("/standin/sessions")
@@ -94,7 +128,9 @@ def codes(run, fact, node):
 
 def test_the_check_warns_of_debian_and_refuses_a_range_that_hides_the_node(site):
     run = site.run("check", "node1", ucp_service_cidr=site.address.rpartition(".")[0] + ".0/24")
-    assert codes(run, "clusterctl_problems", "node1") == ["ucp_address_range"] and codes(run, "clusterctl_warnings", "node1") == ["ucp_system", "ucp_edition"]
+    assert codes(run, "clusterctl_problems", "node1") == ["ucp_address_range"] and codes(
+        run, "clusterctl_warnings", "node1"
+    ) == ["ucp_system", "ucp_edition"]
 
 
 def test_ucp_is_installed_from_the_mirror_and_is_ready_when_main_ends(site):
@@ -132,9 +168,15 @@ def test_a_node_with_msr_is_given_time_after_a_reboot(site):
 
 
 def test_the_archives_of_both_vendors_reach_the_control_host_and_leave_the_nodes(site, tmp_path):
-    for service, node, version, member in (("ucp", "node1", OLD, "ucp-backup/version"), ("dtr", "node2", MSR, f"dtr-backup-v{MSR}/rethink/properties/0")):
+    for service, node, version, member in (
+        ("ucp", "node1", OLD, "ucp-backup/version"),
+        ("dtr", "node2", MSR, f"dtr-backup-v{MSR}/rethink/properties/0"),
+    ):
         run = site.run("backup", node, only=[service], clusterctl_backup_dir=str(tmp_path)).must()
-        report, archive = run.facts("clusterctl_report")[node]["services"][service], tmp_path / service / f"{service}-{version}.tar"
+        report, archive = (
+            run.facts("clusterctl_report")[node]["services"][service],
+            tmp_path / service / f"{service}-{version}.tar",
+        )
         assert (report["version"], report["files"]) == (version, [archive.name]) and PASSWORD not in run.output
         assert list(archive.parent.iterdir()) == [archive] and archive.stat().st_mode & 0o777 == 0o600
         with tarfile.open(archive) as opened:
@@ -144,7 +186,11 @@ def test_the_archives_of_both_vendors_reach_the_control_host_and_leave_the_nodes
 
 def test_a_drained_worker_is_verified_with_a_warning(site):
     site.on("node1", "docker node update --availability drain node3")
-    fact = site.run("verify", "node3", only=["ucp"], clusterctl_availability="drain").must().facts("clusterctl_service_ucp")["node3"]
+    fact = (
+        site.run("verify", "node3", only=["ucp"], clusterctl_availability="drain")
+        .must()
+        .facts("clusterctl_service_ucp")["node3"]
+    )
     site.on("node1", "docker node update --availability active node3")
     assert [warning["code"] for warning in fact["warnings"]] == ["ucp_not_active"]
 

@@ -1,4 +1,6 @@
-"""The role volplugin on two managers and a worker: what it brings, what verify sees, how the store gains and loses members."""
+"""The role volplugin on two managers and a worker: what it brings, what verify sees, how the store gains and loses
+members.
+"""
 
 import json
 
@@ -25,9 +27,15 @@ def mended(nodes):
 
 # ---- install ------------------------------------------------------------------------------------
 
+
 def test_check_says_what_is_missing(nodes):
     assert nodes.run("check").must().facts("clusterctl_problems") == {"node1": [], "node2": [], "node3": []}
-    wrong = {"volplugin_checksums": {}, "volplugin_trials": {}, "volplugin_archive": "/nowhere.tar.bz2", "volplugin_networks": ["192.0.2.0/24"]}
+    wrong = {
+        "volplugin_checksums": {},
+        "volplugin_trials": {},
+        "volplugin_archive": "/nowhere.tar.bz2",
+        "volplugin_networks": ["192.0.2.0/24"],
+    }
     run = nodes.run("check", extra=wrong)
     codes = [problem["code"] for problem in run.facts("clusterctl_problems")["node3"]]
     assert codes == ["volplugin_archive", "volplugin_checksum", "volplugin_networks", "volplugin_policy"]
@@ -38,8 +46,13 @@ def test_install(nodes):
     assert all("volplugin" in services for services in run.changed_services().values())
     assert set(nodes.members()) == {"node1", "node2"}
     running = "systemctl list-units --plain --no-legend --state=active 'clusterctl-volplugin*' | cut -d' ' -f1"
-    assert nodes.on("node3", running).split() == ["clusterctl-volplugin-firewall.service", "clusterctl-volplugin.service"]
-    assert nodes.on("node1", running).split() == ["clusterctl-volplugin-%s.service" % name for name in ("apiserver", "etcd", "firewall", "supervisor")]
+    assert nodes.on("node3", running).split() == [
+        "clusterctl-volplugin-firewall.service",
+        "clusterctl-volplugin.service",
+    ]
+    assert nodes.on("node1", running).split() == [
+        "clusterctl-volplugin-%s.service" % name for name in ("apiserver", "etcd", "firewall", "supervisor")
+    ]
     assert nodes.supervisor() == "node1"
     assert nodes.on("node2", HOME + "/volcli policy list") == "shared"
 
@@ -52,7 +65,10 @@ def test_compare_names_a_difference_and_changes_nothing(nodes):
     def differences(**more):
         run = nodes.run("check", clusterctl_compare=True, **more).must()
         assert run.changed() == {}
-        return {host: [entry["message"] for entry in found if entry["service"] == "volplugin"] for host, found in run.facts("clusterctl_differences").items()}
+        return {
+            host: [entry["message"] for entry in found if entry["service"] == "volplugin"]
+            for host, found in run.facts("clusterctl_differences").items()
+        }
 
     assert differences() == {"node1": [], "node2": [], "node3": []}
     before = nodes.on("node1", HOME + "/volcli global get")
@@ -64,7 +80,9 @@ def test_compare_names_a_difference_and_changes_nothing(nodes):
 def test_every_node_is_healthy_and_verify_leaves_no_volume(nodes):
     facts = nodes.facts()
     members = nodes.members()
-    assert [fact["message"] for fact in facts.values()] == ["", "", ""] and {fact["version"] for fact in facts.values()} == {nodes.archive.version}
+    assert [fact["message"] for fact in facts.values()] == ["", "", ""] and {
+        fact["version"] for fact in facts.values()
+    } == {nodes.archive.version}
     assert [facts[name].get("member_id") for name in nodes.hosts] == [members["node1"], members["node2"], None]
     assert nodes.on("node1", HOME + "/volcli volume list-all") == "" == nodes.on("node3", "docker volume ls -q")
 
@@ -72,7 +90,11 @@ def test_every_node_is_healthy_and_verify_leaves_no_volume(nodes):
 def test_docker_uses_volumes(nodes):
     assert nodes.on("node3", "docker volume create -d volcontiv shared/data --opt mount=" + SHARE) == "shared/data"
     assert nodes.on("node1", HOME + "/volcli volume list-all") == "shared/data"
-    nodes.on("node3", "docker volume rm shared/data; %s/volcli --apiserver %s:9005 volume remove shared/data" % (HOME, nodes.hosts["node1"]["ansible_host"]))
+    nodes.on(
+        "node3",
+        "docker volume rm shared/data; %s/volcli --apiserver %s:9005 volume remove shared/data"
+        % (HOME, nodes.hosts["node1"]["ansible_host"]),
+    )
     assert nodes.on("node3", "docker volume ls -q") == ""
 
 
@@ -82,7 +104,14 @@ def test_only_nodes_reach_the_store(nodes):
     address = nodes.hosts["node1"]["ansible_host"]
     connect = "docker run --rm box:1 /busybox nc -w 3 %s %d </dev/null >/dev/null 2>&1 && echo open || echo closed"
     for port in (2389, 9005):
-        assert nodes.on("node3", "curl -s -m 5 -o /dev/null -w '%%{http_code}' http://%s:%d/version" % (address, port), check=False) != "000"
+        assert (
+            nodes.on(
+                "node3",
+                "curl -s -m 5 -o /dev/null -w '%%{http_code}' http://%s:%d/version" % (address, port),
+                check=False,
+            )
+            != "000"
+        )
         assert nodes.on("node3", connect % (address, port)) == "closed"
     # The same request passes when nobody hinders it, so it is the firewall that refuses it.
     nodes.on("node3", HOME + "/firewall down")
@@ -103,16 +132,39 @@ def test_other_networks_take_effect_at_once(healthy):
 
 BROKEN = {
     "driver stopped": ("node3", "systemctl stop clusterctl-volplugin", "clusterctl-volplugin.service is not running"),
-    "driver not enabled": ("node3", "systemctl disable -q clusterctl-volplugin", "clusterctl-volplugin.service is not enabled"),
+    "driver not enabled": (
+        "node3",
+        "systemctl disable -q clusterctl-volplugin",
+        "clusterctl-volplugin.service is not enabled",
+    ),
     "program damaged": ("node3", "echo x >>%s/volcli" % HOME, "not installed, or not all of it"),
-    "interface stopped": ("node1", "systemctl stop clusterctl-volplugin-apiserver", "clusterctl-volplugin-apiserver.service is not running"),
-    "supervisor stopped": ("node1", "systemctl stop clusterctl-volplugin-supervisor", "clusterctl-volplugin-supervisor.service is not running"),
+    "interface stopped": (
+        "node1",
+        "systemctl stop clusterctl-volplugin-apiserver",
+        "clusterctl-volplugin-apiserver.service is not running",
+    ),
+    "supervisor stopped": (
+        "node1",
+        "systemctl stop clusterctl-volplugin-supervisor",
+        "clusterctl-volplugin-supervisor.service is not running",
+    ),
     "member stopped": ("node2", "systemctl stop " + ETCD, "the store: clusterctl-volplugin-etcd.service is inactive"),
     "firewall flushed": ("node2", "iptables -F CLUSTERCTL-VOLPLUGIN", "rules of iptables that close the ports"),
-    "firewall left out": ("node2", "iptables -D INPUT -j CLUSTERCTL-VOLPLUGIN", "rules of iptables that close the ports"),
-    "containers let through": ("node3", "iptables -D DOCKER-USER -j CLUSTERCTL-VOLPLUGIN-OUT", "rules of iptables that close the ports"),
-    "policy changed": ("node1", "echo '%s' | %s/volcli policy upload shared" % (json.dumps(dict(POLICY, unlocked=True)), HOME),
-                       "the policy shared is not as it was left"),
+    "firewall left out": (
+        "node2",
+        "iptables -D INPUT -j CLUSTERCTL-VOLPLUGIN",
+        "rules of iptables that close the ports",
+    ),
+    "containers let through": (
+        "node3",
+        "iptables -D DOCKER-USER -j CLUSTERCTL-VOLPLUGIN-OUT",
+        "rules of iptables that close the ports",
+    ),
+    "policy changed": (
+        "node1",
+        "echo '%s' | %s/volcli policy upload shared" % (json.dumps(dict(POLICY, unlocked=True)), HOME),
+        "the policy shared is not as it was left",
+    ),
     "policy gone": ("node1", "%s/volcli policy delete shared" % HOME, "the policy shared is not as it was left"),
 }
 
@@ -129,19 +181,27 @@ def test_what_is_broken_is_seen_and_repaired(healthy, name):
 def test_an_edited_unit_is_drift(healthy):
     healthy.on("node3", "echo '# edited' >>/etc/systemd/system/clusterctl-volplugin.service")
     fact = healthy.facts(["node3"])["node3"]
-    assert fact["healthy"] and "would write /etc/systemd/system/clusterctl-volplugin.service" in fact["warnings"][0]["message"]
+    assert (
+        fact["healthy"]
+        and "would write /etc/systemd/system/clusterctl-volplugin.service" in fact["warnings"][0]["message"]
+    )
     healthy.converge(["node3"]).must()
     assert healthy.facts(["node3"])["node3"]["warnings"] == []
 
 
 def test_the_units_of_an_earlier_release_stay_until_an_update(healthy):
     """They start the programs directly, so each manager has a supervisor."""
-    plain = (r"sed -i -E 's|^ExecStart=.* (/usr/local/lib/clusterctl-volplugin/vol)|ExecStart=\1|; s/label clusterctl:/label /; /^(Watchdog|ExecStartPost)/d' "
-             "/etc/systemd/system/{0}.service; systemctl daemon-reload; systemctl restart {0}")
+    plain = (
+        r"sed -i -E 's|^ExecStart=.* (/usr/local/lib/clusterctl-volplugin/vol)|ExecStart=\1|; s/label clusterctl:/label"
+        r" /; /^(Watchdog|ExecStartPost)/d' "
+        "/etc/systemd/system/{0}.service; systemctl daemon-reload; systemctl restart {0}"
+    )
     for node in healthy.hosts:
         healthy.on(node, plain.format("clusterctl-volplugin" + "-supervisor" * (node in healthy.managers)))
     facts = healthy.facts()
-    assert all(fact["healthy"] and not any(warning.get("fault") for warning in fact["warnings"]) for fact in facts.values()), facts
+    assert all(
+        fact["healthy"] and not any(warning.get("fault") for warning in fact["warnings"]) for fact in facts.values()
+    ), facts
     assert [warning["code"] for warning in facts["node1"]["warnings"]] == ["volplugin_supervisors", "drifted"]
     healthy.on("node3", "systemctl stop nfs-server")
     assert "nobody answers at" in healthy.wrong("node3"), "volumes are still tried"
@@ -149,7 +209,9 @@ def test_the_units_of_an_earlier_release_stay_until_an_update(healthy):
     healthy.converge(["node1"], extra=ONLY).must()
     assert all(fact["healthy"] for fact in healthy.facts().values()), "a rolling update goes on"
     healthy.converge(extra=ONLY).must()
-    assert [(fact["message"], fact["warnings"]) for fact in healthy.facts().values()] == [("", [])] * 3 and len(healthy.supervisors()) == 1
+    assert [(fact["message"], fact["warnings"]) for fact in healthy.facts().values()] == [("", [])] * 3 and len(
+        healthy.supervisors()
+    ) == 1
 
 
 def test_a_store_that_was_stopped_everywhere(healthy):
@@ -160,11 +222,14 @@ def test_a_store_that_was_stopped_everywhere(healthy):
     assert [fact["message"] for fact in healthy.facts().values()] == ["", "", ""]
 
 
-@pytest.mark.parametrize("node, unit, text", [
-    ("node1", "clusterctl-volplugin-apiserver", "the interface does not answer"),
-    ("node3", "clusterctl-volplugin", "the volume driver does not answer"),
-    ("node2", ETCD, "the store: "),
-])
+@pytest.mark.parametrize(
+    "node, unit, text",
+    [
+        ("node1", "clusterctl-volplugin-apiserver", "the interface does not answer"),
+        ("node3", "clusterctl-volplugin", "the volume driver does not answer"),
+        ("node2", ETCD, "the store: "),
+    ],
+)
 def test_what_hangs_is_seen(healthy, node, unit, text):
     healthy.on(node, "systemctl kill -s STOP " + unit)
     try:
@@ -179,7 +244,10 @@ def test_a_back_end_that_is_not_there(healthy):
         message = healthy.wrong("node3")
     finally:
         healthy.on("node3", "systemctl start nfs-server")
-    assert "volumes of the policy shared do not work here, their back end is nfs %s: nobody answers at" % SHARE in message and "port 2049" in message
+    assert (
+        "volumes of the policy shared do not work here, their back end is nfs %s: nobody answers at" % SHARE in message
+        and "port 2049" in message
+    )
 
 
 def test_a_volume_that_cannot_be_made(healthy):
@@ -214,6 +282,7 @@ def test_a_slow_driver(healthy):
 
 # ---- members ------------------------------------------------------------------------------------
 
+
 def test_a_worker_becomes_a_manager_and_a_worker_again(healthy):
     healthy.managers = ["node1", "node2", "node3"]
     healthy.converge(["node3"]).must()
@@ -222,7 +291,10 @@ def test_a_worker_becomes_a_manager_and_a_worker_again(healthy):
     healthy.managers = ["node1", "node2"]
     healthy.converge(["node3"]).must()
     assert set(healthy.members()) == {"node1", "node2"}
-    assert healthy.on("node3", "systemctl is-active clusterctl-volplugin %s" % ETCD, check=False).split() == ["active", "inactive"]
+    assert healthy.on("node3", "systemctl is-active clusterctl-volplugin %s" % ETCD, check=False).split() == [
+        "active",
+        "inactive",
+    ]
     assert healthy.facts(["node3"])["node3"]["healthy"]
     assert healthy.on("node3", "pgrep -f '[/]supervise'", check=False) == ""
 
@@ -282,9 +354,14 @@ def test_after_a_power_cut_of_all(healthy):
 
 # ---- releases and the end -------------------------------------------------------------------------
 
+
 def test_a_mirror_and_another_release(healthy):
     """node1 is the mirror. A wrong archive is refused, and what runs goes on."""
-    healthy.give("node1", ["sh", "-c", "mkdir -p /srv/mirror; cat >/srv/mirror/volplugin-next.tar.bz2"], healthy.archive.path.read_bytes())
+    healthy.give(
+        "node1",
+        ["sh", "-c", "mkdir -p /srv/mirror; cat >/srv/mirror/volplugin-next.tar.bz2"],
+        healthy.archive.path.read_bytes(),
+    )
     healthy.on("node1", "systemd-run -q --unit mirror python3 -m http.server -d /srv/mirror 8000")
     url = "http://%s:8000/volplugin-{version}.tar.bz2" % healthy.hosts["node1"]["ansible_host"]
     checksum = healthy.archive.checksum
@@ -293,7 +370,9 @@ def test_a_mirror_and_another_release(healthy):
     assert "has the checksum %s" % checksum in run.failed()["node1"]["msg"]
     assert all(fact["healthy"] for fact in healthy.facts().values())
     healthy.settings_of_role.update(newer)
-    assert "version %s runs, next is wanted" % healthy.archive.version in str(healthy.facts(["node3"])["node3"]["warnings"])
+    assert "version %s runs, next is wanted" % healthy.archive.version in str(
+        healthy.facts(["node3"])["node3"]["warnings"]
+    )
     healthy.converge().must()
     assert {fact["version"] for fact in healthy.facts().values()} == {"next"}
     assert healthy.converge().must().changed() == {}

@@ -1,4 +1,7 @@
-"""Three managers with a virtual address, and a fourth node that looks at it from outside. The tests of the role ucarp share this."""
+"""Three managers with a virtual address, and a fourth node that looks at it from outside.
+
+The tests of the role ucarp share this.
+"""
 
 import contextlib
 import json
@@ -40,14 +43,23 @@ class VipLab(Lab):
     def on(self, node, script, check=True):
         """These tests look at the nodes all the time, and `scripts/lab exec` asks the engine three questions more."""
         container = "clusterctl-%s-%s" % (self.settings["LAB_NAME"], node)
-        done = subprocess.run(["docker", "-H", self.settings["DOCKER_HOST"], "exec", container, "sh", "-c", script],
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600)
+        done = subprocess.run(
+            ["docker", "-H", self.settings["DOCKER_HOST"], "exec", container, "sh", "-c", script],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=600,
+        )
         assert done.returncode == 0 or not check, "%s: %s: %s" % (node, script, done.stdout)
         return done.stdout.strip()
 
 
 def fixtures(name, services=("base", "ucarp"), before=lambda lab: None):
-    """Returns the fixtures `founded`, a new cluster for each provider, and `ucarp`, the same with one holder before each test."""
+    """Returns the fixtures `founded`, a new cluster for each provider, and `ucarp`, the same with one holder before
+    each test.
+    """
+
     @pytest.fixture(scope="module", name="founded", params=PROVIDERS, ids=["by_" + provider for provider in PROVIDERS])
     def new_cluster(request):
         lab = VipLab(name, request.param, services)
@@ -87,7 +99,17 @@ def look(lab, targets=None, extra=None, **more):
 
 
 def leave(lab, node, level="state", **more):
-    return lab.play("cleanup", alone(lab, node, clusterctl_managers=others(node), clusterctl_leaving=[node], clusterctl_cleanup_level=level, **more))
+    return lab.play(
+        "cleanup",
+        alone(
+            lab,
+            node,
+            clusterctl_managers=others(node),
+            clusterctl_leaving=[node],
+            clusterctl_cleanup_level=level,
+            **more
+        ),
+    )
 
 
 def everywhere(**variables):
@@ -106,7 +128,9 @@ def vip(lab, last=None):
 
 def holders(lab, nodes=None):
     """Returns the nodes that have the address on an interface. One that does not answer has none that counts."""
-    return [node for node in nodes or MANAGERS if vip(lab) + "/32" in lab.on(node, "ip -o -4 address show", check=False)]
+    return [
+        node for node in nodes or MANAGERS if vip(lab) + "/32" in lab.on(node, "ip -o -4 address show", check=False)
+    ]
 
 
 def holder(lab, nodes=None):
@@ -127,12 +151,20 @@ def answering(lab):
 
 def is_set_up(lab, node):
     both = "%s %s" % (UNIT, WATCHDOG)
-    return lab.on(node, "systemctl is-active %s; systemctl is-enabled %s" % (both, both), check=False).split() == ["active", "active", "enabled", "enabled"]
+    return lab.on(node, "systemctl is-active %s; systemctl is-enabled %s" % (both, both), check=False).split() == [
+        "active",
+        "active",
+        "enabled",
+        "enabled",
+    ]
 
 
 def settled(lab):
     """There is one holder, nobody is demoted, and the units run and will start at boot."""
-    if len(holders(lab)) != 1 or not all(is_set_up(lab, node) and "demoted" not in lab.on(node, "ls /run/clusterctl-ucarp", check=False) for node in MANAGERS):
+    if len(holders(lab)) != 1 or not all(
+        is_set_up(lab, node) and "demoted" not in lab.on(node, "ls /run/clusterctl-ucarp", check=False)
+        for node in MANAGERS
+    ):
         return False
     return len(answering(lab)) == 1
 
@@ -142,7 +174,10 @@ def invocations(lab):
 
 
 def journals(lab):
-    return "\n".join(lab.on(node, "journalctl --no-pager -o short-precise -n 15 -u %s -u %s" % (UNIT, WATCHDOG), check=False) for node in MANAGERS)
+    return "\n".join(
+        lab.on(node, "journalctl --no-pager -o short-precise -n 15 -u %s -u %s" % (UNIT, WATCHDOG), check=False)
+        for node in MANAGERS
+    )
 
 
 def seconds_until(lab, condition, what, limit=40):
@@ -155,7 +190,9 @@ def seconds_until(lab, condition, what, limit=40):
 
 @contextlib.contextmanager
 def timed_silence(lab, silences):
-    """Pings the address 50 times a second from node4, and appends the longest time between two answers to `silences`."""
+    """Pings the address 50 times a second from node4, and appends the longest time between two answers to
+    `silences`.
+    """
     # With a deadline of its own, ping would end at the first ICMP error, such as a redirect from the former holder.
     pid = lab.on("node4", "timeout 180 ping -D -n -i 0.02 %s >/tmp/pings 2>&1 & echo $!" % vip(lab))
     answered = "for try in $(seq 40); do ping -n -c 1 -W 1 %s && break; done" % vip(lab)
@@ -169,5 +206,10 @@ def timed_silence(lab, silences):
         lab.on("node4", "kill " + pid, check=False)
     pings = lab.on("node4", "cat /tmp/pings")
     answers = [float(when) for when in re.findall(r"(?m)^\[([\d.]+)\] \d+ bytes from", pings)]
-    assert answers[0] < began and answers[-1] > ended, "no answer before %f or after %f:\n%s\n%s" % (began, ended, pings[-600:], journals(lab))
+    assert answers[0] < began and answers[-1] > ended, "no answer before %f or after %f:\n%s\n%s" % (
+        began,
+        ended,
+        pings[-600:],
+        journals(lab),
+    )
     silences.append(max(after - before for before, after in zip(answers, answers[1:])))

@@ -1,7 +1,8 @@
 """A server and its clients, which run on lab nodes while the virtual address moves.
 
 vip_traffic.py serve PORT
-vip_traffic.py call ADDRESS PORT...   keeps connections open until 3 s after another server has answered, and prints what has failed
+vip_traffic.py call ADDRESS PORT...   keeps connections open until 3 s after another server has answered, and prints
+                                      what has failed
 """
 
 import json
@@ -54,7 +55,11 @@ def call(address, ports):
             except OSError as error:
                 failed.append(f"{kind} at {port}: {error}")
 
-    threads = [threading.Thread(target=client, args=(port, kind)) for port in ports for kind in ("short", "download", "stream", "keep-alive", "idle")]
+    threads = [
+        threading.Thread(target=client, args=(port, kind))
+        for port in ports
+        for kind in ("short", "download", "stream", "keep-alive", "idle")
+    ]
     for thread in threads:
         thread.start()
     time.sleep(1)

@@ -9,7 +9,15 @@ from harness import TOP, Lab
 sys.path += [str(TOP / "tests" / "contract"), str(TOP / "tests" / "lab")]
 
 from product import Product  # noqa: E402
-from volplugin_archive import POLICY, SERVE_SHARE, SHARE, SHARE_FOLDER, Archive, box, needs_stand_in  # noqa: E402,F401  pylint: disable=unused-import
+from volplugin_archive import (
+    POLICY,
+    SERVE_SHARE,
+    SHARE,
+    SHARE_FOLDER,
+    Archive,
+    box,
+    needs_stand_in,
+)  # noqa: E402,F401  pylint: disable=unused-import
 
 HOME = "/usr/local/lib/clusterctl-volplugin"
 ETCD = "clusterctl-volplugin-etcd"
@@ -27,7 +35,11 @@ class Volplugin(Lab):
         self.hosts, self.groups = {}, {}
         self.domain, self.archive = domain, Archive(stand_in)
         self.managers = [f"node{number}{domain}" for number in range(1, nodes)]
-        self.settings_of_role = dict(self.archive.variables(), volplugin_policies={"shared": POLICY}, volplugin_trials={"shared": {"mount": SHARE}})
+        self.settings_of_role = dict(
+            self.archive.variables(),
+            volplugin_policies={"shared": POLICY},
+            volplugin_trials={"shared": {"mount": SHARE}},
+        )
 
     def up(self):
         super().up()
@@ -37,14 +49,23 @@ class Volplugin(Lab):
             self.on(node, SERVE_SHARE)
 
     def lab(self, *arguments, check=True):
-        return super().lab(*arguments[:1], *(node.removesuffix(self.domain) for node in arguments[1:2]), *arguments[2:], check=check)
+        return super().lab(
+            *arguments[:1], *(node.removesuffix(self.domain) for node in arguments[1:2]), *arguments[2:], check=check
+        )
 
     def run(self, playbook, targets=None, extra=None, **more):
         """As the controller would: the other managers are peers."""
         targets = targets or list(self.hosts)
         managers = more.pop("clusterctl_managers", self.managers)
         peers = [name for name in self.managers if name not in targets]
-        inventory = self.inventory(targets, peers, None, {name: self.settings_of_role for name in self.hosts}, clusterctl_managers=managers, **more)
+        inventory = self.inventory(
+            targets,
+            peers,
+            None,
+            {name: self.settings_of_role for name in self.hosts},
+            clusterctl_managers=managers,
+            **more,
+        )
         for name, host in inventory["all"]["hosts"].items():
             manages = name in self.managers
             host["clusterctl_role"] = "manager" if manages else "worker"
@@ -57,7 +78,9 @@ class Volplugin(Lab):
         return self.run("site", targets, **more)
 
     def facts(self, targets=None, **more):
-        return self.run("verify", targets, dict(ONLY, volplugin_verify_wait=2), **more).facts("clusterctl_service_volplugin")
+        return self.run("verify", targets, dict(ONLY, volplugin_verify_wait=2), **more).facts(
+            "clusterctl_service_volplugin"
+        )
 
     def wrong(self, node, **more):
         fact = self.facts([node], **more)[node]
@@ -73,26 +96,45 @@ class Volplugin(Lab):
         return run
 
     def leftovers(self, node):
-        return self.on(node, f"ls -d /etc/clusterctl-volplugin /var/lib/clusterctl-volplugin /run/clusterctl-volplugin {HOME} "
-                             "/etc/systemd/system/clusterctl-volplugin* /run/docker/plugins/volcontiv.sock 2>/dev/null; pgrep -a '^vol';"
-                             "getent passwd clusterctl-volplugin; iptables -S | grep VOLPLUGIN; ss -Hltn 'sport = :2389 or sport = :2390 or sport = :9005'",
-                       check=False)
+        return self.on(
+            node,
+            (
+                "ls -d /etc/clusterctl-volplugin /var/lib/clusterctl-volplugin /run/clusterctl-volplugin"
+                f" {HOME} /etc/systemd/system/clusterctl-volplugin* /run/docker/plugins/volcontiv.sock 2>/dev/null;"
+                " pgrep -a '^vol';getent passwd clusterctl-volplugin; iptables -S | grep VOLPLUGIN; ss -Hltn 'sport ="
+                " :2389 or sport = :2390 or sport = :9005'"
+            ),
+            check=False,
+        )
 
     def give(self, node, command, data):
         """Runs a command on a node with data as its input."""
-        subprocess.run([self.script, "exec", node.removesuffix(self.domain), *command], env=self.environment, input=data, check=True,
-                       stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [self.script, "exec", node.removesuffix(self.domain), *command],
+            env=self.environment,
+            input=data,
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
 
     def as_left(self):
         """Everything runs, is closed to strangers and has its policy, as far as can be seen without a playbook."""
         for node in self.hosts:
             parts = ["-apiserver", "-etcd", "-firewall", "-supervisor"] if node in self.managers else ["", "-firewall"]
             units = " ".join("clusterctl-volplugin" + part for part in parts)
-            looks = "systemctl is-active %s | sort -u; systemctl is-enabled %s | sort -u; %s/firewall check" % (units, units, HOME)
+            looks = "systemctl is-active %s | sort -u; systemctl is-enabled %s | sort -u; %s/firewall check" % (
+                units,
+                units,
+                HOME,
+            )
             if self.on(node, looks, check=False) != "active\nenabled":
                 return False
         policy = self.on(self.managers[0], HOME + "/volcli policy get shared 2>/dev/null", check=False)
-        return policy.startswith("{") and "unlocked" not in json.loads(policy) and set(self.members(self.managers[0])) == set(self.managers)
+        return (
+            policy.startswith("{")
+            and "unlocked" not in json.loads(policy)
+            and set(self.members(self.managers[0])) == set(self.managers)
+        )
 
     def make_managers(self, *names):
         """Makes these nodes the managers, whatever tests before have done."""

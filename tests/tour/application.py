@@ -15,7 +15,10 @@ HEAD = "printf 'Content-Type: text/plain\\r\\n\\r\\n'\n"
 PAGES = {
     "slow": "/busybox sleep 0.1\n" + HEAD,
     # This page needs the config, the secret, the overlay network with its names, and the volume.
-    "data": HEAD + "/busybox cat /www/greeting /run/secrets/word\n/busybox timeout 3 /busybox wget -qO- http://store/orders\n",
+    "data": (
+        HEAD
+        + "/busybox cat /www/greeting /run/secrets/word\n/busybox timeout 3 /busybox wget -qO- http://store/orders\n"
+    ),
 }
 DATA = "hello\nsesame\nthree teapots\n"
 
@@ -29,8 +32,10 @@ class Application:
         """A constraint chooses its first node. Afterwards nothing ties it to its volume."""
         image, there = self.cluster.registry + "/postgres:1", "node.hostname==" + REPLACED
         self.lab.feed(REPLACED, f"docker import - {image} && docker push -q {image}", postgres.image_archive())
-        self.cluster.sh(f"docker service create --name shop_db {postgres.OPTIONS} --with-registry-auth --mount source=orders,target=/data "
-                        f"--constraint {there} {image} /serve")
+        self.cluster.sh(
+            f"docker service create --name shop_db {postgres.OPTIONS} --with-registry-auth --mount"
+            f" source=orders,target=/data --constraint {there} {image} /serve"
+        )
         wait_for(lambda: self.nodes_of("db"), [REPLACED])
         self.orders.make_table()
         self.cluster.sh(f"docker service update --detach --constraint-rm {there} shop_db")
@@ -40,11 +45,18 @@ class Application:
         cluster, image = self.cluster, self.cluster.registry + "/shop:1"
         files = {"www/cgi-bin/" + name: "#!/busybox sh\n" + commands for name, commands in PAGES.items()}
         self.lab.feed(cluster.controller, f"docker import - {image} && docker push -q {image}", busybox_with(files))
-        self.lab.feed(cluster.controller, "cat >/root/stack.yml", pathlib.Path(__file__).with_name("stack.yml").read_bytes())
-        cluster.sh("echo sesame | docker secret create word -; echo hello | docker config create greeting -; "
-                   f"REGISTRY={cluster.registry} docker stack deploy --with-registry-auth -c stack.yml shop")
+        self.lab.feed(
+            cluster.controller, "cat >/root/stack.yml", pathlib.Path(__file__).with_name("stack.yml").read_bytes()
+        )
+        cluster.sh(
+            "echo sesame | docker secret create word -; echo hello | docker config create greeting -; "
+            f"REGISTRY={cluster.registry} docker stack deploy --with-registry-auth -c stack.yml shop"
+        )
         wait_for(lambda: self.nodes_of("store"), [WORKER])
-        cluster.sh("docker exec $(docker ps -q -f name=shop_store) /busybox sh -c 'echo three teapots >/data/orders'", on=WORKER)
+        cluster.sh(
+            "docker exec $(docker ps -q -f name=shop_store) /busybox sh -c 'echo three teapots >/data/orders'",
+            on=WORKER,
+        )
         cluster.etcdctl("put /shop/open yes")
 
     def nodes_of(self, service):
@@ -59,8 +71,13 @@ class Application:
     def definition(self):
         """Returns what the swarm and etcd hold of the application."""
         services = json.loads(self.cluster.sh("docker service inspect shop_web shop_store shop_db"))
-        return {"services": {one["ID"]: one["Spec"] for one in services}, "etcd": self.cluster.etcdctl("get --prefix /shop"),
-                "ids": self.cluster.sh("docker secret ls -q; docker config ls -q -f name=greeting; docker network ls -q -f driver=overlay")}
+        return {
+            "services": {one["ID"]: one["Spec"] for one in services},
+            "etcd": self.cluster.etcdctl("get --prefix /shop"),
+            "ids": self.cluster.sh(
+                "docker secret ls -q; docker config ls -q -f name=greeting; docker network ls -q -f driver=overlay"
+            ),
+        }
 
     def data(self):
         with contextlib.closing(http.client.HTTPConnection(self.lab.vip, PORT, timeout=10)) as connection:
@@ -72,11 +89,17 @@ class Application:
 
     def back_ends(self):
         """Returns the nodes to which haproxy on the controller's machine sends requests."""
-        rows = [line.split(",") for line in self.cluster.sh("curl -sS --noproxy '*' 'http://127.0.0.1:8404/;csv'").splitlines()]
+        rows = [
+            line.split(",")
+            for line in self.cluster.sh("curl -sS --noproxy '*' 'http://127.0.0.1:8404/;csv'").splitlines()
+        ]
         return sorted(row[1] for row in rows if row[0] == f"port-{PORT}" and row[1] != "BACKEND" and row[17] == "UP")
 
     def wait_until_it_serves(self):
-        """Both replicas run, and each answers at the virtual address with the application's own data. The database has every row."""
+        """Both replicas run, and each answers at the virtual address with the application's own data.
+
+        The database has every row.
+        """
         wait_for(lambda: (len(self.nodes_of("web")), len(self.back_ends()), self.nodes_of("store")), (2, 2, [WORKER]))
         wait_for(lambda: [self.data(), self.data()], [DATA, DATA])
         self.orders.assert_no_row_is_missing()
@@ -86,8 +109,15 @@ class Application:
     def under_load(self, address_moves=False, controller_stops=False):
         """No request may fail during the block. Afterwards the application serves, and the cluster is healthy.
 
-        If the virtual address moves without a handover, or the controller's machine stops, the failures there are only reported."""
-        at_haproxy = Load("haproxy on the controller's machine", [f"{self.lab.address(self.cluster.controller)}:{PORT}"], "/cgi-bin/slow", tls=False)
+        If the virtual address moves without a handover, or the controller's machine stops, the failures there are only
+        reported.
+        """
+        at_haproxy = Load(
+            "haproxy on the controller's machine",
+            [f"{self.lab.address(self.cluster.controller)}:{PORT}"],
+            "/cgi-bin/slow",
+            tls=False,
+        )
         at_address = Load("the virtual address", [f"{self.lab.vip}:{PORT}"], "/cgi-bin/slow", tls=False)
         with at_haproxy, at_address:
             yield

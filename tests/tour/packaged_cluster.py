@@ -1,4 +1,6 @@
-"""A cluster as the README installs it: the controller comes from the package and runs on a manager, where root types the commands."""
+"""A cluster as the README installs it: the controller comes from the package and runs on a manager, where root types
+the commands.
+"""
 
 import json
 import shlex
@@ -33,7 +35,9 @@ class Cluster:
         try:
             return self.lab.sh(on or self.controller, "set -e; cd /root; " + command)
         except subprocess.CalledProcessError as error:
-            raise AssertionError(f"{on or self.controller}# {command}: exit code {error.returncode}\n{error.stdout}{error.stderr}") from None
+            raise AssertionError(
+                f"{on or self.controller}# {command}: exit code {error.returncode}\n{error.stdout}{error.stderr}"
+            ) from None
 
     def on_each(self, command, nodes=tuple(NODES)):
         return {node: self.sh(command, on=node) for node in nodes}
@@ -42,8 +46,12 @@ class Cluster:
         return json.loads(self.sh(f"clusterctl {command} -o json"))
 
     def rest(self, method, path, body):
-        return json.loads(self.sh(f"curl -sS --fail-with-body --unix-socket /run/clusterctl/clusterctl.sock -X {method} "
-                                  f"--json {shlex.quote(json.dumps(body))} http://localhost{path}"))
+        return json.loads(
+            self.sh(
+                f"curl -sS --fail-with-body --unix-socket /run/clusterctl/clusterctl.sock -X {method} "
+                f"--json {shlex.quote(json.dumps(body))} http://localhost{path}"
+            )
+        )
 
     def run(self, command):
         """Runs the job of a command, which must succeed, and returns its record."""
@@ -80,9 +88,21 @@ class Cluster:
         return self.on_each("cat /proc/sys/kernel/random/boot_id")
 
     def diagnosis(self):
-        commands = ["clusterctl health", "clusterctl job ls --limit 5", "clusterctl job logs last --tail 40", "docker node ls",
-                    "docker stack ps --no-trunc shop", "docker service ps --no-trunc shop_db", "journalctl -n 30 -u clusterctl",
-                    "journalctl -n 20 -u clusterctl-haproxy"]
+        commands = [
+            "clusterctl health",
+            "clusterctl job ls --limit 5",
+            "clusterctl job logs last --tail 40",
+            "docker node ls",
+            "docker stack ps --no-trunc shop",
+            "docker service ps --no-trunc shop_db",
+            "journalctl -n 30 -u clusterctl",
+            "journalctl -n 20 -u clusterctl-haproxy",
+        ]
         asked = [(self.controller, command) for command in commands]
-        asked += [(node, "journalctl -n 20 -u 'clusterctl-ucarp*'") for node in MANAGERS + [REPLACED]]  # It says why the virtual address has moved.
-        return "\n".join(f"{node}# {command}\n" + self.lab.sh(node, f"timeout 20 {command} 2>&1", check=False) for node, command in asked)
+        asked += [
+            (node, "journalctl -n 20 -u 'clusterctl-ucarp*'") for node in MANAGERS + [REPLACED]
+        ]  # It says why the virtual address has moved.
+        return "\n".join(
+            f"{node}# {command}\n" + self.lab.sh(node, f"timeout 20 {command} 2>&1", check=False)
+            for node, command in asked
+        )

@@ -1,4 +1,7 @@
-"""The life of one cluster, from the package to its end, with an application under load. Each step builds on the one before."""
+"""The life of one cluster, from the package to its end, with an application under load.
+
+Each step builds on the one before.
+"""
 
 import json
 
@@ -39,10 +42,14 @@ def test_the_commands_of_the_readme_make_three_healthy_managers(lab, cluster):
 def test_adding_a_registry_and_haproxy_restarts_no_engine(lab, cluster):
     engines = cluster.engine_starts()
     cluster.sh(f"clusterctl discover ops@{lab.address(WORKER)} --host-group service-worker --label disk=data --yes")
-    cluster.sh("docker swarm update --autolock=true >/dev/null; "
-               "(umask 077; echo \"swarm_unlock_key: $(docker swarm unlock-key -q)\" >key.yml); clusterctl global set -e @key.yml")
-    cluster.sh(f"clusterctl global set registry_provider=distribution registry_address={cluster.registry} "
-               f"docker_users=ops haproxy_on=managers 'haproxy_ports={json.dumps({PORT: 30080})}'")
+    cluster.sh(
+        'docker swarm update --autolock=true >/dev/null; (umask 077; echo "swarm_unlock_key: $(docker swarm unlock-key'
+        ' -q)" >key.yml); clusterctl global set -e @key.yml'
+    )
+    cluster.sh(
+        f"clusterctl global set registry_provider=distribution registry_address={cluster.registry} "
+        f"docker_users=ops haproxy_on=managers 'haproxy_ports={json.dumps({PORT: 30080})}'"
+    )
     cluster.run(f"node commission {WORKER} --capabilities=dtr-controller,can-run-user-containers")
     cluster.run("node update")
     assert changed(engines, cluster.engine_starts()) == [WORKER]
@@ -52,8 +59,12 @@ def test_adding_a_registry_and_haproxy_restarts_no_engine(lab, cluster):
 def test_one_command_gives_a_workstation_a_docker_context_and_the_login(lab, cluster):
     with open(lab.settings["LAB_SSH_KEY"], "rb") as key:
         lab.feed(WORKER, "su ops -c 'umask 077; cat >~/.ssh/id_ed25519'", key.read())
-    said = lab.feed(WORKER, "su - ops -c sh", cluster.sh("clusterctl docker-context --script --use").encode() + b"\n").decode()
-    assert "it works on these managers: node1 node2 node3" in said and f"you are logged in at {cluster.registry}" in said
+    said = lab.feed(
+        WORKER, "su - ops -c sh", cluster.sh("clusterctl docker-context --script --use").encode() + b"\n"
+    ).decode()
+    assert (
+        "it works on these managers: node1 node2 node3" in said and f"you are logged in at {cluster.registry}" in said
+    )
     assert manager_of_the_context(cluster) in holders(lab, FOUNDERS)
 
 
@@ -61,14 +72,21 @@ def test_a_stack_from_the_registry_answers_at_the_virtual_address(cluster, app):
     app.start_database()
     app.deploy()
     app.wait_until_it_serves()
-    wait_for(lambda: {one["name"]: one["running"] for one in cluster.ask("workload ls")["workloads"]}, {"shop_web": 2, "shop_store": 1, "shop_db": 1})
+    wait_for(
+        lambda: {one["name"]: one["running"] for one in cluster.ask("workload ls")["workloads"]},
+        {"shop_web": 2, "shop_store": 1, "shop_db": 1},
+    )
 
 
 def test_maintenance_moves_a_replica_and_fails_no_request(lab, cluster, app):
     node = app.nodes_of("web")[0]
     with app.under_load():
         cluster.run("node maintenance enter " + node)
-        assert (cluster.lifecycles()[node], app.containers([node])[node], holders(lab, [node])) == ("Maintenance", "", [])
+        assert (cluster.lifecycles()[node], app.containers([node])[node], holders(lab, [node])) == (
+            "Maintenance",
+            "",
+            [],
+        )
         cluster.run("node maintenance exit " + node)
     assert swarm(lab, "node1")[node][0] == "Active"
 
@@ -114,8 +132,13 @@ def test_an_upgrade_of_all_engines_fails_no_request(lab, cluster, app, site):
     site.offer_newer("docker.io", version + "+lab-1")
     with app.under_load():
         job = cluster.run("service upgrade docker --version " + version)
-    assert sorted(warning["message"].split()[0] for warning in job["warnings"] if warning["code"] == "interrupted") == ["shop_db", "shop_store"]
-    assert cluster.on_each("docker version --format '{{.Server.Version}}' | cut -d+ -f1") == dict.fromkeys(NODES, version)
+    assert sorted(warning["message"].split()[0] for warning in job["warnings"] if warning["code"] == "interrupted") == [
+        "shop_db",
+        "shop_store",
+    ]
+    assert cluster.on_each("docker version --format '{{.Server.Version}}' | cut -d+ -f1") == dict.fromkeys(
+        NODES, version
+    )
     both_say(lab, "node1", MANAGERS)
 
 
@@ -124,7 +147,9 @@ def test_a_patch_reboots_only_the_node_that_needs_it_and_fails_no_request(lab, c
     boots = cluster.boots()
     site.offer_own("lab-tool", "1")
     for node in ("node1", WORKER):
-        lab.feed(node, "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb", lab.feed(SPARE, "cat /srv/archive/lab-tool_1.deb", b""))
+        lab.feed(
+            node, "cat >/tmp/tool.deb && dpkg -i /tmp/tool.deb", lab.feed(SPARE, "cat /srv/archive/lab-tool_1.deb", b"")
+        )
     site.offer_own("lab-tool", "2", f"[ $(hostname) != {WORKER} ] || touch /run/reboot-required")
     with app.under_load():
         cluster.run("node patch --all")
@@ -150,7 +175,7 @@ def test_a_backup_stops_nothing_and_passes_its_check(cluster, app):
     with app.under_load():
         job = cluster.run("cluster backup")
     assert (cluster.engine_starts(), app.containers(NODES)) == before
-    backup, = [one for one in cluster.ask("cluster backups") if one["job"] == job["id"]]
+    (backup,) = [one for one in cluster.ask("cluster backups") if one["job"] == job["id"]]
     assert sorted(backup["services"]) == ["etcd", "swarm"]
     cluster.sh("clusterctl cluster backups check " + backup["id"])
 
@@ -168,7 +193,7 @@ KEYS = {
 @pytest.mark.full
 @pytest.mark.parametrize("key", KEYS)
 def test_a_rotation_replaces_the_key_and_restarts_no_container(cluster, app, key):
-    digest = f"key=$({KEYS[key]}); echo \"$key\" | sha256sum"
+    digest = f'key=$({KEYS[key]}); echo "$key" | sha256sum'
     keys, containers = cluster.on_each(digest, MANAGERS), app.containers(NODES)
     with app.under_load(address_moves=key == "etcd-ca"):
         cluster.run("cluster rotate " + key)
@@ -191,9 +216,14 @@ def test_a_recovery_from_one_manager_keeps_the_application(lab, cluster, app):
 
 @pytest.mark.usefixtures("site")  # The last step expects the archive to survive.
 def test_a_restore_on_a_fresh_machine_brings_back_controller_and_application(lab, cluster, app):
-    cluster.sh(f"clusterctl discover ops@{lab.address(SPARE)} --host-group service-master --label controller-host=true --yes")
+    cluster.sh(
+        f"clusterctl discover ops@{lab.address(SPARE)} --host-group service-master --label controller-host=true --yes"
+    )
     cluster.run("cluster backup")
-    cluster.sh("mkdir -p saved/cluster-backups; clusterctl cluster backups fetch latest --to saved/cluster-backups; clusterctl backup saved/controller.tar")
+    cluster.sh(
+        "mkdir -p saved/cluster-backups; clusterctl cluster backups fetch latest --to saved/cluster-backups; clusterctl"
+        " backup saved/controller.tar"
+    )
     lab.feed(SPARE, "tar -x -C /root", lab.feed("node1", "tar -c -C /root saved", b""))
     definition = app.definition()
     cluster.etcdctl("put /shop/open no")
@@ -201,7 +231,10 @@ def test_a_restore_on_a_fresh_machine_brings_back_controller_and_application(lab
 
     cluster.controller = SPARE
     package_build.install(lab, SPARE)
-    cluster.sh("clusterctl restore saved/controller.tar; cp -r saved/cluster-backups /var/lib/clusterctl/; systemctl enable --now clusterctl")
+    cluster.sh(
+        "clusterctl restore saved/controller.tar; cp -r saved/cluster-backups /var/lib/clusterctl/; systemctl enable"
+        " --now clusterctl"
+    )
     cluster.sh("clusterctl manager ls --refresh || true")
     cluster.run(f"cluster recover --from-backup latest {SPARE} --i-have-powered-it-off")
     both_say(lab, SPARE, [SPARE])
@@ -215,5 +248,7 @@ def test_a_decommission_leaves_nothing_of_the_cluster(lab, cluster):
     assert set(cluster.lifecycles().values()) == {"Decommissioned"}
     cluster.sh("systemctl disable --now clusterctl")
     assert {node: product.leftovers(lab, node) for node in (WORKER, SPARE)} == {WORKER: {}, SPARE: {}}
-    assert cluster.sh("cat /var/lib/docker/volumes/orders/_data/pg/PG_VERSION", on=WORKER), "nobody has given up the database"
+    assert cluster.sh(
+        "cat /var/lib/docker/volumes/orders/_data/pg/PG_VERSION", on=WORKER
+    ), "nobody has given up the database"
     assert cluster.sh("systemctl is-active archive") == "active", "what clusterctl did not make stays"

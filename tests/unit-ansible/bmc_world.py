@@ -1,4 +1,7 @@
-"""The tests of the action clusterctl_bmc share these helpers. Importing it puts the stand-ins and the action's package on the path."""
+"""The tests of the action clusterctl_bmc share these helpers.
+
+Importing it puts the stand-ins and the action's package on the path.
+"""
 
 import json
 import pathlib
@@ -10,7 +13,20 @@ from bmc import Imc, IpmiSim, Server, UcsManager, domain
 from bmc.tls import Reply
 from clusterctl_bmcs import https, identity, ipmi, ucsm, work
 
-__all__ = ["TOP", "Imc", "IpmiSim", "Server", "UcsManager", "domain", "Reply", "https", "identity", "ipmi", "ucsm", "work"]
+__all__ = [
+    "TOP",
+    "Imc",
+    "IpmiSim",
+    "Server",
+    "UcsManager",
+    "domain",
+    "Reply",
+    "https",
+    "identity",
+    "ipmi",
+    "ucsm",
+    "work",
+]
 
 
 def node_of(server, name="n1", **other):
@@ -20,7 +36,9 @@ def node_of(server, name="n1", **other):
 def act(stand_in, action, machines=None, wait=60, **settings):
     """Returns the result for these machines, or for the first server as n1. No result may hold the password."""
     bmc = dict(stand_in.settings(), **settings)
-    result = work.perform({"bmc": bmc, "action": action, "machines": machines or [node_of(stand_in.servers[0])], "wait": wait})
+    result = work.perform(
+        {"bmc": bmc, "action": action, "machines": machines or [node_of(stand_in.servers[0])], "wait": wait}
+    )
     assert bmc["password"] not in json.dumps(result)
     return result
 
@@ -35,5 +53,10 @@ def message_of(outcome, code):
 
 def refusal(stand_in, result, code):
     """Returns the message for n1, after it has made sure that no order was obeyed and no login stays open."""
-    assert (stand_in.orders, stand_in.open_logins, result["nodes"]["n1"]["sent"], result["changed"]) == ([], 0, False, False)
+    assert (stand_in.orders, stand_in.open_logins, result["nodes"]["n1"]["sent"], result["changed"]) == (
+        [],
+        0,
+        False,
+        False,
+    )
     return message_of(result["nodes"]["n1"], code)

@@ -14,24 +14,71 @@ def openssl(*words):
 def authority(folder, name):
     """Key and certificate of a new authority."""
     key, certificate = folder / (name + ".key"), folder / (name + ".pem")
-    openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj", "/CN=" + name,
-            "-keyout", str(key), "-out", str(certificate))
+    openssl(
+        "req",
+        "-x509",
+        "-newkey",
+        "ec",
+        "-pkeyopt",
+        "ec_paramgen_curve:P-256",
+        "-nodes",
+        "-days",
+        "2",
+        "-subj",
+        "/CN=" + name,
+        "-keyout",
+        str(key),
+        "-out",
+        str(certificate),
+    )
     return key, certificate
 
 
 class Controller:
-    """`answers` maps "METHOD /path" to (status, value); requests are in `asked`. Everything but /_ping, /ca and the login needs the token."""
+    """`answers` maps "METHOD /path" to (status, value); requests are in `asked`.
+
+    Everything but /_ping, /ca and the login needs the token.
+    """
 
     def __init__(self, folder, answers, names=("127.0.0.1",), signed_by_another=False):
         self.answers, self.asked = answers, []
         self.sessions, self.tokens_seen = set(), []
         self.ca = authority(folder, "ca")
         signer = authority(folder, "other") if signed_by_another else self.ca
-        openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=ucp", "-keyout", str(folder / "server.key"),
-                "-out", str(folder / "server.csr"))
-        (folder / "names").write_text("subjectAltName=" + ",".join(("IP:" if name[0].isdigit() else "DNS:") + name for name in names))
-        openssl("x509", "-req", "-in", str(folder / "server.csr"), "-CA", str(signer[1]), "-CAkey", str(signer[0]), "-CAcreateserial", "-days", "2",
-                "-extfile", str(folder / "names"), "-out", str(folder / "server.pem"))
+        openssl(
+            "req",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:P-256",
+            "-nodes",
+            "-subj",
+            "/CN=ucp",
+            "-keyout",
+            str(folder / "server.key"),
+            "-out",
+            str(folder / "server.csr"),
+        )
+        (folder / "names").write_text(
+            "subjectAltName=" + ",".join(("IP:" if name[0].isdigit() else "DNS:") + name for name in names)
+        )
+        openssl(
+            "x509",
+            "-req",
+            "-in",
+            str(folder / "server.csr"),
+            "-CA",
+            str(signer[1]),
+            "-CAkey",
+            str(signer[0]),
+            "-CAcreateserial",
+            "-days",
+            "2",
+            "-extfile",
+            str(folder / "names"),
+            "-out",
+            str(folder / "server.pem"),
+        )
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(folder / "server.pem", folder / "server.key")
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self.handler())
@@ -68,7 +115,9 @@ class Controller:
                 path = self.path.partition("?")[0]
                 outer.asked.append("%s %s" % (self.command, self.path))
                 body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
-                status, value = outer.answer("%s %s" % (self.command, path), path, body, self.headers.get("Authorization"))
+                status, value = outer.answer(
+                    "%s %s" % (self.command, path), path, body, self.headers.get("Authorization")
+                )
                 data = (value if isinstance(value, str) else json.dumps(value)).encode()
                 self.send_response(status)
                 self.send_header("Ucp-Version", "3.2.0 (abc)")

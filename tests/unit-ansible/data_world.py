@@ -16,7 +16,10 @@ def bind(source, **more):
 
 
 class DataSwarm(Swarm):
-    """`homes` has the machine of each slot, for the services that must stay. `alone` names those that must never run a slot twice."""
+    """`homes` has the machine of each slot, for the services that must stay.
+
+    `alone` names those that must never run a slot twice.
+    """
 
     def __init__(self, *nodes):
         super().__init__(*nodes)
@@ -35,12 +38,22 @@ class DataSwarm(Swarm):
     def count(self):
         super().count()
         for name, service in self.services.items():
-            placed = [(task["Slot"], self.nodes[task["NodeID"]]["Description"]["Hostname"]) for task in self.wanted(name) if task["NodeID"]]
-            assert name not in self.alone or len(dict(placed)) == len(placed), f"two tasks of one slot of {name} run: {placed}"
+            placed = [
+                (task["Slot"], self.nodes[task["NodeID"]]["Description"]["Hostname"])
+                for task in self.wanted(name)
+                if task["NodeID"]
+            ]
+            assert name not in self.alone or len(dict(placed)) == len(
+                placed
+            ), f"two tasks of one slot of {name} run: {placed}"
             if name in self.homes:
-                extra = collections.Counter(node for _slot, node in placed) - collections.Counter(self.homes[name].values())
+                extra = collections.Counter(node for _slot, node in placed) - collections.Counter(
+                    self.homes[name].values()
+                )
                 swapped = "Task.Slot" in str(service["Spec"]) and not set(placed) <= set(self.homes[name].items())
-                assert not extra and not swapped, f"{name} starts away from its data: {placed}, instead of {self.homes[name]}"
+                assert (
+                    not extra and not swapped
+                ), f"{name} starts away from its data: {placed}, instead of {self.homes[name]}"
 
     def switch(self, nodes, state):
         for node in nodes.split():
@@ -49,5 +62,8 @@ class DataSwarm(Swarm):
 
     def assert_as_deployed(self, *specs):
         for spec in specs:
-            assert self.services[spec["Name"]]["Spec"] == spec and len(self.places(spec["Name"]).split()) == spec["Mode"]["Replicated"]["Replicas"]
+            assert (
+                self.services[spec["Name"]]["Spec"] == spec
+                and len(self.places(spec["Name"]).split()) == spec["Mode"]["Replicated"]["Replicas"]
+            )
         assert "clusterctl." not in str(self.nodes)

@@ -1,4 +1,6 @@
-"""A cluster with UCP and a registry, in memory: what the vendor's tool does to it shows in containers, as in a real one."""
+"""A cluster with UCP and a registry, in memory: what the vendor's tool does to it shows in containers, as in a real
+one.
+"""
 
 import types
 
@@ -8,19 +10,58 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.dtr_registry import PARTS
 
 SETTINGS = {
-    "run_id": "run", "order": "job1", "recorded": "", "others": {}, "node_address": "10.0.0.9", "manager": False, "managers": ["m1"],
-    "may_install": True, "remove_last": False,
-    "controllers": ["10.0.0.1"], "ucp_port": 443, "ucp_version": "3.2.0", "ucp_authority": "BEGIN CERTIFICATE", "ucp_username": "admin", "ucp_password": "pw",
-    "version": "2.7.1", "image": "", "pull": "missing", "image_username": "", "image_password": "", "options": [],
-    "registry": "registry:443", "host": "registry", "authority": "BEGIN CERTIFICATE", "own_authority": False, "own_certificate": False,
-    "http_port": 80, "https_port": 443, "data_port": 4789, "extra_packages": [], "storage": "local", "nfs_url": "", "volume": "", "volume_driver": "local",
-    "storage_settings": "", "certificate_renew_days": 90, "certificate_min_days": 30, "wait": 1, "start_wait": 0, "verify_wait": 0,
-    "volume_options": {}, "policies": {}, "force_minimums": True, "has_archives": False, "availability": "active",
+    "run_id": "run",
+    "order": "job1",
+    "recorded": "",
+    "others": {},
+    "node_address": "10.0.0.9",
+    "manager": False,
+    "managers": ["m1"],
+    "may_install": True,
+    "remove_last": False,
+    "controllers": ["10.0.0.1"],
+    "ucp_port": 443,
+    "ucp_version": "3.2.0",
+    "ucp_authority": "BEGIN CERTIFICATE",
+    "ucp_username": "admin",
+    "ucp_password": "pw",
+    "version": "2.7.1",
+    "image": "",
+    "pull": "missing",
+    "image_username": "",
+    "image_password": "",
+    "options": [],
+    "registry": "registry:443",
+    "host": "registry",
+    "authority": "BEGIN CERTIFICATE",
+    "own_authority": False,
+    "own_certificate": False,
+    "http_port": 80,
+    "https_port": 443,
+    "data_port": 4789,
+    "extra_packages": [],
+    "storage": "local",
+    "nfs_url": "",
+    "volume": "",
+    "volume_driver": "local",
+    "storage_settings": "",
+    "certificate_renew_days": 90,
+    "certificate_min_days": 30,
+    "wait": 1,
+    "start_wait": 0,
+    "verify_wait": 0,
+    "volume_options": {},
+    "policies": {},
+    "force_minimums": True,
+    "has_archives": False,
+    "availability": "active",
 }
 
 
 class World:
-    """`replicas` are {id: {node, version, healthy, counted}}. `orders` holds the commands of the tool, `faults` {command: text} makes them fail."""
+    """`replicas` are {id: {node, version, healthy, counted}}. `orders` holds the commands of the tool, `faults`
+    {command: text} makes them fail.
+    """
 
     def __init__(self, nodes=("n1", "n2", "n3")):
         self.nodes, self.away, self.networks, self.without_engine = list(nodes), set(), set(), set()
@@ -29,7 +70,17 @@ class World:
     def add(self, number, node, **more):
         """A replica that works, unless `more` says something else."""
         self.networks.add("dtr-ol")
-        self.replicas[number] = dict({"node": node, "version": "2.7.1", "healthy": True, "counted": True, "parts": set(PARTS), "ports": (80, 443)}, **more)
+        self.replicas[number] = dict(
+            {
+                "node": node,
+                "version": "2.7.1",
+                "healthy": True,
+                "counted": True,
+                "parts": set(PARTS),
+                "ports": (80, 443),
+            },
+            **more
+        )
 
     def containers(self, node=None):
         """As an engine shows them, or UCP without a node."""
@@ -38,10 +89,19 @@ class World:
             if replica["node"] in self.away or node not in (None, replica["node"]):
                 continue
             for part in sorted(replica["parts"]):
-                ports = [{"PrivatePort": inside, "PublicPort": outside} for inside, outside in zip((80, 443), replica["ports"])]
-                found.append({"Id": part + number, "Names": ["%s/%s-%s" % ("" if node else "/" + replica["node"], part, number)],
-                              "Labels": {"com.docker.dtr.version": replica["version"]}, "State": replica.get("state", "running"),
-                              "Ports": ports if part == "dtr-nginx" else []})
+                ports = [
+                    {"PrivatePort": inside, "PublicPort": outside}
+                    for inside, outside in zip((80, 443), replica["ports"])
+                ]
+                found.append(
+                    {
+                        "Id": part + number,
+                        "Names": ["%s/%s-%s" % ("" if node else "/" + replica["node"], part, number)],
+                        "Labels": {"com.docker.dtr.version": replica["version"]},
+                        "State": replica.get("state", "running"),
+                        "Ports": ports if part == "dtr-nginx" else [],
+                    }
+                )
         return found
 
     # ---- the vendor's tool --------------------------------------------------------------------
@@ -55,8 +115,13 @@ class World:
         return (1, fault) if fault else (0, "")
 
     def install(self, version, flags, broken):
-        self.add("%012x" % (len(self.orders) + 10), flags["--ucp-node"], version=version, healthy=not broken,
-                 ports=(int(flags["--replica-http-port"]), int(flags["--replica-https-port"])))
+        self.add(
+            "%012x" % (len(self.orders) + 10),
+            flags["--ucp-node"],
+            version=version,
+            healthy=not broken,
+            ports=(int(flags["--replica-http-port"]), int(flags["--replica-https-port"])),
+        )
 
     def join(self, version, flags, broken):
         assert self.replicas[flags["--existing-replica-id"]]["healthy"]
@@ -64,10 +129,14 @@ class World:
 
     def reconfigure(self, _version, flags, _broken):
         mine = self.replicas[flags["--existing-replica-id"]]
-        mine.update(parts=set(PARTS), healthy=True, ports=(int(flags["--replica-http-port"]), int(flags["--replica-https-port"])))
+        mine.update(
+            parts=set(PARTS),
+            healthy=True,
+            ports=(int(flags["--replica-http-port"]), int(flags["--replica-https-port"])),
+        )
 
     def upgrade(self, version, _flags, broken):
-        for replica in list(self.replicas.values())[:1 if broken else None]:
+        for replica in list(self.replicas.values())[: 1 if broken else None]:
             replica["version"] = version
 
     def remove(self, _version, flags, broken):
@@ -84,7 +153,12 @@ class World:
 
     def node(self, name, tmp_path, certificate="", members=(), **settings):
         """The Node of a module run on `name`."""
-        params = {"settings": dict(SETTINGS, **settings), "certificate": certificate, "key": "PRIVATE KEY", "members": list(members)}
+        params = {
+            "settings": dict(SETTINGS, **settings),
+            "certificate": certificate,
+            "key": "PRIVATE KEY",
+            "members": list(members),
+        }
         made = dtr_node.Node(types.SimpleNamespace(params=params), note=str(tmp_path / (name + ".json")))
         made.engine = FakeEngine(self, name)
         return made
@@ -139,7 +213,10 @@ class FakeUcp:
 
     def nodes(self):
         states = {name: "down" if name in self.world.away else "ready" for name in self.world.nodes}
-        return [{"Description": {"Hostname": name}, "Status": {"State": state, "Addr": name}} for name, state in states.items()]
+        return [
+            {"Description": {"Hostname": name}, "Status": {"State": state, "Addr": name}}
+            for name, state in states.items()
+        ]
 
     def containers(self, _filters):
         return self.world.containers()
@@ -189,7 +266,10 @@ class FakeWeb:
         if not self.mine()["healthy"]:
             raise Problem("no answer")
         counted = {number: one for number, one in self.world.replicas.items() if one["counted"]}
-        return {number: "OK" if one["healthy"] and one["node"] not in self.world.away else "down" for number, one in counted.items()}
+        return {
+            number: "OK" if one["healthy"] and one["node"] not in self.world.away else "down"
+            for number, one in counted.items()
+        }
 
     def seconds_left(self):
         return self.mine().get("left", 1000 * 86400)

@@ -1,7 +1,7 @@
 """Takes the steps of guards.yml and pin.yml, and those around a drain, in the order of the role's tasks.
 
-`manager` is an engine, and `nodes` has the engine of each node that answers, by its member id. `managed` has all members of the fleet, and is by
-default all members of the swarm.
+`manager` is an engine, and `nodes` has the engine of each node that answers, by its member id. `managed` has all
+members of the fleet, and is by default all members of the swarm.
 """
 
 import contextlib
@@ -28,8 +28,13 @@ def surveys(nodes):
 
 def renew(manager, nodes, mode="keep", leave_data=(), managed=None):
     """This is tasks/guard.yml. Returns the notices."""
-    params = {"mode": mode, "lead": True, "storage": surveys(nodes), "leave_data": list(leave_data),
-              "managed": managed or [node["ID"] for node in manager.get("/nodes")]}
+    params = {
+        "mode": mode,
+        "lead": True,
+        "storage": surveys(nodes),
+        "leave_data": list(leave_data),
+        "managed": managed or [node["ID"] for node in manager.get("/nodes")],
+    }
     orders, notices = Guarding(manager, params).plan()["orders"], []
     for key, order in orders.items():
         with contextlib.suppress(EngineError):
@@ -50,11 +55,21 @@ def run_guards(manager, nodes, mode="on", leave_data=(), managed=None, with_surv
 
 
 def look(manager, storage, mode="on", leave_data=()):
-    """Returns the workloads of a quick look. `storage` is a result of surveys, which the daemon keeps while a node is dead."""
+    """Returns the workloads of a quick look.
+
+    `storage` is a result of surveys, which the daemon keeps while a node is dead.
+    """
     swarm = list_swarm(manager)
-    members = {node["ID"]: {"name": node["Description"]["Hostname"], "storage": json.dumps(storage[node["ID"]]) if node["ID"] in storage else ""}
-               for node in swarm.nodes}
-    found = DataWatch().added_to(workloads_of(swarm), swarm, members, 60, {"guards": mode, "leave_data": list(leave_data)})
+    members = {
+        node["ID"]: {
+            "name": node["Description"]["Hostname"],
+            "storage": json.dumps(storage[node["ID"]]) if node["ID"] in storage else "",
+        }
+        for node in swarm.nodes
+    }
+    found = DataWatch().added_to(
+        workloads_of(swarm), swarm, members, 60, {"guards": mode, "leave_data": list(leave_data)}
+    )
     assert "data_failure" not in found, found["data_failure"]
     return found
 

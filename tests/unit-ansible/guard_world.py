@@ -16,7 +16,10 @@ PLAIN = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "
 
 
 class GuardSwarm(DataSwarm):
-    """`made` has the node and the name of each volume that a task has started empty on. Swarm's own choice of a node never changes here."""
+    """`made` has the node and the name of each volume that a task has started empty on.
+
+    Swarm's own choice of a node never changes here.
+    """
 
     def __init__(self, *nodes):
         self.volumes, self.made = {}, []
@@ -36,7 +39,11 @@ class GuardSwarm(DataSwarm):
 
     @staticmethod
     def names_of(task):
-        return [one["Source"].replace("{{.Task.Slot}}", str(task["Slot"])) for one in lasting_mounts(task["Spec"]) if one["Type"] == "volume"]
+        return [
+            one["Source"].replace("{{.Task.Slot}}", str(task["Slot"]))
+            for one in lasting_mounts(task["Spec"])
+            if one["Type"] == "volume"
+        ]
 
     def mount(self, task):
         for name in (one for one in self.names_of(task) if one not in self.volumes[task["NodeID"]]):
@@ -47,7 +54,11 @@ class GuardSwarm(DataSwarm):
         if task["Status"]["State"] == "starting" and self.clock.now >= task["Due"]:
             guards = [self.volumes[task["NodeID"]].get(name, {}).get("guard") for name in self.names_of(task)]
             if any(guards):
-                self.stop(task["ID"], "failed to mount local volume: mount /proc/clusterctl-guard/the-data-is-on-%s:/x" % max(filter(None, guards)))
+                self.stop(
+                    task["ID"],
+                    "failed to mount local volume: mount /proc/clusterctl-guard/the-data-is-on-%s:/x"
+                    % max(filter(None, guards)),
+                )
                 return
             self.mount(task)
         super().advance(task)
@@ -56,8 +67,13 @@ class GuardSwarm(DataSwarm):
         return " ".join(node for node in self.nodes if "guard" in self.volumes[node].get(name, {}))
 
     def storage(self, nodes=None):
-        ready = nodes.split() if nodes else [key for key, node in self.nodes.items() if node["Status"]["State"] == "ready"]
-        return {node: {"root": "/var/lib/docker", "volumes": copy.deepcopy(self.volumes[node]), "containers": []} for node in ready}
+        ready = (
+            nodes.split() if nodes else [key for key, node in self.nodes.items() if node["Status"]["State"] == "ready"]
+        )
+        return {
+            node: {"root": "/var/lib/docker", "volumes": copy.deepcopy(self.volumes[node]), "containers": []}
+            for node in ready
+        }
 
     def carry_out(self, node, order):
         volumes = self.volumes[node]
@@ -100,8 +116,12 @@ class GuardSwarm(DataSwarm):
     def look(self, mode="on", storage=None):
         """The daemon keeps the last report of a node that is down."""
         storage = self.storage(" ".join(self.nodes)) if storage is None else storage
-        listing = Listing(self.get("/nodes"), self.get("/services"), by_service(list(map(slim, self.get("/tasks")))), read_map(self))
-        fleet = {key: {"name": key, "storage": json.dumps(storage[key]) if key in storage else ""} for key in self.nodes}
+        listing = Listing(
+            self.get("/nodes"), self.get("/services"), by_service(list(map(slim, self.get("/tasks")))), read_map(self)
+        )
+        fleet = {
+            key: {"name": key, "storage": json.dumps(storage[key]) if key in storage else ""} for key in self.nodes
+        }
         found = DataWatch().added_to(workloads_of(listing), listing, fleet, 60, {"guards": mode})
         assert "data_failure" not in found, found
         return found

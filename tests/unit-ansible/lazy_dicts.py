@@ -1,4 +1,5 @@
-"""Gives filters their arguments as ansible-core 2.19 does: the items() and values() of a dictionary are generators, not views.
+"""Gives filters their arguments as ansible-core 2.19 does: the items() and values() of a dictionary are generators, not
+views.
 
 The real class, _AnsibleLazyTemplateDict, also renders templates on access. This one does not.
 """

@@ -16,10 +16,35 @@ def members(nodes):
 
 def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
     """Calls a step as tasks/move.yml does, until it has no more containers to stop. `tune` returns its failures."""
-    params = {"members": members(nodes), "state": {}, "wait": 600, "strict": False, "abrupt": False,
-              "change_services": False, "accept_downtime": False, "returns": False, "stranded": [], "services": [], "to": [], "host": "a",
-              "reported": None, "untuned": [], "tuning_failures": [], "worked": {}, "undrained": False, "patience": 90, "awaits": {}, **options}
-    mover = {"evacuate": Evacuation, "account": Aftermath, "await_rejected": Aftermath, "note": Working, "compare": Working}.get(step, Rebalance)
+    params = {
+        "members": members(nodes),
+        "state": {},
+        "wait": 600,
+        "strict": False,
+        "abrupt": False,
+        "change_services": False,
+        "accept_downtime": False,
+        "returns": False,
+        "stranded": [],
+        "services": [],
+        "to": [],
+        "host": "a",
+        "reported": None,
+        "untuned": [],
+        "tuning_failures": [],
+        "worked": {},
+        "undrained": False,
+        "patience": 90,
+        "awaits": {},
+        **options,
+    }
+    mover = {
+        "evacuate": Evacuation,
+        "account": Aftermath,
+        "await_rejected": Aftermath,
+        "note": Working,
+        "compare": Working,
+    }.get(step, Rebalance)
     for _call in range(100):
         result = json.loads(json.dumps(getattr(mover(swarm, params), step)()))
         if "stop" not in result:
@@ -31,8 +56,19 @@ def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
 
 
 def scheduler(swarm, nodes, **options):
-    return Scheduler(swarm, {"members": members(nodes), "drains": [members(nodes)], "wait": 90, "restarts": False, "accept_downtime": False,
-                             "accept_no_place": False, "absence": "returns", **options})
+    return Scheduler(
+        swarm,
+        {
+            "members": members(nodes),
+            "drains": [members(nodes)],
+            "wait": 90,
+            "restarts": False,
+            "accept_downtime": False,
+            "accept_no_place": False,
+            "absence": "returns",
+            **options,
+        },
+    )
 
 
 def table(swarm, nodes, **options):
@@ -51,7 +87,11 @@ def take_out(swarm, nodes, **options):
 
 
 def put_back(swarm, nodes, availability="active", **options):
-    notices = [notice for node in nodes.split() for notice in scheduler(swarm, node, availability=availability, **options).schedule()["notices"]]
+    notices = [
+        notice
+        for node in nodes.split()
+        for notice in scheduler(swarm, node, availability=availability, **options).schedule()["notices"]
+    ]
     swarm.settle()
     return notices
 
@@ -60,5 +100,7 @@ def whole_cluster(swarm, step, **options):
     """`step` is stop or start."""
     everyone = [{"name": name, "ids": {"swarm": name}, "availability": "active"} for name in swarm.nodes]
     shutdown = Shutdown(swarm, {"members": everyone, "awaited": [], "unfit": [], "deadline": -1, "wait": 90, **options})
-    shutdown.set_all = lambda wanted: [shutdown.set_spec(node, Availability=value) for node, value in wanted.items()]  # The swarm in memory has one thread.
+    shutdown.set_all = lambda wanted: [
+        shutdown.set_spec(node, Availability=value) for node, value in wanted.items()
+    ]  # The swarm in memory has one thread.
     return getattr(shutdown, step)()

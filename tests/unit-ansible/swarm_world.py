@@ -1,4 +1,7 @@
-"""A small swarm in memory, with a clock of its own. It follows the rules of swarmkit that moving tasks relies on; the lab tries the real one."""
+"""A small swarm in memory, with a clock of its own.
+
+It follows the rules of swarmkit that moving tasks relies on; the lab tries the real one.
+"""
 
 import collections
 import copy
@@ -15,8 +18,12 @@ START_SECONDS = 5
 
 def definition(name="web", replicas=2, labels=None, update=None, **template):
     """Without `replicas` the service is global."""
-    spec = {"Name": name, "Labels": labels or {}, "Mode": {"Replicated": {"Replicas": replicas}} if replicas else {"Global": {}},
-            "TaskTemplate": {"ContainerSpec": {"Image": "v1"}, "Placement": {}, **template}}
+    spec = {
+        "Name": name,
+        "Labels": labels or {},
+        "Mode": {"Replicated": {"Replicas": replicas}} if replicas else {"Global": {}},
+        "TaskTemplate": {"ContainerSpec": {"Image": "v1"}, "Placement": {}, **template},
+    }
     return dict(spec, UpdateConfig=update) if update else spec
 
 
@@ -39,7 +46,9 @@ class Clock:
 
     def install(self, monkeypatch):
         for name, module in list(sys.modules.items()):
-            if name.startswith(("ansible.module_utils.swarm", "ansible.module_utils.clusterctl_swarm")) and hasattr(module, "time"):
+            if name.startswith(("ansible.module_utils.swarm", "ansible.module_utils.clusterctl_swarm")) and hasattr(
+                module, "time"
+            ):
                 monkeypatch.setattr(module, "time", self)
 
     def stamp(self):
@@ -50,14 +59,18 @@ class Clock:
 
     def sleep(self, seconds):
         self.now += seconds
-        due, self.events = [event for when, event in self.events if when <= self.now], [pair for pair in self.events if pair[0] > self.now]
+        due, self.events = [event for when, event in self.events if when <= self.now], [
+            pair for pair in self.events if pair[0] > self.now
+        ]
         for event in due:
             event()
         self.swarm.act()
 
 
 class Swarm:
-    """`running` has the numbers of healthy tasks that each service has had, and `started` those of its tasks that were starting or healthy."""
+    """`running` has the numbers of healthy tasks that each service has had, and `started` those of its tasks that were
+    starting or healthy.
+    """
 
     def __init__(self, *nodes):
         self.nodes, self.configs = {}, {}
@@ -70,25 +83,41 @@ class Swarm:
     # ---- what tests do and ask ----------------------------------------------------------------
 
     def join(self, name, node_id=None):
-        self.nodes[node_id or name] = {"ID": node_id or name, "Version": {"Index": 1}, "Description": {"Hostname": name}, "Status": {"State": "ready"},
-                                       "Spec": {"Availability": "active", "Labels": {}, "Role": "worker"}}
+        self.nodes[node_id or name] = {
+            "ID": node_id or name,
+            "Version": {"Index": 1},
+            "Description": {"Hostname": name},
+            "Status": {"State": "ready"},
+            "Spec": {"Availability": "active", "Labels": {}, "Role": "worker"},
+        }
 
     def create(self, spec, places, previous=None):
         """`places` names the node of each task. `previous` is the image of an earlier deploy."""
-        service = self.services[spec["Name"]] = {"ID": spec["Name"], "Version": {"Index": 1}, "Spec": copy.deepcopy(spec)}
+        service = self.services[spec["Name"]] = {
+            "ID": spec["Name"],
+            "Version": {"Index": 1},
+            "Spec": copy.deepcopy(spec),
+        }
         if previous:
-            service["PreviousSpec"] = dict(spec, TaskTemplate=dict(spec["TaskTemplate"], ContainerSpec={"Image": previous}))
+            service["PreviousSpec"] = dict(
+                spec, TaskTemplate=dict(spec["TaskTemplate"], ContainerSpec={"Image": previous})
+            )
         for slot, node in enumerate(places.split(), 1):
             self.add_task(service, slot if "Replicated" in spec["Mode"] else 0, node, "running")
         return self.workload(spec["Name"])
 
     def deploy(self, spec):
         service = self.services[spec["Name"]]
-        service.update(PreviousSpec=service["Spec"], Spec=copy.deepcopy(spec), Version={"Index": service["Version"]["Index"] + 1}, UpdateStatus={},
-                       UpdatedAt=self.clock.stamp())
+        service.update(
+            PreviousSpec=service["Spec"],
+            Spec=copy.deepcopy(spec),
+            Version={"Index": service["Version"]["Index"] + 1},
+            UpdateStatus={},
+            UpdatedAt=self.clock.stamp(),
+        )
 
     def stop(self, task_id, error="task: non-zero exit (143)"):
-        task, = (one for one in self.tasks if one["ID"] == task_id)
+        (task,) = (one for one in self.tasks if one["ID"] == task_id)
         self.end(task, "failed", error)
         self.restart(task)
         self.count()
@@ -118,11 +147,20 @@ class Swarm:
             if key not in getattr(self, kind):
                 raise EngineError("not found", 404)
             return copy.deepcopy(getattr(self, kind)[key])
-        values = {"id": lambda one: [one["ID"]], "node": lambda one: [one["NodeID"]], "service": lambda one: [one["ServiceID"]],
-                  "label": lambda one: one["Spec"]["Labels"], "desired-state": lambda one: [one["DesiredState"]]}
+        values = {
+            "id": lambda one: [one["ID"]],
+            "node": lambda one: [one["NodeID"]],
+            "service": lambda one: [one["ServiceID"]],
+            "label": lambda one: one["Spec"]["Labels"],
+            "desired-state": lambda one: [one["DesiredState"]],
+        }
         filters = json.loads((query or {}).get("filters", "{}"))
         listed = self.tasks if kind == "tasks" else getattr(self, kind).values()
-        return json.loads(json.dumps([one for one in listed if all(set(values[name](one)) & set(wanted) for name, wanted in filters.items())]))
+        return json.loads(
+            json.dumps(
+                [one for one in listed if all(set(values[name](one)) & set(wanted) for name, wanted in filters.items())]
+            )
+        )
 
     def delete(self, path):
         del self.configs[path.removeprefix("/configs/")]
@@ -154,9 +192,20 @@ class Swarm:
         return [task for task in self.tasks if task["ServiceID"] == name and task["DesiredState"] == "running"]
 
     def add_task(self, service, slot, node="", state="pending"):
-        self.tasks.append({"ID": "t%03d" % len(self.tasks), "ServiceID": service["ID"], "Slot": slot, "NodeID": node, "DesiredState": "running",
-                           "Spec": copy.deepcopy(service["Spec"]["TaskTemplate"]), "Status": {"State": state}, "SpecVersion": service["Version"]["Index"],
-                           "CreatedAt": self.clock.stamp(), "UpdatedAt": self.clock.stamp()})
+        self.tasks.append(
+            {
+                "ID": "t%03d" % len(self.tasks),
+                "ServiceID": service["ID"],
+                "Slot": slot,
+                "NodeID": node,
+                "DesiredState": "running",
+                "Spec": copy.deepcopy(service["Spec"]["TaskTemplate"]),
+                "Status": {"State": state},
+                "SpecVersion": service["Version"]["Index"],
+                "CreatedAt": self.clock.stamp(),
+                "UpdatedAt": self.clock.stamp(),
+            }
+        )
 
     def end(self, task, state="shutdown", error="", desired="shutdown"):
         task.update(DesiredState=desired, Status={"State": state, "Err": error}, UpdatedAt=self.clock.stamp())
@@ -170,7 +219,11 @@ class Swarm:
     def enforce_constraints(self, node):
         """Each update of an active node stops its tasks that break the present constraints of their service."""
         for service in self.services.values() if self.nodes[node]["Spec"]["Availability"] == "active" else []:
-            for task in (one for one in self.wanted(service["ID"]) if one["NodeID"] == node and not self.fits(service["Spec"]["TaskTemplate"], node)):
+            for task in (
+                one
+                for one in self.wanted(service["ID"])
+                if one["NodeID"] == node and not self.fits(service["Spec"]["TaskTemplate"], node)
+            ):
                 self.end(task)
                 self.add_task(service, task["Slot"])
 
@@ -206,7 +259,13 @@ class Swarm:
                 self.add_task(service, min(set(range(1, replicas + 1)) - slots))
                 continue
             counts = collections.Counter(task["NodeID"] for task in tasks)
-            self.end(max(tasks, key=lambda task, counts=counts: (task["Status"]["State"] != "running", counts[task["NodeID"]])), desired="remove")
+            self.end(
+                max(
+                    tasks,
+                    key=lambda task, counts=counts: (task["Status"]["State"] != "running", counts[task["NodeID"]]),
+                ),
+                desired="remove",
+            )
 
     def update(self, service):
         """A task whose node fits a new placement stays."""
@@ -214,13 +273,29 @@ class Swarm:
         slots = collections.defaultdict(list)
         for task in self.wanted(service["ID"]):
             slots[task["Slot"]].append(task)
-        assert "Placement" in template or not any("Placement" in tasks[0]["Spec"] for tasks in slots.values()), "the leader would crash"
-        for tasks in (tasks for tasks in slots.values() if len(tasks) == 2 and tasks[1]["Status"]["State"] == "running"):
+        assert "Placement" in template or not any(
+            "Placement" in tasks[0]["Spec"] for tasks in slots.values()
+        ), "the leader would crash"
+        for tasks in (
+            tasks for tasks in slots.values() if len(tasks) == 2 and tasks[1]["Status"]["State"] == "running"
+        ):
             self.end(tasks.pop(0))
-        outdated = [task for task, *newer in slots.values() if not newer and task["Spec"] != template and
-                    (task["Spec"]["ContainerSpec"] != template["ContainerSpec"] or not task["NodeID"] or not self.fits(template, task["NodeID"]))]
-        busy = sum(tasks[-1]["Status"]["State"] != "running" and tasks[-1].get("ByUpdate") == service["Version"]["Index"] for tasks in slots.values())
-        for task in outdated[:(config["Parallelism"] or len(slots)) - busy]:
+        outdated = [
+            task
+            for task, *newer in slots.values()
+            if not newer
+            and task["Spec"] != template
+            and (
+                task["Spec"]["ContainerSpec"] != template["ContainerSpec"]
+                or not task["NodeID"]
+                or not self.fits(template, task["NodeID"])
+            )
+        ]
+        busy = sum(
+            tasks[-1]["Status"]["State"] != "running" and tasks[-1].get("ByUpdate") == service["Version"]["Index"]
+            for tasks in slots.values()
+        )
+        for task in outdated[: (config["Parallelism"] or len(slots)) - busy]:
             if config.get("Order") != "start-first" or task["Status"]["State"] != "running":
                 self.end(task)
             self.add_task(service, task["Slot"])
@@ -233,10 +308,19 @@ class Swarm:
         if not task["NodeID"] and not task.get("Forgotten"):
             own = collections.Counter(one["NodeID"] for one in self.wanted(task["ServiceID"]))
             total = collections.Counter(one["NodeID"] for one in self.tasks if one["DesiredState"] == "running")
-            free = [name for name, node in self.nodes.items() if node["Spec"]["Availability"] == "active" and self.fits(task["Spec"], name)
-                    and not self.has_left(name) and own[name] < (at(task["Spec"], "Placement.MaxReplicas") or float("inf"))]
-            task.update(NodeID=min(free, key=lambda name: (own[name], total[name]), default=""), Due=self.clock.now + START_SECONDS,
-                        Status={"State": "starting"} if free else {"State": "pending", "Err": "no suitable node"},
-                        Forgotten=not free and task["SpecVersion"] < self.services[task["ServiceID"]]["Version"]["Index"])
+            free = [
+                name
+                for name, node in self.nodes.items()
+                if node["Spec"]["Availability"] == "active"
+                and self.fits(task["Spec"], name)
+                and not self.has_left(name)
+                and own[name] < (at(task["Spec"], "Placement.MaxReplicas") or float("inf"))
+            ]
+            task.update(
+                NodeID=min(free, key=lambda name: (own[name], total[name]), default=""),
+                Due=self.clock.now + START_SECONDS,
+                Status={"State": "starting"} if free else {"State": "pending", "Err": "no suitable node"},
+                Forgotten=not free and task["SpecVersion"] < self.services[task["ServiceID"]]["Version"]["Index"],
+            )
         elif task["Status"]["State"] == "starting" and self.clock.now >= task["Due"]:
             task.update(Status={"State": "running"}, UpdatedAt=self.clock.stamp())

@@ -1,4 +1,7 @@
-"""The packages module fetches apt's lists only when that can help. A real apt reads a private repository and only downloads."""
+"""The packages module fetches apt's lists only when that can help.
+
+A real apt reads a private repository and only downloads.
+"""
 
 import hashlib
 import os
@@ -32,8 +35,10 @@ class Node:
         for old in repository.iterdir():
             old.unlink()
         (repository / f"tool_{version}.deb").write_text(version)
-        (repository / "Packages").write_text(f"Package: tool\nVersion: {version}\nArchitecture: all\nFilename: ./tool_{version}.deb\n"
-                                             f"Size: {len(version)}\nSHA256: {hashlib.sha256(version.encode()).hexdigest()}\n")
+        (repository / "Packages").write_text(
+            f"Package: tool\nVersion: {version}\nArchitecture: all\nFilename: ./tool_{version}.deb\n"
+            f"Size: {len(version)}\nSHA256: {hashlib.sha256(version.encode()).hexdigest()}\n"
+        )
 
     def set_age(self, name, seconds):
         os.utime(self.folder / name, (time.time() - seconds,) * 2)
@@ -43,11 +48,15 @@ class Node:
             return 0, "", ""
         if command[0] == "apt-get" and not {"--simulate", "--print-uris"} & set(command):
             self.commands.append(command[5] + (" offline" if "SYSTEMD_OFFLINE" in environ_update else ""))
-        done = subprocess.run(command, env={**os.environ, **(environ_update or {})}, capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            command, env={**os.environ, **(environ_update or {})}, capture_output=True, text=True, check=False
+        )
         return done.returncode, done.stdout, done.stderr
 
     def install(self, name="tool", version=""):
-        apt = self.packages.Apt(types.SimpleNamespace(params={"retries": 0, "lock_wait": 5, "max_age": 3600}, run_command=self.run_command))
+        apt = self.packages.Apt(
+            types.SimpleNamespace(params={"retries": 0, "lock_wait": 5, "max_age": 3600}, run_command=self.run_command)
+        )
         apt.refresh()
         apt.install([(name, version)], str(self.folder / "arrivals"))
         return self.commands
@@ -112,8 +121,11 @@ def test_the_policy_holds_back_only_the_services_of_our_own_installation(node, l
 
     def asking_the_policy(command, environ_update=None):
         if "install" in command:
-            answers.extend(subprocess.run(["/bin/sh", policy], env=env, check=False).returncode for env in (environ_update, {}))
+            answers.extend(
+                subprocess.run(["/bin/sh", policy], env=env, check=False).returncode for env in (environ_update, {})
+            )
         return run_command(command, environ_update)
+
     node.run_command = asking_the_policy
     node.install()
     assert answers == [101, 0] and not policy.exists()

@@ -19,19 +19,38 @@ FULL = pytest.mark.full
 @contextlib.contextmanager
 def playbook(folder, stand_in, action, *more_tasks):
     """The play's host is only a name. If Ansible tried to reach it, the program for ssh would fail."""
-    task = {"clusterctl_bmc": {"bmc": "{{ bmc }}", "action": action, "machines": [node_of(stand_in.servers[0])]}, "register": "result"}
+    task = {
+        "clusterctl_bmc": {"bmc": "{{ bmc }}", "action": action, "machines": [node_of(stand_in.servers[0])]},
+        "register": "result",
+    }
     (folder / "play.yml").write_text(json.dumps([{"hosts": "all", "tasks": [task, *more_tasks]}]))
-    (folder / "hosts.json").write_text(json.dumps({"all": {"hosts": {"bmc1": {"bmc": stand_in.settings(), "ansible_ssh_executable": "/bin/false"}}}}))
-    env = dict(os.environ, ANSIBLE_CONFIG=str(TOP / "ansible.cfg"), ANSIBLE_LOCAL_TEMP=str(folder / "tmp"), ANSIBLE_KEEP_REMOTE_FILES="1")
+    (folder / "hosts.json").write_text(
+        json.dumps({"all": {"hosts": {"bmc1": {"bmc": stand_in.settings(), "ansible_ssh_executable": "/bin/false"}}}})
+    )
+    env = dict(
+        os.environ,
+        ANSIBLE_CONFIG=str(TOP / "ansible.cfg"),
+        ANSIBLE_LOCAL_TEMP=str(folder / "tmp"),
+        ANSIBLE_KEEP_REMOTE_FILES="1",
+    )
     with open(folder / "log", "w") as log:
-        process = subprocess.Popen(["ansible-playbook", "-vvvv", "-i", "hosts.json", "play.yml"], cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=log,
-                                   stderr=log, start_new_session=True)
+        process = subprocess.Popen(
+            ["ansible-playbook", "-vvvv", "-i", "hosts.json", "play.yml"],
+            cwd=folder,
+            env=env,
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            start_new_session=True,
+        )
     try:
         yield process
     finally:
         cancel(folder, signal.SIGKILL)
         process.wait()
-    assert [path.name for path in folder.rglob("*") if path.is_file() and b"s3cret" in path.read_bytes()] == ["hosts.json"]
+    assert [path.name for path in folder.rglob("*") if path.is_file() and b"s3cret" in path.read_bytes()] == [
+        "hosts.json"
+    ]
 
 
 def until(condition):
@@ -49,9 +68,15 @@ def of_processes(name):
 
 
 def cancel(folder, number=signal.SIGTERM):
-    """Signals the processes of this playbook, and returns True if none is left. Newer releases of Ansible move their workers out of the
-    process group, so they are found by their environment. The shim of a run reaches them too, and repeats its TERM in the same way."""
-    own = [pid for pid, variables in of_processes("environ") if b"ANSIBLE_LOCAL_TEMP=%s\0" % bytes(folder / "tmp") in variables]
+    """Signals the processes of this playbook, and returns True if none is left. Newer releases of Ansible move their
+    workers out of the process group, so they are found by their environment. The shim of a run reaches them too, and
+    repeats its TERM in the same way.
+    """
+    own = [
+        pid
+        for pid, variables in of_processes("environ")
+        if b"ANSIBLE_LOCAL_TEMP=%s\0" % bytes(folder / "tmp") in variables
+    ]
     for pid in own:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
@@ -61,7 +86,9 @@ def cancel(folder, number=signal.SIGTERM):
 def test_the_text_of_a_bmc_is_no_template(tmp_path):
     with UcsManager(domain(1)) as ucs:
         ucs.servers[0].faults = [("F1", "major", "{{ 6 * 7 }}")]
-        more = {"set_fact": {"kept": "{{ result.machines[0].faults }}"}}, {"debug": {"msg": "it said {{ kept[0].text }}"}}
+        more = {"set_fact": {"kept": "{{ result.machines[0].faults }}"}}, {
+            "debug": {"msg": "it said {{ kept[0].text }}"}
+        }
         with playbook(tmp_path, ucs, "scan", *more) as process:
             assert process.wait(120) == 0
     assert "it said {{ 6 * 7 }}" in (tmp_path / "log").read_text()
@@ -71,7 +98,9 @@ def test_the_text_of_a_bmc_is_no_template(tmp_path):
 def test_a_problem_of_the_bmc_is_a_result_and_a_wrong_task_a_failure(tmp_path):
     with Imc(domain(1)) as imc:
         imc.read_only = True
-        more = {"debug": {"msg": "it said {{ result.nodes.n1.problem.code }}"}}, {"clusterctl_bmc": {"bmc": "{{ bmc }}", "action": "cycle"}}
+        more = {"debug": {"msg": "it said {{ result.nodes.n1.problem.code }}"}}, {
+            "clusterctl_bmc": {"bmc": "{{ bmc }}", "action": "cycle"}
+        }
         with playbook(tmp_path, imc, False, *more) as process:  # YAML reads a bare off as false.
             assert process.wait(120) == 2
     log = (tmp_path / "log").read_text()
@@ -89,7 +118,10 @@ def test_a_cancel_during_the_wait_leaves_no_login_open(kind, tmp_path):
         assert (len(bmc.orders), bmc.open_logins) == (1, 0)
 
 
-@pytest.mark.parametrize("held, orders", [(b"aaaLogin", 0), pytest.param(b"configResolveDn", 0, marks=FULL), pytest.param(b"aaaLogout", 1, marks=FULL)])
+@pytest.mark.parametrize(
+    "held, orders",
+    [(b"aaaLogin", 0), pytest.param(b"configResolveDn", 0, marks=FULL), pytest.param(b"aaaLogout", 1, marks=FULL)],
+)
 def test_a_cancel_in_the_middle_of_a_request_leaves_no_login_open(held, orders, tmp_path):
     arrived, cancelled = threading.Event(), threading.Event()
 
@@ -121,4 +153,6 @@ def test_ipmitool_has_no_password_in_its_arguments_and_logs_out_after_a_cancel(t
         with playbook(tmp_path, sim, "off"):
             until(lambda: sim.orders)
             until(lambda: cancel(tmp_path))
-        assert lines and not [line for line in lines if b"s3cret" in line] and (len(sim.orders), sim.open_logins) == (1, 0)
+        assert (
+            lines and not [line for line in lines if b"s3cret" in line] and (len(sim.orders), sim.open_logins) == (1, 0)
+        )

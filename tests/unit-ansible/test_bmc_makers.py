@@ -1,4 +1,7 @@
-"""The action clusterctl_bmc copes with the ways of other makers than Cisco. The answers are ours, in the form of public recordings."""
+"""The action clusterctl_bmc copes with the ways of other makers than Cisco.
+
+The answers are ours, in the form of public recordings.
+"""
 
 import json
 import uuid
@@ -31,8 +34,12 @@ def scanned(stand_in):
 def offer(imc, types, where="system"):
     """The types of reset are listed in the system, or in an ActionInfo."""
     listing = {"ResetType@Redfish.AllowableValues": types} if where == "system" else {"@Redfish.ActionInfo": "/info"}
-    imc.changes[SYSTEM] = {"Actions": {"#ComputerSystem.Reset": {"target": SYSTEM + "/Actions/ComputerSystem.Reset", **listing}}}
-    info = json.dumps({"Parameters": [{"Name": "Delay", "AllowableValues": ["0"]}, {"Name": "ResetType", "AllowableValues": types}]}).encode()
+    imc.changes[SYSTEM] = {
+        "Actions": {"#ComputerSystem.Reset": {"target": SYSTEM + "/Actions/ComputerSystem.Reset", **listing}}
+    }
+    info = json.dumps(
+        {"Parameters": [{"Name": "Delay", "AllowableValues": ["0"]}, {"Name": "ResetType", "AllowableValues": types}]}
+    ).encode()
     imc.intercept = lambda request: Reply(500 if where == "broken" else 200, info) if request.path == "/info" else None
 
 
@@ -44,7 +51,10 @@ def test_a_dell_is_known_by_its_service_tag_and_not_by_its_board(imc):
     assert act(imc, "off")["nodes"]["n1"] == SWITCHED
 
 
-@pytest.mark.parametrize("maker, sku", [("HPE", "P10000-B21"), ("Lenovo", "7X00CTO1WW"), ("Dellwood", "PART12"), (None, "PART12"), ("Dell Inc.", " ")])
+@pytest.mark.parametrize(
+    "maker, sku",
+    [("HPE", "P10000-B21"), ("Lenovo", "7X00CTO1WW"), ("Dellwood", "PART12"), (None, "PART12"), ("Dell Inc.", " ")],
+)
 def test_a_part_number_or_an_empty_tag_matches_nothing(imc, maker, sku):
     imc.changes[SYSTEM] = {"Manufacturer": maker, "SKU": sku}
     assert scanned(imc)["serial"] == "SRV1234"
@@ -85,19 +95,34 @@ def test_a_refused_etag_is_sent_in_its_strong_form_and_then_left_out(imc, accept
 
 
 @pytest.mark.parametrize("action, power", [("on", "off"), ("off", "on")])
-@pytest.mark.parametrize("status, key, name", [(400, "MessageId", "iLO.2.15.InvalidOperationForSystemState"),
-                                               (400, "MessageID", "iLO.0.10.InvalidOperationForSystemState"), (500, "MessageId", "IDRAC.2.8.SYS518")])
+@pytest.mark.parametrize(
+    "status, key, name",
+    [
+        (400, "MessageId", "iLO.2.15.InvalidOperationForSystemState"),
+        (400, "MessageID", "iLO.0.10.InvalidOperationForSystemState"),
+        (500, "MessageId", "IDRAC.2.8.SYS518"),
+    ],
+)
 def test_an_order_is_repeated_while_the_bmc_is_not_ready(imc, action, power, status, key, name):
-    body = json.dumps({"error": {"message": "See the extended information.", "@Message.ExtendedInfo": [{key: name}]}}).encode()
+    body = json.dumps(
+        {"error": {"message": "See the extended information.", "@Message.ExtendedInfo": [{key: name}]}}
+    ).encode()
     imc.servers[0].power = power
     imc.intercept = lambda request: Reply(status, body) if request.method == "POST" and len(sent(imc)) <= 3 else None
     assert name in refusal(imc, act(imc, action, wait=0), "bmc_refused")
     assert act(imc, action)["nodes"]["n1"] == {"power": action, "sent": True} and imc.orders == [("SRV1234", action)]
 
 
-@pytest.mark.parametrize("types, where, chosen", [
-    (["On", "ForceOff", "PushPowerButton"], "system", "PushPowerButton"), (["On", "ForceOff", "PushPowerButton"], "info", "PushPowerButton"),
-    (["PushPowerButton", "GracefulShutdown"], "system", "GracefulShutdown"), (None, "system", "GracefulShutdown"), (["On"], "broken", "GracefulShutdown")])
+@pytest.mark.parametrize(
+    "types, where, chosen",
+    [
+        (["On", "ForceOff", "PushPowerButton"], "system", "PushPowerButton"),
+        (["On", "ForceOff", "PushPowerButton"], "info", "PushPowerButton"),
+        (["PushPowerButton", "GracefulShutdown"], "system", "GracefulShutdown"),
+        (None, "system", "GracefulShutdown"),
+        (["On"], "broken", "GracefulShutdown"),
+    ],
+)
 def test_a_shutdown_uses_what_the_bmc_offers_and_only_while_the_machine_is_on(imc, types, where, chosen):
     offer(imc, types, where)
     assert [act(imc, "shutdown")["nodes"]["n1"] for _ in range(2)] == [SWITCHED, dict(SWITCHED, sent=False)]
@@ -119,13 +144,18 @@ def test_a_system_that_is_switching_itself_off_is_only_watched(imc, types):
 
     offer(imc, types)
     halting = [node_of(imc.servers[0], halting=True)]
-    assert "has not shown n1 as off" in message_of(act(imc, "shutdown", halting, wait=0)["nodes"]["n1"], "power_unconfirmed")
+    assert "has not shown n1 as off" in message_of(
+        act(imc, "shutdown", halting, wait=0)["nodes"]["n1"], "power_unconfirmed"
+    )
     imc.requests.clear()
     imc.intercept = go_off
     assert act(imc, "shutdown", halting)["nodes"]["n1"] == {"power": "off", "sent": False} and not sent(imc)
 
 
-@pytest.mark.parametrize("links, serial, chassis", [(["/box"], "BOX1", "BOX1"), ([CHASSIS, "/box"], "BOX1", "BOX1"), (["/box"], "SRV1234", "")])
+@pytest.mark.parametrize(
+    "links, serial, chassis",
+    [(["/box"], "BOX1", "BOX1"), ([CHASSIS, "/box"], "BOX1", "BOX1"), (["/box"], "SRV1234", "")],
+)
 def test_a_link_straight_to_a_shared_enclosure_gives_the_chassis(imc, links, serial, chassis):
     box = json.dumps({"ChassisType": "Enclosure", "SerialNumber": serial}).encode()
     imc.changes[SYSTEM] = {"Links": {"Chassis": [{"@odata.id": link} for link in links]}}
@@ -139,7 +169,9 @@ def test_a_card_that_fails_is_left_out_of_the_scan(imc, path, macs):
     assert scanned(imc)["macs"] == macs
 
 
-@pytest.mark.parametrize("path, status, code", [(CHASSIS, 500, "bmc_unreachable"), (SYSTEM + "/EthernetInterfaces/0", 401, "bmc_login")])
+@pytest.mark.parametrize(
+    "path, status, code", [(CHASSIS, 500, "bmc_unreachable"), (SYSTEM + "/EthernetInterfaces/0", 401, "bmc_login")]
+)
 def test_a_chassis_that_fails_or_a_refused_login_still_fails_the_scan(imc, path, status, code):
     imc.intercept = lambda request: Reply(status) if request.path == path else None
     assert message_of(act(imc, "scan"), code) and imc.requests[-1].path == path
@@ -148,10 +180,15 @@ def test_a_chassis_that_fails_or_a_refused_login_still_fails_the_scan(imc, path,
 def test_ipmi_without_a_product_serial_switches_only_the_machine_with_the_uuid():
     with IpmiSim([Server("", UUID)]) as sim:
         assert scanned(sim)["uuid"] == UUID
-        assert refusal(sim, act(sim, "off", [node_of(sim.servers[0], serial="SRV1234", uuid=domain(1)[0].uuid)]), "wrong_machine")
+        assert refusal(
+            sim, act(sim, "off", [node_of(sim.servers[0], serial="SRV1234", uuid=domain(1)[0].uuid)]), "wrong_machine"
+        )
         with pytest.raises(work.Problem, match="now reports the UUID " + UUID):
             ipmi.Ipmi(work.Bmc.of(sim.settings())).order(work.Machine("chassis", "", UUID[:-1] + "5"), "off")
-        assert act(sim, "off", [node_of(sim.servers[0], serial="SRV1234")])["nodes"]["n1"] == SWITCHED and len(sim.orders) == 1
+        assert (
+            act(sim, "off", [node_of(sim.servers[0], serial="SRV1234")])["nodes"]["n1"] == SWITCHED
+            and len(sim.orders) == 1
+        )
 
 
 def test_the_guid_of_ipmi_is_read_in_the_order_of_smbios_or_of_ipmi():

@@ -19,39 +19,82 @@ def test_a_scan_of_a_domain_joins_cards_and_faults_to_their_machines():
         result = act(ucs, "scan")
         assert (result["requests"], len(ucs.requests), ucs.orders, ucs.open_logins) == (7, 7, [], 0)
     first, *_, rack = result["machines"]
-    assert first == {"serial": "FCH00000001", "uuid": ucs.servers[0].uuid, "model": "UCSB-B200-M4", "form": "blade", "place": "sys/chassis-1/blade-1",
-                     "chassis": "FOX00000001", "slot": "1", "profile": "node1", "power": "on", "macs": ["00:25:b5:0a:00:00", "00:25:b5:0b:00:00"],
-                     "faults": [{"code": "F0408", "severity": "critical", "text": "power redundancy is lost"},
-                                {"code": "F0185", "severity": "major", "text": "DIMM A1 is inoperable"}]}
-    assert [len(machine["faults"]) for machine in result["machines"]] == [2] + [1] * 7 + [0] * 81  # chassis-1 is not above chassis-10.
+    assert first == {
+        "serial": "FCH00000001",
+        "uuid": ucs.servers[0].uuid,
+        "model": "UCSB-B200-M4",
+        "form": "blade",
+        "place": "sys/chassis-1/blade-1",
+        "chassis": "FOX00000001",
+        "slot": "1",
+        "profile": "node1",
+        "power": "on",
+        "macs": ["00:25:b5:0a:00:00", "00:25:b5:0b:00:00"],
+        "faults": [
+            {"code": "F0408", "severity": "critical", "text": "power redundancy is lost"},
+            {"code": "F0185", "severity": "major", "text": "DIMM A1 is inoperable"},
+        ],
+    }
+    assert [len(machine["faults"]) for machine in result["machines"]] == [2] + [1] * 7 + [
+        0
+    ] * 81  # chassis-1 is not above chassis-10.
     assert [rack[name] for name in ("form", "chassis", "slot", "profile", "power")] == ["rack", "", "", "", "off"]
 
 
 def test_a_scan_of_redfish_reads_place_cards_and_health():
     with Imc(domain(1) + [Server("WZP1")]) as imc:
         imc.servers[0].faults = [("Power.1.0.Lost", "critical", "PSU 2 has no input")]
-        imc.changes["/redfish/v1/Systems/WZP1"] = {"Status": {"Health": "OK", "HealthRollup": "Warning"}, "EthernetInterfaces": {"@odata.id": "/gone"}}
+        imc.changes["/redfish/v1/Systems/WZP1"] = {
+            "Status": {"Health": "OK", "HealthRollup": "Warning"},
+            "EthernetInterfaces": {"@odata.id": "/gone"},
+        }
         blade, rack = act(imc, "scan")["machines"]
-    assert blade == {"serial": "FCH00000001", "uuid": imc.servers[0].uuid, "model": "UCSB-B200-M4", "form": "blade", "place": SYSTEM, "chassis": "FOX00000001",
-                     "slot": "1", "profile": "", "power": "on", "macs": ["00:25:b5:0a:00:00", "00:25:b5:0b:00:00"],
-                     "faults": [{"code": "Power.1.0.Lost", "severity": "critical", "text": "PSU 2 has no input"}]}
-    assert (rack["form"], rack["chassis"], rack["macs"], [fault["severity"] for fault in rack["faults"]]) == ("rack", "", [], ["major"])
+    assert blade == {
+        "serial": "FCH00000001",
+        "uuid": imc.servers[0].uuid,
+        "model": "UCSB-B200-M4",
+        "form": "blade",
+        "place": SYSTEM,
+        "chassis": "FOX00000001",
+        "slot": "1",
+        "profile": "",
+        "power": "on",
+        "macs": ["00:25:b5:0a:00:00", "00:25:b5:0b:00:00"],
+        "faults": [{"code": "Power.1.0.Lost", "severity": "critical", "text": "PSU 2 has no input"}],
+    }
+    assert (rack["form"], rack["chassis"], rack["macs"], [fault["severity"] for fault in rack["faults"]]) == (
+        "rack",
+        "",
+        [],
+        ["major"],
+    )
 
 
 def test_a_scan_of_ipmi_reads_the_fru():
     with IpmiSim([Server("QCI1", model="UCSC-C220-M3S", power="off")]) as sim:
-        machine, = act(sim, "scan")["machines"]
+        (machine,) = act(sim, "scan")["machines"]
     assert [machine[name] for name in ("serial", "model", "uuid", "power")] == ["QCI1", "UCSC-C220-M3S", "", "off"]
 
 
 @TLS
-@pytest.mark.parametrize("trust, said", [("fingerprint", "is not the one that was accepted"), ("ca", "does not fit its CA"), ("", "has not been accepted yet")])
+@pytest.mark.parametrize(
+    "trust, said",
+    [
+        ("fingerprint", "is not the one that was accepted"),
+        ("ca", "does not fit its CA"),
+        ("", "has not been accepted yet"),
+    ],
+)
 def test_no_request_reaches_a_changed_or_unknown_certificate(kind, trust, said):
     with kind(domain(1)) as bmc:
         old = {"fingerprint": "", **({trust: getattr(bmc, trust)} if trust else {})}
         bmc.new_certificate()
         result = act(bmc, "off", **old)
-        assert said in refusal(bmc, result, "bmc_certificate") and result["problem"]["fingerprint"] == bmc.fingerprint and bmc.requests == []
+        assert (
+            said in refusal(bmc, result, "bmc_certificate")
+            and result["problem"]["fingerprint"] == bmc.fingerprint
+            and bmc.requests == []
+        )
 
 
 @TLS
@@ -67,7 +110,10 @@ def test_a_ca_or_a_fingerprint_in_any_form_is_enough(kind):
         assert "machines" in act(bmc, "scan", fingerprint="", ca=bmc.ca)
         assert "machines" in act(bmc, "scan", fingerprint=":".join(re.findall("..", bmc.fingerprint.upper())))
         assert "PEM" in message_of(act(bmc, "scan", fingerprint="", ca="no certificate"), "bmc_certificate")
-        assert "mismatch" in message_of(act(bmc, "scan", fingerprint="", ca=bmc.ca, url=bmc.url.replace("127.0.0.1", "localhost")), "bmc_certificate")
+        assert "mismatch" in message_of(
+            act(bmc, "scan", fingerprint="", ca=bmc.ca, url=bmc.url.replace("127.0.0.1", "localhost")),
+            "bmc_certificate",
+        )
 
 
 @TLS
@@ -81,7 +127,10 @@ def test_old_tls_needs_its_switch(kind):
 @TLS
 def test_a_refused_password_is_sent_once(kind):
     with kind(domain(1)) as bmc:
-        assert "check the user and the password" in refusal(bmc, act(bmc, "off", password="not-this"), "bmc_login") and bmc.refused_logins == 1
+        assert (
+            "check the user and the password" in refusal(bmc, act(bmc, "off", password="not-this"), "bmc_login")
+            and bmc.refused_logins == 1
+        )
 
 
 @TLS
@@ -93,12 +142,22 @@ def test_a_password_that_changes_during_the_wait_is_sent_once(kind):
     with kind(domain(1)) as bmc:
         bmc.intercept = change_password
         node = act(bmc, "off")["nodes"]["n1"]
-        assert message_of(node, "bmc_login") and (node["power"], node["sent"], bmc.refused_logins) == ("unknown", True, 1)
+        assert message_of(node, "bmc_login") and (node["power"], node["sent"], bmc.refused_logins) == (
+            "unknown",
+            True,
+            1,
+        )
 
 
-@pytest.mark.parametrize("settings, code, said", [
-    ({"password": "not-this"}, "bmc_login", "HMAC is invalid"), ({"user": "nobody"}, "bmc_login", "unauthorized name"),
-    ({"password": "x" * 21}, "bmc_login", "20 bytes"), ({"cipher_suite": 17}, "bmc_refused", "cipher suite 17")])
+@pytest.mark.parametrize(
+    "settings, code, said",
+    [
+        ({"password": "not-this"}, "bmc_login", "HMAC is invalid"),
+        ({"user": "nobody"}, "bmc_login", "unauthorized name"),
+        ({"password": "x" * 21}, "bmc_login", "20 bytes"),
+        ({"cipher_suite": 17}, "bmc_refused", "cipher suite 17"),
+    ],
+)
 def test_ipmi_says_why_a_login_fails(settings, code, said):
     with IpmiSim(domain(1)) as sim:
         result = act(sim, "off", **settings)
@@ -136,7 +195,9 @@ def test_a_bmc_that_is_gone_is_unreachable_and_lists_nothing(kind):
 def test_redirects_and_proxies_are_not_used(kind, monkeypatch):
     with kind(domain(1)) as bmc, kind(domain(1)) as other:
         monkeypatch.setenv("https_proxy", "http://127.0.0.1:%d" % other.port)
-        bmc.intercept = lambda request: Reply(307, b"", {"Location": "https://127.0.0.1:%d%s" % (other.port, request.path)})
+        bmc.intercept = lambda request: Reply(
+            307, b"", {"Location": "https://127.0.0.1:%d%s" % (other.port, request.path)}
+        )
         assert "307" in act(bmc, "scan")["problem"]["message"] and (len(bmc.requests), other.requests) == (1, [])
 
 
@@ -153,8 +214,13 @@ def test_a_link_that_leaves_the_bmc_is_not_followed(start):
 def test_pages_of_a_list_are_followed_but_not_for_ever():
     with Imc(domain(2)) as imc:
         page = {"Members": [{"@odata.id": SYSTEM[:-1] + "2"}]}
-        imc.changes["/redfish/v1/Systems"] = {"Members": [{"@odata.id": SYSTEM}], "Members@odata.nextLink": "/more?skip=1"}
-        imc.intercept = lambda request: Reply(200, json.dumps(page).encode()) if request.path == "/more?skip=1" else None
+        imc.changes["/redfish/v1/Systems"] = {
+            "Members": [{"@odata.id": SYSTEM}],
+            "Members@odata.nextLink": "/more?skip=1",
+        }
+        imc.intercept = lambda request: (
+            Reply(200, json.dumps(page).encode()) if request.path == "/more?skip=1" else None
+        )
         assert len(act(imc, "scan")["machines"]) == 2
         page["Members@odata.nextLink"] = "/more?skip=1"
         assert "32 pages" in message_of(act(imc, "scan"), "bmc_unreachable")
@@ -167,26 +233,46 @@ def test_the_newer_lamp_of_redfish_is_preferred():
         assert json.loads(imc.requests[-1].body) == {"LocationIndicatorActive": True}
 
 
-@pytest.mark.parametrize("junk", [None, 7, "text", [], [[]], {"@odata.id": None}, {"Conditions": [7, {"Severity": []}], "Health": {}}])
+@pytest.mark.parametrize(
+    "junk", [None, 7, "text", [], [[]], {"@odata.id": None}, {"Conditions": [7, {"Severity": []}], "Health": {}}]
+)
 def test_fields_of_another_shape_are_left_out(junk):
     with Imc(domain(1)) as imc:
-        imc.changes[SYSTEM] = dict.fromkeys(("UUID", "Model", "PowerState", "Status", "Links", "EthernetInterfaces", "Actions"), junk)
-        machine, = act(imc, "scan")["machines"]
+        imc.changes[SYSTEM] = dict.fromkeys(
+            ("UUID", "Model", "PowerState", "Status", "Links", "EthernetInterfaces", "Actions"), junk
+        )
+        (machine,) = act(imc, "scan")["machines"]
         assert (machine["serial"], machine["power"], machine["faults"]) == ("FCH00000001", "unknown", [])
 
 
 @TLS
-@pytest.mark.parametrize("reply", [Reply(200), Reply(200, b"<html>Welcome</html>"), Reply(200, b"\xff\x00"), Reply(200, b"[" * 100_000),
-                                   Reply(200, b"{}", {"Content-Length": "9", "Connection": "close"})], ids=["empty", "page", "bytes", "deep", "cut"])
+@pytest.mark.parametrize(
+    "reply",
+    [
+        Reply(200),
+        Reply(200, b"<html>Welcome</html>"),
+        Reply(200, b"\xff\x00"),
+        Reply(200, b"[" * 100_000),
+        Reply(200, b"{}", {"Content-Length": "9", "Connection": "close"}),
+    ],
+    ids=["empty", "page", "bytes", "deep", "cut"],
+)
 def test_an_answer_of_another_kind_gives_one_line(kind, reply):
     with kind(domain(1)) as bmc:
         bmc.intercept = lambda request: reply
         assert refusal(bmc, act(bmc, "off"), "bmc_unreachable")
 
 
-@pytest.mark.parametrize("kind, body, said", [
-    (Imc, b" " * (5 << 20), "more than 4 MiB"), (UcsManager, b" " * (2 << 20), "more than 1 MiB"), (UcsManager, b"<a>" * 100_001, "100000 elements"),
-    (UcsManager, b'<!DOCTYPE a [<!ENTITY x "y">]><configResolveClass a="&x;"/>', "document type")], ids=["json", "xml", "elements", "entities"])
+@pytest.mark.parametrize(
+    "kind, body, said",
+    [
+        (Imc, b" " * (5 << 20), "more than 4 MiB"),
+        (UcsManager, b" " * (2 << 20), "more than 1 MiB"),
+        (UcsManager, b"<a>" * 100_001, "100000 elements"),
+        (UcsManager, b'<!DOCTYPE a [<!ENTITY x "y">]><configResolveClass a="&x;"/>', "document type"),
+    ],
+    ids=["json", "xml", "elements", "entities"],
+)
 def test_sizes_and_entities_are_bounded(kind, body, said, monkeypatch):
     monkeypatch.setattr(ucsm, "MOST_BYTES", 1 << 20)
     with kind(domain(1)) as bmc:
@@ -220,7 +306,12 @@ def test_the_text_of_a_bmc_becomes_one_clean_line(kind):
 def test_an_error_that_repeats_the_request_shows_no_password(kind):
     def repeat(request):
         if kind is Imc:
-            return Reply(400, json.dumps({"error": {"message": "\x1b[31m%s %s" % (request.headers["Authorization"], bmc.password)}}).encode())
+            return Reply(
+                400,
+                json.dumps(
+                    {"error": {"message": "\x1b[31m%s %s" % (request.headers["Authorization"], bmc.password)}}
+                ).encode(),
+            )
         return Reply(200, ucsm.xml("error", errorCode="ERR-xml-parse-error", errorDescr=request.body.decode()).encode())
 
     with kind(domain(1)) as bmc:

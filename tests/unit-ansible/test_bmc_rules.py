@@ -5,7 +5,22 @@ import uuid
 
 import pytest
 
-from bmc_world import TOP, Imc, IpmiSim, Reply, Server, UcsManager, act, domain, identity, ipmi, message_of, node_of, refusal, work
+from bmc_world import (
+    TOP,
+    Imc,
+    IpmiSim,
+    Reply,
+    Server,
+    UcsManager,
+    act,
+    domain,
+    identity,
+    ipmi,
+    message_of,
+    node_of,
+    refusal,
+    work,
+)
 
 ALL = pytest.mark.parametrize("kind", [UcsManager, Imc, IpmiSim])
 SEVERAL = pytest.mark.parametrize("kind", [UcsManager, Imc])
@@ -20,12 +35,22 @@ def short_pauses(monkeypatch):
 def test_a_machine_is_switched_and_read_back(kind):
     with kind(domain(1)) as bmc:
         bmc.servers[0].lag = 0.05
-        steps = [("on", "on", False), ("off", "off", True), ("off", "off", False), ("state", "off", False), ("on", "on", True), ("shutdown", "off", True),
-                 ("locate", "off", True), ("unlocate", "off", True)]
+        steps = [
+            ("on", "on", False),
+            ("off", "off", True),
+            ("off", "off", False),
+            ("state", "off", False),
+            ("on", "on", True),
+            ("shutdown", "off", True),
+            ("locate", "off", True),
+            ("unlocate", "off", True),
+        ]
         for action, power, sent in steps:
             assert act(bmc, action)["nodes"] == {"n1": {"power": power, "sent": sent}}
             assert (bmc.servers[0].power, bmc.servers[0].lamp) == (power, action == "locate")
-        assert [order for _, order in bmc.orders] == [action for action, _, sent in steps if sent] and bmc.open_logins == 0
+        assert [order for _, order in bmc.orders] == [
+            action for action, _, sent in steps if sent
+        ] and bmc.open_logins == 0
 
 
 @ALL
@@ -45,7 +70,10 @@ def test_a_placeholder_matches_nothing(kind):
 
 def test_placeholders_are_those_of_the_controller():
     source = (TOP / "clusterctl/fleet/identity/identity.cpp").read_text()
-    assert set(re.findall(r'"(.*)"', "".join(re.findall(r"(?s)> kPlaceholder\w+\{(.*?)\};", source)))) == identity.PLACEHOLDERS
+    assert (
+        set(re.findall(r'"(.*)"', "".join(re.findall(r"(?s)> kPlaceholder\w+\{(.*?)\};", source))))
+        == identity.PLACEHOLDERS
+    )
 
 
 def test_neither_blade_is_switched_after_a_profile_has_moved():
@@ -62,13 +90,17 @@ def test_neither_blade_is_switched_after_a_profile_has_moved():
 @SEVERAL
 def test_the_right_serial_with_another_uuid_gets_no_order(kind):
     with kind(domain(1)) as bmc:
-        assert "but with the UUID" in refusal(bmc, act(bmc, "off", [node_of(bmc.servers[0], uuid=str(uuid.uuid4()))]), "wrong_machine")
+        assert "but with the UUID" in refusal(
+            bmc, act(bmc, "off", [node_of(bmc.servers[0], uuid=str(uuid.uuid4()))]), "wrong_machine"
+        )
 
 
 @SEVERAL
 def test_the_uuid_counts_in_either_order_of_bytes_and_alone_only_without_a_serial(kind):
     with kind(domain(1)) as bmc:
-        node = node_of(bmc.servers[0], serial="fch00000001 ", uuid=str(uuid.UUID(bytes=uuid.UUID(bmc.servers[0].uuid).bytes_le)))
+        node = node_of(
+            bmc.servers[0], serial="fch00000001 ", uuid=str(uuid.UUID(bytes=uuid.UUID(bmc.servers[0].uuid).bytes_le))
+        )
         assert act(bmc, "state", [node])["nodes"]["n1"] == {"power": "on", "sent": False}
         assert "but with the serial" in refusal(bmc, act(bmc, "off", [dict(node, serial="")]), "wrong_machine")
         bmc.servers[0].serial = ""
@@ -93,13 +125,18 @@ def test_two_systems_with_one_serial_get_no_order(kind):
 @ALL
 def test_two_nodes_that_claim_one_machine_get_no_order(kind):
     with kind(domain(1)) as bmc:
-        assert "n1, n2 all claim" in refusal(bmc, act(bmc, "off", [node_of(bmc.servers[0], name) for name in ("n1", "n2")]), "wrong_machine")
+        assert "n1, n2 all claim" in refusal(
+            bmc, act(bmc, "off", [node_of(bmc.servers[0], name) for name in ("n1", "n2")]), "wrong_machine"
+        )
 
 
 @SEVERAL
 def test_a_machine_that_is_exchanged_just_before_the_order_gets_none(kind):
     def exchange(request):
-        if b"configResolveDn" in request.body or len([seen for seen in bmc.requests if seen.path.endswith("FCH00000001")]) == 2:
+        if (
+            b"configResolveDn" in request.body
+            or len([seen for seen in bmc.requests if seen.path.endswith("FCH00000001")]) == 2
+        ):
             bmc.servers[0].uuid = str(uuid.uuid4())
 
     with kind(domain(1)) as bmc:
@@ -120,14 +157,20 @@ def test_unknown_power_is_never_off_and_gets_no_order(kind, action):
     with kind(domain(1)) as bmc:
         bmc.servers[0].unknown_power = True
         result = act(bmc, action, wait=0)
-        assert "so no order was sent" in refusal(bmc, result, "power_unconfirmed") and result["nodes"]["n1"]["power"] == "unknown"
+        assert (
+            "so no order was sent" in refusal(bmc, result, "power_unconfirmed")
+            and result["nodes"]["n1"]["power"] == "unknown"
+        )
 
 
 @pytest.mark.parametrize("kind, presence", [(UcsManager, "missing"), (UcsManager, "mismatch"), (Imc, "missing")])
 def test_a_blade_that_is_not_there_is_not_off(kind, presence):
     with kind(domain(1)) as bmc:
         bmc.servers[0].power, bmc.servers[0].presence = "off", presence
-        assert refusal(bmc, act(bmc, "off", wait=0), "power_unconfirmed") and act(bmc, "state")["nodes"]["n1"]["power"] == "unknown"
+        assert (
+            refusal(bmc, act(bmc, "off", wait=0), "power_unconfirmed")
+            and act(bmc, "state")["nodes"]["n1"]["power"] == "unknown"
+        )
 
 
 @ALL
@@ -144,7 +187,11 @@ def test_a_bmc_that_falls_silent_after_the_order_proves_nothing(kind):
     with kind(domain(1)) as bmc:
         bmc.intercept = lambda request: Reply(502) if bmc.orders and b"aaaLogout" not in request.body else None
         node = act(bmc, "off", wait=0.05)["nodes"]["n1"]
-        assert "HTTP 502" in message_of(node, "power_unconfirmed") and (node["power"], len(bmc.orders), bmc.open_logins) == ("unknown", 1, 0)
+        assert "HTTP 502" in message_of(node, "power_unconfirmed") and (
+            node["power"],
+            len(bmc.orders),
+            bmc.open_logins,
+        ) == ("unknown", 1, 0)
 
 
 @SEVERAL
@@ -165,7 +212,11 @@ def test_ipmitool_does_not_repeat_an_order_whose_answer_is_late():
 def test_a_refusal_that_ipmitool_prints_is_passed_on(monkeypatch):
     """The simulator lets every account switch, so this answer is put in its place."""
     said, answer = "Set Chassis Power Control to Down/Off failed: Insufficient privilege level", ipmi.Ipmi.answer
-    monkeypatch.setattr(ipmi.Ipmi, "answer", lambda self, process, command: said if command == "chassis power off" else answer(self, process, command))
+    monkeypatch.setattr(
+        ipmi.Ipmi,
+        "answer",
+        lambda self, process, command: said if command == "chassis power off" else answer(self, process, command),
+    )
     with IpmiSim(domain(1)) as sim:
         assert refusal(sim, act(sim, "off"), "bmc_refused") == "bmc1 has refused: " + said
 
@@ -227,10 +278,20 @@ def test_a_login_that_ends_during_the_wait_is_renewed():
         assert (len(ended), len(ucs.orders), ucs.open_logins) == (1, 1, 0)
 
 
-@pytest.mark.parametrize("change, said", [
-    ({"action": "cycle"}, "action must be"), ({"machines": []}, "needs machines"), ({"wait": "soon"}, "wait must be"), ({"bmc": "x"}, "bmc must be"),
-    ({"machines": [{"node": "a"}, {"node": "a"}]}, "twice"),
-    *[({"bmc": {"url": url}}, "url of a BMC") for url in ("http://127.0.0.1", "ucsm://", "ipmi://-x", "ucsm://a:b@127.0.0.1", "ucsm://127.0.0.1:99999")]])
+@pytest.mark.parametrize(
+    "change, said",
+    [
+        ({"action": "cycle"}, "action must be"),
+        ({"machines": []}, "needs machines"),
+        ({"wait": "soon"}, "wait must be"),
+        ({"bmc": "x"}, "bmc must be"),
+        ({"machines": [{"node": "a"}, {"node": "a"}]}, "twice"),
+        *[
+            ({"bmc": {"url": url}}, "url of a BMC")
+            for url in ("http://127.0.0.1", "ucsm://", "ipmi://-x", "ucsm://a:b@127.0.0.1", "ucsm://127.0.0.1:99999")
+        ],
+    ],
+)
 def test_a_wrong_task_is_refused_before_any_request(change, said):
     with UcsManager(domain(1)) as ucs:
         with pytest.raises(work.BadArguments, match=said):

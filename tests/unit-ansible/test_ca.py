@@ -16,14 +16,25 @@ from module_run import run_module
 
 def new_request(name, key):
     if not key.exists():
-        subprocess.run(["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", key], check=True, stderr=subprocess.DEVNULL)
-    return subprocess.run(["openssl", "req", "-new", "-key", key, "-subj", "/CN=" + name], check=True, stdout=subprocess.PIPE, text=True).stdout
+        subprocess.run(
+            ["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", key],
+            check=True,
+            stderr=subprocess.DEVNULL,
+        )
+    return subprocess.run(
+        ["openssl", "req", "-new", "-key", key, "-subj", "/CN=" + name], check=True, stdout=subprocess.PIPE, text=True
+    ).stdout
 
 
 @pytest.fixture(name="sign")
 def sign_with_authority(top, tmp_path):
     def call(name="n1", **more):
-        arguments = {"directory": str(tmp_path / "pki"), "common_name": "test", "name": name, "alternatives": [name, "10.0.0.1", "::1"]}
+        arguments = {
+            "directory": str(tmp_path / "pki"),
+            "common_name": "test",
+            "name": name,
+            "alternatives": [name, "10.0.0.1", "::1"],
+        }
         if name:
             arguments["csr"] = new_request(name, tmp_path / (name + ".key"))
         arguments.update(more)
@@ -35,27 +46,50 @@ def sign_with_authority(top, tmp_path):
 
 def test_authority_is_made_once_and_signs(sign, tmp_path):
     first = sign()
-    assert first["changed"] and stat.S_IMODE((sign.pki / "ca.key").stat().st_mode) == 0o600 and stat.S_IMODE(sign.pki.stat().st_mode) == 0o700
+    assert (
+        first["changed"]
+        and stat.S_IMODE((sign.pki / "ca.key").stat().st_mode) == 0o600
+        and stat.S_IMODE(sign.pki.stat().st_mode) == 0o700
+    )
     for name in ("certificate", "authority"):
         (tmp_path / name).write_text(first[name])
-    subprocess.run(["openssl", "verify", "-x509_strict", "-CAfile", tmp_path / "authority", tmp_path / "certificate"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(
+        ["openssl", "verify", "-x509_strict", "-CAfile", tmp_path / "authority", tmp_path / "certificate"],
+        check=True,
+        stdout=subprocess.DEVNULL,
+    )
     again = sign(certificate=first["certificate"], authority=first["authority"])
     assert not again["changed"] and again["certificate"] == first["certificate"]
     assert sorted(os.listdir(sign.pki)) == [".lock", "ca.crt", "ca.key"]
 
 
-@pytest.mark.parametrize("more", [{"alternatives": ["n1", "10.0.0.2"]}, {"renew_days": 5000}, {"name": "n2"}, {"certificate": "damaged"}, {"certificate": ""}])
+@pytest.mark.parametrize(
+    "more",
+    [
+        {"alternatives": ["n1", "10.0.0.2"]},
+        {"renew_days": 5000},
+        {"name": "n2"},
+        {"certificate": "damaged"},
+        {"certificate": ""},
+    ],
+)
 def test_a_certificate_that_does_not_fit_is_signed_anew(sign, more):
     first = sign()
     again = sign(**{"certificate": first["certificate"], **more})
     assert again["changed"] and again["certificate"] != first["certificate"]
 
 
-@pytest.mark.parametrize("more,text", [
-    ({"alternatives": ["n1\nbasicConstraints=CA:true"]}, "neither an address nor a host name"), ({"alternatives": ["$(id)"]}, "neither an address"),
-    ({"alternatives": ["::1%\nsubjectAltName=DNS:n9"]}, "neither an address"), ({"alternatives": ["n1\n"]}, "neither an address"),
-    ({"name": "n1", "csr": ""}, "empty or damaged"), ({"has_data": True, "authority": "another"}, "another certificate authority"),
-])
+@pytest.mark.parametrize(
+    "more,text",
+    [
+        ({"alternatives": ["n1\nbasicConstraints=CA:true"]}, "neither an address nor a host name"),
+        ({"alternatives": ["$(id)"]}, "neither an address"),
+        ({"alternatives": ["::1%\nsubjectAltName=DNS:n9"]}, "neither an address"),
+        ({"alternatives": ["n1\n"]}, "neither an address"),
+        ({"name": "n1", "csr": ""}, "empty or damaged"),
+        ({"has_data": True, "authority": "another"}, "another certificate authority"),
+    ],
+)
 def test_refusals(sign, more, text):
     sign()
     answer = sign(**more)
@@ -76,7 +110,9 @@ def test_in_a_group_nothing_is_signed_before_the_authority_is_stored(sign, tmp_p
         while not (sign.pki / "ca.crt").exists():
             assert concurrent.futures.wait([signing], timeout=0.05).not_done
         assert concurrent.futures.wait([signing], timeout=0.7).not_done
-        (tmp_path / ".stored").write_text("".join(hashlib.sha256((sign.pki / name).read_bytes()).hexdigest() + "\n" for name in ("ca.key", "ca.crt")))
+        (tmp_path / ".stored").write_text(
+            "".join(hashlib.sha256((sign.pki / name).read_bytes()).hexdigest() + "\n" for name in ("ca.key", "ca.crt"))
+        )
         assert "BEGIN CERTIFICATE" in signing.result()["certificate"]
 
 
@@ -89,7 +125,12 @@ def test_the_authority_alone(sign):
 def serials(answer, tmp_path):
     """Serial numbers in the list of revoked certificates."""
     (tmp_path / "list").write_bytes(base64.b64decode(answer["revoked"]))
-    text = subprocess.run(["openssl", "crl", "-inform", "DER", "-in", tmp_path / "list", "-noout", "-text"], check=True, capture_output=True, text=True).stdout
+    text = subprocess.run(
+        ["openssl", "crl", "-inform", "DER", "-in", tmp_path / "list", "-noout", "-text"],
+        check=True,
+        capture_output=True,
+        text=True,
+    ).stdout
     assert "Version 2" in text, "etcd reads no other"
     return re.findall(r"Serial Number: (\w+)", text)
 
@@ -123,7 +164,9 @@ def test_a_lost_note_makes_no_certificate_valid_again(sign, damage):
 
 
 def test_revoking_makes_no_authority(sign):
-    assert not sign(name="", alternatives=[], revocable=True, revoke=["n1"])["changed"] and not list(sign.pki.glob("ca.*"))
+    assert not sign(name="", alternatives=[], revocable=True, revoke=["n1"])["changed"] and not list(
+        sign.pki.glob("ca.*")
+    )
 
 
 def test_a_request_for_another_name_is_refused(sign, tmp_path):

@@ -1,4 +1,7 @@
-"""The copy of a volume, with the real rsync and the program that nodes run. A script stands in for SSH, and runs the key's forced command."""
+"""The copy of a volume, with the real rsync and the program that nodes run.
+
+A script stands in for SSH, and runs the key's forced command.
+"""
 
 import mmap
 import os
@@ -31,7 +34,14 @@ class Nodes:
         self.source, self.target = CopyFolder(str(folder / "source")), CopyFolder(str(folder / "target"))
         for side in (self.source, self.target):
             side.create(program, 600)
-        self.source.write("order", {"places": [{"source": "db", "path": str(self.original)}], "key_file": str(self.keys), "socket": str(folder / "s")})
+        self.source.write(
+            "order",
+            {
+                "places": [{"source": "db", "path": str(self.original)}],
+                "key_file": str(self.keys),
+                "socket": str(folder / "s"),
+            },
+        )
         (folder / "ssh").write_text('shift; exec %s "$*"\n' % shlex.join(self.source.command("serve")))
         self.item = {"title": "volume db", "path": str(self.copied)}
         self.target.write("order", {"shells": [["false"], ["sh", str(folder / "ssh")]], "copies": [self.item]})
@@ -46,8 +56,19 @@ class Nodes:
 
     def assert_equal(self):
         """tar is a second opinion."""
-        words = ["tar", "-c", "--sort=name", "--numeric-owner", "--xattrs", "--acls", "--pax-option=exthdr.name=x,delete=?time", "-C"]
-        assert subprocess.check_output(words + [self.copied, "."]) == subprocess.check_output(words + [self.original, "."])
+        words = [
+            "tar",
+            "-c",
+            "--sort=name",
+            "--numeric-owner",
+            "--xattrs",
+            "--acls",
+            "--pax-option=exthdr.name=x,delete=?time",
+            "-C",
+        ]
+        assert subprocess.check_output(words + [self.copied, "."]) == subprocess.check_output(
+            words + [self.original, "."]
+        )
 
 
 def until(condition):
@@ -56,7 +77,12 @@ def until(condition):
 
 @pytest.fixture
 def nodes(tmp_path, top):
-    made = Nodes(tmp_path, load(top / "roles/swarm/action_plugins/swarm_move.py", "action_swarm_move").packed("swarm.copying.node_program"))
+    made = Nodes(
+        tmp_path,
+        load(top / "roles/swarm/action_plugins/swarm_move.py", "action_swarm_move").packed(
+            "swarm.copying.node_program"
+        ),
+    )
     yield made
     made.target.close()
     made.source.close()
@@ -124,10 +150,14 @@ def test_a_single_file_is_copied(nodes):
     assert nodes.copied.read_text() == "new"
 
 
-@pytest.mark.parametrize("fault, message", [
-    (lambda nodes: rewrite_unnoticed(nodes.copied / "rows", "bad"), "differs from its original at '/rows'"),
-    (lambda nodes: os.chown(nodes.copied / "rows", 7, 7), "differs from its original at '/rows'"),
-    (lambda nodes: (nodes.original / "late").touch(), "something else writes to the volume db")])
+@pytest.mark.parametrize(
+    "fault, message",
+    [
+        (lambda nodes: rewrite_unnoticed(nodes.copied / "rows", "bad"), "differs from its original at '/rows'"),
+        (lambda nodes: os.chown(nodes.copied / "rows", 7, 7), "differs from its original at '/rows'"),
+        (lambda nodes: (nodes.original / "late").touch(), "something else writes to the volume db"),
+    ],
+)
 def test_a_copy_that_is_not_true_fails(nodes, fault, message):
     (nodes.original / "rows").write_text("old")
     copy = nodes.first_pass()
@@ -158,19 +188,34 @@ def test_the_trust_and_the_processes_end_without_the_controller(nodes):
     before = nodes.keys.read_text()
     nodes.source.start("guard")
     sender.trust(nodes.source, str(nodes.keys), KEY, through_sudo=True)
-    assert nodes.keys.read_text().startswith('restrict,command="sudo -n ') and nodes.keys.read_text().endswith("\n" + before)
+    assert nodes.keys.read_text().startswith('restrict,command="sudo -n ') and nodes.keys.read_text().endswith(
+        "\n" + before
+    )
     nodes.target.start("receive")
     until(lambda: "ready" in nodes.target.read("status"))
     for side in (nodes.target, nodes.source):
         side.write("lease", {"patience": 0, "renewed": 0})
         until(lambda side=side: not subprocess.run(["pgrep", "-f", str(side.path)], capture_output=True).stdout)
-    assert nodes.keys.read_text() == before and not any(map(pathlib.Path.exists, (nodes.source.path, nodes.target.path)))
+    assert nodes.keys.read_text() == before and not any(
+        map(pathlib.Path.exists, (nodes.source.path, nodes.target.path))
+    )
 
 
-@pytest.mark.parametrize("command", ["true", "rsync --server -lre.i . 0", "rsync --server --sender -lre.i . other", "rsync --server --sender -lre.i . 1",
-                                     "rsync --server --sender -Lre.i . 0", "rsync --server --sender -lre.i --remove-source-files . 0"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        "true",
+        "rsync --server -lre.i . 0",
+        "rsync --server --sender -lre.i . other",
+        "rsync --server --sender -lre.i . 1",
+        "rsync --server --sender -Lre.i . 0",
+        "rsync --server --sender -lre.i --remove-source-files . 0",
+    ],
+)
 def test_the_key_may_only_read_the_data(nodes, command):
-    done = subprocess.run(nodes.source.command("serve") + [command], capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    done = subprocess.run(
+        nodes.source.command("serve") + [command], capture_output=True, text=True, stdin=subprocess.DEVNULL
+    )
     assert done.returncode == 1 and done.stderr.startswith("this key may only read the data of its move")
 
 

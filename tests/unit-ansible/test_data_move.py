@@ -1,4 +1,6 @@
-"""What a manager does in a move of data, on the swarm in memory: what it refuses, and where the tasks run after a break at any point."""
+"""What a manager does in a move of data, on the swarm in memory: what it refuses, and where the tasks run after a break
+at any point.
+"""
 
 import itertools
 import json
@@ -24,7 +26,11 @@ class SwarmWithConfigs(Swarm):
     def post(self, path, body, query=None):
         if path.startswith("/configs/"):
             self.configs[body["Name"]] = {"ID": body["Name"], "Version": {"Index": 1}, "Spec": body}
-            path, body, query = "/nodes/a/update", self.nodes["a"]["Spec"], {"version": 1}  # The run may break off after this request too.
+            path, body, query = (
+                "/nodes/a/update",
+                self.nodes["a"]["Spec"],
+                {"version": 1},
+            )  # The run may break off after this request too.
         super().post(path, body, query)
 
     def delete(self, path):
@@ -48,22 +54,40 @@ def swarm(new_swarm):
 
 
 def database(name="db", replicas=1, sources=("db",), constraints=(), **more):
-    mounts = [{"Type": "bind" if one.startswith("/") else "volume", "Source": one, "Target": "/data"} for one in sources]
-    return definition(name, replicas, ContainerSpec={"Image": "v1", "Mounts": mounts}, **more,
-                      **({"Placement": {"Constraints": list(constraints)}} if constraints else {}))
+    mounts = [
+        {"Type": "bind" if one.startswith("/") else "volume", "Source": one, "Target": "/data"} for one in sources
+    ]
+    return definition(
+        name,
+        replicas,
+        ContainerSpec={"Image": "v1", "Mounts": mounts},
+        **more,
+        **({"Placement": {"Constraints": list(constraints)}} if constraints else {})
+    )
 
 
 def plan(swarm, **params):
     """The source is b, and the target c."""
-    usual = {"members": [{"name": "b", "ids": ["b"]}], "to": [{"name": "c", "ids": ["c"]}], "services": [], "storage": {}, "volumes": {"db": ""},
-             "leave_data": [], "move_data": True, "copy_binds": False, "last": False, "preview": False, "joins": False}
+    usual = {
+        "members": [{"name": "b", "ids": ["b"]}],
+        "to": [{"name": "c", "ids": ["c"]}],
+        "services": [],
+        "storage": {},
+        "volumes": {"db": ""},
+        "leave_data": [],
+        "move_data": True,
+        "copy_binds": False,
+        "last": False,
+        "preview": False,
+        "joins": False,
+    }
     return Choice(swarm, types.SimpleNamespace(params={**usual, **params})).plan()
 
 
 @pytest.fixture
 def planned(plugin):
     def choose(swarm, **params):
-        move, = plan(swarm, **params)["moves"]
+        (move,) = plan(swarm, **params)["moves"]
         move["places"] = [dict(place, bytes=20 << 20, volumes=[{"name": place["source"]}]) for place in move["places"]]
         answer = {"problem": "", "lacks": {}, "move": move, "left": 0, "swarm_candidate": move["candidates"][0]}
         return plugin("filter", "swarm_move_data").swarm_chosen_move(answer, [answer], "db")["move"]
@@ -76,18 +100,29 @@ def take(swarm, move, steps, **params):
     for step in steps.split():
         began, result = swarm.clock.now, {"line": ""}
         while "line" in result:
-            given = {"move": move, "wait": 600, "waited": swarm.clock.now - began, "verdict": "", "problems": TIDY, **params}
+            given = {
+                "move": move,
+                "wait": 600,
+                "waited": swarm.clock.now - began,
+                "verdict": "",
+                "problems": TIDY,
+                **params,
+            }
             result = getattr(Services(swarm, types.SimpleNamespace(params=given)), step)()
     return result
 
 
-@pytest.mark.parametrize("spec, places, words", [
-    (database(sources=["/srv/db"]), "b", "its bind mount /srv/db is copied only on request; pass --copy-binds"),
-    (database(labels={"clusterctl.change-definition": "false"}), "b", "clusterctl.change-definition=false"),
-    (database(replicas=2), "b c", "to c: it has another replica of db"),
-    (database(replicas=3), "b b a", "a node that has fewer"),
-    (database(sources=["db-{{.Node.Hostname}}"]), "b", "depends on the node"),
-    (database(constraints=["node.hostname != c"]), "b", "db cannot run there (constraint node.hostname != c)")])
+@pytest.mark.parametrize(
+    "spec, places, words",
+    [
+        (database(sources=["/srv/db"]), "b", "its bind mount /srv/db is copied only on request; pass --copy-binds"),
+        (database(labels={"clusterctl.change-definition": "false"}), "b", "clusterctl.change-definition=false"),
+        (database(replicas=2), "b c", "to c: it has another replica of db"),
+        (database(replicas=3), "b b a", "a node that has fewer"),
+        (database(sources=["db-{{.Node.Hostname}}"]), "b", "depends on the node"),
+        (database(constraints=["node.hostname != c"]), "b", "db cannot run there (constraint node.hostname != c)"),
+    ],
+)
 def test_a_move_that_cannot_work_is_refused(swarm, spec, places, words):
     swarm.create(spec, places)
     assert "cannot be moved" in plan(swarm)["refusal"] and words in plan(swarm)["refusal"]
@@ -101,7 +136,12 @@ def test_a_node_leaves_its_data_only_with_consent_or_with_the_whole_swarm(swarm)
 
 
 def test_services_that_share_data_through_a_third_move_together_unless_one_is_global(swarm):
-    for name, sources in {"db": ["db"], "dump": ["db", "/srv/dumps"], "upload": ["/srv/dumps/new"], "other": ["db2"]}.items():
+    for name, sources in {
+        "db": ["db"],
+        "dump": ["db", "/srv/dumps"],
+        "upload": ["/srv/dumps/new"],
+        "other": ["db2"],
+    }.items():
         swarm.create(database(name, sources=sources), "b")
     assert [move["title"] for move in plan(swarm, copy_binds=True)["moves"]] == ["db, dump, upload", "other"]
     swarm.create(database("agent", replicas=0), "a b")
@@ -109,15 +149,28 @@ def test_services_that_share_data_through_a_third_move_together_unless_one_is_gl
 
 
 def test_the_volumes_of_all_slots_and_of_global_services_are_kept():
-    specs = [database("ring", sources=["{{.Service.Name}}.{{.Task.Slot}}"]), database("agent", 0, ["logs"]), database(labels={"clusterctl.leave-data": "true"})]
-    assert named_volumes([{"Spec": one} for one in specs], ["ring.7", "ring77", "logs", "logs2", "db"], []) == {"ring.7": "ring", "logs": "agent"}
+    specs = [
+        database("ring", sources=["{{.Service.Name}}.{{.Task.Slot}}"]),
+        database("agent", 0, ["logs"]),
+        database(labels={"clusterctl.leave-data": "true"}),
+    ]
+    assert named_volumes([{"Spec": one} for one in specs], ["ring.7", "ring77", "logs", "logs2", "db"], []) == {
+        "ring.7": "ring",
+        "logs": "agent",
+    }
 
 
-@pytest.mark.parametrize("before, after, others", [
-    (database(update={"Order": "start-first", "Parallelism": 1}), None, []),
-    (database(constraints=["node.hostname==b"]), database(constraints=["node.hostname == c"]), []),
-    (database(replicas=2, sources=["db{{.Task.Slot}}"]), None, ["a"])])
-def test_after_a_break_at_any_request_the_tasks_have_run_only_on_the_true_copy(new_swarm, planned, before, after, others):
+@pytest.mark.parametrize(
+    "before, after, others",
+    [
+        (database(update={"Order": "start-first", "Parallelism": 1}), None, []),
+        (database(constraints=["node.hostname==b"]), database(constraints=["node.hostname == c"]), []),
+        (database(replicas=2, sources=["db{{.Task.Slot}}"]), None, ["a"]),
+    ],
+)
+def test_after_a_break_at_any_request_the_tasks_have_run_only_on_the_true_copy(
+    new_swarm, planned, before, after, others
+):
     for requests in itertools.count(1):
         swarm = new_swarm()
         swarm.create(before, " ".join(others + ["b"]))
@@ -134,7 +187,11 @@ def test_after_a_break_at_any_request_the_tasks_have_run_only_on_the_true_copy(n
         assert swarm.places("db").split() == others + ["c" if committed else "b"]
         assert [task["NodeID"] for task in swarm.tasks if task["NodeID"] not in ("", "b")] == others + ["c"] * committed
         assert max(swarm.running["db"]) == len(others) + 1
-        assert swarm.services["db"]["Spec"] == swarm.services["db"]["PreviousSpec"] == (after if committed and after else before)
+        assert (
+            swarm.services["db"]["Spec"]
+            == swarm.services["db"]["PreviousSpec"]
+            == (after if committed and after else before)
+        )
         assert not swarm.configs and not any(node["Spec"]["Labels"] for node in swarm.nodes.values())
 
 
@@ -146,7 +203,9 @@ def test_a_deploy_while_the_service_is_stopped_brings_it_back_to_the_source(swar
     swarm.settle()
     with pytest.raises(Problem, match="db was deployed"):
         take(swarm, move, "commit")
-    assert [notice["message"] for notice in take(swarm, move, "start end")["notices"]] == ["a deploy started db on a during its move"]
+    assert [notice["message"] for notice in take(swarm, move, "start end")["notices"]] == [
+        "a deploy started db on a during its move"
+    ]
     assert swarm.places("db") == "b"
 
 
@@ -157,7 +216,9 @@ def test_a_deploy_at_another_time_does_not_end_the_move(swarm, planned, earlier,
     take(swarm, move, earlier)
     swarm.deploy(database(constraints=["node.hostname==b"], labels={"new": "label"}))
     take(swarm, move, later)
-    assert swarm.places("db") == "c" and swarm.services["db"]["Spec"] == database(constraints=["node.hostname == c"], labels={"new": "label"})
+    assert swarm.places("db") == "c" and swarm.services["db"]["Spec"] == database(
+        constraints=["node.hostname == c"], labels={"new": "label"}
+    )
 
 
 def test_the_service_waits_for_a_target_that_dies_after_the_commit_until_that_is_removed(swarm, planned):
@@ -187,9 +248,13 @@ def test_a_move_reports_the_volume_its_size_and_the_downtime_and_offers_the_pin(
     move = planned(swarm, services=["db"])
     take(swarm, move, "begin stop")
     swarm.clock.sleep(30)
-    assert take(swarm, move, "commit start end")["notices"] == [{
-        "code": "data_moved", "message": "db is now on c with its volume db (20 MiB); it was down for 35 s",
-        "hint": "it is not pinned there; to pin it, run clusterctl workload pin db"}]
+    assert take(swarm, move, "commit start end")["notices"] == [
+        {
+            "code": "data_moved",
+            "message": "db is now on c with its volume db (20 MiB); it was down for 35 s",
+            "hint": "it is not pinned there; to pin it, run clusterctl workload pin db",
+        }
+    ]
 
 
 def test_no_write_of_a_move_lets_swarm_restart_the_other_replicas_together(swarm, planned):
@@ -213,11 +278,18 @@ def test_a_move_that_release_1_0_0_began_ends_on_the_target(swarm, planned):
     swarm.create(database(), "b")
     move = planned(swarm)
     take(swarm, move, "begin stop commit")
-    config, = swarm.configs.values()
-    record = {key: value for key, value in recorded_moves(swarm)[0].items() if key not in ("guarded", "stopped", "last_runs")}
-    record["services"] = [{key: value for key, value in one.items() if key not in ("rests", "places", "pinned")} for one in record["services"]]
+    (config,) = swarm.configs.values()
+    record = {
+        key: value for key, value in recorded_moves(swarm)[0].items() if key not in ("guarded", "stopped", "last_runs")
+    }
+    record["services"] = [
+        {key: value for key, value in one.items() if key not in ("rests", "places", "pinned")}
+        for one in record["services"]
+    ]
     config["Spec"]["Labels"]["clusterctl.move"] = json.dumps(record)
-    assert [notice["message"] for notice in take(swarm, record, "start end")["notices"]] == ["db is now on c with its data"]
+    assert [notice["message"] for notice in take(swarm, record, "start end")["notices"]] == [
+        "db is now on c with its data"
+    ]
     assert swarm.places("db") == "c" and swarm.services["db"]["Spec"] == database() and not swarm.configs
 
 
@@ -225,11 +297,19 @@ def test_a_move_that_release_1_0_0_began_ends_on_the_target(swarm, planned):
 
 
 def filled(*names, born=0):
-    return {"b": {"volumes": {name: {"data": True, "empty": False, "share": "", "path": "", "born": born} for name in names}}}
+    return {
+        "b": {
+            "volumes": {name: {"data": True, "empty": False, "share": "", "path": "", "born": born} for name in names}
+        }
+    }
 
 
 def add_job(swarm, node="b", state="complete", **more):
-    swarm.services["dump"] = {"ID": "dump", "Version": {"Index": 1}, "Spec": dict(database("dump", **more), Mode={"ReplicatedJob": {}})}
+    swarm.services["dump"] = {
+        "ID": "dump",
+        "Version": {"Index": 1},
+        "Spec": dict(database("dump", **more), Mode={"ReplicatedJob": {}}),
+    }
     swarm.add_task(swarm.services["dump"], 0, node, state)
     swarm.tasks[-1]["DesiredState"] = "complete"
 
@@ -238,8 +318,11 @@ def test_a_service_between_two_runs_is_not_left_behind_and_its_move_starts_no_ru
     swarm.scale = lambda _service: None  # Swarm gives such a slot no new task.
     swarm.create(database(RestartPolicy={"Condition": "none"}), "b")
     swarm.end(swarm.tasks[0], "complete")
-    assert "db would be left without its data on b (volume db)" in plan(swarm, move_data=False, storage=filled("db"))["refusal"]
-    notice, = take(swarm, planned(swarm, storage=filled("db")), "begin stop commit start end")["notices"]
+    assert (
+        "db would be left without its data on b (volume db)"
+        in plan(swarm, move_data=False, storage=filled("db"))["refusal"]
+    )
+    (notice,) = take(swarm, planned(swarm, storage=filled("db")), "begin stop commit start end")["notices"]
     assert notice["message"] == "db has no task, and its data is now on c"
     assert swarm.services["db"]["Version"]["Index"] == 1
 
@@ -249,16 +332,27 @@ def test_a_job_moves_with_the_service_whose_volume_it_shares_unless_it_is_pinned
     add_job(swarm)
     assert [move["title"] for move in plan(swarm, services=["db"], storage=filled("db"))["moves"]] == ["db, dump"]
     add_job(swarm, constraints=["node.hostname==b"])
-    assert 'the job dump is pinned by "node.hostname==b"' in plan(swarm, services=["db"], storage=filled("db"))["refusal"]
+    assert (
+        'the job dump is pinned by "node.hostname==b"' in plan(swarm, services=["db"], storage=filled("db"))["refusal"]
+    )
     add_job(swarm, state="running")
-    assert "dump cannot be moved from b, because it is a job that is running" in plan(swarm, services=["db"], storage=filled("db"))["refusal"]
+    assert (
+        "dump cannot be moved from b, because it is a job that is running"
+        in plan(swarm, services=["db"], storage=filled("db"))["refusal"]
+    )
 
 
-@pytest.mark.parametrize("options, outcome, codes", [({}, "loses_data", ["leaves_data"]), ({"move_data": True}, "not_running", [])])
+@pytest.mark.parametrize(
+    "options, outcome, codes", [({}, "loses_data", ["leaves_data"]), ({"move_data": True}, "not_running", [])]
+)
 def test_the_plan_of_a_removal_names_a_job_and_does_not_delete_its_volume(swarm, options, outcome, codes):
     swarm.nodes["a"]["Spec"]["Role"] = "manager"
     add_job(swarm)
-    found = foresee(swarm, {"drains": [[{"name": "b", "ids": ["b"], "absence": "removed"}]], "storage": filled("db"), **options}, True)
+    found = foresee(
+        swarm,
+        {"drains": [[{"name": "b", "ids": ["b"], "absence": "removed"}]], "storage": filled("db"), **options},
+        True,
+    )
     assert [(row["name"], row["outcome"], row["nodes"]) for row in found["services"]] == [("dump", outcome, ["b"])]
     assert [one["code"] for one in found["findings"]] == codes and found["kept_volumes"] == {"b": ["db"]}
 
@@ -289,7 +383,9 @@ def label_newcomer(swarm, wanted, given=None):
 
 
 def labels(swarm, node):
-    return {key: value for key, value in swarm.nodes[node]["Spec"]["Labels"].items() if not key.startswith("clusterctl.")}
+    return {
+        key: value for key, value in swarm.nodes[node]["Spec"]["Labels"].items() if not key.startswith("clusterctl.")
+    }
 
 
 @pytest.mark.parametrize("recorded", [{"db": "true", "rack": "7"}, {}])
@@ -322,8 +418,10 @@ def test_a_label_that_was_held_back_goes_over_when_no_data_is_left_to_move(swarm
 def test_the_swarm_keeps_the_labels_of_a_dead_member_for_its_replacement(swarm):
     swarm.nodes["b"]["Spec"]["Labels"] = {"db": "true", "rack": "7"}
     state, get = {"Version": {"Index": 1}, "Spec": {}}, swarm.get
-    engine = types.SimpleNamespace(get=lambda path, **_options: state if path == "/swarm" else get(path),
-                                   post=lambda _path, spec, _query: state.update(Spec=spec))
+    engine = types.SimpleNamespace(
+        get=lambda path, **_options: state if path == "/swarm" else get(path),
+        post=lambda _path, spec, _query: state.update(Spec=spec),
+    )
     params = {"members": [{"name": "b", "ids": ["b"]}], "successor": {"name": "new", "given": {"rack": "7"}}}
     Choice(engine, types.SimpleNamespace(params=params)).keep_for_successor()
     assert kept_labels(state, ["new"]) == {"db": "true"}
@@ -333,7 +431,9 @@ def test_a_preview_judges_a_target_that_has_yet_to_join(swarm):
     swarm.nodes["b"]["Spec"]["Labels"] = {"db": "true"}
     swarm.create(database(constraints=["node.labels.db==true"]), "b")
     asked = {"to": [{"name": "new", "ids": []}], "preview": True, "joins": True, "storage": filled("db")}
-    assert [(one["host"], one["pins"]) for one in plan(swarm, **asked)["moves"][0]["candidates"]] == [("new", {"db": []})]
+    assert [(one["host"], one["pins"]) for one in plan(swarm, **asked)["moves"][0]["candidates"]] == [
+        ("new", {"db": []})
+    ]
     add_job(swarm, constraints=["node.hostname==b"])
     assert 'deploy it with "node.hostname == new"' in plan(swarm, **asked)["refusal"]
 
@@ -349,12 +449,22 @@ def test_a_plan_names_the_size_or_warns_against_removing_the_copy_on_the_target(
     move = {"title": "db", "places": [{}], "services": [{"name": "db"}], "candidates": [{"host": "c"}]}
     measured = {"problem": "", "measured": [{"title": "db", "move": move, "data": "volume db (20 MiB)"}]}
     free = {"swarm_target": "c", "problem": "", "refusals": {}}
-    assert [one["message"] for one in findings({"problem": ""}, measured, [free], "b")] == ["The move of db copies the volume db (20 MiB) from b"]
-    found, = findings({"problem": ""}, measured, [dict(free, refusals={"db": {"refusal": "its volume db has content", "code": "has_content"}})], "b")
+    assert [one["message"] for one in findings({"problem": ""}, measured, [free], "b")] == [
+        "The move of db copies the volume db (20 MiB) from b"
+    ]
+    (found,) = findings(
+        {"problem": ""},
+        measured,
+        [dict(free, refusals={"db": {"refusal": "its volume db has content", "code": "has_content"}})],
+        "b",
+    )
     assert (found["code"], found["message"]) == ("move_refused", "db cannot be moved to c: its volume db has content")
     assert found["hint"].startswith("do not remove it") and "clusterctl workload pin db --to c" in found["hint"]
     silent = {"swarm_target": "c", "problem": "c does not answer"}
-    assert [one["code"] for one in findings({"problem": ""}, measured, [silent], "b")] == ["would_move", "preview_failed"]
+    assert [one["code"] for one in findings({"problem": ""}, measured, [silent], "b")] == [
+        "would_move",
+        "preview_failed",
+    ]
 
 
 def test_the_map_of_volumes_follows_the_commit_and_its_undo(swarm, planned):

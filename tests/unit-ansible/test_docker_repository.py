@@ -25,8 +25,17 @@ def module_of_role(top, tmp_path):
     (tmp_path / "etc" / "os-release").write_text('NAME="Debian"\nVERSION_CODENAME=bookworm\n')
 
     def run(**params):
-        defaults = {"family": "Debian", "url": "", "suite": "", "components": ["stable"], "key": "", "files": [], "copies": {},
-                    "folder": str(tmp_path / "own"), "root": str(tmp_path)}
+        defaults = {
+            "family": "Debian",
+            "url": "",
+            "suite": "",
+            "components": ["stable"],
+            "key": "",
+            "files": [],
+            "copies": {},
+            "folder": str(tmp_path / "own"),
+            "root": str(tmp_path),
+        }
         made = types.SimpleNamespace(params=dict(defaults, **params), check_mode=False, run_command=run_command)
         files = Files(made, lambda: None)
         return module.converge(made, files), files.changes
@@ -40,17 +49,39 @@ def test_a_repository_of_the_operator(repository, tmp_path):
     stamp.touch()
     assert repository(url="https://example.com/debian", key="KEY")[1] and not stamp.exists(), "the lists are read anew"
     source = (tmp_path / "etc/apt/sources.list.d/clusterctl-docker.list").read_text()
-    assert source == "deb [signed-by=%s/etc/apt/keyrings/clusterctl-docker.asc] https://example.com/debian bookworm stable\n" % tmp_path
+    assert (
+        source
+        == "deb [signed-by=%s/etc/apt/keyrings/clusterctl-docker.asc] https://example.com/debian bookworm stable\n"
+        % tmp_path
+    )
     assert repository(url="https://example.com/debian", key="KEY") == ([], [])
     repository(url="https://example.com/debian", suite="focal", components=["stable-19.03"])
-    assert (tmp_path / "etc/apt/sources.list.d/clusterctl-docker.list").read_text().endswith("debian focal stable-19.03\n")
+    assert (
+        (tmp_path / "etc/apt/sources.list.d/clusterctl-docker.list").read_text().endswith("debian focal stable-19.03\n")
+    )
 
 
-@pytest.mark.parametrize("name, text, added", [
-    ("docker.list", "deb [arch=amd64 signed-by=/etc/apt/keyrings/docker.asc] https://example.com/debian/ bookworm stable\n", False),
-    ("docker.sources", "Types: deb\nURIs: https://example.com/debian\nSuites: bookworm\nComponents: stable\n", False),
-    ("docker.sources", "Enabled: no\nTypes: deb\nURIs: https://example.com/debian\nSuites: bookworm\n", True),
-    ("docker.list", "# deb https://example.com/debian bookworm stable\ndeb https://example.com/debian bullseye stable\n", True)])
+@pytest.mark.parametrize(
+    "name, text, added",
+    [
+        (
+            "docker.list",
+            "deb [arch=amd64 signed-by=/etc/apt/keyrings/docker.asc] https://example.com/debian/ bookworm stable\n",
+            False,
+        ),
+        (
+            "docker.sources",
+            "Types: deb\nURIs: https://example.com/debian\nSuites: bookworm\nComponents: stable\n",
+            False,
+        ),
+        ("docker.sources", "Enabled: no\nTypes: deb\nURIs: https://example.com/debian\nSuites: bookworm\n", True),
+        (
+            "docker.list",
+            "# deb https://example.com/debian bookworm stable\ndeb https://example.com/debian bullseye stable\n",
+            True,
+        ),
+    ],
+)
 def test_a_repository_that_the_node_has_gets_no_second_entry(repository, tmp_path, name, text, added):
     folder = tmp_path / "etc/apt/sources.list.d"
     folder.mkdir(parents=True)
@@ -70,7 +101,9 @@ def test_a_repository_for_dnf(repository, tmp_path):
 def package(tmp_path, name):
     (tmp_path / name / "DEBIAN").mkdir(parents=True)
     (tmp_path / name / "DEBIAN" / "control").write_text(CONTROL % name)
-    subprocess.run(["dpkg-deb", "--build", str(tmp_path / name), str(tmp_path / (name + ".deb"))], check=True, capture_output=True)
+    subprocess.run(
+        ["dpkg-deb", "--build", str(tmp_path / name), str(tmp_path / (name + ".deb"))], check=True, capture_output=True
+    )
     return tmp_path / (name + ".deb")
 
 

@@ -1,4 +1,6 @@
-"""What a drain reports while it waits: the choice of lines, the module's returns, and a real ansible-playbook on this machine."""
+"""What a drain reports while it waits: the choice of lines, the module's returns, and a real ansible-playbook on this
+machine.
+"""
 
 import json
 import os
@@ -19,7 +21,9 @@ STILL_RUNS = "service db: task db.1 still runs on w1 (its stop grace period is 9
 
 @pytest.fixture(name="clock")
 def clock_of_the_scheduler(monkeypatch):
-    clock = types.SimpleNamespace(now=0, time=lambda: clock.now, sleep=lambda seconds: setattr(clock, "now", clock.now + seconds))
+    clock = types.SimpleNamespace(
+        now=0, time=lambda: clock.now, sleep=lambda seconds: setattr(clock, "now", clock.now + seconds)
+    )
     monkeypatch.setattr(clusterctl_swarm_scheduler, "time", clock)
     return clock
 
@@ -30,13 +34,21 @@ def test_a_replacement_that_only_waits_for_the_old_task_has_no_line():
     assert blockers(NODE, [ready], SERVICES, ["s3.1"]) == ["service db: task db.1 is ready"]
 
 
-@pytest.mark.parametrize("state, status, expected", [
-    ("pending", {"Message": "pending task scheduling"}, "does not start on another node: No such image"),
-    ("preparing", {"Message": "preparing"}, "does not start on another node: No such image"),
-    ("failed", {"Err": "exit 1"}, "does not start on another node: exit 1"),
-    ("pending", {"Err": "no suitable node"}, "is pending: no suitable node")])
+@pytest.mark.parametrize(
+    "state, status, expected",
+    [
+        ("pending", {"Message": "pending task scheduling"}, "does not start on another node: No such image"),
+        ("preparing", {"Message": "preparing"}, "does not start on another node: No such image"),
+        ("failed", {"Err": "exit 1"}, "does not start on another node: exit 1"),
+        ("pending", {"Err": "no suitable node"}, "is pending: no suitable node"),
+    ],
+)
 def test_a_replacement_that_keeps_failing_names_its_error(state, status, expected):
-    slot = [GONE, task("s1", 1, "n2", "rejected", "shutdown", made=2, Err="No such image"), task("s1", 1, "n2", state, made=3, **status)]
+    slot = [
+        GONE,
+        task("s1", 1, "n2", "rejected", "shutdown", made=2, Err="No such image"),
+        task("s1", 1, "n2", state, made=3, **status),
+    ]
     assert blockers(NODE, slot, SERVICES, ["s1.1"]) == ["service web: task web.1 " + expected]
 
 
@@ -63,15 +75,46 @@ def test_only_a_change_is_reported_and_the_deadline_covers_all_calls(clock):
 def test_ansible_prints_what_is_left_and_writes_an_event(top, tmp_path):
     events, socket = tmp_path / "events.jsonl", str(tmp_path / "s")
     pending = [GONE, task("s1", 1, "", "pending", made=2, Err="no suitable node {{ 6 * 7 }}\x1b[2J\nend")]
-    stand_in.Engine(socket, {("GET", "/nodes"): engine().get("/nodes"), ("GET", "/services"): list(SERVICES.values()),
-                             ("GET", "/tasks"): lambda _body: [] if '"waiting"' in events.read_text() else pending})
-    vacate = {"op": "vacate", "members": [{"name": "w1", "ids": ["n1"]}], "slots": ["s1.1"], "wait": 60, "socket": socket}
-    (tmp_path / "p.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [{"name": "Wait", "clusterctl_swarm": vacate}]}]))
+    stand_in.Engine(
+        socket,
+        {
+            ("GET", "/nodes"): engine().get("/nodes"),
+            ("GET", "/services"): list(SERVICES.values()),
+            ("GET", "/tasks"): lambda _body: [] if '"waiting"' in events.read_text() else pending,
+        },
+    )
+    vacate = {
+        "op": "vacate",
+        "members": [{"name": "w1", "ids": ["n1"]}],
+        "slots": ["s1.1"],
+        "wait": 60,
+        "socket": socket,
+    }
+    (tmp_path / "p.yml").write_text(
+        json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [{"name": "Wait", "clusterctl_swarm": vacate}]}])
+    )
     (tmp_path / "hosts.ini").write_text("w1 ansible_connection=local ansible_python_interpreter=/usr/bin/python3\n")
-    environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "LANG": "C.UTF-8", "ANSIBLE_CONFIG": str(top / "ansible.cfg"),
-                   "CLUSTERCTL_RUN_DIR": str(tmp_path)}
-    done = subprocess.run([os.environ.get("CLUSTERCTL_TEST_ANSIBLE", "/usr/bin/ansible-playbook"), "-i", tmp_path / "hosts.ini", tmp_path / "p.yml"],
-                          env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
+    environment = {
+        "PATH": os.environ["PATH"],
+        "HOME": str(tmp_path),
+        "LANG": "C.UTF-8",
+        "ANSIBLE_CONFIG": str(top / "ansible.cfg"),
+        "CLUSTERCTL_RUN_DIR": str(tmp_path),
+    }
+    done = subprocess.run(
+        [
+            os.environ.get("CLUSTERCTL_TEST_ANSIBLE", "/usr/bin/ansible-playbook"),
+            "-i",
+            tmp_path / "hosts.ini",
+            tmp_path / "p.yml",
+        ],
+        env=environment,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
     line = "service web: task web.1 is pending: no suitable node {{ 6 * 7 }} [2J end"
     assert done.returncode == 0 and done.stdout.count(f"waiting: [w1] {line}\n") == 1, done.stdout + done.stderr
     found = [json.loads(text) for text in events.read_text().splitlines()]

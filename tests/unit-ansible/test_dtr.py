@@ -40,6 +40,7 @@ def three(world):
 
 # ---- coming in --------------------------------------------------------------------------------
 
+
 def test_the_first_installs_and_others_join(world, tmp_path):
     first = converge(world.node("n1", tmp_path, certificate=CERTIFICATE))
     second = converge(world.node("n2", tmp_path, may_install=False))
@@ -64,13 +65,16 @@ def test_joins_through_a_healthy_replica(world, tmp_path):
     assert world.orders == ["join"]
 
 
-@pytest.mark.parametrize("prepared, settings, reason", [
-    (lambda world: None, {"may_install": False}, "commission a dtr-controller first"),
-    (lambda world: None, {"recorded": FIRST}, "restore the registry by `clusterctl cluster recover"),
-    (lambda world: (world.add(FIRST, "n1"), world.away.add("n1")), {}, "UCP does not reach n1"),
-    (lambda world: world.add(FIRST, "n1", version="2.6.4"), {}, "set dtr_version to 2.6.4"),
-    (lambda world: world.add(FIRST, "n1", healthy=False), {}, "no replica of the registry is healthy"),
-])
+@pytest.mark.parametrize(
+    "prepared, settings, reason",
+    [
+        (lambda world: None, {"may_install": False}, "commission a dtr-controller first"),
+        (lambda world: None, {"recorded": FIRST}, "restore the registry by `clusterctl cluster recover"),
+        (lambda world: (world.add(FIRST, "n1"), world.away.add("n1")), {}, "UCP does not reach n1"),
+        (lambda world: world.add(FIRST, "n1", version="2.6.4"), {}, "set dtr_version to 2.6.4"),
+        (lambda world: world.add(FIRST, "n1", healthy=False), {}, "no replica of the registry is healthy"),
+    ],
+)
 def test_refusals(world, tmp_path, prepared, settings, reason):
     prepared(world)
     with pytest.raises(Problem, match=reason):
@@ -131,18 +135,24 @@ def test_an_object_store_is_set_once(world, tmp_path):
     settings = {"storage": "s3", "storage_settings": BUCKET}
     converge(world.node("n1", tmp_path, certificate=CERTIFICATE, **settings))
     converge(world.node("n1", tmp_path, **settings))
-    (path, method, body, log_in), = world.stores
-    assert (path, method, log_in) == ("/api/v0/admin/settings/registry/simple", "PUT", True) and body["storage"]["s3"] == {"bucket": "images"}
+    ((path, method, body, log_in),) = world.stores
+    assert (path, method, log_in) == ("/api/v0/admin/settings/registry/simple", "PUT", True) and body["storage"][
+        "s3"
+    ] == {"bucket": "images"}
 
 
 # ---- staying ----------------------------------------------------------------------------------
 
-@pytest.mark.parametrize("state, settings, orders", [
-    ({"state": "exited", "healthy": False}, {}, []),
-    ({"parts": PARTS - {"dtr-api"}, "healthy": False}, {}, ["reconfigure"]),
-    ({}, {"https_port": 4443}, ["reconfigure"]),
-    ({}, {"certificate": CERTIFICATE}, ["reconfigure"]),
-])
+
+@pytest.mark.parametrize(
+    "state, settings, orders",
+    [
+        ({"state": "exited", "healthy": False}, {}, []),
+        ({"parts": PARTS - {"dtr-api"}, "healthy": False}, {}, ["reconfigure"]),
+        ({}, {"https_port": 4443}, ["reconfigure"]),
+        ({}, {"certificate": CERTIFICATE}, ["reconfigure"]),
+    ],
+)
 def test_repairs(world, tmp_path, state, settings, orders):
     world.add(FIRST, "n1", **state)
     node = world.node("n1", tmp_path, **settings)
@@ -178,10 +188,17 @@ def test_an_upgrade_that_fails_after_the_last_replica_is_repeated(world, tmp_pat
     assert world.orders == ["upgrade", "upgrade"]
 
 
-@pytest.mark.parametrize("left, own, others, wanted", [
-    (1000, False, [], False), (60, False, [], True), (None, False, [], True), (60, True, [], False),
-    ("none", False, [], True), ("none", False, [SECOND], False),
-])
+@pytest.mark.parametrize(
+    "left, own, others, wanted",
+    [
+        (1000, False, [], False),
+        (60, False, [], True),
+        (None, False, [], True),
+        (60, True, [], False),
+        ("none", False, [], True),
+        ("none", False, [SECOND], False),
+    ],
+)
 def test_when_a_certificate_is_wanted(world, tmp_path, monkeypatch, left, own, others, wanted):
     monkeypatch.setattr(dtr_certificate, "new_request", lambda node: "request")
     if left != "none":
@@ -193,22 +210,26 @@ def test_when_a_certificate_is_wanted(world, tmp_path, monkeypatch, left, own, o
 
 # ---- comparing --------------------------------------------------------------------------------
 
+
 def differences(world, node):
     before = copy.deepcopy((vars(world), node.note))
     assert compare(node) == {"changed": False} and (vars(world), node.note) == before
     return node.changes
 
 
-@pytest.mark.parametrize("state, note, settings, count", [
-    ({}, {}, {}, 0),
-    ({"certificate": CERTIFICATE, "left": 1}, {}, {"certificate": CERTIFICATE, "own_certificate": True}, 0),
-    ({}, {}, {"certificate": CERTIFICATE, "own_certificate": True}, 1),
-    ({"state": "exited", "healthy": False}, {}, {}, 1),
-    ({"parts": PARTS - {"dtr-api"}}, {}, {}, 1),
-    ({}, {}, {"http_port": 81, "version": "2.8.2"}, 2),
-    ({}, {"address": "old:443"}, {}, 1),
-    ({}, {"upgrading": "2.7.1"}, {}, 1),
-])
+@pytest.mark.parametrize(
+    "state, note, settings, count",
+    [
+        ({}, {}, {}, 0),
+        ({"certificate": CERTIFICATE, "left": 1}, {}, {"certificate": CERTIFICATE, "own_certificate": True}, 0),
+        ({}, {}, {"certificate": CERTIFICATE, "own_certificate": True}, 1),
+        ({"state": "exited", "healthy": False}, {}, {}, 1),
+        ({"parts": PARTS - {"dtr-api"}}, {}, {}, 1),
+        ({}, {}, {"http_port": 81, "version": "2.8.2"}, 2),
+        ({}, {"address": "old:443"}, {}, 1),
+        ({}, {"upgrading": "2.7.1"}, {}, 1),
+    ],
+)
 def test_compare_names_what_a_converge_then_does(world, tmp_path, state, note, settings, count):
     world.add(FIRST, "n1", **state)
     node = world.node("n1", tmp_path, **settings)
@@ -235,12 +256,17 @@ def test_compare_names_what_an_interrupted_run_left(world, tmp_path):
     node.remember(began="join")
     get = node.engine.get
     node.engine.get = lambda path, *query: {"State": {"Status": "exited"}} if "phase2" in path else get(path, *query)
-    assert differences(world, node) == ["followed the join that an earlier run had started", "cleared the container dtr-phase2 of an earlier command",
-                                        "set up the replica", "removed %s" % key]
+    assert differences(world, node) == [
+        "followed the join that an earlier run had started",
+        "cleared the container dtr-phase2 of an earlier command",
+        "set up the replica",
+        "removed %s" % key,
+    ]
     assert key.exists()
 
 
 # ---- leaving ----------------------------------------------------------------------------------
+
 
 def test_leaves_through_another_one(world, tmp_path):
     three(world)
@@ -259,9 +285,16 @@ def test_stays_while_another_one_is_not_healthy(world, tmp_path):
     assert world.orders == []
 
 
-@pytest.mark.parametrize("settings, note, goes", [
-    ({}, {}, False), ({"remove_last": True}, {}, True), ({"managers": []}, {}, True), ({}, {"order": "job1"}, True), ({}, {"order": "job0"}, False),
-])
+@pytest.mark.parametrize(
+    "settings, note, goes",
+    [
+        ({}, {}, False),
+        ({"remove_last": True}, {}, True),
+        ({"managers": []}, {}, True),
+        ({}, {"order": "job1"}, True),
+        ({}, {"order": "job0"}, False),
+    ],
+)
 def test_the_last_one_goes_only_on_purpose(world, tmp_path, settings, note, goes):
     world.add(FIRST, "n1")
     node = world.node("n1", tmp_path, **settings)
@@ -287,7 +320,8 @@ def test_a_copy_of_another_node_leaves_its_replica_alone(world, tmp_path):
     here = world.node("n1", tmp_path, others={FIRST: "n7"})
     here.module.run_command = lambda _words: (0, "[]", "")
     assert [problem["message"] for problem in check(here)["problems"] if problem["code"] == "dtr_copied_disk"] == [
-        "the machine is a copy of n7: it holds its replica of the registry"]
+        "the machine is a copy of n7: it holds its replica of the registry"
+    ]
     leave(here)
     assert world.orders == [], "its containers go from this machine alone"
 
@@ -318,18 +352,30 @@ def test_nobody_is_left_to_tell(world, tmp_path):
 
 # ---- verify -----------------------------------------------------------------------------------
 
+
 def test_a_healthy_replica_reports_all_members(world, tmp_path):
     three(world)
     world.away.add("n3")
     fact = verify(world.node("n1", tmp_path))["fact"]
     assert (fact["healthy"], fact["member_id"], fact["version"]) == (True, FIRST, "2.7.1")
-    assert [(member["name"], member["reachable"]) for member in fact["members"]] == [("n1", True), ("n2", True), ("", False)]
+    assert [(member["name"], member["reachable"]) for member in fact["members"]] == [
+        ("n1", True),
+        ("n2", True),
+        ("", False),
+    ]
 
 
-@pytest.mark.parametrize("state, settings, reason", [
-    ({"node": "n2"}, {}, "carries no replica"), ({"parts": PARTS - {"dtr-api"}}, {}, "no container dtr-api"), ({"state": "exited"}, {}, "not running"),
-    ({"healthy": False}, {}, "not healthy"), ({"counted": False}, {}, "does not count"), ({"left": 86400}, {}, "expires in 1 days"),
-])
+@pytest.mark.parametrize(
+    "state, settings, reason",
+    [
+        ({"node": "n2"}, {}, "carries no replica"),
+        ({"parts": PARTS - {"dtr-api"}}, {}, "no container dtr-api"),
+        ({"state": "exited"}, {}, "not running"),
+        ({"healthy": False}, {}, "not healthy"),
+        ({"counted": False}, {}, "does not count"),
+        ({"left": 86400}, {}, "expires in 1 days"),
+    ],
+)
 def test_verify_sees(world, tmp_path, state, settings, reason):
     world.add(FIRST, **dict({"node": "n1"}, **state))
     fact = verify(world.node("n1", tmp_path, **settings))["fact"]
@@ -343,6 +389,7 @@ def test_another_version_is_only_a_warning(world, tmp_path):
 
 
 # ---- check ------------------------------------------------------------------------------------
+
 
 @pytest.fixture(name="machine")
 def bare_machine(world, tmp_path, monkeypatch):
@@ -359,14 +406,25 @@ def bare_machine(world, tmp_path, monkeypatch):
     return run
 
 
-@pytest.mark.parametrize("settings, codes", [
-    ({}, []), ({"manager": True}, ["dtr_manager"]), ({"https_port": 22}, ["dtr_port_taken"]), ({"host": ""}, ["dtr_address"]),
-    ({"storage": "nfs"}, ["dtr_nfs_client", "dtr_storage"]), ({"storage": "volplugin"}, ["dtr_storage"]), ({"storage": "s3"}, ["dtr_storage"]),
-    ({"storage": "floppy"}, ["dtr_storage"]),
-    ({"storage": "s3", "storage_settings": BUCKET}, []), ({"own_authority": True}, ["dtr_certificate"]),
-    ({"version": ""}, ["dtr_version"]), ({"version": "2.3.9"}, ["dtr_version"]), ({"version": "3.0.0"}, ["dtr_version"]),
-    ({"ucp_version": "3.1.4"}, ["dtr_ucp_version"]),
-])
+@pytest.mark.parametrize(
+    "settings, codes",
+    [
+        ({}, []),
+        ({"manager": True}, ["dtr_manager"]),
+        ({"https_port": 22}, ["dtr_port_taken"]),
+        ({"host": ""}, ["dtr_address"]),
+        ({"storage": "nfs"}, ["dtr_nfs_client", "dtr_storage"]),
+        ({"storage": "volplugin"}, ["dtr_storage"]),
+        ({"storage": "s3"}, ["dtr_storage"]),
+        ({"storage": "floppy"}, ["dtr_storage"]),
+        ({"storage": "s3", "storage_settings": BUCKET}, []),
+        ({"own_authority": True}, ["dtr_certificate"]),
+        ({"version": ""}, ["dtr_version"]),
+        ({"version": "2.3.9"}, ["dtr_version"]),
+        ({"version": "3.0.0"}, ["dtr_version"]),
+        ({"ucp_version": "3.1.4"}, ["dtr_ucp_version"]),
+    ],
+)
 def test_check(machine, settings, codes):
     assert machine(**settings) == codes
 
@@ -381,15 +439,26 @@ def test_check_knows_the_version_that_runs(machine, world):
 def test_who_holds_the_port_of_overlay_networks():
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as taken:
         taken.bind(("127.0.0.1", 0))
-        (_pid, name), = owners(taken.getsockname()[1])
+        ((_pid, name),) = owners(taken.getsockname()[1])
         assert name
     assert owners(1) == []
 
 
-@pytest.mark.parametrize("links, found", [
-    ([], []), ([{"ifname": "vx-001001-abcde", "linkinfo": {"info_data": {"port": 4789}}}], ["vx-001001-abcde"]),
-    ([{"ifname": "flannel.1", "linkinfo": {"info_data": {"port": 8472}}}, {"ifname": "vxlan.calico", "linkinfo": {"info_data": {"port": 4789}}}, {}], []),
-])
+@pytest.mark.parametrize(
+    "links, found",
+    [
+        ([], []),
+        ([{"ifname": "vx-001001-abcde", "linkinfo": {"info_data": {"port": 4789}}}], ["vx-001001-abcde"]),
+        (
+            [
+                {"ifname": "flannel.1", "linkinfo": {"info_data": {"port": 8472}}},
+                {"ifname": "vxlan.calico", "linkinfo": {"info_data": {"port": 4789}}},
+                {},
+            ],
+            [],
+        ),
+    ],
+)
 def test_left_over_links(links, found):
     class Machine:
         def run_command(self, _words):
@@ -400,17 +469,41 @@ def test_left_over_links(links, found):
 
 # ---- names and versions -----------------------------------------------------------------------
 
+
 def test_replicas_are_known_by_their_containers():
-    containers = [{"Names": ["/n1/dtr-nginx-" + FIRST], "Labels": {}, "Image": "docker/dtr-nginx:2.5.0", "Ports": [{"PrivatePort": 443, "PublicPort": 4443}]},
-                  {"Names": ["/n1/dtr-phase2"]}, {"Names": ["/n2/ucp-proxy"]}]
-    replica, = replicas_of(containers, addresses={"n1": "10.0.0.1"})
-    assert (replica.id, replica.node, replica.address, replica.version, replica.https_port) == (FIRST, "n1", "10.0.0.1", "2.5.0", 4443)
+    containers = [
+        {
+            "Names": ["/n1/dtr-nginx-" + FIRST],
+            "Labels": {},
+            "Image": "docker/dtr-nginx:2.5.0",
+            "Ports": [{"PrivatePort": 443, "PublicPort": 4443}],
+        },
+        {"Names": ["/n1/dtr-phase2"]},
+        {"Names": ["/n2/ucp-proxy"]},
+    ]
+    (replica,) = replicas_of(containers, addresses={"n1": "10.0.0.1"})
+    assert (replica.id, replica.node, replica.address, replica.version, replica.https_port) == (
+        FIRST,
+        "n1",
+        "10.0.0.1",
+        "2.5.0",
+        4443,
+    )
 
 
-@pytest.mark.parametrize("version, image", [
-    ("2.4.0", "docker/dtr"), ("2.6.14", "docker/dtr"), ("2.6.15", "mirantis/dtr"), ("2.7.1", "docker/dtr"), ("2.7.8", "mirantis/dtr"), ("2.8.1", "docker/dtr"),
-    ("2.9.1", "mirantis/dtr"), ("2.10.0", "registry.mirantis.com/msr/dtr"),
-])
+@pytest.mark.parametrize(
+    "version, image",
+    [
+        ("2.4.0", "docker/dtr"),
+        ("2.6.14", "docker/dtr"),
+        ("2.6.15", "mirantis/dtr"),
+        ("2.7.1", "docker/dtr"),
+        ("2.7.8", "mirantis/dtr"),
+        ("2.8.1", "docker/dtr"),
+        ("2.9.1", "mirantis/dtr"),
+        ("2.10.0", "registry.mirantis.com/msr/dtr"),
+    ],
+)
 def test_names_of_images(version, image):
     assert default_image(version) == image
 

@@ -16,7 +16,12 @@ from dtr_world import FakeUcp, FakeWeb, World
 
 FIRST = "0123456789ab"
 NFS = {"backends": {"mount": "nfs"}}
-VOLUME = {"storage": "volplugin", "volume": "registry/images", "volume_driver": "volcontiv", "volume_options": {"mount": "10.0.0.9:/images"}}
+VOLUME = {
+    "storage": "volplugin",
+    "volume": "registry/images",
+    "volume_driver": "volcontiv",
+    "volume_options": {"mount": "10.0.0.9:/images"},
+}
 
 
 @pytest.fixture(name="world")
@@ -44,16 +49,19 @@ def findings(node):
     return tuple([one["code"] for one in answer.get(kind, [])] for kind in ("problems", "notes"))
 
 
-@pytest.mark.parametrize("policy, settings, found", [
-    (dict(NFS, unlocked=True), {}, ([], [])),
-    ({"backend": "nfs", "unlocked": True}, {}, ([], [])),
-    (NFS, {}, (["dtr_volume"], [])),
-    ({"backends": {"mount": "ceph"}, "unlocked": True}, {}, (["dtr_volume"], [])),
-    (dict(NFS, unlocked=True), {"volume": "images"}, (["dtr_volume"], [])),
-    (dict(NFS, unlocked=True), {"volume_options": {}, "ucp_authority": ""}, (["dtr_volume"], [])),
-    (NFS, {"recorded": FIRST}, ([], ["dtr_volume"])),
-    (NFS, {"volume_driver": "local"}, ([], ["dtr_volume"])),
-])
+@pytest.mark.parametrize(
+    "policy, settings, found",
+    [
+        (dict(NFS, unlocked=True), {}, ([], [])),
+        ({"backend": "nfs", "unlocked": True}, {}, ([], [])),
+        (NFS, {}, (["dtr_volume"], [])),
+        ({"backends": {"mount": "ceph"}, "unlocked": True}, {}, (["dtr_volume"], [])),
+        (dict(NFS, unlocked=True), {"volume": "images"}, (["dtr_volume"], [])),
+        (dict(NFS, unlocked=True), {"volume_options": {}, "ucp_authority": ""}, (["dtr_volume"], [])),
+        (NFS, {"recorded": FIRST}, ([], ["dtr_volume"])),
+        (NFS, {"volume_driver": "local"}, ([], ["dtr_volume"])),
+    ],
+)
 def test_a_volume_of_volplugin_must_be_an_unlocked_share(world, tmp_path, policy, settings, found):
     assert findings(world.node("n1", tmp_path, **{**VOLUME, "policies": {"registry": policy}, **settings})) == found
 
@@ -65,8 +73,15 @@ def test_the_volume_is_made_with_its_options(world, tmp_path):
     assert made == [{"Name": "registry/images", "Driver": "volcontiv", "DriverOpts": {"mount": "10.0.0.9:/images"}}]
 
 
-@pytest.mark.parametrize("memory, recorded, found", [
-    (4000, "", (["dtr_minimums"], [])), (4000, FIRST, ([], ["dtr_minimums"])), (7800, "", ([], ["dtr_minimums"])), (15600, "", ([], []))])
+@pytest.mark.parametrize(
+    "memory, recorded, found",
+    [
+        (4000, "", (["dtr_minimums"], [])),
+        (4000, FIRST, ([], ["dtr_minimums"])),
+        (7800, "", ([], ["dtr_minimums"])),
+        (15600, "", ([], [])),
+    ],
+)
 def test_the_registry_needs_memory(world, tmp_path, monkeypatch, memory, recorded, found):
     monkeypatch.setattr(dtr_check, "memory_mb", lambda: memory, raising=False)
     assert findings(world.node("n1", tmp_path, force_minimums=False, recorded=recorded)) == found
@@ -88,18 +103,31 @@ def test_verify_waits_for_a_replica_that_has_just_started(world, tmp_path, monke
 
 def test_the_tool_gets_the_certificate_under_both_names(world, tmp_path):
     assert set(secrets_of(world.node("n1", tmp_path, certificate="PEM"))) == {
-        prefix + name for prefix in ("DTR_", "MSR_") for name in ("CA", "CERT", "KEY")}
+        prefix + name for prefix in ("DTR_", "MSR_") for name in ("CA", "CERT", "KEY")
+    }
 
 
 def test_a_web_server_without_root_is_found_too():
-    replica, = replicas_of([{"Names": ["/dtr-nginx-" + FIRST], "Ports": [{"PrivatePort": 8443, "PublicPort": 443}, {"PrivatePort": 8080, "PublicPort": 80}]}])
+    (replica,) = replicas_of(
+        [
+            {
+                "Names": ["/dtr-nginx-" + FIRST],
+                "Ports": [{"PrivatePort": 8443, "PublicPort": 443}, {"PrivatePort": 8080, "PublicPort": 80}],
+            }
+        ]
+    )
     assert (replica.http_port, replica.https_port) == (80, 443)
 
 
 def test_a_drained_node_is_active_only_while_its_replica_starts(world, tmp_path, monkeypatch):
     world.add(FIRST, "n1", state="exited", healthy=False)
     node, spec, seen = world.node("n1", tmp_path, availability="drain"), {"Availability": "drain", "Role": "worker"}, []
-    monkeypatch.setattr(FakeUcp, "call", lambda _ucp, _method, _path, body=None: spec.update(body or {}) or {"Spec": dict(spec), "Version": {"Index": 7}})
+    monkeypatch.setattr(
+        FakeUcp,
+        "call",
+        lambda _ucp, _method, _path, body=None: spec.update(body or {})
+        or {"Spec": dict(spec), "Version": {"Index": 7}},
+    )
     node.engine.info = lambda: {"Name": "n1", "Swarm": {"NodeID": "id1"}}
     node.engine.post = lambda path, start=node.engine.post: seen.append(spec["Availability"]) or start(path)
     converge(node)

@@ -12,8 +12,11 @@ ENGINES = [
     ({"oldest": "1.44", "newest": "1.52", "needs_version": True}, "1.45"),
     ({"oldest": "1.50", "newest": "1.60"}, "1.50"),  # newer than all we know
 ]
-MANAGER = {("GET", "/info"): {"Swarm": {"LocalNodeState": "active", "ControlAvailable": True}}, ("GET", "/nodes"): [{"ID": "a"}],
-           ("GET", "/containers/json"): []}
+MANAGER = {
+    ("GET", "/info"): {"Swarm": {"LocalNodeState": "active", "ControlAvailable": True}},
+    ("GET", "/nodes"): [{"ID": "a"}],
+    ("GET", "/containers/json"): [],
+}
 
 
 @pytest.fixture
@@ -28,7 +31,9 @@ def test_modules(tmp_path, limits, version):
     engine = clusterctl_engine.Engine(str(tmp_path / "engine.sock"))
     assert engine.info()["Swarm"] and engine.get("/nodes", {"a": "b"}) == [{"ID": "a"}]
     assert there.versions == [version, version]
-    assert ("/version" in there.targets) == (limits["newest"] != version), "only a newer engine is asked the expensive question"
+    assert ("/version" in there.targets) == (
+        limits["newest"] != version
+    ), "only a newer engine is asked the expensive question"
 
 
 @pytest.mark.parametrize("limits, version", ENGINES)

@@ -1,4 +1,7 @@
-"""The alarm CORRUPT on three real members of etcd, which listen on loopback. The table of remedies has the same with etcdctl, on nodes."""
+"""The alarm CORRUPT on three real members of etcd, which listen on loopback.
+
+The table of remedies has the same with etcdctl, on nodes.
+"""
 
 import contextlib
 import shutil
@@ -32,7 +35,10 @@ class Client(etcd_grpc.GrpcClient):
 
     def call(self, endpoint, arguments, *_more, **_options):
         if arguments == ["alarm", "disarm"]:
-            done = all(self.ask(endpoint, "Maintenance/Alarm", b"\x08\x02\x10" + varint(number) + b"\x18\x02") for number, _kind in self.alarms(endpoint))
+            done = all(
+                self.ask(endpoint, "Maintenance/Alarm", b"\x08\x02\x10" + varint(number) + b"\x18\x02")
+                for number, _kind in self.alarms(endpoint)
+            )
         else:
             assert arguments[:2] == ["member", "remove"]
             done = self.ask(endpoint, "Cluster/MemberRemove", b"\x08" + varint(int(arguments[2], 16)))
@@ -42,17 +48,39 @@ class Client(etcd_grpc.GrpcClient):
 class Members:
     def __init__(self, folder):
         with contextlib.ExitStack() as stack:
-            links = [f"http://127.0.0.1:{stack.enter_context(socket.create_server(('127.0.0.1', 0))).getsockname()[1]}" for _ in range(6)]
+            links = [
+                f"http://127.0.0.1:{stack.enter_context(socket.create_server(('127.0.0.1', 0))).getsockname()[1]}"
+                for _ in range(6)
+            ]
         self.folder, self.processes, self.client = folder, {}, Client()
         self.endpoints, self.peers = dict(zip(NAMES, links)), dict(zip(NAMES, links[3:]))
 
     def start(self, *names):
         for name in names:
             self.processes[name] = subprocess.Popen(  # pylint: disable=consider-using-with
-                ["etcd", "--name", name, "--data-dir", self.folder / name, "--heartbeat-interval=50", "--election-timeout=500", "--strict-reconfig-check=false",
-                 "--listen-client-urls", self.endpoints[name], "--advertise-client-urls", self.endpoints[name], "--listen-peer-urls", self.peers[name],
-                 "--initial-advertise-peer-urls", self.peers[name], "--initial-cluster", ",".join(map("=".join, self.peers.items()))],
-                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                [
+                    "etcd",
+                    "--name",
+                    name,
+                    "--data-dir",
+                    self.folder / name,
+                    "--heartbeat-interval=50",
+                    "--election-timeout=500",
+                    "--strict-reconfig-check=false",
+                    "--listen-client-urls",
+                    self.endpoints[name],
+                    "--advertise-client-urls",
+                    self.endpoints[name],
+                    "--listen-peer-urls",
+                    self.peers[name],
+                    "--initial-advertise-peer-urls",
+                    self.peers[name],
+                    "--initial-cluster",
+                    ",".join(map("=".join, self.peers.items())),
+                ],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+            )
         for name in names:
             assert not still_wrong(lambda name=name: self.client.healthy(self.endpoints[name]), 60, 0.05)
 
@@ -71,10 +99,19 @@ class Members:
         named = b"\x10" + varint(self.client.status(self.endpoints[name])["member"]) if name else b""
         etcd_grpc.call(self.endpoints["m1"], None, "Maintenance/Alarm", b"\x08\x01" + named + b"\x18\x02", 20)
         for endpoint in self.endpoints.values():
-            assert not still_wrong(lambda endpoint=endpoint: not etcd_corruption.is_corrupt(self.client.status(endpoint)), 60, 0.05)
+            assert not still_wrong(
+                lambda endpoint=endpoint: not etcd_corruption.is_corrupt(self.client.status(endpoint)), 60, 0.05
+            )
 
     def node(self, name, client=None):
-        return types.SimpleNamespace(s=SETTINGS, name=name, client=client or self.client, endpoint=self.endpoints[name], peer_url=self.peers[name], changes=[])
+        return types.SimpleNamespace(
+            s=SETTINGS,
+            name=name,
+            client=client or self.client,
+            endpoint=self.endpoints[name],
+            peer_url=self.peers[name],
+            changes=[],
+        )
 
     def judged(self, name):
         node = self.node(name, etcd_grpc.GrpcClient(SETTINGS, self.endpoints[name], lambda _seconds: 20))
@@ -106,13 +143,19 @@ def test_the_member_whose_data_differs_is_removed_although_the_alarm_names_anoth
     members.damage("m3", b"damaged!")
     members.raise_alarm("m2")
     reason = "the data of m3 differs from the majority's"
-    assert [members.judged(name) for name in NAMES] == [(reason, "corrupt_peer"), (reason, "corrupt_peer"), (reason, "corrupt")]
+    assert [members.judged(name) for name in NAMES] == [
+        (reason, "corrupt_peer"),
+        (reason, "corrupt_peer"),
+        (reason, "corrupt"),
+    ]
     assert etcd_corruption.end_corruption(members.node("m3"), members.endpoints["m1"])
     assert members.listed() == ["m1", "m2"] and not members.client.healthy(members.endpoints["m1"])
 
 
 def test_peers_with_the_alarm_are_not_usable_although_they_serve_reads(members, monkeypatch):
-    monkeypatch.setattr(etcd_cluster, "peer_endpoints", lambda _node: [members.endpoints["m1"], members.endpoints["m2"]])
+    monkeypatch.setattr(
+        etcd_cluster, "peer_endpoints", lambda _node: [members.endpoints["m1"], members.endpoints["m2"]]
+    )
     assert len(etcd_corruption.look_at_sound_peers(members.node("m3"))[0]) == 2
     members.raise_alarm("m2")
     assert not members.client.healthy(members.endpoints["m1"])
@@ -124,7 +167,9 @@ def test_a_backup_takes_no_snapshot_from_a_member_with_the_alarm(members, monkey
     monkeypatch.setattr(etcd_snapshot, "use_applied_settings", lambda _node: None)
     monkeypatch.setattr(etcd_snapshot, "outgoing", lambda _name: pytest.fail("it takes a snapshot"))
     members.raise_alarm("m3")
-    node = types.SimpleNamespace(client=members.client, loopback=members.endpoints["m3"], module=types.SimpleNamespace(params={"cold": False}))
+    node = types.SimpleNamespace(
+        client=members.client, loopback=members.endpoints["m3"], module=types.SimpleNamespace(params={"cold": False})
+    )
     with pytest.raises(Problem, match="cannot be saved on this node: it has the alarm CORRUPT"):
         etcd_snapshot.save(node)
 
@@ -144,7 +189,9 @@ def test_no_member_is_removed_unless_a_majority_has_the_same_data(members):
     assert not still_wrong(lambda: members.judged("m1") != (etcd_corruption.NO_MAJORITY, "corrupt_disputed"), 60, 0.05)
     with pytest.raises(Problem, match="no member is replaced"):
         etcd_corruption.end_corruption(members.node("m1"), members.endpoints["m2"])
-    assert not etcd_corruption.end_corruption(members.node("m3"), members.endpoints["m2"]), "the stopped member starts first"
+    assert not etcd_corruption.end_corruption(
+        members.node("m3"), members.endpoints["m2"]
+    ), "the stopped member starts first"
     assert members.listed() == NAMES and members.client.alarms(members.endpoints["m1"])
 
 

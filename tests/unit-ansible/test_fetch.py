@@ -14,11 +14,17 @@ CONTENT = bytes(range(256)) * 10
 @pytest.fixture(name="action")
 def action_on_this_machine(top, plugin, tmp_path, monkeypatch):
     monkeypatch.setattr(clusterctl_transfer, "FOLDER", str(tmp_path / "transfer"))
-    code, steps = load(top / "playbooks/plugins/action/clusterctl_fetch.py", "action_clusterctl_fetch"), plugin("modules", "clusterctl_fetch").STEPS
+    code, steps = (
+        load(top / "playbooks/plugins/action/clusterctl_fetch.py", "action_clusterctl_fetch"),
+        plugin("modules", "clusterctl_fetch").STEPS,
+    )
     monkeypatch.setattr(code, "PIECE", 1000)
     action = code.ActionModule.__new__(code.ActionModule)
     action.steps = dict(steps)
-    vars(action).update(_task=types.SimpleNamespace(args={}), _execute_module=lambda _, module_args, task_vars: action.steps[module_args["op"]](module_args))
+    vars(action).update(
+        _task=types.SimpleNamespace(args={}),
+        _execute_module=lambda _, module_args, task_vars: action.steps[module_args["op"]](module_args),
+    )
     (tmp_path / "original").write_bytes(CONTENT)
     return action
 

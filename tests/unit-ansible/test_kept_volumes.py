@@ -18,8 +18,16 @@ def noted(tmp_path, monkeypatch):
 
 def test_emptying_the_engine_deletes_only_the_other_volumes(plugin, tmp_path):
     path = str(tmp_path / "engine.sock")
-    server = Engine(path, {("GET", "/containers/json"): [], ("GET", "/networks"): [], ("POST", "/build/prune"): {}, ("DELETE", "/volumes/other"): {},
-                           ("GET", "/volumes"): {"Volumes": [{"Name": name, "Driver": "local"} for name in ("db", "other")]}})
+    server = Engine(
+        path,
+        {
+            ("GET", "/containers/json"): [],
+            ("GET", "/networks"): [],
+            ("POST", "/build/prune"): {},
+            ("DELETE", "/volumes/other"): {},
+            ("GET", "/volumes"): {"Volumes": [{"Name": name, "Driver": "local"} for name in ("db", "other")]},
+        },
+    )
     plugin("modules", "clusterctl_engine").empty(clusterctl_engine.Engine(path))
     assert [target for method, target, _body in server.calls if method == "DELETE"] == ["/volumes/other"]
 
@@ -32,8 +40,13 @@ def test_removing_the_data_folder_keeps_the_volume_and_its_labels(tmp_path, monk
         (root / below / name).parent.mkdir(parents=True, exist_ok=True)
         (root / below / name).touch()
     monkeypatch.setattr(docker_release.dockerd, "configured_root", lambda: str(root))
-    docker_release.Release(types.SimpleNamespace(params={"level": level, "answers": answers, "data_root": str(root)}, check_mode=False)).remove_data()
-    assert sorted(str(path.relative_to(root / below)) for path in root.rglob("*") if path.is_file()) == ["volumes/db/_data/rows", "volumes/metadata.db"]
+    docker_release.Release(
+        types.SimpleNamespace(params={"level": level, "answers": answers, "data_root": str(root)}, check_mode=False)
+    ).remove_data()
+    assert sorted(str(path.relative_to(root / below)) for path in root.rglob("*") if path.is_file()) == [
+        "volumes/db/_data/rows",
+        "volumes/metadata.db",
+    ]
 
 
 def test_packages_are_not_purged_while_a_volume_is_kept(monkeypatch):

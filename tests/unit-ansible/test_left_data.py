@@ -23,11 +23,23 @@ def labeller(swarm, node, **request):
     return Labeller(swarm, {"members": [{"name": node, "ids": [node], **request}], "older": [], "wait": 0})
 
 
-@pytest.mark.parametrize("mount, constraint, waits", [
-    (volume(), None, True), (volume(), "node.role==worker", True), (volume(), "node.labels.tier==db", True), (volume(), "node.hostname!=b", True),
-    (volume(), "node.labels.disk==a", False), (volume(), "node.hostname == a", False), (volume(), "node.id==a", False),
-    (volume(**NFS), None, False), (bind("/var/run/docker.sock"), None, False)])
-def test_after_a_recovery_a_service_with_local_data_waits_until_its_machine_joins_again(swarm, mount, constraint, waits):
+@pytest.mark.parametrize(
+    "mount, constraint, waits",
+    [
+        (volume(), None, True),
+        (volume(), "node.role==worker", True),
+        (volume(), "node.labels.tier==db", True),
+        (volume(), "node.hostname!=b", True),
+        (volume(), "node.labels.disk==a", False),
+        (volume(), "node.hostname == a", False),
+        (volume(), "node.id==a", False),
+        (volume(**NFS), None, False),
+        (bind("/var/run/docker.sock"), None, False),
+    ],
+)
+def test_after_a_recovery_a_service_with_local_data_waits_until_its_machine_joins_again(
+    swarm, mount, constraint, waits
+):
     spec = swarm.add("db", "a", mount, stays=waits, Placement={"Constraints": [constraint]} if constraint else {})
     said = [one["message"].partition(": ")[2] for one in before_removal(Waits(swarm, []), {"a": "a"}, True)]
     assert said == ["db (volume data on a)"] * waits
@@ -90,7 +102,9 @@ def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty
         before_removal(Waits(swarm, []), {"a": "a"}, False)
         del swarm.nodes["a"]
     swarm.join("new")
-    said = [one["message"] for one in labeller(swarm, "new", wanted={"disk": "a"}, given={}).label()["labelled"]["warnings"]]
+    said = [
+        one["message"] for one in labeller(swarm, "new", wanted={"disk": "a"}, given={}).label()["labelled"]["warnings"]
+    ]
     assert dead or "db does not start on new, because its data is on a" in said
     swarm.settle()
     assert swarm.places("db") == "" and swarm.nodes["new"]["Spec"]["Labels"] == {"disk": "a"}
@@ -114,7 +128,9 @@ def test_after_a_restore_a_pinned_database_starts_when_its_machine_has_its_label
 
 def test_a_label_or_role_that_would_send_a_database_elsewhere_is_refused(swarm):
     swarm.add("db", "a", Placement={"Constraints": ["node.labels.tier == db", "node.role == worker"]})
-    assert [one["code"] for one in labeller(swarm, "a", role="manager").predict_labels()["prediction"]["findings"]] == ["leaves_data"]
+    assert [one["code"] for one in labeller(swarm, "a", role="manager").predict_labels()["prediction"]["findings"]] == [
+        "leaves_data"
+    ]
     with pytest.raises(Problem, match="db would start without its data"):
         labeller(swarm, "a", wanted={}, given={"tier": "db"}).label()
     with pytest.raises(Problem, match="db would start without its data"):

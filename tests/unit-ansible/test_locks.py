@@ -22,7 +22,12 @@ APT::Sandbox::User "root";
 
 
 def run_command(command, environ_update=None):
-    done = subprocess.run(["env", *["%s=%s" % pair for pair in (environ_update or {}).items()], *command], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        ["env", *["%s=%s" % pair for pair in (environ_update or {}).items()], *command],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     return done.returncode, done.stdout, done.stderr
 
 
@@ -39,7 +44,9 @@ def private_apt(plugin, tmp_path, monkeypatch):
 
 @pytest.fixture(name="held")
 def held_lists(tmp_path):
-    """The lock on the package lists, in the hand of another program. apt reports it only when it is not its own process that has it."""
+    """The lock on the package lists, in the hand of another program. apt reports it only when it is not its own process
+    that has it.
+    """
     lock = open(tmp_path / "lock", "w", encoding="ascii")
     fcntl.lockf(lock, fcntl.LOCK_EX)
     yield lock
@@ -59,14 +66,17 @@ def test_waiting_has_an_end(apt, held):
     assert not held.closed and time.monotonic() - began > 0.4
 
 
-@pytest.mark.parametrize("text, again", [
-    ("E: Could not get lock /var/lib/apt/lists/lock. It is held by process 812 (apt-get)", True),
-    ("metadata already locked by 812", True),
-    ("Transaction failed: Failed to obtain rpm transaction lock. Another transaction is in progress.", True),
-    ("error: can't create transaction lock on /var/lib/rpm/.rpm.lock (Resource temporarily unavailable)", True),
-    ("E: Could not open lock file /var/lib/apt/lists/lock - open (13: Permission denied)", False),
-    ("E: Unable to locate package docker.oi", False),
-])
+@pytest.mark.parametrize(
+    "text, again",
+    [
+        ("E: Could not get lock /var/lib/apt/lists/lock. It is held by process 812 (apt-get)", True),
+        ("metadata already locked by 812", True),
+        ("Transaction failed: Failed to obtain rpm transaction lock. Another transaction is in progress.", True),
+        ("error: can't create transaction lock on /var/lib/rpm/.rpm.lock (Resource temporarily unavailable)", True),
+        ("E: Could not open lock file /var/lib/apt/lists/lock - open (13: Permission denied)", False),
+        ("E: Unable to locate package docker.oi", False),
+    ],
+)
 def test_only_a_lock_is_waited_for(monkeypatch, text, again):
     monkeypatch.setattr(clusterctl_locks, "PAUSE", 0)
     answers = [(100, "", text), (0, "done", "")]
@@ -77,6 +87,8 @@ def test_only_a_lock_is_waited_for(monkeypatch, text, again):
 
 def test_dnf_would_wait_for_ever(plugin):
     commands = []
-    module = types.SimpleNamespace(params={"lock_wait": 1}, run_command=lambda command: commands.append(command) or (0, "", ""))
+    module = types.SimpleNamespace(
+        params={"lock_wait": 1}, run_command=lambda command: commands.append(command) or (0, "", "")
+    )
     plugin("modules", "clusterctl_packages").Dnf(module).remove(["docker-ce"], purged=[])
     assert commands == [["dnf", "-q", "-y", "--setopt=exit_on_lock=True", "remove", "--noautoremove", "docker-ce"]]

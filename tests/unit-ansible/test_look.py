@@ -10,7 +10,15 @@ import types
 
 import pytest
 import yaml
-from ansible.module_utils import clusterctl_engine, docker_disks, docker_look, look_answers, look_node, look_usage, registry_look
+from ansible.module_utils import (
+    clusterctl_engine,
+    docker_disks,
+    docker_look,
+    look_answers,
+    look_node,
+    look_usage,
+    registry_look,
+)
 from look_world import node_with_engine  # pylint: disable=unused-import
 from python_file import load
 
@@ -32,18 +40,33 @@ def made_up_service(monkeypatch):
 
 
 def test_a_session_answers_until_its_input_ends_whatever_a_look_file_does():
-    broken = {"crashes_look": "def look(node):\n    raise ValueError('a\\n…')", "typo_look": "def look(", "lacks_look": "import nothing_like_it"}
-    with local_session(dict(driver.files_for(["base"]), **broken), services=["base", "crashes", "typo", "lacks", "plain"]) as session:
+    broken = {
+        "crashes_look": "def look(node):\n    raise ValueError('a\\n…')",
+        "typo_look": "def look(",
+        "lacks_look": "import nothing_like_it",
+    }
+    with local_session(
+        dict(driver.files_for(["base"]), **broken), services=["base", "crashes", "typo", "lacks", "plain"]
+    ) as session:
         first, second = session.look(), session.look()
     assert session.process.returncode == 0
-    assert (first["services"], first["files"]) == (second["services"], second["files"]) and first["time"] <= second["time"]
-    assert {name: fact["healthy"] for name, fact in first["services"].items()} == {"base": True, "crashes": False, "typo": False, "lacks": False}
+    assert (first["services"], first["files"]) == (second["services"], second["files"]) and first["time"] <= second[
+        "time"
+    ]
+    assert {name: fact["healthy"] for name, fact in first["services"].items()} == {
+        "base": True,
+        "crashes": False,
+        "typo": False,
+        "lacks": False,
+    }
     assert first["services"]["crashes"]["message"] == "the look at crashes failed with ValueError: a …"
 
 
 def test_every_role_has_a_look_file_that_imports_without_ansible():
-    importing = "import importlib\nfrom ansible.module_utils.look_node import fact\ndef look(node):\n" \
-                "    for name in node.request['names']: importlib.import_module('ansible.module_utils.' + name)\n    return fact()"
+    importing = (
+        "import importlib\nfrom ansible.module_utils.look_node import fact\ndef look(node):\n    for name in"
+        " node.request['names']: importlib.import_module('ansible.module_utils.' + name)\n    return fact()"
+    )
     files = driver.files_for(ROLES)
     assert {role + "_look" for role in ROLES} <= set(files) and (TOP / "playbooks/look/main.py").read_text().isascii()
     for text in files.values():
@@ -54,7 +77,11 @@ def test_every_role_has_a_look_file_that_imports_without_ansible():
 
 @pytest.mark.parametrize("role", ROLES)
 def test_defaults_are_those_of_the_roles(role):
-    defaults = {name: value for path in TOP.glob("roles/*/defaults/main.yml") for name, value in yaml.safe_load(path.read_text()).items()}
+    defaults = {
+        name: value
+        for path in TOP.glob("roles/*/defaults/main.yml")
+        for name, value in yaml.safe_load(path.read_text()).items()
+    }
     used = getattr(importlib.import_module("ansible.module_utils.%s_look" % role), "DEFAULTS", {})
     assert used == {name: defaults[name] for name in used}
 
@@ -66,7 +93,9 @@ def test_a_look_that_hangs_is_reported_and_not_started_again(world, made_up, mon
     facts = [world.look("made_up") for _turn in range(3)]
     release.set()
     world.session.threads["service made_up"].join()
-    assert facts == [facts[0]] * 3 and facts[0]["message"] == "the look at made_up does not end in time" and started == [1]
+    assert (
+        facts == [facts[0]] * 3 and facts[0]["message"] == "the look at made_up does not end in time" and started == [1]
+    )
     monkeypatch.setattr(look_answers, "SECONDS", 10)
     assert world.look("made_up")["healthy"]
 
@@ -84,10 +113,18 @@ def test_a_fault_that_may_pass_is_reported_only_when_it_has_lasted(world, made_u
 
 
 def test_the_digest_changes_with_files_and_enabled_units_only(world, made_up, tmp_path):
-    made_up.look, made_up.FILES, made_up.UNITS = lambda _node: look_node.fact(), [str(tmp_path / "*.conf")], ["a.service"]
-    steps = [(lambda: None, False), ((tmp_path / "a.conf").touch, True), (lambda: (tmp_path / "a.conf").chmod(0o400), True),
-             (lambda: world.units.update({"a.service": {"ActiveState": "failed"}}), False),
-             (lambda: world.units.update({"a.service": {"UnitFileState": "disabled"}}), True)]
+    made_up.look, made_up.FILES, made_up.UNITS = (
+        lambda _node: look_node.fact(),
+        [str(tmp_path / "*.conf")],
+        ["a.service"],
+    )
+    steps = [
+        (lambda: None, False),
+        ((tmp_path / "a.conf").touch, True),
+        (lambda: (tmp_path / "a.conf").chmod(0o400), True),
+        (lambda: world.units.update({"a.service": {"ActiveState": "failed"}}), False),
+        (lambda: world.units.update({"a.service": {"UnitFileState": "disabled"}}), True),
+    ]
     for step, changes in steps:
         before = world.answer("made_up")["files"]
         step()
@@ -100,7 +137,9 @@ def test_a_stopped_engine_is_never_connected_to(world, state, tmp_path, monkeypa
     monkeypatch.setattr(registry_look, "NOTE", str(tmp_path / "note"))
     world.units["docker.service"] = {"ActiveState": state}
     answer = world.answer("docker", "registry", "swarm", "ucp", "dtr", workloads=True, vars={"registry_address": "hub"})
-    assert {(fact["cause"], fact["message"]) for fact in answer["services"].values()} == {("stopped", "docker.service is not running")}
+    assert {(fact["cause"], fact["message"]) for fact in answer["services"].values()} == {
+        ("stopped", "docker.service is not running")
+    }
     assert not world.engine.targets and "workloads" not in answer
 
 
@@ -116,15 +155,28 @@ def test_an_engine_that_hangs_is_stopped_for_all_services(world, monkeypatch):
     world.answers["GET", "/containers/json"] = lambda _body: threading.Event().wait()
     monkeypatch.setattr(look_node.Node, "left", lambda *_: 0.1)
     facts = world.answer("docker", "swarm")["services"]
-    assert [(fact["cause"], fact["message"]) for fact in facts.values()] == [("stopped", "the engine does not answer")] * 2
+    assert [(fact["cause"], fact["message"]) for fact in facts.values()] == [
+        ("stopped", "the engine does not answer")
+    ] * 2
 
 
-@pytest.mark.parametrize("free_mb, given, cause, warnings", [
-    (9000, {}, None, []), (500, {}, None, ["disk_space"]), (500, {"docker_min_free_mb": "100"}, None, []), (3, {}, "disk_full", [])])
+@pytest.mark.parametrize(
+    "free_mb, given, cause, warnings",
+    [
+        (9000, {}, None, []),
+        (500, {}, None, ["disk_space"]),
+        (500, {"docker_min_free_mb": "100"}, None, []),
+        (3, {}, "disk_full", []),
+    ],
+)
 def test_the_engines_disk_is_judged_in_words_that_do_not_change(world, free_mb, given, cause, warnings):
     world.free_mb = free_mb
     fact = world.look("docker", vars=given)
-    assert (fact.get("cause"), [one["code"] for one in fact["warnings"]], fact["version"]) == (cause, warnings, "20.10.24") and "disk_space" in fact["covers"]
+    assert (fact.get("cause"), [one["code"] for one in fact["warnings"]], fact["version"]) == (
+        cause,
+        warnings,
+        "20.10.24",
+    ) and "disk_space" in fact["covers"]
     world.free_mb -= 1
     assert world.look("docker", vars=given) == fact
 
@@ -140,9 +192,18 @@ def test_a_unit_that_would_not_start_at_boot_is_unhealthy_as_in_verify(world):
     assert world.look("docker")["message"] == "docker.service is not enabled for boot"
 
 
-@pytest.mark.parametrize("findings, changes, cause", [
-    ([{"code": "mtu", "message": "a"}, {"code": "container_start", "broken": True, "message": "b"}], [], "container_start"),
-    ([], ["started docker.socket"], "stopped"), ([], ["wrote /etc/docker/daemon.json"], None)])
+@pytest.mark.parametrize(
+    "findings, changes, cause",
+    [
+        (
+            [{"code": "mtu", "message": "a"}, {"code": "container_start", "broken": True, "message": "b"}],
+            [],
+            "container_start",
+        ),
+        ([], ["started docker.socket"], "stopped"),
+        ([], ["wrote /etc/docker/daemon.json"], None),
+    ],
+)
 def test_verify_names_the_cause(plugin, findings, changes, cause):
     fact = plugin("filter", "docker_health").docker_verdict({"findings": findings}, changes)
     assert plugin("filter", "clusterctl_doors").clusterctl_with_drift(fact).get("cause") == cause
@@ -157,22 +218,42 @@ def fill(path, megabytes):
 @pytest.mark.parametrize("runs", [True, False])
 def test_usage_names_what_takes_the_space(world, tmp_path, monkeypatch, runs):
     disk, log = tmp_path / "disk", tmp_path / "disk/docker/containers/abc/abc-json.log"
-    for path, megabytes in ((log, 6), (disk / "docker/volumes/shop/_data/db", 5), (disk / "docker/overlay2/a/diff/f", 4),
-                            (disk / "srv/dumps/old\udcff/a", 3)):
+    for path, megabytes in (
+        (log, 6),
+        (disk / "docker/volumes/shop/_data/db", 5),
+        (disk / "docker/overlay2/a/diff/f", 4),
+        (disk / "srv/dumps/old\udcff/a", 3),
+    ):
         fill(path, megabytes)
     os.link(disk / "srv/dumps/old\udcff/a", disk / "srv/dumps/old\udcff/b")
     (log.parent / "config.v2.json").write_text('{"Name": "/web"}')
-    for name, value in (("configured_root", lambda: str(disk / "docker")), ("mount_of", lambda _folder: str(disk)), ("KNOWN_FOLDERS", ()), ("STORES", {}),
-                        ("CONTAINERD_DATA", str(disk / "none"))):
+    for name, value in (
+        ("configured_root", lambda: str(disk / "docker")),
+        ("mount_of", lambda _folder: str(disk)),
+        ("KNOWN_FOLDERS", ()),
+        ("STORES", {}),
+        ("CONTAINERD_DATA", str(disk / "none")),
+    ):
         monkeypatch.setattr(look_usage, name, value)
-    world.answers["GET", "/system/df"] = {"LayersSize": 2 << 20, "BuildCache": [{"Size": 1 << 20}, {"Size": 9 << 20, "Shared": True}]}
+    world.answers["GET", "/system/df"] = {
+        "LayersSize": 2 << 20,
+        "BuildCache": [{"Size": 1 << 20}, {"Size": 9 << 20, "Shared": True}],
+    }
     world.units["docker.service"] = {} if runs else {"ActiveState": "inactive"}
     answer = world.answer("docker", usage=True)
     images = {"images": 2, "build cache": 1} if runs else {"images, build cache and files of containers": 4}
     assert {row["what"]: row["size_mb"] for row in answer["usage"]["largest"]} == {
-        "log of the container web": 6, "volume shop": 5, "%s/srv/dumps/old\ufffd" % disk: 3, **images}
+        "log of the container web": 6,
+        "volume shop": 5,
+        "%s/srv/dumps/old\ufffd" % disk: 3,
+        **images,
+    }
     assert answer["usage"]["largest"][0]["hint"] == "truncate -s 0 %s*" % log and log.exists()
-    assert answer["services"] == {} and answer["usage"]["complete"] and [one["mount"] for one in answer["usage"]["disks"]] == [str(disk)]
+    assert (
+        answer["services"] == {}
+        and answer["usage"]["complete"]
+        and [one["mount"] for one in answer["usage"]["disks"]] == [str(disk)]
+    )
 
 
 def test_a_walk_that_runs_out_of_time_says_so(tmp_path):

@@ -27,7 +27,14 @@ def holding(name="data", containers=(), **seen):
 
 def look(swarm, watch=None, patience=60, **storage):
     listing = Listing(swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))))
-    fleet = {key: {"name": "node-" + key, "addr": key + ".test", "storage": json.dumps(storage[key]) if key in storage else ""} for key in swarm.nodes}
+    fleet = {
+        key: {
+            "name": "node-" + key,
+            "addr": key + ".test",
+            "storage": json.dumps(storage[key]) if key in storage else "",
+        }
+        for key in swarm.nodes
+    }
     return (watch or data_watch.DataWatch()).added_to(workloads_of(listing), listing, fleet, patience)
 
 
@@ -40,7 +47,13 @@ def risks(swarm, **storage):
 def run(swarm, command, **storage):
     """Does what the command of a risk would do on the manager."""
     _clusterctl, _workload, verb, name, *to = command.split()
-    params = {"service": name, "to": members(to[-1].removeprefix("node-")) if to else [], "empty": verb == "start-empty", "wait": 90, "storage": storage}
+    params = {
+        "service": name,
+        "to": members(to[-1].removeprefix("node-")) if to else [],
+        "empty": verb == "start-empty",
+        "wait": 90,
+        "storage": storage,
+    }
     notices = Pin(swarm, dict(params, **Pin(swarm, params).choose())).pin()["notices"]
     swarm.settle()
     return notices
@@ -62,10 +75,15 @@ def test_a_service_that_is_pinned_as_advised_survives_the_death_of_its_node_and_
 def test_the_pin_starts_no_second_writer_and_names_one_machine(swarm):
     swarm.add("db", "a", update={"Order": "start-first", "Parallelism": 1})
     swarm.join("A", "twin")
-    told, = run(swarm, risks(swarm, a=holding())["unpinned"]["command"])
+    (told,) = run(swarm, risks(swarm, a=holding())["unpinned"]["command"])
     spec = swarm.services["db"]["Spec"]
-    assert spec["TaskTemplate"]["Placement"] == {"Constraints": ["node.id == a"]} and spec["UpdateConfig"]["Order"] == "stop-first"
-    assert told["hint"].endswith('labels: {clusterctl.accept-downtime: "true"} and placement: {constraints: [node.id == a]}')
+    assert (
+        spec["TaskTemplate"]["Placement"] == {"Constraints": ["node.id == a"]}
+        and spec["UpdateConfig"]["Order"] == "stop-first"
+    )
+    assert told["hint"].endswith(
+        'labels: {clusterctl.accept-downtime: "true"} and placement: {constraints: [node.id == a]}'
+    )
 
 
 def test_uneven_replicas_get_no_command(swarm):
@@ -73,10 +91,16 @@ def test_uneven_replicas_get_no_command(swarm):
     assert "command" not in risks(swarm, a=holding())["unpinned"]
 
 
-@pytest.mark.parametrize("settings, storage", [
-    ({}, {}), ({}, {"a": holding(empty=True)}), ({"labels": {"clusterctl.leave-data": "true"}}, {"a": holding(), "b": holding()}),
-    ({"mount": volume(**NFS)}, {"a": holding(share="nas:/x"), "b": holding(share="nas:/x")}),
-    ({"Placement": {"Constraints": ["node.id != b", "node.id != c"]}}, {"a": holding()})])
+@pytest.mark.parametrize(
+    "settings, storage",
+    [
+        ({}, {}),
+        ({}, {"a": holding(empty=True)}),
+        ({"labels": {"clusterctl.leave-data": "true"}}, {"a": holding(), "b": holding()}),
+        ({"mount": volume(**NFS)}, {"a": holding(share="nas:/x"), "b": holding(share="nas:/x")}),
+        ({"Placement": {"Constraints": ["node.id != b", "node.id != c"]}}, {"a": holding()}),
+    ],
+)
 def test_what_has_nothing_to_lose_or_nowhere_to_go_is_no_risk(swarm, settings, storage):
     swarm.add("db", "a", **settings)
     assert not risks(swarm, **storage)
@@ -84,15 +108,23 @@ def test_what_has_nothing_to_lose_or_nowhere_to_go_is_no_risk(swarm, settings, s
 
 def test_split_data_gets_a_pin_for_each_copy(swarm):
     swarm.add("db", "a")
-    found, = risks(swarm, a=holding(), b=holding(), c=holding(empty=True)).values()
-    assert (found["message"], found["nodes"]) == ("db is on node-a, but its volume data also has content on node-b", ["b"])
-    assert found["command"] == "clusterctl workload pin db --to node-a" and "clusterctl workload pin db --to node-b" in found["otherwise"]
+    (found,) = risks(swarm, a=holding(), b=holding(), c=holding(empty=True)).values()
+    assert (found["message"], found["nodes"]) == (
+        "db is on node-a, but its volume data also has content on node-b",
+        ["b"],
+    )
+    assert (
+        found["command"] == "clusterctl workload pin db --to node-a"
+        and "clusterctl workload pin db --to node-b" in found["otherwise"]
+    )
 
 
 def test_a_volume_that_something_else_uses_is_not_split(swarm):
     swarm.add("db", "a")
     swarm.add("other", "b")
-    assert "split" not in risks(swarm, a=holding(), b=holding(), c=holding(containers=[{"name": "vpn", "restarts": True, "writes": ["data"]}]))
+    assert "split" not in risks(
+        swarm, a=holding(), b=holding(), c=holding(containers=[{"name": "vpn", "restarts": True, "writes": ["data"]}])
+    )
 
 
 @pytest.mark.parametrize("deploys", [1, 2])
@@ -100,8 +132,12 @@ def test_a_volume_that_something_else_uses_is_not_split(swarm):
 def test_the_command_after_a_deploy_during_a_wait_returns_the_service_to_its_data(swarm, places, deploys):
     spec = swarm.add("db", places, stays=False)
     take_out(swarm, "a", returns=True)
-    waiting, = look(swarm)["services"]
-    assert waiting["reason"].startswith("waits for node-a, which has its data;") and waiting["waits_for"] == ["a"] and not risks(swarm)
+    (waiting,) = look(swarm)["services"]
+    assert (
+        waiting["reason"].startswith("waits for node-a, which has its data;")
+        and waiting["waits_for"] == ["a"]
+        and not risks(swarm)
+    )
     for _deploy in range(deploys):
         swarm.deploy(spec)
         swarm.settle()
@@ -116,8 +152,14 @@ def test_the_command_after_a_deploy_during_a_wait_returns_the_service_to_its_dat
 def test_the_table_has_plain_containers_and_says_which_nodes_it_lacks(swarm):
     swarm.add("db", "a")
     found = look(swarm, a=holding(containers=[{"name": "vpn", "restarts": False, "writes": []}]))
-    assert [(row["name"], row["outcome"], row["nodes"]) for row in found["reboot"]] == [("db", "waits", ["node-a"]), ("vpn", "waits", ["node-a"])]
-    assert (found["containers"], found["unseen"]) == ([{"name": "vpn", "node": "a", "restarts": False}], "node-b, node-c")
+    assert [(row["name"], row["outcome"], row["nodes"]) for row in found["reboot"]] == [
+        ("db", "waits", ["node-a"]),
+        ("vpn", "waits", ["node-a"]),
+    ]
+    assert (found["containers"], found["unseen"]) == (
+        [{"name": "vpn", "node": "a", "restarts": False}],
+        "node-b, node-c",
+    )
 
 
 def test_only_a_change_is_judged_and_a_slow_judgement_leaves_no_old_command(swarm, monkeypatch):
@@ -157,7 +199,12 @@ def test_a_running_task_dates_from_the_start_of_its_container(world, swarm):
     swarm.add("db", "a b")
     first, second = look(swarm)["tasks"]
     container = {"Id": "c1", "Labels": {"com.docker.swarm.service.name": "db", "com.docker.swarm.task.id": first["id"]}}
-    world.answers.update({("GET", "/volumes"): {}, ("GET", "/containers/json"): [container, dict(container, Labels={})],
-                          ("GET", "/containers/c1/json"): {"State": {"StartedAt": "2020-01-02T03:04:05.678Z"}}})
+    world.answers.update(
+        {
+            ("GET", "/volumes"): {},
+            ("GET", "/containers/json"): [container, dict(container, Labels={})],
+            ("GET", "/containers/c1/json"): {"State": {"StartedAt": "2020-01-02T03:04:05.678Z"}},
+        }
+    )
     own = world.answer("swarm", storage=True)["storage"]
     assert look(swarm, a=own)["tasks"] == [dict(first, since="2020-01-02T03:04:05Z"), second]

@@ -11,16 +11,30 @@ def test_waiting_for_a_disk_is_idle_and_caches_are_free(tmp_path, monkeypatch):
     monkeypatch.setattr(look_load, "PROC", str(tmp_path))
     assert not look_load.counters()
     (tmp_path / "sys/kernel/random").mkdir(parents=True)
-    files = {"stat": "cpu  1 2 4 8 16 32 64 128 256 512\ncpu0 1\ncpu1 1\nctxt 9\n", "uptime": "12.34 20.00\n", "sys/kernel/random/boot_id": "b\n",
-             "meminfo": "MemTotal:        4096000 kB\nMemFree:          102400 kB\nMemAvailable:    3072000 kB\n"}
+    files = {
+        "stat": "cpu  1 2 4 8 16 32 64 128 256 512\ncpu0 1\ncpu1 1\nctxt 9\n",
+        "uptime": "12.34 20.00\n",
+        "sys/kernel/random/boot_id": "b\n",
+        "meminfo": "MemTotal:        4096000 kB\nMemFree:          102400 kB\nMemAvailable:    3072000 kB\n",
+    }
     for name, text in files.items():
         (tmp_path / name).write_text(text)
-    assert look_load.counters() == {"boot": "b", "cpus": 2, "uptime_ms": 12340, "busy": 231, "idle": 24, "memory_mb": 4000, "memory_used_mb": 1000}
+    assert look_load.counters() == {
+        "boot": "b",
+        "cpus": 2,
+        "uptime_ms": 12340,
+        "busy": 231,
+        "idle": 24,
+        "memory_mb": 4000,
+        "memory_used_mb": 1000,
+    }
 
 
 def test_reserved_blocks_are_neither_used_nor_free(monkeypatch):
     monkeypatch.setattr(look_usage, "data_mounts", lambda: ["/"])
-    monkeypatch.setattr(look_load.os, "statvfs", lambda _mount: os.statvfs_result((4096, 4096, 25600, 7680, 5120, 0, 0, 0, 0, 255)))
+    monkeypatch.setattr(
+        look_load.os, "statvfs", lambda _mount: os.statvfs_result((4096, 4096, 25600, 7680, 5120, 0, 0, 0, 0, 255))
+    )
     assert look_load.disks() == [{"mount": "/", "used_mb": 70, "free_mb": 20}]
 
 

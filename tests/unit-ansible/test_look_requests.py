@@ -1,4 +1,6 @@
-"""Quick looks find out whether requests get through: to the registry's storage, over the overlay, and to a service that is only slow."""
+"""Quick looks find out whether requests get through: to the registry's storage, over the overlay, and to a service that
+is only slow.
+"""
 
 import base64
 import os
@@ -15,16 +17,33 @@ from look_world import node_with_engine  # pylint: disable=unused-import
 from test_look_services import members_without_tls  # pylint: disable=unused-import
 
 
-@pytest.mark.parametrize("layer, catalog, front, cause, text", [
-    (200, None, None, None, ""), (404, b'{"repositories":["web"]}', None, None, ""),
-    (404, b'{"repositories":[]}', None, "storage_empty", "the replica finds no image in /images"),
-    (0, None, 200, "storage", "the replica cannot read from /images"), (500, None, None, "storage", "the replica cannot read from /images"),
-    (503, None, None, "storage", "the replica cannot read from /images"), (0, None, 0, "stopped", "the replica does not answer"),
-    (401, None, None, None, "the replica refuses the cluster's login")])
-def test_a_replica_is_judged_by_a_read_from_its_storage(world, tmp_path, monkeypatch, plugin, layer, catalog, front, cause, text):
-    for name, content in {"config.yml": '  addr: ":5001"', "place": "/images\n", "curlrc": '#\nuser = "me:p\\"ä"\nfail\n'}.items():
+@pytest.mark.parametrize(
+    "layer, catalog, front, cause, text",
+    [
+        (200, None, None, None, ""),
+        (404, b'{"repositories":["web"]}', None, None, ""),
+        (404, b'{"repositories":[]}', None, "storage_empty", "the replica finds no image in /images"),
+        (0, None, 200, "storage", "the replica cannot read from /images"),
+        (500, None, None, "storage", "the replica cannot read from /images"),
+        (503, None, None, "storage", "the replica cannot read from /images"),
+        (0, None, 0, "stopped", "the replica does not answer"),
+        (401, None, None, None, "the replica refuses the cluster's login"),
+    ],
+)
+def test_a_replica_is_judged_by_a_read_from_its_storage(
+    world, tmp_path, monkeypatch, plugin, layer, catalog, front, cause, text
+):
+    for name, content in {
+        "config.yml": '  addr: ":5001"',
+        "place": "/images\n",
+        "curlrc": '#\nuser = "me:p\\"ä"\nfail\n',
+    }.items():
         (tmp_path / name).write_text(content)
-    answers = {plugin("filter", "clusterctl_registry").clusterctl_trial_layer("r1.site"): (layer, b""), "/v2/_catalog?n=1": (200, catalog), "/": (front, b"")}
+    answers = {
+        plugin("filter", "clusterctl_registry").clusterctl_trial_layer("r1.site"): (layer, b""),
+        "/v2/_catalog?n=1": (200, catalog),
+        "/": (front, b""),
+    }
 
     def http_get(_node, url, headers, _seconds):
         path = url.removeprefix("https://127.0.0.1:5001")
@@ -101,7 +120,9 @@ def test_a_member_that_is_stopped_for_a_moment_is_slow_at_the_first_look(world, 
     assert world.look("etcd")["cause"] == "stopped"
 
 
-@pytest.mark.parametrize("error, at_first", [(socket.timeout, True), (etcd_grpc.NoConnection, False)], ids=["late", "dead"])
+@pytest.mark.parametrize(
+    "error, at_first", [(socket.timeout, True), (etcd_grpc.NoConnection, False)], ids=["late", "dead"]
+)
 @pytest.mark.usefixtures("store")
 def test_the_others_miss_a_late_member_only_after_its_own_look_has_had_time(world, monkeypatch, error, at_first):
     assert world.look("etcd")["healthy"]
@@ -116,9 +137,16 @@ def two_namespaces():
     """Two namespaces are joined by a pair of interfaces, and have no way to anything else."""
     if subprocess.run(["unshare", "--net", "true"], check=False, stderr=subprocess.DEVNULL).returncode:
         pytest.skip("this needs root, for network namespaces")
-    ends = [subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) for _ in range(2)]
+    ends = [
+        subprocess.Popen(
+            ["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        )
+        for _ in range(2)
+    ]
     wire = types.SimpleNamespace(paths=["/proc/%d/ns/net" % end.pid for end in ends if end.stdout.readline()])
-    wire.sh = lambda end, command: subprocess.run(["nsenter", "--net=" + wire.paths[end], "sh", "-ec", command], check=True)
+    wire.sh = lambda end, command: subprocess.run(
+        ["nsenter", "--net=" + wire.paths[end], "sh", "-ec", command], check=True
+    )
     wire.sh(0, "ip link add eth0 type veth peer name eth0 netns %d" % ends[1].pid)
     for end in (0, 1):
         wire.sh(end, "ip address add 192.0.2.%d/24 dev eth0; ip link set eth0 up" % (end + 1))
@@ -152,9 +180,16 @@ def test_tuning_changes_nothing_if_the_kernel_lacks_ipvs(wire, monkeypatch):
     assert not ipvs.tune(wire.paths)
 
 
-@pytest.mark.parametrize("code, steps, lacks", [
-    (0, "insmod /lib/modules/6.1/ip_vs.ko \n", False), (1, "", True), (127, "", True), (0, "insmod a.ko\ninstall /bin/true \n", True),
-    (0, "install /usr/bin/false\n", True)])
+@pytest.mark.parametrize(
+    "code, steps, lacks",
+    [
+        (0, "insmod /lib/modules/6.1/ip_vs.ko \n", False),
+        (1, "", True),
+        (127, "", True),
+        (0, "insmod a.ko\ninstall /bin/true \n", True),
+        (0, "install /usr/bin/false\n", True),
+    ],
+)
 def test_ipvs_is_missing_if_it_cannot_be_loaded(tmp_path, monkeypatch, code, steps, lacks):
     node = look_node.Node({}, {}, [], 10)
     node.run_command = lambda _words: (code, steps, "")
@@ -167,9 +202,14 @@ def test_ipvs_is_missing_if_it_cannot_be_loaded(tmp_path, monkeypatch, code, ste
 
 @pytest.mark.parametrize("loaded_by_hand", [False, True])
 def test_an_engine_that_has_missed_ipvs_lacks_it_until_it_restarts(tmp_path, monkeypatch, loaded_by_hand):
-    answers = {"ip_vs": (1, "", ""), "_SYSTEMD_INVOCATION_ID=a": (0, f'level=error msg="{swarm_overlay.NO_IPVS} from the kernel."', "")}
+    answers = {
+        "ip_vs": (1, "", ""),
+        "_SYSTEMD_INVOCATION_ID=a": (0, f'level=error msg="{swarm_overlay.NO_IPVS} from the kernel."', ""),
+    }
     node = look_node.Node({}, {}, [], 10)
-    node.run_command, node.states = lambda words: answers.get(words[-1], (0, "", "")), {"docker.service": {"InvocationID": "a"}}
+    node.run_command, node.states = lambda words: answers.get(words[-1], (0, "", "")), {
+        "docker.service": {"InvocationID": "a"}
+    }
     for name in ("IPVS_TABLE", "MODULES_DISABLED"):
         monkeypatch.setattr(swarm_overlay, name, str(tmp_path / name))
     assert swarm_overlay.lacks_ipvs(node)
@@ -181,8 +221,13 @@ def test_an_engine_that_has_missed_ipvs_lacks_it_until_it_restarts(tmp_path, mon
     assert not swarm_overlay.lacks_ipvs(node)
 
 
-@pytest.mark.parametrize("endpoint, needs", [
-    ({"Ports": [{"PublishMode": "host"}]}, []), ({"VirtualIPs": [{}]}, ["balanced"]),
-    ({"VirtualIPs": [{}], "Ports": [{"PublishMode": "ingress"}]}, ["balanced", "published"])])
+@pytest.mark.parametrize(
+    "endpoint, needs",
+    [
+        ({"Ports": [{"PublishMode": "host"}]}, []),
+        ({"VirtualIPs": [{}]}, ["balanced"]),
+        ({"VirtualIPs": [{}], "Ports": [{"PublishMode": "ingress"}]}, ["balanced", "published"]),
+    ],
+)
 def test_a_service_needs_ipvs_for_a_virtual_address_or_the_routing_mesh(endpoint, needs):
     assert list(workloads.balancing({"Endpoint": endpoint})) == needs

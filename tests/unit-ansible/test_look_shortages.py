@@ -16,17 +16,40 @@ def paused_by_a_drain():
 
 def seen(*history, node=None, constraints=()):
     """Each task of the one slot is given as its desired state, its state, its error and its node."""
-    tasks = [{"ID": str(number), "ServiceID": "s", "Slot": 1, "NodeID": place, "DesiredState": desired,
-              "Status": {"State": state, "Err": error, "Message": "", "Timestamp": ""}} for number, (desired, state, error, place) in enumerate(history)]
-    service = {"ID": "s", "Spec": {"Name": "db", "Mode": {"Replicated": {"Replicas": 1}}, "TaskTemplate": {"Placement": {"Constraints": constraints}}}}
+    tasks = [
+        {
+            "ID": str(number),
+            "ServiceID": "s",
+            "Slot": 1,
+            "NodeID": place,
+            "DesiredState": desired,
+            "Status": {"State": state, "Err": error, "Message": "", "Timestamp": ""},
+        }
+        for number, (desired, state, error, place) in enumerate(history)
+    ]
+    service = {
+        "ID": "s",
+        "Spec": {
+            "Name": "db",
+            "Mode": {"Replicated": {"Replicas": 1}},
+            "TaskTemplate": {"Placement": {"Constraints": constraints}},
+        },
+    }
     found = workloads_of(Listing([swarm_node("m1"), node or swarm_node("w1", "worker")], [service], {"s": tasks}))
     return dict(found["services"][0], states=[task["state"] for task in found["tasks"]])
 
 
-@pytest.mark.parametrize("ended, desired, wanted", [("complete", "ready", 0), ("failed", "ready", 1), ("complete", "running", 1)])
+@pytest.mark.parametrize(
+    "ended, desired, wanted", [("complete", "ready", 0), ("failed", "ready", 1), ("complete", "running", 1)]
+)
 def test_a_task_is_not_missed_during_its_delay_after_a_clean_exit(ended, desired, wanted):
     assert seen(("shutdown", ended, "", "id-w1"), (desired, "ready", "", "id-w1"))["wanted"] == wanted
-    assert seen(("shutdown", ended, "", "id-w1"), ("shutdown", "shutdown", "", "id-w1"), (desired, "ready", "", "id-m1"))["wanted"] == wanted
+    assert (
+        seen(("shutdown", ended, "", "id-w1"), ("shutdown", "shutdown", "", "id-w1"), (desired, "ready", "", "id-m1"))[
+            "wanted"
+        ]
+        == wanted
+    )
 
 
 def test_a_service_that_swarm_has_given_up_lists_its_last_task():
@@ -36,7 +59,10 @@ def test_a_service_that_swarm_has_given_up_lists_its_last_task():
 
 
 def test_a_missing_image_is_a_cause():
-    assert seen(("shutdown", "rejected", "No such image: own:1", "id-w1"), ("ready", "preparing", "", "id-m1"))["cause"] == "no_image"
+    assert (
+        seen(("shutdown", "rejected", "No such image: own:1", "id-w1"), ("ready", "preparing", "", "id-m1"))["cause"]
+        == "no_image"
+    )
 
 
 def test_a_service_waits_only_for_a_closed_node_that_it_needs():
@@ -50,14 +76,29 @@ def test_a_service_waits_only_for_a_closed_node_that_it_needs():
 @pytest.mark.parametrize("asker, healthy", [("", True), ("w1", False)], ids=["job", "look"])
 def test_the_pause_of_a_drain_is_a_fault_only_outside_jobs(plugin, asker, healthy):
     witness = {"members": [member(swarm_node("m1", Leader=True)), member(paused_by_a_drain())]}
-    known = {"w1": {"swarm_seen": {"state": "active", "node_id": "id-w1"}, "clusterctl_role": "worker", "swarm_witness": witness,
-                    "swarm_common_witness": witness}}
+    known = {
+        "w1": {
+            "swarm_seen": {"state": "active", "node_id": "id-w1"},
+            "clusterctl_role": "worker",
+            "swarm_witness": witness,
+            "swarm_common_witness": witness,
+        }
+    }
     assert plugin("filter", "clusterctl_swarm").swarm_verdict(known, "w1", asker=asker)["healthy"] is healthy
 
 
 @pytest.mark.parametrize("awaited, healthy", [(["w1"], True), ([], False)])
 def test_a_drained_node_that_is_active_already_passes_only_if_services_wait_for_it(plugin, awaited, healthy):
-    witness = {"members": [member(swarm_node("m1", Leader=True)), dict(member(paused_by_a_drain()), availability="active")]}
-    known = {"w1": {"swarm_seen": {"state": "active", "node_id": "id-w1"}, "clusterctl_role": "worker", "swarm_witness": witness,
-                    "clusterctl_availability": "drain", "clusterctl_awaited": awaited}}
+    witness = {
+        "members": [member(swarm_node("m1", Leader=True)), dict(member(paused_by_a_drain()), availability="active")]
+    }
+    known = {
+        "w1": {
+            "swarm_seen": {"state": "active", "node_id": "id-w1"},
+            "clusterctl_role": "worker",
+            "swarm_witness": witness,
+            "clusterctl_availability": "drain",
+            "clusterctl_awaited": awaited,
+        }
+    }
     assert plugin("filter", "clusterctl_swarm").swarm_verdict(known, "w1")["healthy"] is healthy

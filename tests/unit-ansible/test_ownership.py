@@ -30,7 +30,9 @@ def folder(tmp_path, monkeypatch):
 
 def commissioned(*entries):
     before = record.Before()
-    before.commissions = [entry if entry.get("earlier_release") else {"files": {}, "folders": {}, **entry} for entry in entries]
+    before.commissions = [
+        entry if entry.get("earlier_release") else {"files": {}, "folders": {}, **entry} for entry in entries
+    ]
     before.store()
 
 
@@ -98,7 +100,13 @@ def engine_folder(root):
 def test_a_stopped_engine_is_read_from_the_disk(tmp_path, subfolder):
     engine_folder(tmp_path / subfolder)
     (tmp_path / subfolder / "swarm").mkdir()
-    assert dockerd.contents(str(tmp_path)) == {"containers": {ID: "db"}, "volumes": ["pgdata"], "networks": [], "images": [], "swarm": ""}
+    assert dockerd.contents(str(tmp_path)) == {
+        "containers": {ID: "db"},
+        "volumes": ["pgdata"],
+        "networks": [],
+        "images": [],
+        "swarm": "",
+    }
     (tmp_path / subfolder / "swarm" / "docker-state.json").touch()
     assert dockerd.contents(str(tmp_path))["swarm"] == "unknown"
 
@@ -109,18 +117,38 @@ def test_a_folder_named_volumes_does_not_make_a_disk_the_engines(tmp_path):
 
 
 def judged(folder, existing, engine=None, etcd=(), **given):
-    params = {"existing": existing, "controller": "c1", "returning": False, "services": ["docker", "etcd"], "managers": ["10.0.0.1"],
-              "joins_through": ["10.0.0.1"], "availability": "active", "etcd_authority": "", "docker_data_root": str(folder / "data"),
-              "etcd_data_dir": str(folder / "etcd"), **given}
-    held = {"units": {}, "etcd": list(etcd), "engine": {"containers": {}, "volumes": [], "swarm": "", "swarm_control": False, **(engine or {})}}
+    params = {
+        "existing": existing,
+        "controller": "c1",
+        "returning": False,
+        "services": ["docker", "etcd"],
+        "managers": ["10.0.0.1"],
+        "joins_through": ["10.0.0.1"],
+        "availability": "active",
+        "etcd_authority": "",
+        "docker_data_root": str(folder / "data"),
+        "etcd_data_dir": str(folder / "etcd"),
+        **given,
+    }
+    held = {
+        "units": {},
+        "etcd": list(etcd),
+        "engine": {"containers": {}, "volumes": [], "swarm": "", "swarm_control": False, **(engine or {})},
+    }
     problems, notes = findings.judge(findings.Examination(params, held).findings(), existing, by_hand=False)
-    return [problem["code"] for problem in problems], [note["code"] for note in notes], " ".join(p["message"] + p["hint"] for p in problems + notes)
+    return (
+        [problem["code"] for problem in problems],
+        [note["code"] for note in notes],
+        " ".join(p["message"] + p["hint"] for p in problems + notes),
+    )
 
 
 WORKLOADS = {"containers": {ID: "db"}, "volumes": ["pgdata"]}
 
 
-@pytest.mark.parametrize("existing, problems, notes", [("refuse", ["engine_in_use"], []), ("keep", [], ["kept"]), ("wipe", [], ["wiped"])])
+@pytest.mark.parametrize(
+    "existing, problems, notes", [("refuse", ["engine_in_use"], []), ("keep", [], ["kept"]), ("wipe", [], ["wiped"])]
+)
 def test_containers_and_volumes_are_named(folder, existing, problems, notes):
     found = judged(folder, existing, WORKLOADS)
     assert found[:2] == (problems, notes) and "1 container (db) and 1 volume (pgdata)" in found[2]
@@ -130,7 +158,9 @@ def test_a_long_list_is_cut(folder):
     assert "300 volumes (v000, v001" in judged(folder, "refuse", {"volumes": ["v%03d" % n for n in range(300)]})[2]
 
 
-@pytest.mark.parametrize("managers, kept", [(["10.0.0.1"], True), (["10.0.0.1", "10.0.0.9"], False), (["10.0.0.9"], False), (None, False)])
+@pytest.mark.parametrize(
+    "managers, kept", [(["10.0.0.1"], True), (["10.0.0.1", "10.0.0.9"], False), (["10.0.0.9"], False), (None, False)]
+)
 def test_only_the_swarm_that_the_cluster_is_built_on_can_be_kept(folder, managers, kept):
     engine = {"swarm": "n1", "swarm_managers": managers}
     assert judged(folder, "refuse", engine)[0] == ["foreign_cluster"]
@@ -142,7 +172,9 @@ def test_etcd_data_can_be_kept_only_outside_our_folder(folder):
     assert judged(folder, "keep", etcd=[str(folder / "etcd")])[0] == ["etcd_unmanaged"]
 
 
-@pytest.mark.parametrize("entry, refused", [("backups", ["refuse"]), ("tmp", ["refuse", "keep", "wipe"]), ("lost+found", [])])
+@pytest.mark.parametrize(
+    "entry, refused", [("backups", ["refuse"]), ("tmp", ["refuse", "keep", "wipe"]), ("lost+found", [])]
+)
 def test_other_files_in_a_data_folder_are_never_wiped(folder, entry, refused):
     (folder / "data" / entry).mkdir(parents=True)
     results = {existing: judged(folder, existing) for existing in ("refuse", "keep", "wipe")}
@@ -150,33 +182,61 @@ def test_other_files_in_a_data_folder_are_never_wiped(folder, entry, refused):
     assert "wiped" not in results["wipe"][1]
 
 
-@pytest.mark.parametrize("entry, known", [
-    ({"controller": "c1", "ended": True}, True), ({"controller": "c2", "ended": True}, False), ({"controller": "c1"}, False)])
+@pytest.mark.parametrize(
+    "entry, known",
+    [
+        ({"controller": "c1", "ended": True}, True),
+        ({"controller": "c2", "ended": True}, False),
+        ({"controller": "c1"}, False),
+    ],
+)
 def test_only_the_controller_that_left_a_machine_knows_its_volumes(folder, entry, known):
     commissioned(entry)
     assert judged(folder, "refuse", WORKLOADS)[0] == ([] if known else ["engine_in_use"])
 
 
-@pytest.mark.parametrize("entries, given, level, spared", [
-    ([{"order": "j1"}], {"undo": True}, "state", []),
-    ([{"order": "j0"}], {"undo": True}, "state", ["base", "swarm"]),
-    ([], {"undo": True}, "state", ["base", "swarm"]),
-    ([{"order": "j0", "ended": True}, {"order": "j1"}], {"undo": True}, "membership", []),
-    ([record.EARLIER_RELEASE, {"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "membership", ["base", "swarm"]),
-    ([{"order": "j0"}, {"order": "j1"}], {"undo": True}, "state", []),
-    ([{"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "state", ["swarm", "ucp", "dtr"]),
-    ([{"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True, "recorded": "n1"}, "state", ["swarm", "ucp", "dtr"]),
-    ([{"order": "j0", "engine": {"swarm": "n1"}}], {"existing": "keep"}, "state", ["swarm", "ucp", "dtr"]),
-    ([{"order": "j0", "engine": {"swarm": "n1"}}], {"existing": "refuse", "returning": True}, "state", []),
-    ([{"order": "j0", "engine": {"swarm": "n1"}}], {}, "state", []),
-    ([{"controller": "c1"}], {"existing": "refuse"}, "state", []),
-    ([{"controller": "c2"}], {"existing": "refuse"}, "state", ["base", "swarm"]),
-    ([{"controller": "c1", "ended": True}], {"existing": "refuse"}, "state", ["base", "swarm"]),
-])
+@pytest.mark.parametrize(
+    "entries, given, level, spared",
+    [
+        ([{"order": "j1"}], {"undo": True}, "state", []),
+        ([{"order": "j0"}], {"undo": True}, "state", ["base", "swarm"]),
+        ([], {"undo": True}, "state", ["base", "swarm"]),
+        ([{"order": "j0", "ended": True}, {"order": "j1"}], {"undo": True}, "membership", []),
+        (
+            [record.EARLIER_RELEASE, {"order": "j1", "engine": {"swarm": "n1"}}],
+            {"undo": True},
+            "membership",
+            ["base", "swarm"],
+        ),
+        ([{"order": "j0"}, {"order": "j1"}], {"undo": True}, "state", []),
+        ([{"order": "j1", "engine": {"swarm": "n1"}}], {"undo": True}, "state", ["swarm", "ucp", "dtr"]),
+        (
+            [{"order": "j1", "engine": {"swarm": "n1"}}],
+            {"undo": True, "recorded": "n1"},
+            "state",
+            ["swarm", "ucp", "dtr"],
+        ),
+        ([{"order": "j0", "engine": {"swarm": "n1"}}], {"existing": "keep"}, "state", ["swarm", "ucp", "dtr"]),
+        ([{"order": "j0", "engine": {"swarm": "n1"}}], {"existing": "refuse", "returning": True}, "state", []),
+        ([{"order": "j0", "engine": {"swarm": "n1"}}], {}, "state", []),
+        ([{"controller": "c1"}], {"existing": "refuse"}, "state", []),
+        ([{"controller": "c2"}], {"existing": "refuse"}, "state", ["base", "swarm"]),
+        ([{"controller": "c1", "ended": True}], {"existing": "refuse"}, "state", ["base", "swarm"]),
+    ],
+)
 def test_a_cleanup_that_nobody_asked_for_removes_only_what_its_job_made(folder, entries, given, level, spared):
     commissioned(*entries)
-    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["base", "swarm"], "recorded": "",
-              "returning": False, **given}
+    params = {
+        "order": "j1",
+        "controller": "c1",
+        "undo": False,
+        "existing": "",
+        "level": "state",
+        "services": ["base", "swarm"],
+        "recorded": "",
+        "returning": False,
+        **given,
+    }
     found = base_ownership.Ownership(types.SimpleNamespace(params=params)).begin_cleanup()
     assert (found["level"], found["spared"]) == (level, spared)
 
@@ -200,7 +260,9 @@ def test_a_folder_is_recorded_once_however_its_path_is_written(folder):
     assert record.Before().first["folders"] == {str(folder / "home"): {"mode": 0o755}}
 
 
-@pytest.mark.parametrize("op, existing, refused", [("begin_cleanup", "", True), ("begin", "keep", True), ("begin", "", False)])
+@pytest.mark.parametrize(
+    "op, existing, refused", [("begin_cleanup", "", True), ("begin", "keep", True), ("begin", "", False)]
+)
 def test_a_damaged_record_stops_a_cleanup_but_not_an_update(folder, plugin, monkeypatch, op, existing, refused):
     (folder / "node" / "before.json").write_text('{"v": 1, "commiss')
     module, results = plugin("modules", "clusterctl_ownership"), []
@@ -209,7 +271,9 @@ def test_a_damaged_record_stops_a_cleanup_but_not_an_update(folder, plugin, monk
         results.append(result)
         raise SystemExit
 
-    given = types.SimpleNamespace(params={"op": op, "existing": existing, "order": "j1"}, check_mode=False, fail_json=end, exit_json=end)
+    given = types.SimpleNamespace(
+        params={"op": op, "existing": existing, "order": "j1"}, check_mode=False, fail_json=end, exit_json=end
+    )
     monkeypatch.setattr(module, "AnsibleModule", lambda **_: given)
     with pytest.raises(SystemExit):
         module.main()
@@ -220,48 +284,96 @@ def test_a_damaged_record_stops_a_cleanup_but_not_an_update(folder, plugin, monk
 def test_a_folder_that_is_only_named_like_a_user_namespace_is_not_the_engines(tmp_path):
     engine_folder(tmp_path)
     (tmp_path / "2024.10" / "tmp").mkdir(parents=True)
-    assert dockerd.work_folders(str(tmp_path)) == [str(tmp_path)] and "2024.10" not in dockerd.own_entries(str(tmp_path))
+    assert dockerd.work_folders(str(tmp_path)) == [str(tmp_path)] and "2024.10" not in dockerd.own_entries(
+        str(tmp_path)
+    )
 
 
-@pytest.mark.parametrize("given, volumes", [
-    ({"undo": True}, {"pgdata", "ucp-kv"}), ({"undo": True, "services": ["ucp"]}, {"pgdata"}), ({}, set()),
-    ({"existing": "keep", "order": "j2"}, {"pgdata", "ucp-kv"}), ({"existing": "refuse", "order": "j2", "returning": True}, set()),
-    ({"existing": "keep", "order": ""}, set())])
+@pytest.mark.parametrize(
+    "given, volumes",
+    [
+        ({"undo": True}, {"pgdata", "ucp-kv"}),
+        ({"undo": True, "services": ["ucp"]}, {"pgdata"}),
+        ({}, set()),
+        ({"existing": "keep", "order": "j2"}, {"pgdata", "ucp-kv"}),
+        ({"existing": "refuse", "order": "j2", "returning": True}, set()),
+        ({"existing": "keep", "order": ""}, set()),
+    ],
+)
 def test_an_undo_spares_what_the_operator_added_during_the_job(folder, given, volumes):
-    commissioned({"order": "j1", "units": {"docker.service": {"active": True}}, "engine": {"root": str(folder / "data"), "containers": {}, "volumes": []}})
+    commissioned(
+        {
+            "order": "j1",
+            "units": {"docker.service": {"active": True}},
+            "engine": {"root": str(folder / "data"), "containers": {}, "volumes": []},
+        }
+    )
     engine_folder(folder / "data")
     (folder / "data/volumes/ucp-kv").mkdir()
     (folder / "data/network/files").mkdir(parents=True)
     (folder / "data/network/files/local-kv.db").write_text("docker/network/v1.0/network/%s/" % ID)
-    params = {"order": "j1", "controller": "c1", "undo": False, "existing": "", "level": "state", "services": ["docker"], "recorded": "",
-                  "returning": False, **given}
+    params = {
+        "order": "j1",
+        "controller": "c1",
+        "undo": False,
+        "existing": "",
+        "level": "state",
+        "services": ["docker"],
+        "recorded": "",
+        "returning": False,
+        **given,
+    }
     base_ownership.Ownership(types.SimpleNamespace(params=params)).begin_cleanup()
     assert record.spared("volumes") == volumes
-    assert (record.spared("containers"), record.spared("later_networks")) == (({ID, "db"}, {ID}) if volumes else (set(), set()))
+    assert (record.spared("containers"), record.spared("later_networks")) == (
+        ({ID, "db"}, {ID}) if volumes else (set(), set())
+    )
 
 
-@pytest.mark.parametrize("services, engine, refused", [
-    (["ucp"], {"volumes": ["ucp-kv"]}, True), (["ucp"], {"volumes": ["ucp-controller-server-certs"]}, False), ([], {"volumes": ["ucp-kv"]}, False),
-    (["ucp"], {"volumes": ["ucp-kv"], "swarm": "n1", "swarm_managers": ["10.0.0.1"]}, False)])
+@pytest.mark.parametrize(
+    "services, engine, refused",
+    [
+        (["ucp"], {"volumes": ["ucp-kv"]}, True),
+        (["ucp"], {"volumes": ["ucp-controller-server-certs"]}, False),
+        ([], {"volumes": ["ucp-kv"]}, False),
+        (["ucp"], {"volumes": ["ucp-kv"], "swarm": "n1", "swarm_managers": ["10.0.0.1"]}, False),
+    ],
+)
 def test_the_remains_of_another_ucp_cannot_be_kept_under_a_new_one(folder, services, engine, refused):
     assert ("UCP would take over ucp-kv" in judged(folder, "keep", engine, services=services)[2]) == refused
 
 
 def test_an_engine_outside_its_unit_is_refused(folder, monkeypatch):
-    own, gone = os.getpid(), 2 ** 23
-    monkeypatch.setattr(in_use, "processes", lambda: [(own, ["dockerd", "--version"]), (own, ["dockerd", "--config-file", "/tmp/clusterctl-x.json"]),
-                                                      (gone, ["dockerd"]), (own, ["/snap/docker/1/bin/dockerd", "--group", "docker"])])
+    own, gone = os.getpid(), 2**23
+    monkeypatch.setattr(
+        in_use,
+        "processes",
+        lambda: [
+            (own, ["dockerd", "--version"]),
+            (own, ["dockerd", "--config-file", "/tmp/clusterctl-x.json"]),
+            (gone, ["dockerd"]),
+            (own, ["/snap/docker/1/bin/dockerd", "--group", "docker"]),
+        ],
+    )
     assert in_use.engine_processes() == [own]
     found = findings.Examination({}, {"engine": {}, "other_engines": [own]}).other_engine()
-    assert [findings.judge(found, existing, False)[0][0]["code"] for existing in ("refuse", "keep", "wipe")] == ["engine_unmanaged"] * 3
+    assert [findings.judge(found, existing, False)[0][0]["code"] for existing in ("refuse", "keep", "wipe")] == [
+        "engine_unmanaged"
+    ] * 3
 
 
-@pytest.mark.parametrize("more, commands", [({}, [["mask", "--quiet", "--", "docker.service"]]), ({"swarm_stays_in": "/var/lib/docker"}, [])])
+@pytest.mark.parametrize(
+    "more, commands", [({}, [["mask", "--quiet", "--", "docker.service"]]), ({"swarm_stays_in": "/var/lib/docker"}, [])]
+)
 def test_a_masked_unit_is_masked_again(folder, monkeypatch, more, commands):
     commissioned({"units": {"docker.service": {"masked": True}}, **more})
-    monkeypatch.setattr(in_use, "unit_states", lambda _module: {"docker.service": {"active": False, "enabled": False, "masked": False}})
+    monkeypatch.setattr(
+        in_use, "unit_states", lambda _module: {"docker.service": {"active": False, "enabled": False, "masked": False}}
+    )
     ran = []
-    module = types.SimpleNamespace(params={"undo": False, "level": "packages"}, run_command=lambda words, **_: ran.append(words[1:]))
+    module = types.SimpleNamespace(
+        params={"undo": False, "level": "packages"}, run_command=lambda words, **_: ran.append(words[1:])
+    )
     base_ownership.Ownership(module).give_back()
     assert ran == commands
 
@@ -270,8 +382,19 @@ def test_a_file_behind_a_link_returns_after_a_change_in_place(folder):
     (folder / "target").write_text("theirs")
     (folder / "hostname").symlink_to("target")
     commissioned({})
-    files().file({"path": str(folder / "hostname"), "content": "ours", "mode": "0644", "in_place": True, "restart": False, **OWNER})
-    base_ownership.Ownership(types.SimpleNamespace(params={"undo": False, "level": "state"})).restore_files(record.Before().originals())
+    files().file(
+        {
+            "path": str(folder / "hostname"),
+            "content": "ours",
+            "mode": "0644",
+            "in_place": True,
+            "restart": False,
+            **OWNER,
+        }
+    )
+    base_ownership.Ownership(types.SimpleNamespace(params={"undo": False, "level": "state"})).restore_files(
+        record.Before().originals()
+    )
     assert (folder / "hostname").is_symlink() and (folder / "target").read_text() == "theirs"
 
 

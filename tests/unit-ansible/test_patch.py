@@ -9,12 +9,21 @@ import pytest
 from test_packages import APT_CONF
 from test_packages import Node as PackagesNode
 
-from ansible.module_utils import (base_kernels, base_patch_outcome, base_sources, base_unfinished, base_updates, clusterctl_apt_lists,
-                                  clusterctl_package_managers)
+from ansible.module_utils import (
+    base_kernels,
+    base_patch_outcome,
+    base_sources,
+    base_unfinished,
+    base_updates,
+    clusterctl_apt_lists,
+    clusterctl_package_managers,
+)
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_simulation import Simulation
 
-PRIVATE_DPKG = '#!/bin/sh\nexec /usr/bin/dpkg --root={0} --log={0}/dpkg.log --force-not-root,script-chrootless,unsafe-io "$@"\n'
+PRIVATE_DPKG = (
+    '#!/bin/sh\nexec /usr/bin/dpkg --root={0} --log={0}/dpkg.log --force-not-root,script-chrootless,unsafe-io "$@"\n'
+)
 FAILS_UNTIL_MENDED = '[ -e "$DPKG_ROOT/mended" ] || { echo "the licence file is missing" >&2; exit 1; }'
 NOTES_A_RESTART = '[ -n "$CLUSTERCTL_INSTALLING" ] || touch "$DPKG_ROOT/restarted"'
 # dpkg is the parent of the script.
@@ -31,7 +40,9 @@ class Node:
         name, version = package.split("_")
         folder = self.root / "built" / package / "DEBIAN"
         folder.mkdir(parents=True)
-        (folder / "control").write_text(f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: t\nDescription: t\n{relation}\n")
+        (folder / "control").write_text(
+            f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: t\nDescription: t\n{relation}\n"
+        )
         (folder / "postinst").write_text(f"#!/bin/sh\n{script}\n")
         (folder / "postinst").chmod(0o755)
         subprocess.run(["dpkg-deb", "-Znone", "-b", folder.parent], check=True, capture_output=True)
@@ -45,19 +56,34 @@ class Node:
         source, data = self.root / source, self.build(package, relation, script).read_bytes()
         (source / (package + ".deb")).write_bytes(data)
         with open(source / "Packages", "a", encoding="ascii") as index:
-            index.write((self.root / "built" / package / "DEBIAN/control").read_text().strip()
-                        + f"\nFilename: ./{package}.deb\nSize: {len(data)}\nSHA256: {hashlib.sha256(data).hexdigest()}\n\n")
+            index.write(
+                (self.root / "built" / package / "DEBIAN/control").read_text().strip()
+                + f"\nFilename: ./{package}.deb\nSize: {len(data)}\nSHA256: {hashlib.sha256(data).hexdigest()}\n\n"
+            )
         listed = (source / "Packages").read_bytes()
-        (source / "Release").write_text(f"Label: Test-Security\nSHA256:\n {hashlib.sha256(listed).hexdigest()} {len(listed)} Packages\n")
+        (source / "Release").write_text(
+            f"Label: Test-Security\nSHA256:\n {hashlib.sha256(listed).hexdigest()} {len(listed)} Packages\n"
+        )
 
     def run(self, step, **options):
-        params = {"versioned": {"docker": ["engine"]}, "chosen": ["engine"], "services": [], "excluded": [], "refresh": True, "retries": 0, "lock_wait": 5,
-                  **options}
+        params = {
+            "versioned": {"docker": ["engine"]},
+            "chosen": ["engine"],
+            "services": [],
+            "excluded": [],
+            "refresh": True,
+            "retries": 0,
+            "lock_wait": 5,
+            **options,
+        }
         module = types.SimpleNamespace(params=params, run_command=PackagesNode.run_command)
         return getattr(self.steps, step)(base_updates.AptUpdates(module, {"engine", "runtime"}), params)
 
     def warnings(self, **options):
-        return {one["code"]: one["message"] + "; " + one["hint"] for one in self.run("verify", **options)["found"]["warnings"]}
+        return {
+            one["code"]: one["message"] + "; " + one["hint"]
+            for one in self.run("verify", **options)["found"]["warnings"]
+        }
 
     def patch(self, **options):
         assert self.run("fetch", **options)["report"]["work"]
@@ -65,12 +91,23 @@ class Node:
 
     @staticmethod
     def packages():
-        return PackagesNode.run_command(["dpkg-query", "-W", "-f", "${Package}_${Version}:${db:Status-Abbrev}\n"])[1].split()
+        return PackagesNode.run_command(["dpkg-query", "-W", "-f", "${Package}_${Version}:${db:Status-Abbrev}\n"])[
+            1
+        ].split()
 
 
 def private_root(plugin, tmp_path, monkeypatch):
-    for name in ("etc/apt/apt.conf.d", "etc/apt/preferences.d", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial", "var/lib/dpkg/updates",
-                 "var/log/apt", "source", "bin", "boot"):
+    for name in (
+        "etc/apt/apt.conf.d",
+        "etc/apt/preferences.d",
+        "var/lib/apt/lists/partial",
+        "var/cache/apt/archives/partial",
+        "var/lib/dpkg/updates",
+        "var/log/apt",
+        "source",
+        "bin",
+        "boot",
+    ):
         (tmp_path / name).mkdir(parents=True)
     (tmp_path / "var/lib/dpkg/status").touch()
     (tmp_path / "source/Packages").touch()
@@ -81,10 +118,17 @@ def private_root(plugin, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}:/usr/sbin:/sbin")
     monkeypatch.setenv("APT_CONFIG", str(tmp_path / "apt.conf"))
     monkeypatch.setenv("DPKG_ROOT", str(tmp_path))
-    for module, constant, name in ((clusterctl_apt_lists, "LISTS", "var/lib/apt/lists"), (clusterctl_apt_lists, "SOURCES", "etc/apt/sources.list"),
-                                   (clusterctl_apt_lists, "STAMP", "stamp"), (clusterctl_package_managers, "POLICY", "policy"),
-                                   (base_updates, "REBOOT_REQUIRED", "reboot-required"), (base_unfinished, "JOURNAL", "var/lib/dpkg/updates"),
-                                   (base_kernels, "BOOT", "boot"), (base_kernels, "REBOOT_NOTE", "reboot.json"), (base_sources, "NOTE", "sources.json")):
+    for module, constant, name in (
+        (clusterctl_apt_lists, "LISTS", "var/lib/apt/lists"),
+        (clusterctl_apt_lists, "SOURCES", "etc/apt/sources.list"),
+        (clusterctl_apt_lists, "STAMP", "stamp"),
+        (clusterctl_package_managers, "POLICY", "policy"),
+        (base_updates, "REBOOT_REQUIRED", "reboot-required"),
+        (base_unfinished, "JOURNAL", "var/lib/dpkg/updates"),
+        (base_kernels, "BOOT", "boot"),
+        (base_kernels, "REBOOT_NOTE", "reboot.json"),
+        (base_sources, "NOTE", "sources.json"),
+    ):
         monkeypatch.setattr(module, constant, str(tmp_path / name))
     monkeypatch.setattr(base_unfinished, "LOCKS", (str(tmp_path / "var/lib/dpkg/lock"),))
     monkeypatch.setattr(base_patch_outcome, "has_docker_rules", lambda _module: not (tmp_path / "flushed").exists())
@@ -105,7 +149,9 @@ def test_a_failing_script_fails_each_patch_in_its_own_words_until_it_is_mended(n
     for _patch in range(2):
         with pytest.raises(Problem, match="the licence file is missing; dpkg: error processing package tool"):
             node.patch()
-    assert node.warnings() == {"packages_unfinished": "the installation of tool is not finished; clusterctl node patch finishes it"}
+    assert node.warnings() == {
+        "packages_unfinished": "the installation of tool is not finished; clusterctl node patch finishes it"
+    }
     assert node.run("survey")["updates"]["remarks"] == ["the patch finishes the installation of tool."]
     (node.root / "mended").touch()
     assert not node.patch()["needs_reboot"]
@@ -156,14 +202,24 @@ def test_an_unfinished_engine_is_finished_without_a_restart_and_needs_a_reboot(n
 def test_each_security_update_is_named_with_what_installs_it(node):
     for name in ("engine", "runtime", "editor", "old", "rival", "plugin", "spared"):
         node.has(name + "_1-1")
-    for package, relation in (("engine_2-1", ""), ("runtime_2-1", ""), ("editor_2-1", ""), ("rival_2-1", "Conflicts: old"),
-                              ("plugin_2-1", "Depends: engine (>= 2)"), ("spared_2-1", "")):
+    for package, relation in (
+        ("engine_2-1", ""),
+        ("runtime_2-1", ""),
+        ("editor_2-1", ""),
+        ("rival_2-1", "Conflicts: old"),
+        ("plugin_2-1", "Depends: engine (>= 2)"),
+        ("spared_2-1", ""),
+    ):
         node.offer(package, relation)
     found = node.warnings(excluded=["spared"])
     assert found.pop("security_updates").startswith("there are security updates for editor;")
     assert found.pop("security_kept_back").startswith("apt keeps back the security updates of plugin, rival;")
-    assert found == {"service_updates": "there are security updates for runtime, engine; clusterctl node patch --with-services installs runtime; "
-                                        "clusterctl service upgrade installs the new version of engine"}
+    assert found == {
+        "service_updates": (
+            "there are security updates for runtime, engine; clusterctl node patch --with-services installs runtime; "
+            "clusterctl service upgrade installs the new version of engine"
+        )
+    }
     node.patch(excluded=["spared"], **SERVICES)
     node.run("install_services", excluded=["spared"], **SERVICES)
     assert [package for package in node.packages() if "_2" in package] == ["editor_2-1:ii", "runtime_2-1:ii"]
@@ -176,9 +232,15 @@ def test_the_fixes_of_services_wait_for_the_reboot_and_restart_nothing(node):
     assert not node.run("fetch")["report"]["work"]
     planned = node.run("survey", **SERVICES)["updates"]
     assert (planned["packages"], planned["needs_reboot"], planned["remarks"]) == (["engine", "runtime"], True, [])
-    assert node.patch(chosen=["engine=1.0"], **SERVICES)["needs_reboot"] and node.packages() == ["engine_1.0-1:ii", "runtime_1.0-1:ii"]
+    assert node.patch(chosen=["engine=1.0"], **SERVICES)["needs_reboot"] and node.packages() == [
+        "engine_1.0-1:ii",
+        "runtime_1.0-1:ii",
+    ]
     assert node.run("install_services", chosen=["engine=1.0"], **SERVICES)["changed"]
-    assert node.packages() == ["engine_1.0-1+deb12u1:ii", "runtime_1.0-1+deb12u1:ii"] and not (node.root / "restarted").exists()
+    assert (
+        node.packages() == ["engine_1.0-1+deb12u1:ii", "runtime_1.0-1+deb12u1:ii"]
+        and not (node.root / "restarted").exists()
+    )
     assert list(node.warnings()) == ["reboot_due"] and not node.run("install_services", **SERVICES)["changed"]
 
 
@@ -186,10 +248,14 @@ def test_a_fix_that_the_chosen_version_rules_out_is_left_to_an_upgrade(node):
     node.has("engine_1.0-1")
     node.offer("engine_1.0-2")
     assert not node.run("fetch", chosen=["engine?=1.0-1"], **SERVICES)["report"]["work"]
-    assert node.warnings(chosen=["engine=1.0-1"])["service_updates"].endswith("; clusterctl service upgrade installs the new version of engine")
+    assert node.warnings(chosen=["engine=1.0-1"])["service_updates"].endswith(
+        "; clusterctl service upgrade installs the new version of engine"
+    )
 
 
-@pytest.mark.parametrize("relation, on_hold", [("Depends: engine (>= 2)", False), ("Conflicts: old", False), ("", True)])
+@pytest.mark.parametrize(
+    "relation, on_hold", [("Depends: engine (>= 2)", False), ("Conflicts: old", False), ("", True)]
+)
 def test_a_fix_that_apt_would_not_install_causes_no_reboot_and_is_named(node, relation, on_hold):
     for package in ("engine_1", "runtime_1", "old_1"):
         node.has(package)
@@ -216,7 +282,13 @@ def test_dnf_gets_the_fix_of_containerd_and_leaves_out_a_new_version_of_the_engi
     monkeypatch.setattr(base_patch_outcome, "invocations", lambda _module: {})
     monkeypatch.setattr(base_updates, "simulate_dnf", simulate)
     monkeypatch.setattr(base_updates, "all_dnf_versions", lambda _module, _names: (newest, ""))
-    params = {"versioned": {"docker": ["docker-ce"]}, "chosen": [], "excluded": [], "services": list(newest), "lock_wait": 0}
+    params = {
+        "versioned": {"docker": ["docker-ce"]},
+        "chosen": [],
+        "excluded": [],
+        "services": list(newest),
+        "lock_wait": 0,
+    }
     manager = base_updates.DnfUpdates(types.SimpleNamespace(params=params, run_command=run_command), set(newest))
     assert steps.install_services(manager, params)["msg"] == "updated containerd.io"
     assert [words[4:6] for words in commands if words[0] == "dnf"] == [["upgrade", "--exclude=docker-ce"]]

@@ -1,4 +1,7 @@
-"""A patch goes around a bad source, a bad package and a full /boot, and tells what it has done. A real apt and dpkg work on a private root folder."""
+"""A patch goes around a bad source, a bad package and a full /boot, and tells what it has done.
+
+A real apt and dpkg work on a private root folder.
+"""
 
 import json
 import os
@@ -40,8 +43,11 @@ def sign_with_expired_key(node):
     vendor = add_vendor(node, f"signed-by={node.root}/vendor.gpg")
     gpg = ["gpg", "--homedir", node.root, "--batch", "--passphrase", "", "--faked-system-time", "20200101T000000"]
     try:
-        for words in (["--quick-generate-key", "vendor", "ed25519", "sign", "1d"], ["-o", node.root / "vendor.gpg", "--export"],
-                      ["-o", vendor / "InRelease", "--clearsign", vendor / "Release"]):
+        for words in (
+            ["--quick-generate-key", "vendor", "ed25519", "sign", "1d"],
+            ["-o", node.root / "vendor.gpg", "--export"],
+            ["-o", vendor / "InRelease", "--clearsign", vendor / "Release"],
+        ):
             subprocess.run(gpg + words, check=True, capture_output=True)
     finally:
         subprocess.run(["gpgconf", "--homedir", node.root, "--kill", "all"], check=True)
@@ -64,14 +70,22 @@ def test_the_report_has_each_package_with_both_versions_and_the_reason_for_the_r
     node.offer("libc6_2", "Depends: other")
     report = node.patch()
     assert report["packages"] == [["libc6", "1", "2"], ["other", "", "1"]] and report["count"] == 2
-    assert (report["needs_reboot"], report["reboot_reason"], report["warnings"]) == (True, "an update of libc6 needs a reboot", [])
+    assert (report["needs_reboot"], report["reboot_reason"], report["warnings"]) == (
+        True,
+        "an update of libc6 needs a reboot",
+        [],
+    )
 
 
 def test_a_patch_without_work_names_what_it_leaves_out(node):
     with_updates(node, "runtime", "held", "spared")
     PackagesNode.run_command(["apt-mark", "hold", "held"])
     report = node.run("fetch", excluded=["spared"])["report"]
-    assert not report["work"] and list(by_code(report["warnings"])) == ["service_updates", "updates_held", "updates_excluded"]
+    assert not report["work"] and list(by_code(report["warnings"])) == [
+        "service_updates",
+        "updates_held",
+        "updates_excluded",
+    ]
     assert "--with-services installs runtime" in by_code(report["warnings"])["service_updates"]
 
 
@@ -84,7 +98,9 @@ def test_a_pattern_excludes_installed_and_new_packages_and_an_entry_without_a_ma
     assert node.run("survey", excluded=excluded)["updates"]["packages"] == ["editor"]
     report = node.patch(excluded=excluded)
     assert report["packages"] == [["editor", "1", "2"]]
-    assert by_code(report["warnings"])["exclude_unmatched"].startswith("no installed package matches typo, two\nlines in")
+    assert by_code(report["warnings"])["exclude_unmatched"].startswith(
+        "no installed package matches typo, two\nlines in"
+    )
     assert "gpudriver-535" in by_code(report["warnings"])["updates_excluded"]
 
 
@@ -95,16 +111,36 @@ def test_plan_and_patch_name_an_ordinary_update_that_needs_an_excluded_one(node)
     node.offer("cuda_2", "Depends: driver (>= 2)", source="vendor")
     (vendor / "Release").write_text((vendor / "Release").read_text().replace("Test-Security", "Vendor"))
     assert node.run("survey", excluded=["driver"])["updates"]["remarks"] == [
-        "base_patch_exclude keeps back the updates of driver.", "apt keeps back the updates of cuda; they need a removal, or a package that is left out."]
-    assert by_code(node.patch(excluded=["driver"])["warnings"])["updates_held"].startswith("apt keeps back the updates of cuda;")
+        "base_patch_exclude keeps back the updates of driver.",
+        "apt keeps back the updates of cuda; they need a removal, or a package that is left out.",
+    ]
+    assert by_code(node.patch(excluded=["driver"])["warnings"])["updates_held"].startswith(
+        "apt keeps back the updates of cuda;"
+    )
 
 
-@pytest.mark.parametrize("spoil, words", [
-    pytest.param(sign_with_expired_key, "its key has expired; install the vendor's new key", id="expired key",
-                 marks=pytest.mark.skipif(not shutil.which("gpg"), reason="this needs gpg")),
-    pytest.param(change_field("Label", "Old", "New"), "changed its Label from 'Old' to 'New'; if you expect that, run `apt-get update --allow-rel", id="label"),
-    pytest.param(change_field("Codename", "bookworm", "trixie"), "changed its release from bookworm to trixie; accepting that would upgrade", id="release"),
-    pytest.param(lambda node: shutil.rmtree(add_vendor(node)), "it cannot be read (", id="gone")])
+@pytest.mark.parametrize(
+    "spoil, words",
+    [
+        pytest.param(
+            sign_with_expired_key,
+            "its key has expired; install the vendor's new key",
+            id="expired key",
+            marks=pytest.mark.skipif(not shutil.which("gpg"), reason="this needs gpg"),
+        ),
+        pytest.param(
+            change_field("Label", "Old", "New"),
+            "changed its Label from 'Old' to 'New'; if you expect that, run `apt-get update --allow-rel",
+            id="label",
+        ),
+        pytest.param(
+            change_field("Codename", "bookworm", "trixie"),
+            "changed its release from bookworm to trixie; accepting that would upgrade",
+            id="release",
+        ),
+        pytest.param(lambda node: shutil.rmtree(add_vendor(node)), "it cannot be read (", id="gone"),
+    ],
+)
 def test_a_refused_source_is_named_by_plan_patch_and_health_and_the_others_are_used(node, spoil, words):
     spoil(node)
     with_updates(node, "editor")
@@ -113,7 +149,10 @@ def test_a_refused_source_is_named_by_plan_patch_and_health_and_the_others_are_u
     report = node.patch()
     assert ["editor", "1", "2"] in report["packages"]
     for said in (by_code(planned["findings"]), by_code(report["warnings"]), node.warnings(refresh=False)):
-        assert f"apt refuses the source copy:{node.root}/vendor ./, " in said["source_refused"] and words in said["source_refused"]
+        assert (
+            f"apt refuses the source copy:{node.root}/vendor ./, " in said["source_refused"]
+            and words in said["source_refused"]
+        )
     (node.root / "etc/apt/sources.list").write_text(f"deb [trusted=yes] copy:{node.root}/source ./\n")
     assert not node.warnings()
 
@@ -125,11 +164,15 @@ def test_a_fetch_fails_if_no_source_can_be_read(node):
 
 
 def test_a_source_is_named_once_and_without_its_login():
-    said = ("W: GPG error: https://ann:secret@packages.example/apt stable InRelease: The following signatures were invalid: EXPKEYSIG 1234 Vendor\n"
-            "E: Failed to fetch https://ann:secret@packages.example/apt/dists/stable/InRelease  The following signatures were invalid: EXPKEYSIG 1234\n"
-            "W: https://other.example/dists/x/InRelease: Key is stored in legacy trusted.gpg keyring\nE: Some index files failed to download.\n")
+    said = (
+        "W: GPG error: https://ann:secret@packages.example/apt stable InRelease: The following signatures were invalid:"
+        " EXPKEYSIG 1234 Vendor\nE: Failed to fetch https://ann:secret@packages.example/apt/dists/stable/InRelease  The"
+        " following signatures were invalid: EXPKEYSIG 1234\nW: https://other.example/dists/x/InRelease: Key is stored"
+        " in legacy trusted.gpg keyring\nE: Some index files failed to download.\n"
+    )
     assert [one["message"] for one in base_sources.apt_refusals(said)] == [
-        "apt refuses the source https://packages.example/apt stable, so its updates are not known: its key has expired"]
+        "apt refuses the source https://packages.example/apt stable, so its updates are not known: its key has expired"
+    ]
 
 
 def test_a_package_that_cannot_be_downloaded_is_left_out_and_asks_for_no_reboot(node):
@@ -173,7 +216,10 @@ def test_a_patch_that_has_used_up_its_rounds_still_installs_the_rest(node, monke
 
 
 def test_a_firewall_is_updated_without_a_restart_of_its_unit_and_other_services_restart(node):
-    asks = 'for unit in "nftables.service try-restart" "nginx.service restart" "off (start)"; do "$DPKG_ROOT/policy" $unit; echo $?; done >"$DPKG_ROOT/answers"'
+    asks = (
+        'for unit in "nftables.service try-restart" "nginx.service restart" "off (start)"; do "$DPKG_ROOT/policy"'
+        ' $unit; echo $?; done >"$DPKG_ROOT/answers"'
+    )
     node.has("nftables_1")
     node.offer("nftables_2", script=asks)
     assert not node.patch()["needs_reboot"]
@@ -190,8 +236,11 @@ def test_a_package_that_deletes_the_rules_of_docker_asks_for_a_reboot(node):
 @pytest.fixture(name="disk")
 def small_boot(node, monkeypatch):
     """/boot has 200 MB and the kernels 1 to 4, each of 40 MB. The third runs, and a fifth is offered."""
+
     def usage(_path):
-        return types.SimpleNamespace(free=disk.size - sum(path.stat().st_size for path in (node.root / "boot").iterdir()))
+        return types.SimpleNamespace(
+            free=disk.size - sum(path.stat().st_size for path in (node.root / "boot").iterdir())
+        )
 
     disk = types.SimpleNamespace(size=200 << 20)
     monkeypatch.setattr(base_kernels, "shutil", types.SimpleNamespace(disk_usage=usage))
@@ -200,13 +249,17 @@ def small_boot(node, monkeypatch):
     for number in range(1, 5):
         release = f"6.1.0-{number}-amd64"
         node.has(f"linux-image-{release}_1")
-        (node.root / f"var/lib/dpkg/info/linux-image-{release}.list").write_text(f"/boot/vmlinuz-{release}\n/boot/initrd.img-{release}\n")
+        (node.root / f"var/lib/dpkg/info/linux-image-{release}.list").write_text(
+            f"/boot/vmlinuz-{release}\n/boot/initrd.img-{release}\n"
+        )
         for name, megabytes in (("vmlinuz-", 10), ("initrd.img-", 30)):
             with open(node.root / "boot" / (name + release), "wb") as sparse:
                 sparse.truncate(megabytes << 20)
     node.has("linux-image-amd64_1")
     node.has("unused_1")
-    PackagesNode.run_command(["apt-mark", "auto", "unused", *(f"linux-image-6.1.0-{number}-amd64" for number in range(1, 5))])
+    PackagesNode.run_command(
+        ["apt-mark", "auto", "unused", *(f"linux-image-6.1.0-{number}-amd64" for number in range(1, 5))]
+    )
     node.offer("linux-image-6.1.0-5-amd64_1")
     node.offer("linux-image-amd64_2", "Depends: linux-image-6.1.0-5-amd64")
     with_updates(node, "editor")
@@ -217,17 +270,30 @@ def small_boot(node, monkeypatch):
 def test_a_kernel_that_does_not_fit_is_left_out_and_the_rest_is_patched(node):
     words = "has 40 MB free, and a new kernel needs about 70 MB; clusterctl node patch NODE --remove-old-kernels"
     planned, report = node.run("survey"), node.patch()
-    assert planned["updates"]["packages"] == ["editor"] and (report["packages"], report["needs_reboot"]) == ([["editor", "1", "2"]], False)
-    assert words in by_code(planned["findings"])["kernel_left_out"] and words in by_code(report["warnings"])["kernel_left_out"]
+    assert planned["updates"]["packages"] == ["editor"] and (report["packages"], report["needs_reboot"]) == (
+        [["editor", "1", "2"]],
+        False,
+    )
+    assert (
+        words in by_code(planned["findings"])["kernel_left_out"]
+        and words in by_code(report["warnings"])["kernel_left_out"]
+    )
 
 
 @pytest.mark.usefixtures("disk")
 def test_the_option_removes_unused_kernels_but_not_the_running_or_newest_one_or_other_packages(node):
     planned = node.run("survey", remove_old_kernels=True)
-    assert (planned["updates"]["remarks"], planned["findings"]) == (["the patch removes linux-image-6.1.0-1-amd64, linux-image-6.1.0-2-amd64."], [])
+    assert (planned["updates"]["remarks"], planned["findings"]) == (
+        ["the patch removes linux-image-6.1.0-1-amd64, linux-image-6.1.0-2-amd64."],
+        [],
+    )
     assert node.patch(remove_old_kernels=True)["packages"] == [
-        ["editor", "1", "2"], ["linux-image-6.1.0-1-amd64", "1", ""], ["linux-image-6.1.0-2-amd64", "1", ""], ["linux-image-6.1.0-5-amd64", "", "1"],
-        ["linux-image-amd64", "1", "2"]]
+        ["editor", "1", "2"],
+        ["linux-image-6.1.0-1-amd64", "1", ""],
+        ["linux-image-6.1.0-2-amd64", "1", ""],
+        ["linux-image-6.1.0-5-amd64", "", "1"],
+        ["linux-image-amd64", "1", "2"],
+    ]
 
 
 @pytest.mark.parametrize("size, warns", [(200, True), (260, True), (300, False)])
@@ -241,18 +307,25 @@ def test_a_kernel_that_the_reboot_has_passed_over_is_named_and_asks_for_no_furth
     assert not base_kernels.kernel_warnings(), "clusterctl has not rebooted for it"
     (node.root / "reboot.json").write_text(json.dumps({"kernel": "6.1.0-4-amd64"}))
     found = node.warnings()
-    assert "rebooted for the kernel 6.1.0-4-amd64, but has booted 6.1.0-3-amd64" in found["kernel_not_running"] and "reboot_due" not in found
+    assert (
+        "rebooted for the kernel 6.1.0-4-amd64, but has booted 6.1.0-3-amd64" in found["kernel_not_running"]
+        and "reboot_due" not in found
+    )
     monkeypatch.setattr(os, "uname", lambda: types.SimpleNamespace(release="6.1.0-4-amd64"))
     assert not base_kernels.kernel_warnings()
 
 
 def test_the_reboots_of_unattended_upgrades_are_named_until_the_block_turns_them_off(node, monkeypatch):
     monkeypatch.setattr(clusterctl_unattended, "PROGRAM", "/bin/sh")
-    monkeypatch.setattr(clusterctl_unattended, "NO_REBOOTS", str(node.root / "etc/apt/apt.conf.d/zz-clusterctl-no-reboots"))
+    monkeypatch.setattr(
+        clusterctl_unattended, "NO_REBOOTS", str(node.root / "etc/apt/apt.conf.d/zz-clusterctl-no-reboots")
+    )
     comparing = types.SimpleNamespace(run_command=PackagesNode.run_command, check_mode=True)
     assert not node.warnings() and not clusterctl_unattended.block_reboots(comparing, True)
     (node.root / "etc/apt/apt.conf.d/99local").write_text('Unattended-Upgrade::Automatic-Reboot "true";\n')
-    assert "clusterctl node update --service base" in node.warnings()["unattended_reboots"] and clusterctl_unattended.block_reboots(comparing, True)
+    assert "clusterctl node update --service base" in node.warnings()[
+        "unattended_reboots"
+    ] and clusterctl_unattended.block_reboots(comparing, True)
     assert clusterctl_unattended.block_reboots(MODULE, True) and not node.warnings()
     assert clusterctl_unattended.block_reboots(MODULE, False) and "unattended_reboots" in node.warnings()
 
@@ -263,4 +336,6 @@ def test_dnf_goes_on_without_a_repository_that_it_cannot_read():
         return (0, "", "") if "--disablerepo=vendor" in words else (1, "", error)
 
     manager = base_updates.DnfUpdates(types.SimpleNamespace(params={"lock_wait": 0}, run_command=run_command), set())
-    assert [one["message"] for one in manager.refresh()] == ["dnf refuses the source vendor, so its updates are not known: repomd.xml GPG signature error"]
+    assert [one["message"] for one in manager.refresh()] == [
+        "dnf refuses the source vendor, so its updates are not known: repomd.xml GPG signature error"
+    ]

@@ -31,7 +31,10 @@ def entry(term, index):
 @pytest.fixture(scope="module", name="keys")
 def plain_and_locked_key():
     plain = subprocess.check_output("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256".split())
-    locked = subprocess.check_output("openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1 -passout".split() + ["pass:" + SECRET.decode()], input=plain)
+    locked = subprocess.check_output(
+        "openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1 -passout".split() + ["pass:" + SECRET.decode()],
+        input=plain,
+    )
     box = secretbox.seal(SECRET, bytes(24), RAFT_KEY)
     header = base64.b64encode(b"\x08\x01\x12\x30" + box + b"\x1a\x18" + bytes(24)).decode()
     return plain.decode(), locked.decode().replace("-----\n", f"-----\nkek-version: 92\nraft-dek: {header}\n\n", 1)
@@ -54,12 +57,24 @@ def test_only_the_unlock_key_opens_the_key_file(keys):
 
 
 class Machine:
-    """Stands in for the module and the engine. `answers` are the engine's errors for the requests to force a cluster."""
+    """Stands in for the module and the engine.
+
+    `answers` are the engine's errors for the requests to force a cluster.
+    """
 
     def __init__(self, root, key, answers):
-        self.folder, self.answers, self.starts, self.forced, self.commands = SwarmFolder(str(root)), list(answers), [], False, []
-        for name, text in (("certificates/swarm-node.key", key), ("raft/wal-v3-encrypted/0.wal", ""),
-                           ("docker-state.json", json.dumps({"AdvertiseAddr": "192.0.2.3:2377"}))):
+        self.folder, self.answers, self.starts, self.forced, self.commands = (
+            SwarmFolder(str(root)),
+            list(answers),
+            [],
+            False,
+            [],
+        )
+        for name, text in (
+            ("certificates/swarm-node.key", key),
+            ("raft/wal-v3-encrypted/0.wal", ""),
+            ("docker-state.json", json.dumps({"AdvertiseAddr": "192.0.2.3:2377"})),
+        ):
             (root / "swarm" / name).parent.mkdir(parents=True, exist_ok=True)
             (root / "swarm" / name).write_text(text)
         self.root = root / "swarm"
@@ -112,15 +127,31 @@ def test_each_redirection_is_removed_again(tmp_path, monkeypatch):
     monkeypatch.setattr(redirect, "NOTE", str(tmp_path / "note"))
     machine = Machine(tmp_path, "", [])
     redirects = redirect.Redirects(machine)
-    assert redirects.add(["", "192.0.2.1", "fd00::1"], [2377, 7946], "192.0.2.3") and redirects.addresses() == ["192.0.2.1"]
+    assert redirects.add(["", "192.0.2.1", "fd00::1"], [2377, 7946], "192.0.2.3") and redirects.addresses() == [
+        "192.0.2.1"
+    ]
     assert redirects.remove() and not redirects.remove()
-    added, removed = ([words[5:] for words in machine.commands if words[0] == "iptables" and words[4] == verb] for verb in ("-I", "-D"))
+    added, removed = (
+        [words[5:] for words in machine.commands if words[0] == "iptables" and words[4] == verb]
+        for verb in ("-I", "-D")
+    )
     assert added == removed and [rule[-1] for rule in added] == ["192.0.2.3:2377", "192.0.2.3:7946"]
 
 
 def test_only_dead_voters_without_a_record_are_strangers(plugin):
-    standing = {"leader": False, "address": "a3", "running": ["a3", "a5"], "voters": [{"id": f"i{n}", "addr": f"a{n}"} for n in (1, 3, 4, 5)]}
+    standing = {
+        "leader": False,
+        "address": "a3",
+        "running": ["a3", "a5"],
+        "voters": [{"id": f"i{n}", "addr": f"a{n}"} for n in (1, 3, 4, 5)],
+    }
     reports = {"assess": {"m3": {"services": {"swarm": standing, "etcd": {"leader": True, "voters": [1, 2, 3]}}}}}
-    hostvars = {"m3": {"clusterctl_reports": reports, "clusterctl_members": "swarm i1 m1\nswarm i3 m3\n", "clusterctl_managers": ["m3"]}}
+    hostvars = {
+        "m3": {
+            "clusterctl_reports": reports,
+            "clusterctl_members": "swarm i1 m1\nswarm i3 m3\n",
+            "clusterctl_managers": ["m3"],
+        }
+    }
     assert plugin("filter", "swarm_recovery").swarm_dead_strangers(hostvars, "m3") == [{"ids": ["i4"]}]
     assert plugin("filter", "clusterctl_recovery").clusterctl_intact_services(reports, "m3") == ["etcd"]

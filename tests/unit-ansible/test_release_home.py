@@ -7,8 +7,15 @@ import pytest
 from ansible.module_utils.base_access import Access
 
 
-@pytest.mark.parametrize("change", [lambda home: (home / ".bashrc").write_text("edited"), lambda home: (home / "notes").touch(),
-                                    lambda home: (home / "link").symlink_to(home.parent)], ids=["edited file", "new file", "link to a folder"])
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda home: (home / ".bashrc").write_text("edited"),
+        lambda home: (home / "notes").touch(),
+        lambda home: (home / "link").symlink_to(home.parent),
+    ],
+    ids=["edited file", "new file", "link to a folder"],
+)
 def test_a_change_by_the_owner_keeps_the_home(tmp_path, change):
     access = Access(None, "clusterctl", [], "")
     access.home = str(shutil.copytree("/etc/skel", tmp_path / "home"))

@@ -21,8 +21,11 @@ def ask(tmp_path, monkeypatch):
 
     def run(statements="", python=sys.executable, timeout=60):
         source = tmp_path / "probe.py"
-        source.write_text("import os, subprocess, sys\nfrom ansible.module_utils.basic import AnsibleModule\nSEEN = []\n"
-                          f"def main():\n    value = None\n    {statements}\n    AnsibleModule({{}}).exit_json(pid=os.getpid(), value=value)\n")
+        source.write_text(
+            "import os, subprocess, sys\nfrom ansible.module_utils.basic import AnsibleModule\nSEEN = []\ndef"
+            f" main():\n    value = None\n    {statements}\n    AnsibleModule({{}}).exit_json(pid=os.getpid(),"
+            " value=value)\n"
+        )
         request = json.loads(payload.request([], [3, 6]))
         request["calls"] = [payload.Call("probe", {})._asdict()]
         request["files"]["ansible.modules.probe"] = payload.pack_file(str(source))

@@ -51,12 +51,23 @@ def test_a_new_service_makes_one_run_due(swarm):
     swarm.add("db", "c")
     assert swarm.look(storage={})["guards"]["survey"] and not swarm.look("off")["guards"]["due"]
     swarm.keep_guards()
-    assert swarm.guards() == "a b" and swarm.look()["guards"] == {"needed": True, "survey": False, "due": ""} and not swarm.risks()
+    assert (
+        swarm.guards() == "a b"
+        and swarm.look()["guards"] == {"needed": True, "survey": False, "due": ""}
+        and not swarm.risks()
+    )
 
 
-@pytest.mark.parametrize("places, settings", [
-    ("c", {"labels": {LEAVE_LABEL: "true"}}), ("c", {"mount": volume(**NFS)}), ("c", {"mount": volume("data-{{.Node.ID}}")}), ("b c", {}),
-    ("c", {"mount": volume("ucp-node-certs")})])
+@pytest.mark.parametrize(
+    "places, settings",
+    [
+        ("c", {"labels": {LEAVE_LABEL: "true"}}),
+        ("c", {"mount": volume(**NFS)}),
+        ("c", {"mount": volume("data-{{.Node.ID}}")}),
+        ("b c", {}),
+        ("c", {"mount": volume("ucp-node-certs")}),
+    ],
+)
 def test_no_guard_stands_where_it_is_not_wanted_or_would_join_two_writers(swarm, places, settings):
     swarm.add("db", places, **settings)
     swarm.keep_guards()
@@ -117,7 +128,9 @@ def test_a_power_cut_that_takes_the_last_restart_attempt_is_made_up_for(swarm, m
     swarm.add("db", "c", RestartPolicy={"Condition": condition, "MaxAttempts": 1})
     swarm.keep_guards()
     monkeypatch.setattr(swarm, "restart", lambda task: None)
-    monkeypatch.setattr(swarm, "scale", lambda service: service["Version"]["Index"] > 1 and GuardSwarm.scale(swarm, service))
+    monkeypatch.setattr(
+        swarm, "scale", lambda service: service["Version"]["Index"] > 1 and GuardSwarm.scale(swarm, service)
+    )
     swarm.switch("c", "down")
     swarm.keep_guards()
     swarm.switch("c", "ready")
@@ -126,7 +139,9 @@ def test_a_power_cut_that_takes_the_last_restart_attempt_is_made_up_for(swarm, m
     assert (swarm.places("db"), swarm.made) == (place, [])
 
 
-@pytest.mark.parametrize("error, actions", [("mount /proc/clusterctl-guard/the-data-is-on-c", [RESTART]), ("task: non-zero exit (1)", [])])
+@pytest.mark.parametrize(
+    "error, actions", [("mount /proc/clusterctl-guard/the-data-is-on-c", [RESTART]), ("task: non-zero exit (1)", [])]
+)
 def test_a_crash_is_made_up_for_if_a_guard_has_taken_an_earlier_attempt(swarm, error, actions):
     swarm.add("db", "c", RestartPolicy={"MaxAttempts": 1})
     swarm.keep_guards()
@@ -158,7 +173,12 @@ def test_a_report_from_before_the_old_copy_was_renamed_raises_no_alarm(swarm, db
 
 def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_try(swarm, db, monkeypatch):
     swarm.create(definition("app", 1, RestartPolicy={"MaxAttempts": 1}), "a")
-    monkeypatch.setattr(swarm, "scale", lambda service: (service["ID"] == "db" or "node.id" in str(service["Spec"])) and GuardSwarm.scale(swarm, service))
+    monkeypatch.setattr(
+        swarm,
+        "scale",
+        lambda service: (service["ID"] == "db" or "node.id" in str(service["Spec"]))
+        and GuardSwarm.scale(swarm, service),
+    )
     swarm.switch("c", "down")
     swarm.keep_guards()
     swarm.end(swarm.wanted("app")[0], "failed", "task: non-zero exit (1)")
@@ -177,7 +197,9 @@ def test_a_task_that_hits_a_guard_is_led_to_its_data_and_the_owner_learns_the_li
     due = swarm.look()["guards"]
     assert swarm.places("db") == "" and due["due"] and not due["survey"]
     swarm.keep_guards()
-    assert swarm.places("db") == "c" and swarm.risks()["led"]["first"].endswith("placement: {constraints: [node.hostname == c]}")
+    assert swarm.places("db") == "c" and swarm.risks()["led"]["first"].endswith(
+        "placement: {constraints: [node.hostname == c]}"
+    )
 
 
 def test_a_node_that_was_down_when_a_service_came_takes_no_task_before_its_guard(swarm):
@@ -205,7 +227,9 @@ def test_a_slot_that_is_scaled_away_while_it_hits_guards_is_not_restarted(swarm,
     swarm.keep_guards()
     swarm.take_out("c")
     deploy(swarm, changed(spec, len(places.split()) - 1))
-    swarm.tasks[:] = [task for task in swarm.tasks if task["DesiredState"] != "remove"]  # Swarm keeps only the slot's earlier tasks.
+    swarm.tasks[:] = [
+        task for task in swarm.tasks if task["DesiredState"] != "remove"
+    ]  # Swarm keeps only the slot's earlier tasks.
     assert not swarm.put_back("c")
     assert swarm.services["db"]["Version"]["Index"] == 2 and not swarm.look()["guards"]["due"]
 
@@ -287,7 +311,7 @@ def test_a_batch_fails_if_a_service_without_guards_has_changed_its_node(swarm):
     note = call(swarm, "note", "b")["worked"]
     swarm.stop(swarm.wanted("app")[0]["ID"], "task: non-zero exit (1)")
     swarm.settle()
-    found, = call(swarm, "compare", "b", worked=note)["not_back"]
+    (found,) = call(swarm, "compare", "b", worked=note)["not_back"]
     assert found["code"] == "left_data" and found["hint"].startswith("clusterctl workload pin app --to c;")
 
 
@@ -297,8 +321,11 @@ def test_after_an_empty_start_the_alarm_lasts_until_a_pin_which_deletes_neither_
     swarm.switch("c", "down")
     swarm.tasks[0]["Status"]["State"] = "running"  # A dead node reports no end.
     for storage in (None, swarm.storage()):  # After its own restart, the daemon lacks the report of the dead node.
-        alarm, = swarm.look("off", storage)["risks"]
-        assert alarm["kind"] == "strayed" and alarm["message"] == "db started empty on a at 2027-01-15 08:01 UTC; its data is on c"
+        (alarm,) = swarm.look("off", storage)["risks"]
+        assert (
+            alarm["kind"] == "strayed"
+            and alarm["message"] == "db started empty on a at 2027-01-15 08:01 UTC; its data is on c"
+        )
     swarm.end(swarm.tasks[0])
     swarm.switch("c", "ready")
     assert swarm.risks("off")["strayed"]["command"] == "clusterctl workload pin db --to c"
@@ -316,9 +343,15 @@ def test_a_service_that_starts_empty_on_purpose_never_returns_to_its_old_copy(sw
     assert swarm.volumes["c"]["data.old"]["filled"]
 
 
-@pytest.mark.parametrize("name, options, words", [
-    ("db", {"to": "a"}, "a has no data of db"), ("db", {"empty": True}, "which is in service"), ("bd", {}, "no service bd"),
-    ("db", {"to": "z"}, "z is no member")])
+@pytest.mark.parametrize(
+    "name, options, words",
+    [
+        ("db", {"to": "a"}, "a has no data of db"),
+        ("db", {"empty": True}, "which is in service"),
+        ("bd", {}, "no service bd"),
+        ("db", {"to": "z"}, "z is no member"),
+    ],
+)
 def test_a_wrong_pin_is_refused_and_changes_nothing(swarm, db, name, options, words):
     with pytest.raises(Problem, match=words):
         swarm.pin(name, **options)
@@ -340,7 +373,10 @@ def test_a_damaged_map_is_made_anew(swarm, db):
 
 
 def test_a_rollback_after_a_deploy_during_a_wait_finds_the_label_of_its_constraint(swarm):
-    specs = [swarm.add(name, node, bind("/srv/" + name), Networks=[{"Target": "back"}]) for name, node in (("db", "c"), ("web", "b"))]
+    specs = [
+        swarm.add(name, node, bind("/srv/" + name), Networks=[{"Target": "back"}])
+        for name, node in (("db", "c"), ("web", "b"))
+    ]
     swarm.take_out("c")
     deploy(swarm, specs[1])
     swarm.put_back("c")

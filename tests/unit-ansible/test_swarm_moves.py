@@ -1,4 +1,5 @@
-"""Drains and rebalances of a swarm in memory: how many tasks run meanwhile, and how each service is defined afterwards."""
+"""Drains and rebalances of a swarm in memory: how many tasks run meanwhile, and how each service is defined afterwards.
+"""
 
 import re
 
@@ -20,28 +21,47 @@ def swarm_of_three_nodes(monkeypatch):
 
 def drain(swarm, nodes, **options):
     result = call(swarm, "evacuate", nodes, **options)
-    assert not result.get("blocked") and all(swarm.nodes[name]["Spec"]["Availability"] == "drain" for name in nodes.split())
+    assert not result.get("blocked") and all(
+        swarm.nodes[name]["Spec"]["Availability"] == "drain" for name in nodes.split()
+    )
     swarm.settle()
     return result["state"]
 
 
 @BOTH_WAYS
-@pytest.mark.parametrize("places, nodes, parallelism, fewest", [
-    ("a a", "a", 1, 1), ("a a a a b c", "a", 1, 5), ("a a a a a a", "a", 2, 4), ("a a a", "a", 0, 1),
-    ("a b", "a b", 1, 1), ("a a b b c c", "a b", 1, 5), ("a a a b b b", "a b", 2, 4), ("a b", "a b", 5, 1)])
+@pytest.mark.parametrize(
+    "places, nodes, parallelism, fewest",
+    [
+        ("a a", "a", 1, 1),
+        ("a a a a b c", "a", 1, 5),
+        ("a a a a a a", "a", 2, 4),
+        ("a a a", "a", 0, 1),
+        ("a b", "a b", 1, 1),
+        ("a a b b c c", "a b", 1, 5),
+        ("a a a b b b", "a b", 2, 4),
+        ("a b", "a b", 5, 1),
+    ],
+)
 def test_a_drain_leaves_a_service_short_of_no_more_than_its_limit(swarm, previous, places, nodes, parallelism, fewest):
     spec = definition(replicas=len(places.split()), update={"Parallelism": parallelism})
     swarm.create(spec, places, previous)
     drain(swarm, nodes)
-    assert min(swarm.running["web"]) == fewest and max(swarm.started["web"]) == len(swarm.places("web").split()) == len(places.split())
+    assert min(swarm.running["web"]) == fewest and max(swarm.started["web"]) == len(swarm.places("web").split()) == len(
+        places.split()
+    )
     assert swarm.services["web"]["Spec"] == spec
-    assert swarm.services["web"].get("PreviousSpec", spec)["TaskTemplate"] == {"ContainerSpec": {"Image": previous or "v1"}, "Placement": {}}
+    assert swarm.services["web"].get("PreviousSpec", spec)["TaskTemplate"] == {
+        "ContainerSpec": {"Image": previous or "v1"},
+        "Placement": {},
+    }
 
 
 def test_an_abrupt_drain_stops_all_tasks_at_once_and_the_result_says_for_how_long(swarm):
     swarm.create(definition(), "a a")
     warnings = call(swarm, "account", "a", state=drain(swarm, "a", abrupt=True))["hosts"]["a"]["warnings"]
-    assert min(swarm.running["web"]) == 0 and [one["message"] for one in warnings] == ["web had no running task for about 5 s"]
+    assert min(swarm.running["web"]) == 0 and [one["message"] for one in warnings] == [
+        "web had no running task for about 5 s"
+    ]
 
 
 def test_the_next_drain_waits_for_the_task_that_the_last_one_has_moved(swarm):
@@ -56,7 +76,12 @@ def test_a_single_task_that_says_start_first_is_never_missing(swarm):
     swarm.create(spec, "a")
     state = drain(swarm, "a")
     assert min(swarm.running["web"]) == 1 and swarm.places("web") == "b" and swarm.services["web"]["Spec"] == spec
-    assert call(swarm, "account", "a", state=state)["hosts"]["a"] == {"warnings": [], "moved": ["web"], "awaits": {}, "downtimes": []}
+    assert call(swarm, "account", "a", state=state)["hosts"]["a"] == {
+        "warnings": [],
+        "moved": ["web"],
+        "awaits": {},
+        "downtimes": [],
+    }
 
 
 def test_a_drain_says_when_an_allowed_change_has_overwritten_the_target_of_a_rollback(swarm):
@@ -72,7 +97,9 @@ def test_a_service_that_was_ill_before_does_not_block_the_drain_and_keeps_a_task
 
 
 @pytest.mark.parametrize("places, accepted, fewest", [("a a", True, 0), ("a a b", False, 1)])
-def test_containers_that_cannot_be_stopped_are_left_to_the_drain_if_a_task_stays_or_downtime_is_accepted(swarm, places, accepted, fewest):
+def test_containers_that_cannot_be_stopped_are_left_to_the_drain_if_a_task_stays_or_downtime_is_accepted(
+    swarm, places, accepted, fewest
+):
     swarm.create(definition(replicas=len(places.split())), places, previous="v0")
     drain(swarm, "a", stops=False, accept_downtime=accepted)
     assert set(swarm.places("web").split()) == {"b", "c"} and min(swarm.running["web"]) == fewest
@@ -84,8 +111,15 @@ def test_a_drain_ends_early_if_it_cannot_stop_the_containers_and_would_take_all_
     began = swarm.clock.time()
     blocked = call(swarm, "evacuate", nodes, stops=False)["blocked"]
     assert list(blocked) == ["a"]
-    assert re.match("not drained, because all replicas of web would stop at once.*--accept-downtime.*--change-services", blocked["a"])
-    assert swarm.places("web") == "a a" and swarm.nodes["a"]["Spec"]["Availability"] == "pause" and swarm.clock.time() - began < 60
+    assert re.match(
+        "not drained, because all replicas of web would stop at once.*--accept-downtime.*--change-services",
+        blocked["a"],
+    )
+    assert (
+        swarm.places("web") == "a a"
+        and swarm.nodes["a"]["Spec"]["Availability"] == "pause"
+        and swarm.clock.time() - began < 60
+    )
 
 
 def create_balanced(swarm, places, previous="v0"):
@@ -95,7 +129,9 @@ def create_balanced(swarm, places, previous="v0"):
 
 @pytest.mark.parametrize("step, nodes, places", [("evacuate", "a", "b b c"), ("rebalance", "a b c", "a b c")])
 @pytest.mark.parametrize("failures", [[], ["c (it did not answer)"]])
-def test_the_load_balancers_are_tuned_once_before_the_first_stop_and_a_failure_becomes_a_warning(swarm, step, nodes, places, failures):
+def test_the_load_balancers_are_tuned_once_before_the_first_stop_and_a_failure_becomes_a_warning(
+    swarm, step, nodes, places, failures
+):
     def tune(hosts):
         tunings.append((hosts, swarm.places("web")))
         swarm.clock.sleep(700)  # This is longer than the next task may take to move.
@@ -106,13 +142,21 @@ def test_the_load_balancers_are_tuned_once_before_the_first_stop_and_a_failure_b
     state = call(swarm, step, nodes, untuned=["b", "c"], tune=tune)["state"]
     swarm.settle()
     assert tunings == [(["b", "c"], "a a a")] and swarm.places("web") == places and min(swarm.running["web"]) == 2
-    assert [(one["code"], one["message"].rpartition(" on ")[2]) for one in state["warnings"]] == [("ipvs_not_tuned", one) for one in failures]
+    assert [(one["code"], one["message"].rpartition(" on ")[2]) for one in state["warnings"]] == [
+        ("ipvs_not_tuned", one) for one in failures
+    ]
 
 
 def test_a_failed_tuning_is_named_with_its_host_and_the_first_line_of_its_reason(plugin):
-    results = [{"swarm_untuned": "a", "changes": []}, {"swarm_untuned": "b", "unreachable": True, "msg": "ssh: connect"},
-               {"swarm_untuned": "c", "failed": False, "msg": "Read-only file system\nSee stderr"}]
-    assert plugin("filter", "swarm_moves").swarm_tuning_failures(results) == ["b (it did not answer)", "c (Read-only file system)"]
+    results = [
+        {"swarm_untuned": "a", "changes": []},
+        {"swarm_untuned": "b", "unreachable": True, "msg": "ssh: connect"},
+        {"swarm_untuned": "c", "failed": False, "msg": "Read-only file system\nSee stderr"},
+    ]
+    assert plugin("filter", "swarm_moves").swarm_tuning_failures(results) == [
+        "b (it did not answer)",
+        "c (Read-only file system)",
+    ]
 
 
 @pytest.mark.parametrize("previous, balanced", [(None, True), ("v0", False)], ids=["no stop", "no load balancer"])
@@ -174,13 +218,21 @@ def test_a_service_that_is_removed_during_the_drain_does_not_block_it(swarm):
     assert "blocked" not in call(swarm, "evacuate", "a") and swarm.nodes["a"]["Spec"]["Availability"] == "drain"
 
 
-@pytest.mark.parametrize("previous, update, running", [(None, None, (5, 6)), ("v0", None, (5, 6)), (None, START_FIRST, (6, 7))],
-                         ids=["by scaling down", "by stops", "by scaling up"])
+@pytest.mark.parametrize(
+    "previous, update, running",
+    [(None, None, (5, 6)), ("v0", None, (5, 6)), (None, START_FIRST, (6, 7))],
+    ids=["by scaling down", "by stops", "by scaling up"],
+)
 def test_a_rebalance_spreads_a_heap_within_the_limit_and_moves_what_it_has_predicted(swarm, previous, update, running):
     spec = definition(replicas=6, update=update)
     swarm.create(spec, "a " * 6, previous)
-    assert [one["message"] for one in call(swarm, "predict", "a b c")["prediction"]["findings"]] == ["2 tasks of web from a to b", "2 tasks of web from a to c"]
-    assert [one["message"] for one in call(swarm, "rebalance", "a b c")["notices"]] == ["the rebalance has moved 4 tasks of web"]
+    assert [one["message"] for one in call(swarm, "predict", "a b c")["prediction"]["findings"]] == [
+        "2 tasks of web from a to b",
+        "2 tasks of web from a to c",
+    ]
+    assert [one["message"] for one in call(swarm, "rebalance", "a b c")["notices"]] == [
+        "the rebalance has moved 4 tasks of web"
+    ]
     assert swarm.places("web") == "a a b b c c" and (min(swarm.running["web"]), max(swarm.started["web"])) == running
     assert swarm.services["web"]["Spec"] == spec and call(swarm, "rebalance", "a b c")["notices"] == []
 
@@ -196,11 +248,21 @@ def test_what_a_killed_rebalance_has_scaled_is_undone(swarm, posts):
 
 
 def test_containers_on_a_node_that_does_not_answer_again_still_count_as_missing(plugin):
-    results = [{"swarm_earlier": "a", "not_back": []}, {"swarm_earlier": "b", "unreachable": True, "skipped": True, "msg": "timeout"}]
-    assert [one["message"] for one in plugin("filter", "swarm_moves").swarm_still_missing(results, ["a", "b", "c"])] == [
-        "it is not known whether the containers of b are back: timeout", "it is not known whether the containers of c are back: no answer"]
+    results = [
+        {"swarm_earlier": "a", "not_back": []},
+        {"swarm_earlier": "b", "unreachable": True, "skipped": True, "msg": "timeout"},
+    ]
+    assert [
+        one["message"] for one in plugin("filter", "swarm_moves").swarm_still_missing(results, ["a", "b", "c"])
+    ] == [
+        "it is not known whether the containers of b are back: timeout",
+        "it is not known whether the containers of c are back: no answer",
+    ]
 
 
-@pytest.mark.parametrize("result, warned", [({}, False), ({"skipped": True}, False), ({"containers": []}, False), ({"msg": "no engine"}, True)])
+@pytest.mark.parametrize(
+    "result, warned",
+    [({}, False), ({"skipped": True}, False), ({"containers": []}, False), ({"msg": "no engine"}, True)],
+)
 def test_a_node_that_was_asked_for_its_containers_in_vain_gets_a_warning(plugin, result, warned):
     assert bool(plugin("filter", "swarm_moves").swarm_unlisted(result)) == warned

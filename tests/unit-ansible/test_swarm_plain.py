@@ -14,8 +14,13 @@ RUNNING = {"Running": True, "Status": "running", "StartedAt": "2020-01-01T00:00:
 class Engine:
     def __init__(self, root, policy="no", config=None, removes=False):
         self.root = root
-        self.container = {"Id": "c1", "Name": "/vpn", "State": dict(RUNNING), "Config": config or {},
-                          "HostConfig": {"RestartPolicy": {"Name": policy}, "AutoRemove": removes}}
+        self.container = {
+            "Id": "c1",
+            "Name": "/vpn",
+            "State": dict(RUNNING),
+            "Config": config or {},
+            "HostConfig": {"RestartPolicy": {"Name": policy}, "AutoRemove": removes},
+        }
 
     def get(self, path):
         if not self.container:
@@ -38,17 +43,29 @@ def reasons(engine, before):
     return [one["message"].partition(": ")[2] for one in await_plain(engine, before, "n1", 0)["not_back"]]
 
 
-@pytest.mark.parametrize("policy, config, by_hand, started, expected", [
-    ("always", {}, False, True, []), ("on-failure", {}, False, True, []), ("no", PORT, False, True, []), ("always", {}, True, False, []),
-    ("no", {}, False, False, ["it is stopped"]), ("no", dict(PORT, AttachStdout=True), False, False, [])])
-def test_a_stopped_server_is_started_and_other_work_stops_the_job_unless_somebody_owns_it(tmp_path, policy, config, by_hand, started, expected):
+@pytest.mark.parametrize(
+    "policy, config, by_hand, started, expected",
+    [
+        ("always", {}, False, True, []),
+        ("on-failure", {}, False, True, []),
+        ("no", PORT, False, True, []),
+        ("always", {}, True, False, []),
+        ("no", {}, False, False, ["it is stopped"]),
+        ("no", dict(PORT, AttachStdout=True), False, False, []),
+    ],
+)
+def test_a_stopped_server_is_started_and_other_work_stops_the_job_unless_somebody_owns_it(
+    tmp_path, policy, config, by_hand, started, expected
+):
     engine = Engine(tmp_path, policy, config)
     before = list_plain(engine)
     engine.stop(by_hand)
     assert resume_plain(engine, before, False, True)["changed"] == started and reasons(engine, before) == expected
 
 
-@pytest.mark.parametrize("removes, expected", [(False, []), (True, ["it was started with --rm, so Docker has removed it"])])
+@pytest.mark.parametrize(
+    "removes, expected", [(False, []), (True, ["it was started with --rm, so Docker has removed it"])]
+)
 def test_a_removed_container_stops_the_job_only_if_the_restart_has_removed_it(tmp_path, removes, expected):
     engine = Engine(tmp_path, removes=removes)
     before = list_plain(engine)
@@ -56,8 +73,13 @@ def test_a_removed_container_stops_the_job_only_if_the_restart_has_removed_it(tm
     assert reasons(engine, before) == expected
 
 
-@pytest.mark.parametrize("state, reason", [({"Health": {"Status": "unhealthy"}}, "it is unhealthy"),
-                                           ({"Restarting": True, "Status": "restarting", "ExitCode": 1}, "it keeps ending with the exit code 1")])
+@pytest.mark.parametrize(
+    "state, reason",
+    [
+        ({"Health": {"Status": "unhealthy"}}, "it is unhealthy"),
+        ({"Restarting": True, "Status": "restarting", "ExitCode": 1}, "it keeps ending with the exit code 1"),
+    ],
+)
 def test_an_ill_container_stops_the_job_only_if_it_was_well_before(tmp_path, state, reason):
     engine = Engine(tmp_path, "always")
     before = list_plain(engine)

@@ -26,6 +26,7 @@ def paused(swarm):
 
 def places_at_the_drain(swarm, monkeypatch, name):
     """Returns a list that gets the places of the service at the moment at which c is drained."""
+
     def post(path, body, query=None):
         if path == "/nodes/c/update" and body["Availability"] == "drain":
             seen.append(swarm.places(name))
@@ -48,7 +49,11 @@ def test_before_a_short_restart_the_other_nodes_are_paused_until_the_database_ha
     swarm.take_out("c", returns_soon=True, socket="")
     assert paused(swarm) == ["a", "b"] and not any(task.get("NodeID") for task in swarm.wanted("db"))
     swarm.put_back("c")
-    assert swarm.places("db") == "c" and not paused(swarm) and {task["NodeID"] for task in swarm.tasks if task["ServiceID"] == "db"} == {"c"}
+    assert (
+        swarm.places("db") == "c"
+        and not paused(swarm)
+        and {task["NodeID"] for task in swarm.tasks if task["ServiceID"] == "db"} == {"c"}
+    )
 
 
 def test_a_task_that_leaves_with_the_drain_gets_its_node_before_the_pause(swarm):

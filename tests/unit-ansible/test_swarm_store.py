@@ -1,4 +1,6 @@
-"""A manager's files are decoded and compared with the leader's lists. tests/roles/test_lab_swarm_files.py does that with real engines."""
+"""A manager's files are decoded and compared with the leader's lists. tests/roles/test_lab_swarm_files.py does that
+with real engines.
+"""
 
 import base64
 import os
@@ -19,7 +21,9 @@ from ansible.module_utils.swarm.raft.wal import ENTRY, STATE, crc32c, framed, me
 from ansible.module_utils.swarm_verdict import with_own_data
 
 OLD_KEY, NEW_KEY, UPDATE = b"o" * 32, b"n" * 32, 2
-KEY_FILE = "raft-dek: %s\nraft-dek-pending: %s\n" % tuple(base64.b64encode(message({2: key})).decode() for key in (OLD_KEY, NEW_KEY))
+KEY_FILE = "raft-dek: %s\nraft-dek-pending: %s\n" % tuple(
+    base64.b64encode(message({2: key})).decode() for key in (OLD_KEY, NEW_KEY)
+)
 
 
 def sealed(plain, key=OLD_KEY):
@@ -37,7 +41,10 @@ class Manager:
 
     def __init__(self, root):
         self.folder, self.secrets = SwarmFolder(str(root)), {"a": 5}
-        self.snapshot, self.log = root / "swarm/raft/snap-v3-encrypted/1-a.snap", root / f"swarm/raft/wal-v3-encrypted/{0:016}-{0:016}.wal"
+        self.snapshot, self.log = (
+            root / "swarm/raft/snap-v3-encrypted/1-a.snap",
+            root / f"swarm/raft/wal-v3-encrypted/{0:016}-{0:016}.wal",
+        )
         key = root / "swarm/certificates/swarm-node.key"
         for path in (self.snapshot, self.log, key):
             path.parent.mkdir(parents=True)
@@ -51,8 +58,13 @@ class Manager:
         self.snapshot.write_bytes(message({1: crc32c(0, inner), 2: inner}))
 
     def write_log(self, *changes):
-        entries = [(ENTRY, {2: 1, 3: index, 4: sealed(message({2: message({1: action, 7: stored(name, index - 1)})}), NEW_KEY)})
-                   for index, action, name in changes]
+        entries = [
+            (
+                ENTRY,
+                {2: 1, 3: index, 4: sealed(message({2: message({1: action, 7: stored(name, index - 1)})}), NEW_KEY)},
+            )
+            for index, action, name in changes
+        ]
         text, checksum = b"", 0
         for kind, fields in [*entries, (STATE, {1: 1, 3: 10})]:
             text += framed(kind, checksum, message(fields))
@@ -60,8 +72,11 @@ class Manager:
         self.log.write_bytes(text + bytes(16))
 
     def get(self, path):
-        return {"/swarm": {"ID": "swarm", "Version": {"Index": 9}}, "/networks": [{"Id": "left-over", "Scope": "swarm"}],
-                "/secrets": [{"ID": name, "Version": {"Index": version}} for name, version in self.secrets.items()]}.get(path)
+        return {
+            "/swarm": {"ID": "swarm", "Version": {"Index": 9}},
+            "/networks": [{"Id": "left-over", "Scope": "swarm"}],
+            "/secrets": [{"ID": name, "Version": {"Index": version}} for name, version in self.secrets.items()],
+        }.get(path)
 
     def store(self):
         return read_store(files_in(self.folder.path), KEY_FILE)
@@ -82,7 +97,14 @@ def test_boxes_of_any_size_open_together_as_they_do_alone():
 
 
 def test_the_log_is_replayed_behind_the_snapshot_and_a_new_leader_overwrites_its_end(manager):
-    manager.write_log((10, CREATE, "before"), (11, CREATE, "b"), (12, CREATE, "dropped"), (13, REMOVE, "b"), (12, REMOVE, "a"), (13, UPDATE, "unknown"))
+    manager.write_log(
+        (10, CREATE, "before"),
+        (11, CREATE, "b"),
+        (12, CREATE, "dropped"),
+        (13, REMOVE, "b"),
+        (12, REMOVE, "a"),
+        (13, UPDATE, "unknown"),
+    )
     assert (list(manager.store().objects["secrets"]), manager.store().index) == (["b"], 13)
     manager.write_log((11, CREATE, "b"), (13, CREATE, "c"))
     with pytest.raises(Damaged, match="lacks the entries 12 to 12"):
@@ -97,12 +119,16 @@ def test_a_changed_bit_is_reported_unless_all_objects_stay_the_same(manager):
     for path in (manager.snapshot, manager.log):
         sound = path.read_bytes()
         for at, byte in enumerate(sound):
-            path.write_bytes(sound[:at] + bytes([byte ^ 1 << at % 8]) + sound[at + 1:])
+            path.write_bytes(sound[:at] + bytes([byte ^ 1 << at % 8]) + sound[at + 1 :])
             assert manager.fault().get("message") or manager.store().objects == right, (path.name, at)
         path.write_bytes(sound)
 
 
-@pytest.mark.parametrize("content, said", [(Manager.CONTENT[7:] * 2, "cannot be decoded"), (message({3: b""}), "holds no swarm")], ids=["garbled", "empty"])
+@pytest.mark.parametrize(
+    "content, said",
+    [(Manager.CONTENT[7:] * 2, "cannot be decoded"), (message({3: b""}), "holds no swarm")],
+    ids=["garbled", "empty"],
+)
 def test_a_useless_snapshot_with_right_checksums_fails_verify_and_the_quick_look(manager, content, said):
     node = Node({}, {}, [], 60)
     manager.write_snapshot(content)
@@ -114,7 +140,9 @@ def test_a_useless_snapshot_with_right_checksums_fails_verify_and_the_quick_look
     assert snapshot_watch.watched_fault(node, manager, manager.folder) == manager.fault()
 
 
-def test_quick_looks_report_the_damage_that_a_backup_has_noted_until_a_verify_finds_none(manager, tmp_path, monkeypatch):
+def test_quick_looks_report_the_damage_that_a_backup_has_noted_until_a_verify_finds_none(
+    manager, tmp_path, monkeypatch
+):
     note, engine = tmp_path / "damage.json", Mock(info=lambda: {"DockerRootDir": str(tmp_path / "other")})
     note.write_text('{"message": "wrong checksum", "cause": "data_incomplete"}')
     for module in (swarm_look, own_data):
@@ -130,7 +158,10 @@ def test_changes_after_the_leaders_answer_are_no_difference(manager):
     assert listing.compare(manager.store()) == {"nodes": 0, "services": 0, "secrets": 2, "configs": 0, "networks": 0}
 
 
-@pytest.mark.parametrize("secrets, said", [({"a": 5, "b": 6, "c": 7}, "2 missing secrets"), ({"a": 6}, "1 outdated secret"), ({}, "1 surplus secret")])
+@pytest.mark.parametrize(
+    "secrets, said",
+    [({"a": 5, "b": 6, "c": 7}, "2 missing secrets"), ({"a": 6}, "1 outdated secret"), ({}, "1 surplus secret")],
+)
 def test_an_older_difference_is_named(manager, secrets, said):
     manager.secrets = secrets
     with pytest.raises(Differs, match=said + "$"):

@@ -6,13 +6,19 @@ from swarm_jobs import call, members, put_back, scheduler, table, take_out, whol
 from swarm_world import definition
 
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm.base.service import CHANGE_LABEL, DOWNTIME_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    DOWNTIME_LABEL,
+    LEAVE_LABEL,
+    SHARED_LABEL,
+    WRITERS_LABEL,
+)
 from ansible.module_utils.swarm.base.temporary_changes import kept_off
 from ansible.module_utils.swarm.data.strays import strays
 
 START_FIRST = {"Parallelism": 1, "Order": "start-first"}
 PINNED = {"Constraints": ["node.hostname == c"]}
-SLOW_STOP = {"StopGracePeriod": 120 * 10 ** 9}
+SLOW_STOP = {"StopGracePeriod": 120 * 10**9}
 
 
 @pytest.fixture(name="swarm")
@@ -36,7 +42,10 @@ def with_share(*nodes):
 def test_a_database_without_guards_waits_for_its_node_at_the_cost_of_its_rollback_version(swarm, options):
     spec = swarm.add("db", "c", bind("/srv/db"), update=START_FIRST)
     row = table(swarm, "c", **options)["db"]
-    assert (row["outcome"], row["why"]) == ("waits", "its bind mount /srv/db is on c; the constraint for that overwrites its rollback version")
+    assert (row["outcome"], row["why"]) == (
+        "waits",
+        "its bind mount /srv/db is on c; the constraint for that overwrites its rollback version",
+    )
     assert "rollback_lost" in [one["code"] for one in take_out(swarm, "c", **options)] and swarm.places("db") == ""
     swarm.deploy(swarm.services["db"]["PreviousSpec"])
     swarm.settle()
@@ -51,13 +60,24 @@ def test_a_pinned_database_keeps_its_definition_and_accepts_its_downtime_by_a_la
     assert swarm.services["db"]["Version"]["Index"] == 1 and swarm.places("db") == "c"
 
 
-@pytest.mark.parametrize("settings, options, words", [
-    ({}, {"absence": "open"}, r"cannot move: db.1 \(its volume data is on c\)"),
-    ({"Placement": PINNED}, {}, "cannot move: db.1"),
-    ({}, {"absence": "removed", "accept_downtime": True, "accept_no_place": True}, "db would start without its data.*--move-data"),
-    ({"labels": {CHANGE_LABEL: "false"}, "mount": bind("/srv/db")},
-     {"accept_downtime": True, "change_services": True}, "db would start without its data.*pin it"),
-    ({"mount": volume(**NFS), "container": SLOW_STOP}, {"abrupt": True}, "over a minute to stop")])
+@pytest.mark.parametrize(
+    "settings, options, words",
+    [
+        ({}, {"absence": "open"}, r"cannot move: db.1 \(its volume data is on c\)"),
+        ({"Placement": PINNED}, {}, "cannot move: db.1"),
+        (
+            {},
+            {"absence": "removed", "accept_downtime": True, "accept_no_place": True},
+            "db would start without its data.*--move-data",
+        ),
+        (
+            {"labels": {CHANGE_LABEL: "false"}, "mount": bind("/srv/db")},
+            {"accept_downtime": True, "change_services": True},
+            "db would start without its data.*pin it",
+        ),
+        ({"mount": volume(**NFS), "container": SLOW_STOP}, {"abrupt": True}, "over a minute to stop"),
+    ],
+)
 def test_a_drain_is_refused_before_it_changes_anything(swarm, settings, options, words):
     spec = swarm.add("db", "c", **settings)
     assert table(swarm, "c", **options)["db"]["refused"]
@@ -71,7 +91,9 @@ def test_only_the_named_service_leaves_its_data_and_the_result_says_where(swarm,
     swarm.add("cache", "c", stays=False, labels=labels)
     swarm.add("db", "c")
     said = [one["message"] for one in take_out(swarm, "c", leave_data=names) if one["code"] == "data_stays"]
-    assert swarm.places("cache") == "a" and said == ["cache leaves data on c: it may start without its volume data, as its owner allows"]
+    assert swarm.places("cache") == "a" and said == [
+        "cache leaves data on c: it may start without its volume data, as its owner allows"
+    ]
 
 
 @pytest.mark.parametrize("previous", [None, "v0"])
@@ -90,19 +112,23 @@ def test_an_application_that_fails_without_its_database_restarts_on_its_own_volu
     swarm.assert_as_deployed(*specs)
 
 
-@pytest.mark.parametrize("mount, storage, labels, outcome, why", [
-    (bind("/mnt/db"), with_share("a", "b", "c"), {}, "short_gap", "it has one replica, which writes data"),
-    (bind("/mnt/db"), with_share("a", "c"), {}, "waits", "its bind mount /mnt/db (not shared with b) is on c"),
-    (bind("/mnt/db"), {"c": with_share("c")["c"]}, {}, "waits", "(not seen on a)"),
-    (bind("/mnt/db"), {}, {}, "waits", "its bind mount /mnt/db is on c"),
-    (bind("/mnt/db"), {}, {SHARED_LABEL: "true"}, "short_gap", "writes data"),
-    (bind("/opt/agent"), {"c": {"binds": {"/opt/agent": seen(data=False)}}}, {}, "short_gap", "one replica"),
-    (bind("/run/media/disk"), {"c": {"binds": {"/run/media/disk": seen()}}}, {}, "waits", "/run/media/disk"),
-    (bind("/etc/app.conf", ReadOnly=True), {}, {}, "short_gap", "one replica"),
-    (volume(ReadOnly=True), {}, {}, "waits", "volume data"),
-    (volume(**NFS), {}, {}, "short_gap", "writes data"),
-    (volume(**NFS), {"c": {"volumes": {"data": seen()}}}, {}, "waits", "volume data"),
-    (volume(""), {"c": {"anonymous": {"db": ["/data"]}}}, {}, "loses_data", "an empty anonymous volume at /data")])
+@pytest.mark.parametrize(
+    "mount, storage, labels, outcome, why",
+    [
+        (bind("/mnt/db"), with_share("a", "b", "c"), {}, "short_gap", "it has one replica, which writes data"),
+        (bind("/mnt/db"), with_share("a", "c"), {}, "waits", "its bind mount /mnt/db (not shared with b) is on c"),
+        (bind("/mnt/db"), {"c": with_share("c")["c"]}, {}, "waits", "(not seen on a)"),
+        (bind("/mnt/db"), {}, {}, "waits", "its bind mount /mnt/db is on c"),
+        (bind("/mnt/db"), {}, {SHARED_LABEL: "true"}, "short_gap", "writes data"),
+        (bind("/opt/agent"), {"c": {"binds": {"/opt/agent": seen(data=False)}}}, {}, "short_gap", "one replica"),
+        (bind("/run/media/disk"), {"c": {"binds": {"/run/media/disk": seen()}}}, {}, "waits", "/run/media/disk"),
+        (bind("/etc/app.conf", ReadOnly=True), {}, {}, "short_gap", "one replica"),
+        (volume(ReadOnly=True), {}, {}, "waits", "volume data"),
+        (volume(**NFS), {}, {}, "short_gap", "writes data"),
+        (volume(**NFS), {"c": {"volumes": {"data": seen()}}}, {}, "waits", "volume data"),
+        (volume(""), {"c": {"anonymous": {"db": ["/data"]}}}, {}, "loses_data", "an empty anonymous volume at /data"),
+    ],
+)
 def test_a_mount_is_judged_by_what_the_nodes_have_seen(swarm, mount, storage, labels, outcome, why):
     swarm.add("db", "c", mount, stays=outcome == "waits", labels=labels)
     row = table(swarm, "c", storage=storage)["db"]
@@ -111,7 +137,9 @@ def test_a_mount_is_judged_by_what_the_nodes_have_seen(swarm, mount, storage, la
     assert "writes" not in why or row["cure"] == ""
 
 
-@pytest.mark.parametrize("labels, most", [({}, 1), ({"clusterctl.max-unavailable": "0"}, 1), ({WRITERS_LABEL: "true"}, 2)])
+@pytest.mark.parametrize(
+    "labels, most", [({}, 1), ({"clusterctl.max-unavailable": "0"}, 1), ({WRITERS_LABEL: "true"}, 2)]
+)
 def test_a_writer_of_shared_data_starts_first_only_with_its_label(swarm, labels, most):
     swarm.add("db", "c", bind("/mnt/db"), None, False, labels=labels, update=START_FIRST)
     swarm.alone.clear()
@@ -121,12 +149,17 @@ def test_a_writer_of_shared_data_starts_first_only_with_its_label(swarm, labels,
 
 def test_a_writer_that_is_slow_to_stop_is_stopped_on_its_node_or_not_at_all(swarm):
     swarm.add("db", "c", volume(**NFS), None, False, SLOW_STOP)
-    assert "might write its data at once" in call(swarm, "evacuate", "c", stops=False)["blocked"]["c"] and swarm.places("db") == "c"
+    assert (
+        "might write its data at once" in call(swarm, "evacuate", "c", stops=False)["blocked"]["c"]
+        and swarm.places("db") == "c"
+    )
     take_out(swarm, "c")
     assert swarm.tasks[0]["Status"]["State"] == "failed" and swarm.places("db") == "a"
 
 
-@pytest.mark.parametrize("places, source", [("c", "data"), ("b c", "data"), ("b c c", "data"), ("b c a b", "data{{.Task.Slot}}")])
+@pytest.mark.parametrize(
+    "places, source", [("c", "data"), ("b c", "data"), ("b c c", "data"), ("b c a b", "data{{.Task.Slot}}")]
+)
 def test_after_a_shutdown_each_task_waits_for_its_late_node_through_other_jobs(swarm, places, source):
     spec = swarm.add("db", places, volume(source))
     swarm.tasks[0].update(Status={"State": "starting"}, Due=float("inf"))
@@ -143,7 +176,10 @@ def test_after_a_shutdown_each_task_waits_for_its_late_node_through_other_jobs(s
 
 
 def test_a_start_changes_no_definition_before_it_has_seen_the_last_task_placed(swarm, monkeypatch):
-    """Swarm replaces a task that had no node at the moment of a change, even if it gets one right afterwards. Its node may be paused by then."""
+    """Swarm replaces a task that had no node at the moment of a change, even if it gets one right afterwards.
+
+    Its node may be paused by then.
+    """
     spec = swarm.add("db", "c b a", volume("data{{.Task.Slot}}"))
     whole_cluster(swarm, "stop")
     get, post, seen, outdated = swarm.get, swarm.post, set(), []
@@ -209,7 +245,9 @@ def test_a_second_shutdown_before_a_late_node_is_back_keeps_each_replica_with_it
     swarm.assert_as_deployed(spec)
 
 
-@pytest.mark.parametrize("places, source", [("b a c", "data{{.Task.Slot}}"), ("b a b c", "data{{.Task.Slot}}"), ("b b a c", "data")])
+@pytest.mark.parametrize(
+    "places, source", [("b a c", "data{{.Task.Slot}}"), ("b a b c", "data{{.Task.Slot}}"), ("b b a c", "data")]
+)
 def test_a_drain_keeps_replicas_with_their_data_if_a_start_has_not_ended_their_wait(swarm, monkeypatch, places, source):
     spec = swarm.add("db", places, volume(source))
     whole_cluster(swarm, "stop")
@@ -234,7 +272,7 @@ def test_a_wait_from_the_shutdown_of_an_earlier_release_goes_on(swarm):
 def test_a_plan_is_refused_if_the_service_that_may_leave_its_data_does_not_exist(swarm):
     swarm.add("db", "c")
     of_drain = scheduler(swarm, "c", leave_data=["bd"]).predict()["prediction"]["findings"][0]
-    of_rebalance, = call(swarm, "predict", "a", leave_data=["bd"])["prediction"]["findings"]
+    (of_rebalance,) = call(swarm, "predict", "a", leave_data=["bd"])["prediction"]["findings"]
     assert (of_drain["code"], of_drain["message"]) == ("leaves_data", "--leave-data names no service of the swarm: bd")
     assert (of_rebalance["code"], of_rebalance["message"]) == ("no_such_workload", "the swarm has no service bd")
 
@@ -293,7 +331,10 @@ def test_a_restart_without_a_drain_keeps_the_database_although_another_job_runs(
     swarm.assert_as_deployed(spec)
 
 
-@pytest.mark.parametrize("nodes, absence, refused", [("c", "returns", False), ("c", "open", False), ("b c", "returns", True), ("c", "removed", True)])
+@pytest.mark.parametrize(
+    "nodes, absence, refused",
+    [("c", "returns", False), ("c", "open", False), ("b c", "returns", True), ("c", "removed", True)],
+)
 def test_replicas_that_cannot_move_pass_within_the_limit_of_their_service(swarm, nodes, absence, refused):
     swarm.create(definition(replicas=3, Placement={"MaxReplicas": 1}), "a b c")
     row = table(swarm, nodes, absence=absence)["web"]
@@ -306,10 +347,20 @@ def test_the_table_has_one_row_for_each_service_and_container_of_all_batches_wit
     swarm.create(definition("broken"), "")
     swarm.add("db", "c")
     swarm.add("cache", "b", labels={LEAVE_LABEL: "true"})
-    rows = table(swarm, "a", drains=[members(node) for node in "abc"], storage={"b": {"containers": [{"name": "vpn", "restarts": True}]}})
+    rows = table(
+        swarm,
+        "a",
+        drains=[members(node) for node in "abc"],
+        storage={"b": {"containers": [{"name": "vpn", "restarts": True}]}},
+    )
     assert [(name, row["outcome"], row["nodes"]) for name, row in rows.items()] == [
-        ("cache", "loses_data", ["b"]), ("db", "waits", ["c"]), ("vpn", "waits", ["b"]), ("heaped", "short_gap", ["a"]),
-        ("spread", "stays_up", ["a", "b"]), ("broken", "not_running", [])]
+        ("cache", "loses_data", ["b"]),
+        ("db", "waits", ["c"]),
+        ("vpn", "waits", ["b"]),
+        ("heaped", "short_gap", ["a"]),
+        ("spread", "stays_up", ["a", "b"]),
+        ("broken", "not_running", []),
+    ]
     assert rows["heaped"]["cure"] == "give it a health check"
 
 

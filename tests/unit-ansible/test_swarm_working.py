@@ -42,8 +42,11 @@ def test_a_database_that_keeps_failing_after_the_boot_is_named_early_and_stays_w
     swarm.add("db", "a", **settings)
     swarm.create(definition(), "a b")
     began = swarm.clock.now
-    finding, = reboot(swarm, "a", lambda: swarm.crashes.update(db=2))["not_back"]
-    assert finding["message"] == "db has not come back after the work on a: its task keeps failing on a (task: non-zero exit (1))"
+    (finding,) = reboot(swarm, "a", lambda: swarm.crashes.update(db=2))["not_back"]
+    assert (
+        finding["message"]
+        == "db has not come back after the work on a: its task keeps failing on a (task: non-zero exit (1))"
+    )
     assert swarm.clock.now - began < 300 and bool(swarm.workload("db").wait) == (not settings)
 
 
@@ -52,7 +55,9 @@ def test_a_service_on_another_node_that_breaks_during_the_batch_is_named(swarm):
     assert missing(reboot(swarm, "a", lambda: (swarm.crashes.update(app=1), swarm.settle()))) == ["app"]
 
 
-@pytest.mark.parametrize("undrained, seen, code", [(False, False, "not_back"), (True, True, "not_back"), (True, False, "not_compared")])
+@pytest.mark.parametrize(
+    "undrained, seen, code", [(False, False, "not_back"), (True, True, "not_back"), (True, False, "not_compared")]
+)
 def test_a_silent_swarm_stops_the_next_batch_unless_that_may_be_its_repair(swarm, monkeypatch, undrained, seen, code):
     swarm.create(definition(), "a b")
     worked = reboot(swarm, "a")["worked"] if seen else {}
@@ -69,10 +74,22 @@ def test_a_service_that_was_broken_before_blocks_nothing(swarm):
     assert missing(reboot(swarm, "a")) == []
 
 
-@pytest.mark.parametrize("change, named", [({"ContainerSpec": {"Image": "v2"}}, []), ({"ForceUpdate": 1}, ["web"]), ({"Resources": {"Limits": {}}}, ["web"])])
+@pytest.mark.parametrize(
+    "change, named",
+    [({"ContainerSpec": {"Image": "v2"}}, []), ({"ForceUpdate": 1}, ["web"]), ({"Resources": {"Limits": {}}}, ["web"])],
+)
 def test_only_a_real_change_by_its_owner_excuses_a_broken_service(swarm, change, named):
     swarm.create(definition(replicas=1, **ON_A), "a")
-    assert missing(reboot(swarm, "a", lambda: (swarm.crashes.update(web=2), swarm.deploy(definition(replicas=1, **ON_A, **change))))) == named
+    assert (
+        missing(
+            reboot(
+                swarm,
+                "a",
+                lambda: (swarm.crashes.update(web=2), swarm.deploy(definition(replicas=1, **ON_A, **change))),
+            )
+        )
+        == named
+    )
 
 
 def test_a_service_that_waits_for_the_node_of_another_job_blocks_nothing(swarm):
@@ -99,7 +116,11 @@ def test_the_next_batch_begins_only_when_a_service_that_failed_late_works_again(
 @pytest.mark.parametrize("has_data", [True, False])
 @pytest.mark.parametrize("settings", [ON_A, {}], ids=["pinned", "not pinned"])
 def test_a_task_without_restart_attempts_runs_again_after_the_reboot(swarm, settings, has_data):
-    spec = swarm.add("db", "a", **THREE_ATTEMPTS, **settings) if has_data else definition("db", 1, **THREE_ATTEMPTS, **settings)
+    spec = (
+        swarm.add("db", "a", **THREE_ATTEMPTS, **settings)
+        if has_data
+        else definition("db", 1, **THREE_ATTEMPTS, **settings)
+    )
     if not has_data:
         swarm.create(spec, "a", "v0")
     swarm.crash("db", 3)
@@ -124,7 +145,10 @@ def test_a_drain_is_refused_if_nothing_could_start_a_task_again(swarm):
 
 def lacking_image(swarm, nodes):
     swarm.rejects["web"] = nodes
-    return {"a": {"needs": {"web": ["image v1"]}}, **{node: {"lacks": ["image v1"] if node in nodes else []} for node in "bc"}}
+    return {
+        "a": {"needs": {"web": ["image v1"]}},
+        **{node: {"lacks": ["image v1"] if node in nodes else []} for node in "bc"},
+    }
 
 
 @BOTH_WAYS
@@ -133,7 +157,9 @@ def test_a_task_whose_image_no_other_node_has_waits_for_its_node(swarm, previous
     row = table(swarm, "a", storage=storage)["web"]
     assert (row["outcome"], row["why"], row["refused"]) == ("waits", "no other node has its image v1", False)
     assert table(swarm, "a", storage=storage, absence="open")["web"]["refused"]
-    assert missing(reboot(swarm, "a", storage=storage)) == [] and swarm.workload("web").has_rollback_target() == bool(previous)
+    assert missing(reboot(swarm, "a", storage=storage)) == [] and swarm.workload("web").has_rollback_target() == bool(
+        previous
+    )
     swarm.assert_as_deployed(spec)
 
 
@@ -153,9 +179,14 @@ def test_a_start_ends_the_wait_of_a_database_even_if_the_shutdown_took_its_last_
     swarm.assert_as_deployed(spec)
 
 
-ABSENCES = pytest.mark.parametrize("leave, come_back", [
-    (lambda swarm: take_out(swarm, "a"), lambda swarm: put_back(swarm, "a")),
-    (lambda swarm: whole_cluster(swarm, "stop"), lambda swarm: whole_cluster(swarm, "start"))], ids=["maintenance", "shutdown"])
+ABSENCES = pytest.mark.parametrize(
+    "leave, come_back",
+    [
+        (lambda swarm: take_out(swarm, "a"), lambda swarm: put_back(swarm, "a")),
+        (lambda swarm: whole_cluster(swarm, "stop"), lambda swarm: whole_cluster(swarm, "start")),
+    ],
+    ids=["maintenance", "shutdown"],
+)
 BACK_END = {"Networks": [{"Target": "back"}]}
 
 
@@ -164,7 +195,9 @@ def test_a_task_without_attempts_runs_again_although_docker_failed_to_clean_up_a
     spec = swarm.add("db", "a", **THREE_ATTEMPTS, **ON_A)
     swarm.crash("db", 3)
     leave(swarm)
-    swarm.tasks[-1]["Status"].update(State="failed", Message="started", Err="error while removing network: unknown network back")
+    swarm.tasks[-1]["Status"].update(
+        State="failed", Message="started", Err="error while removing network: unknown network back"
+    )
     come_back(swarm)
     assert swarm.places("db") == "a"
     swarm.assert_as_deployed(spec)
@@ -175,7 +208,11 @@ def test_a_task_without_attempts_runs_again_although_docker_failed_to_clean_up_a
 def test_the_end_of_a_maintenance_starts_only_the_service_that_gave_up_without_its_database(swarm, settings, has_data):
     swarm.add("db", "a", **BACK_END, **settings)
     needy = {**THREE_ATTEMPTS, **BACK_END}
-    spec = swarm.add("worker", "b", **needy) if has_data else swarm.create(definition("worker", 1, **needy), "b", "v0").spec
+    spec = (
+        swarm.add("worker", "b", **needy)
+        if has_data
+        else swarm.create(definition("worker", 1, **needy), "b", "v0").spec
+    )
     swarm.create(definition("broken", 1, **needy), "c")
     swarm.create(definition("unrelated", 1, Networks=[{"Target": "other"}], **THREE_ATTEMPTS), "c")
     swarm.crash("broken", 4)
@@ -190,7 +227,10 @@ def test_the_end_of_a_maintenance_starts_only_the_service_that_gave_up_without_i
 
 
 def test_a_start_gives_another_try_to_a_service_that_was_up_before_its_database(swarm, monkeypatch):
-    specs = [swarm.add("db", "a", **BACK_END), swarm.create(definition("worker", 1, **THREE_ATTEMPTS, **BACK_END), "b", "v0").spec]
+    specs = [
+        swarm.add("db", "a", **BACK_END),
+        swarm.create(definition("worker", 1, **THREE_ATTEMPTS, **BACK_END), "b", "v0").spec,
+    ]
     whole_cluster(swarm, "stop")
     advance, up_at = swarm.advance, swarm.clock.now + 100
 
@@ -204,7 +244,11 @@ def test_a_start_gives_another_try_to_a_service_that_was_up_before_its_database(
     swarm.assert_as_deployed(*specs)
 
 
-@pytest.mark.parametrize("end_wait", [lambda swarm: put_back(swarm, "a"), lambda swarm: call(swarm, "rebalance", "a b c")], ids=["activate", "rebalance"])
+@pytest.mark.parametrize(
+    "end_wait",
+    [lambda swarm: put_back(swarm, "a"), lambda swarm: call(swarm, "rebalance", "a b c")],
+    ids=["activate", "rebalance"],
+)
 def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(swarm, end_wait):
     specs = [swarm.add("db", "a"), swarm.create(definition("worker", 1, **THREE_ATTEMPTS), "b", "v0").spec]
     whole_cluster(swarm, "stop")
@@ -212,7 +256,9 @@ def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(sw
     whole_cluster(swarm, "start")
     swarm.crash("worker", 3)
     swarm.switch("a", "ready")
-    swarm.tasks[0]["Status"]["Timestamp"] = swarm.clock.stamp()  # After its boot, the node reports the stopped task again.
+    swarm.tasks[0]["Status"][
+        "Timestamp"
+    ] = swarm.clock.stamp()  # After its boot, the node reports the stopped task again.
     assert not swarm.places("worker")
     end_wait(swarm)
     swarm.assert_as_deployed(*specs)
@@ -263,23 +309,34 @@ class Registry:
         return {"RepoDigests": self.digests}
 
 
-@pytest.mark.parametrize("image, pulled_before, status, expected", [
-    ("app:1", False, 200, False), ("app:1", True, 403, False), ("nginx:1", True, 200, True), ("nginx:1@sha256:0", True, 500, True),
-    ("r.example:5000/app@sha256:0", True, 401, True), ("r.example:5000/app@sha256:0", True, 500, False), ("localhost/app", True, 404, False)])
-def test_an_image_can_be_pulled_only_if_it_came_from_a_registry_that_still_answers(image, pulled_before, status, expected):
+@pytest.mark.parametrize(
+    "image, pulled_before, status, expected",
+    [
+        ("app:1", False, 200, False),
+        ("app:1", True, 403, False),
+        ("nginx:1", True, 200, True),
+        ("nginx:1@sha256:0", True, 500, True),
+        ("r.example:5000/app@sha256:0", True, 401, True),
+        ("r.example:5000/app@sha256:0", True, 500, False),
+        ("localhost/app", True, 404, False),
+    ],
+)
+def test_an_image_can_be_pulled_only_if_it_came_from_a_registry_that_still_answers(
+    image, pulled_before, status, expected
+):
     assert can_be_pulled(Registry(["digest"] if pulled_before else [], status), image, "id") == expected
 
 
 @pytest.mark.parametrize("placement", [{}, ON_A["Placement"]], ids=["not pinned", "pinned"])
 def test_a_task_that_waits_out_its_restart_delay_holds_up_nothing(swarm, placement):
-    swarm.create(definition("hourly", 1, RestartPolicy={"Delay": 3600 * 10 ** 9}, Placement=placement), "a")
+    swarm.create(definition("hourly", 1, RestartPolicy={"Delay": 3600 * 10**9}, Placement=placement), "a")
     swarm.rest("hourly")
     assert "periodically" in table(swarm, "a")["hourly"]["why"]
     assert missing(reboot(swarm, "a", lambda: scheduler(swarm, "a", slots=["hourly.1"], wait=1).vacate())) == []
 
 
 def test_a_periodic_task_that_swarm_has_replaced_during_its_delay_is_not_missing(swarm):
-    swarm.create(definition("hourly", 1, RestartPolicy={"Delay": 3600 * 10 ** 9}), "b")
+    swarm.create(definition("hourly", 1, RestartPolicy={"Delay": 3600 * 10**9}), "b")
     swarm.rest("hourly")
     worked = call(swarm, "note", "a")["worked"]
     swarm.tasks.append(dict(swarm.tasks[-1], ID="t9", NodeID="c"))
@@ -290,19 +347,26 @@ def test_a_periodic_task_that_swarm_has_replaced_during_its_delay_is_not_missing
 
 def test_a_drain_stops_nothing_before_a_running_job_has_ended(swarm):
     swarm.add("db", "a", **ON_A)
-    swarm.services["import"] = {"ID": "import", "Version": {"Index": 1}, "Spec": dict(definition("import"), Mode={"ReplicatedJob": {}})}
+    swarm.services["import"] = {
+        "ID": "import",
+        "Version": {"Index": 1},
+        "Spec": dict(definition("import"), Mode={"ReplicatedJob": {}}),
+    }
     swarm.add_task(swarm.services["import"], 0, "a", "running")
     job = swarm.tasks[-1]
     job["DesiredState"] = "complete"
     assert "the drain waits for its end" in table(swarm, "a")["import"]["why"]
-    assert call(swarm, "evacuate", "a", wait=30)["blocked"] == {"a": "not drained after 30 s: job import still runs on a"} and swarm.places("db") == "a"
+    assert (
+        call(swarm, "evacuate", "a", wait=30)["blocked"] == {"a": "not drained after 30 s: job import still runs on a"}
+        and swarm.places("db") == "a"
+    )
     swarm.clock.after(20, lambda: swarm.end(job, "complete", desired="complete"))
     take_out(swarm, "a")
     assert swarm.places("db") == ""
 
 
 def test_a_drain_keeps_the_owners_delay_between_two_tasks(swarm):
-    swarm.create(definition(replicas=3, update={"Parallelism": 1, "Delay": 60 * 10 ** 9}), "a a a", "v0")
+    swarm.create(definition(replicas=3, update={"Parallelism": 1, "Delay": 60 * 10**9}), "a a a", "v0")
     take_out(swarm, "a")
     starts = [task["Due"] for task in swarm.tasks[3:]]
     assert starts[1] - starts[0] >= 60 and starts[2] - starts[1] >= 60
@@ -327,7 +391,9 @@ def test_tasks_do_not_heap_up_on_a_finished_node_that_is_full(swarm):
 
 def test_a_proxy_at_the_virtual_address_moves_to_a_manager(swarm):
     swarm.nodes["c"]["Spec"]["Role"] = "manager"
-    swarm.create(dict(definition(replicas=1), EndpointSpec={"Ports": [{"PublishMode": "host", "PublishedPort": 80}]}), "a", "v0")
+    swarm.create(
+        dict(definition(replicas=1), EndpointSpec={"Ports": [{"PublishMode": "host", "PublishedPort": 80}]}), "a", "v0"
+    )
     take_out(swarm, "a", ports=[80], due=members("c"))
     assert swarm.places("web") == "c"
 

@@ -1,4 +1,6 @@
-"""In which order site.yml and cleanup.yml take hosts and services: the real playbooks, with roles that only write down that they were there."""
+"""In which order site.yml and cleanup.yml take hosts and services: the real playbooks, with roles that only write down
+that they were there.
+"""
 
 import json
 import os
@@ -14,16 +16,27 @@ SERVICES = {
     "dtr": {"on": {"capability": ["dtr-controller", "dtr-replica"]}, "needs": ["swarm"], "quorum": "members"},
 }
 HOSTS = {"w1": [], "r1": ["dtr-replica"], "r2": ["dtr-controller"], "m1": [], "m2": []}
-TASK = [{"name": "Be there", "ansible.builtin.command": {"argv": ["sh", "-c", "echo '%s' {{ inventory_hostname }} >>{{ log }}"]}, "changed_when": False}]
+TASK = [
+    {
+        "name": "Be there",
+        "ansible.builtin.command": {"argv": ["sh", "-c", "echo '%s' {{ inventory_hostname }} >>{{ log }}"]},
+        "changed_when": False,
+    }
+]
 
 
 @pytest.fixture
 def played(top, tmp_path):
-    """What a playbook did, as (door, service, host) in order. All hosts are this machine, and nothing on it is changed."""
+    """What a playbook did, as (door, service, host) in order.
+
+    All hosts are this machine, and nothing on it is changed.
+    """
     shutil.copytree(top / "playbooks", tmp_path / "playbooks", ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copy(top / "ansible.cfg", tmp_path)
     catalog = yaml.safe_load((tmp_path / "playbooks" / "catalog.yml").read_text())
-    (tmp_path / "playbooks" / "catalog.yml").write_text(yaml.safe_dump(dict(catalog, services=SERVICES), sort_keys=False))
+    (tmp_path / "playbooks" / "catalog.yml").write_text(
+        yaml.safe_dump(dict(catalog, services=SERVICES), sort_keys=False)
+    )
     for service in SERVICES:
         tasks = tmp_path / "roles" / service / "tasks"
         tasks.mkdir(parents=True)
@@ -34,16 +47,42 @@ def played(top, tmp_path):
     def run(playbook, **variables):
         log = tmp_path / "log"
         log.write_text("")
-        common = {"ansible_connection": "local", "ansible_become": False, "ansible_python_interpreter": "/usr/bin/python3", "log": str(log),
-                  "clusterctl_managers": ["m1", "m2"]}
-        hosts = {name: {"clusterctl_capabilities": capabilities, "clusterctl_role": "manager" if name[0] == "m" else "worker",
-                        "clusterctl_services": [s for s in SERVICES if s != "dtr" or capabilities]} for name, capabilities in HOSTS.items()}
-        groups = {"clusterctl_targets": {"hosts": hosts}, "service-master": {"hosts": {"m1": {}, "m2": {}}},
-                  "service-worker": {"hosts": {"w1": {}, "r1": {}, "r2": {}}}}
-        (tmp_path / "hosts.json").write_text(json.dumps({"all": {"vars": dict(common, **variables), "children": groups}}))
-        done = subprocess.run(["/usr/bin/ansible-playbook", "-i", str(tmp_path / "hosts.json"), str(tmp_path / "playbooks" / (playbook + ".yml"))],
-                              cwd=tmp_path, env=dict(os.environ, LANG="C.UTF-8", ANSIBLE_CONFIG=str(tmp_path / "ansible.cfg")),
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        common = {
+            "ansible_connection": "local",
+            "ansible_become": False,
+            "ansible_python_interpreter": "/usr/bin/python3",
+            "log": str(log),
+            "clusterctl_managers": ["m1", "m2"],
+        }
+        hosts = {
+            name: {
+                "clusterctl_capabilities": capabilities,
+                "clusterctl_role": "manager" if name[0] == "m" else "worker",
+                "clusterctl_services": [s for s in SERVICES if s != "dtr" or capabilities],
+            }
+            for name, capabilities in HOSTS.items()
+        }
+        groups = {
+            "clusterctl_targets": {"hosts": hosts},
+            "service-master": {"hosts": {"m1": {}, "m2": {}}},
+            "service-worker": {"hosts": {"w1": {}, "r1": {}, "r2": {}}},
+        }
+        (tmp_path / "hosts.json").write_text(
+            json.dumps({"all": {"vars": dict(common, **variables), "children": groups}})
+        )
+        done = subprocess.run(
+            [
+                "/usr/bin/ansible-playbook",
+                "-i",
+                str(tmp_path / "hosts.json"),
+                str(tmp_path / "playbooks" / (playbook + ".yml")),
+            ],
+            cwd=tmp_path,
+            env=dict(os.environ, LANG="C.UTF-8", ANSIBLE_CONFIG=str(tmp_path / "ansible.cfg")),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
         assert done.returncode == 0, done.stdout
         return [tuple(line.split()) for line in log.read_text().splitlines()]
 

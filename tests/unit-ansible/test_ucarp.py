@@ -42,7 +42,10 @@ def test_a_second_call_releases_the_address_after_the_first_was_killed(top, tmp_
 
     assert release("kill -9 $PPID") == -9 and not (tmp_path / "held").exists()
     assert release(f'echo "$@" >>{tmp_path}/calls') == 0
-    assert "address delete 192.0.2.100/32 dev eth0" in (tmp_path / "calls").read_text() and not (tmp_path / "leaving").exists()
+    assert (
+        "address delete 192.0.2.100/32 dev eth0" in (tmp_path / "calls").read_text()
+        and not (tmp_path / "leaving").exists()
+    )
 
 
 class Node:
@@ -76,13 +79,16 @@ class Node:
             if self.steps == self.step:
                 self.switch()
             return function(*arguments, **options)
+
         return counted
 
 
 @pytest.mark.parametrize("step", range(1, 11))
 @pytest.mark.parametrize("misplaced", [False, True])
 @pytest.mark.parametrize("holds", [False, True])
-def test_the_address_follows_ucarp_that_changes_its_state_while_the_watchdog_looks(vip, tmp_path, monkeypatch, holds, misplaced, step):
+def test_the_address_follows_ucarp_that_changes_its_state_while_the_watchdog_looks(
+    vip, tmp_path, monkeypatch, holds, misplaced, step
+):
     node = Node(vip, tmp_path, monkeypatch, holds, step)
     node.has ^= misplaced
     for _ in range(8):

@@ -30,7 +30,9 @@ def client(controller, password="right", **more):
 
 
 def test_an_administrator_sees_the_cluster(serve):
-    controller = serve({"GET /nodes": (200, NODES), "GET /containers/json": (200, [{"Id": "c"}]), "DELETE /networks/dtr-ol": (204, "")})
+    controller = serve(
+        {"GET /nodes": (200, NODES), "GET /containers/json": (200, [{"Id": "c"}]), "DELETE /networks/dtr-ol": (204, "")}
+    )
     ucp = client(controller)
     assert ucp.nodes() == NODES and ucp.containers({"name": ["dtr-nginx"]}) == [{"Id": "c"}]
     assert controller.asked.count("POST /auth/login") == 1
@@ -45,7 +47,9 @@ def test_a_wrong_password_is_told_with_what_to_do(serve):
         client(serve(), "wrong").nodes()
 
 
-@pytest.mark.parametrize("status, healthy, message", [(200, True, ""), (500, False, "/_ping answers with status 500: ucp-kv is not running")])
+@pytest.mark.parametrize(
+    "status, healthy, message", [(200, True, ""), (500, False, "/_ping answers with status 500: ucp-kv is not running")]
+)
 def test_ping(serve, status, healthy, message):
     answer = client(serve({"GET /_ping": (status, "OK" if healthy else "ucp-kv is\nnot running")})).ping()
     assert (answer["healthy"], answer["version"]) == (healthy, "3.2.0") and answer["message"].endswith(message)

@@ -94,10 +94,18 @@ def broken_off(node, vendor):
 
 
 def test_secrets_reach_the_tool_and_nothing_else(node, vendor, tmp_path):
-    secret = "it's\na $secret \"of\" two lines"
-    node.behaves('cp "$here/../vendor/ucp-install/files/0" "$here/licence"; ls -lR "$here/../vendor" >"$here/modes"; echo hello')
-    answer = vendor("r1").run(IMAGE, ["install", "--san", "a b"], {"SECRET": secret}, mounts=["/a:/a"], files={"/config/lic": "licence text"},
-                              login=("me", "registry-password"))
+    secret = 'it\'s\na $secret "of" two lines'
+    node.behaves(
+        'cp "$here/../vendor/ucp-install/files/0" "$here/licence"; ls -lR "$here/../vendor" >"$here/modes"; echo hello'
+    )
+    answer = vendor("r1").run(
+        IMAGE,
+        ["install", "--san", "a b"],
+        {"SECRET": secret},
+        mounts=["/a:/a"],
+        files={"/config/lic": "licence text"},
+        login=("me", "registry-password"),
+    )
     assert answer == {"code": 0, "output": "hello", "fatal": "", "resumed": False, "image": IMAGE}
     assert (node.bin / "secret").read_text() == secret and (node.bin / "licence").read_text() == "licence text"
     told = str(node.commands) + (node.bin / "calls").read_text()
@@ -131,7 +139,13 @@ def test_a_failure_that_nobody_saw_is_tried_again(node, vendor):
     broken_off(node, vendor("r1"))
     until(lambda: not node.runs("clusterctl-ucp-install-r1.service"))
     node.behaves("exit 0")
-    assert vendor("r1").run(IMAGE, ["install"]) == {"code": 0, "output": "", "fatal": "", "resumed": False, "image": IMAGE}
+    assert vendor("r1").run(IMAGE, ["install"]) == {
+        "code": 0,
+        "output": "",
+        "fatal": "",
+        "resumed": False,
+        "image": IMAGE,
+    }
     assert len(node.calls()) == 2
 
 
@@ -145,23 +159,32 @@ def test_a_command_that_is_ended_from_outside(node, vendor):
 
 def test_a_command_that_takes_too_long_goes_on(node, vendor):
     node.behaves("sleep 60")
-    with pytest.raises(Problem, match="ucp-install still runs after 0 s; it goes on as clusterctl-ucp-install-r1.service"):
+    with pytest.raises(
+        Problem, match="ucp-install still runs after 0 s; it goes on as clusterctl-ucp-install-r1.service"
+    ):
         vendor("r1").run(IMAGE, ["install"], wait=0)
     assert vendor("r2").pending()
     assert vendor("r2").discard() and not vendor("r2").pending() and not vendor("r2").discard()
 
 
 def test_errors_are_told_without_secrets(node, vendor):
-    node.behaves(r'''printf '%s\n' 'time="t" level=info msg="password is hunter22"' 'time="t" level=fatal msg="cannot log in with \"hunter22\""'; exit 1''')
+    node.behaves(
+        r"""printf '%s\n' 'time="t" level=info msg="password is hunter22"' 'time="t" level=fatal msg="cannot log in with \"hunter22\""'; exit 1"""
+    )
     answer = vendor("r1").run(IMAGE, ["install"], {"SECRET": "hunter22", "USER": "in"})
     assert answer["code"] == 1 and answer["fatal"].startswith('cannot log in with "***"')
 
 
 def test_the_log_of_a_failure_stays_on_the_node_without_secrets(node, vendor, tmp_path):
-    node.behaves(r'''printf '%s\n' 'step one' 'with "a\"b"' 'Generated random admin password: s3cret' '-----BEGIN EC PRIVATE KEY-----' 'MHc' \
-                 '-----END EC PRIVATE KEY-----' 'FATA[0001] no'; exit 1''')
+    node.behaves(
+        r"""printf '%s\n' 'step one' 'with "a\"b"' 'Generated random admin password: s3cret' '-----BEGIN EC PRIVATE KEY-----' 'MHc' \
+                 '-----END EC PRIVATE KEY-----' 'FATA[0001] no'; exit 1"""
+    )
     log = tmp_path / "logs" / "ucp-install.log"
-    assert vendor("r1").run(IMAGE, ["install"], {"SECRET": 'a"b'})["fatal"] == "no (the node has the whole log in %s)" % log
+    assert (
+        vendor("r1").run(IMAGE, ["install"], {"SECRET": 'a"b'})["fatal"]
+        == "no (the node has the whole log in %s)" % log
+    )
     assert log.read_text() == 'step one\nwith "***"\nGenerated random admin password: ***\n***\nFATA[0001] no\n'
     assert log.stat().st_mode & 0o777 == 0o600
 
@@ -184,23 +207,40 @@ def test_a_file_is_the_tools_standard_input(node, vendor, tmp_path):
     assert "--interactive" in node.calls()[0].split()
 
 
-@pytest.mark.parametrize("output, line", [
-    ('time="2016-08-09T11:39:48Z" level=error msg="first"\ntime="2016-08-09T11:39:48Z" level=fatal msg=second\n', "first; second"),
-    ("INFO[0000] fine\nFATA[0003] flag needs an argument: -id\n", "flag needs an argument: -id"),
-    ('{"level":"fatal","msg":"no","time":"t"}\n{"odd": 1}\n{', "no"),
-    ("docker: Error response from daemon: Conflict.\nSee 'docker run --help'.\n", "docker: Error response from daemon: Conflict."),
-    ("\x1b[36mINFO\x1b[0m[0000] fine\n\x1b[31mFATA\x1b[0m[0003] Port conflict   \n", "Port conflict"),
-    ("payload\n", ""),
-])
+@pytest.mark.parametrize(
+    "output, line",
+    [
+        (
+            'time="2016-08-09T11:39:48Z" level=error msg="first"\ntime="2016-08-09T11:39:48Z" level=fatal msg=second\n',
+            "first; second",
+        ),
+        ("INFO[0000] fine\nFATA[0003] flag needs an argument: -id\n", "flag needs an argument: -id"),
+        ('{"level":"fatal","msg":"no","time":"t"}\n{"odd": 1}\n{', "no"),
+        (
+            "docker: Error response from daemon: Conflict.\nSee 'docker run --help'.\n",
+            "docker: Error response from daemon: Conflict.",
+        ),
+        ("\x1b[36mINFO\x1b[0m[0000] fine\n\x1b[31mFATA\x1b[0m[0003] Port conflict   \n", "Port conflict"),
+        ("payload\n", ""),
+    ],
+)
 def test_errors_of_all_forms(output, line):
     assert complaint(output, [""]) == line
 
 
 def test_messages_and_payload():
-    assert messages('time="t" level=info msg="Replica ID is set to: 0123456789ab"\nABCD\n') == [("info", "Replica ID is set to: 0123456789ab"), ("", "ABCD")]
+    assert messages('time="t" level=info msg="Replica ID is set to: 0123456789ab"\nABCD\n') == [
+        ("info", "Replica ID is set to: 0123456789ab"),
+        ("", "ABCD"),
+    ]
 
 
-@pytest.mark.parametrize("image, server", [
-    ("docker/ucp:3.2.0", "https://index.docker.io/v1/"), ("registry.example.com:5000/mirantis/ucp:3.3.4", "registry.example.com:5000")])
+@pytest.mark.parametrize(
+    "image, server",
+    [
+        ("docker/ucp:3.2.0", "https://index.docker.io/v1/"),
+        ("registry.example.com:5000/mirantis/ucp:3.3.4", "registry.example.com:5000"),
+    ],
+)
 def test_credentials_are_for_the_registry_of_the_image(image, server):
     assert login_file(image, ("me", "pw")) == '{"auths": {"%s": {"auth": "bWU6cHc="}}}' % server

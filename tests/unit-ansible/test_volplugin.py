@@ -11,7 +11,15 @@ import types
 
 import pytest
 
-from ansible.module_utils import clusterctl_engine, volplugin_layout, volplugin_node, volplugin_release, volplugin_settings, volplugin_tool, volplugin_trial
+from ansible.module_utils import (
+    clusterctl_engine,
+    volplugin_layout,
+    volplugin_node,
+    volplugin_release,
+    volplugin_settings,
+    volplugin_tool,
+    volplugin_trial,
+)
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.volplugin_layout import DRIVER, daemons
 from ansible.module_utils.volplugin_networks import firewall_rules, outsiders
@@ -21,19 +29,43 @@ from stand_in import Engine
 NFS = {"backends": {"crud": "", "mount": "nfs", "snapshot": ""}, "driver": {}, "create": {}, "runtime": {}}
 CEPH = {"backend": "ceph", "create": {"size": "10MB"}}
 MANAGERS = [{"name": "m%d" % n, "address": "10.0.0.%d" % n} for n in (1, 2, 3)]
-SETTINGS = {"name": "n1", "address": "10.0.0.1", "managers": MANAGERS, "etcd_port": 2389, "api_port": 9005, "plugin_name": "volcontiv", "trial_wait": 2,
-            "wait": 1, "data_dir": "/nowhere", "global": {}, "policies": {}, "trials": {}, "python": "/usr/bin/python3", "supervise": "", "start_driver": ""}
+SETTINGS = {
+    "name": "n1",
+    "address": "10.0.0.1",
+    "managers": MANAGERS,
+    "etcd_port": 2389,
+    "api_port": 9005,
+    "plugin_name": "volcontiv",
+    "trial_wait": 2,
+    "wait": 1,
+    "data_dir": "/nowhere",
+    "global": {},
+    "policies": {},
+    "trials": {},
+    "python": "/usr/bin/python3",
+    "supervise": "",
+    "start_driver": "",
+}
 
 
 # ---- who may reach the store ------------------------------------------------------------------------
 
+
 def test_rules_are_spelt_as_iptables_shows_them():
     rules = firewall_rules(["10.0.0.7/24", "10.1.0.5", "fd00::/64"], [2389, 9005])
     assert rules[4].splitlines() == [
-        "*filter", ":CLUSTERCTL-VOLPLUGIN - [0:0]", ":CLUSTERCTL-VOLPLUGIN-OUT - [0:0]",
-        "-A CLUSTERCTL-VOLPLUGIN -s 10.0.0.0/24 -j RETURN", "-A CLUSTERCTL-VOLPLUGIN -s 10.1.0.5/32 -j RETURN", "-A CLUSTERCTL-VOLPLUGIN -i lo -j RETURN",
-        "-A CLUSTERCTL-VOLPLUGIN -p tcp -m tcp --dport 2389 -j DROP", "-A CLUSTERCTL-VOLPLUGIN -p tcp -m tcp --dport 9005 -j DROP",
-        "-A CLUSTERCTL-VOLPLUGIN-OUT -d 10.0.0.0/24 -j CLUSTERCTL-VOLPLUGIN", "-A CLUSTERCTL-VOLPLUGIN-OUT -d 10.1.0.5/32 -j CLUSTERCTL-VOLPLUGIN", "COMMIT"]
+        "*filter",
+        ":CLUSTERCTL-VOLPLUGIN - [0:0]",
+        ":CLUSTERCTL-VOLPLUGIN-OUT - [0:0]",
+        "-A CLUSTERCTL-VOLPLUGIN -s 10.0.0.0/24 -j RETURN",
+        "-A CLUSTERCTL-VOLPLUGIN -s 10.1.0.5/32 -j RETURN",
+        "-A CLUSTERCTL-VOLPLUGIN -i lo -j RETURN",
+        "-A CLUSTERCTL-VOLPLUGIN -p tcp -m tcp --dport 2389 -j DROP",
+        "-A CLUSTERCTL-VOLPLUGIN -p tcp -m tcp --dport 9005 -j DROP",
+        "-A CLUSTERCTL-VOLPLUGIN-OUT -d 10.0.0.0/24 -j CLUSTERCTL-VOLPLUGIN",
+        "-A CLUSTERCTL-VOLPLUGIN-OUT -d 10.1.0.5/32 -j CLUSTERCTL-VOLPLUGIN",
+        "COMMIT",
+    ]
     assert "-s fd00::/64 -j RETURN" in rules[6] and "10.0.0" not in rules[6] and rules[6].count("DROP") == 2
 
 
@@ -50,6 +82,7 @@ def test_nodes_outside_the_networks():
 
 
 # ---- release ------------------------------------------------------------------------------------------
+
 
 def archive(*names):
     buffer = io.BytesIO()
@@ -84,18 +117,29 @@ def test_a_release_is_installed_once(release, folder):
     assert not volplugin_release.is_current(settings)
     assert volplugin_release.install(settings) == ["installed volplugin 0.4"]
     assert volplugin_release.is_current(settings) and not volplugin_release.is_current(dict(settings, version="0.5"))
-    assert sorted(path.name for path in release.home.iterdir()) == ["apiserver", "release.json", "volcli", "volplugin", "volsupervisor"]
-    assert (release.home / "volcli").read_text() == folder + "volcli" and (release.home / "volcli").stat().st_mode & 0o111
+    assert sorted(path.name for path in release.home.iterdir()) == [
+        "apiserver",
+        "release.json",
+        "volcli",
+        "volplugin",
+        "volsupervisor",
+    ]
+    assert (release.home / "volcli").read_text() == folder + "volcli" and (
+        release.home / "volcli"
+    ).stat().st_mode & 0o111
     assert not list(release.data.iterdir()), "no archive stays"
     (release.home / "volcli").write_text("damaged")
     assert volplugin_release.installed() == {}
 
 
-@pytest.mark.parametrize("names, change, text", [
-    (volplugin_release.PROGRAMS, {"checksum": "0" * 64}, "it is damaged or another one"),
-    (("volmaster", "volplugin", "volcli"), {}, "has no program apiserver, volsupervisor"),
-    (("init/apiserver", "init/volplugin", "init/volsupervisor", "completion/volcli"), {}, "has no program volcli"),
-])
+@pytest.mark.parametrize(
+    "names, change, text",
+    [
+        (volplugin_release.PROGRAMS, {"checksum": "0" * 64}, "it is damaged or another one"),
+        (("volmaster", "volplugin", "volcli"), {}, "has no program apiserver, volsupervisor"),
+        (("init/apiserver", "init/volplugin", "init/volsupervisor", "completion/volcli"), {}, "has no program volcli"),
+    ],
+)
 def test_an_archive_that_is_refused_leaves_nothing(release, names, change, text):
     settings = dict(release.bring(archive(*names)), **change)
     with pytest.raises(Problem, match=text):
@@ -118,10 +162,17 @@ def test_an_archive_from_a_mirror(release):
     with http.server.HTTPServer(("127.0.0.1", 0), Mirror) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         place = "127.0.0.1:%d" % server.server_port
-        settings = {"version": "0.4", "checksum": hashlib.sha256(data).hexdigest(), "url": "http://%s/there" % place, "download_wait": 5}
+        settings = {
+            "version": "0.4",
+            "checksum": hashlib.sha256(data).hexdigest(),
+            "url": "http://%s/there" % place,
+            "download_wait": 5,
+        }
         volplugin_release.install(settings)
         assert volplugin_release.is_current(settings)
-        with pytest.raises(Problem, match="downloading http://%s/gone: .*set volplugin_archive to a mirror" % place) as refused:
+        with pytest.raises(
+            Problem, match="downloading http://%s/gone: .*set volplugin_archive to a mirror" % place
+        ) as refused:
             volplugin_release.install(dict(settings, url="http://me:secret@%s/gone" % place))
         assert "secret" not in str(refused.value)
         server.shutdown()
@@ -129,14 +180,18 @@ def test_an_archive_from_a_mirror(release):
 
 # ---- settings and policies ----------------------------------------------------------------------------
 
-@pytest.mark.parametrize("policies, trials, texts", [
-    ({"a": NFS, "b": CEPH}, {"a": {"mount": "10.0.0.9:/export"}}, []),
-    ({"a": NFS}, {}, ["names no share for the policy a"]),
-    ({"a": NFS}, {"a": {"mount": "/export"}}, ["names no share for the policy a"]),
-    ({"a": {"backends": {"mount": "floppy"}}, "b": {}}, {}, ["a names no back end", "b names no back end"]),
-    ({"a/b": CEPH, "c": "ceph"}, {}, ["'a/b' is no policy", "'c' is no policy"]),
-    ({}, {"a": {}}, ["there is no policy a"]),
-])
+
+@pytest.mark.parametrize(
+    "policies, trials, texts",
+    [
+        ({"a": NFS, "b": CEPH}, {"a": {"mount": "10.0.0.9:/export"}}, []),
+        ({"a": NFS}, {}, ["names no share for the policy a"]),
+        ({"a": NFS}, {"a": {"mount": "/export"}}, ["names no share for the policy a"]),
+        ({"a": {"backends": {"mount": "floppy"}}, "b": {}}, {}, ["a names no back end", "b names no back end"]),
+        ({"a/b": CEPH, "c": "ceph"}, {}, ["'a/b' is no policy", "'c' is no policy"]),
+        ({}, {"a": {}}, ["there is no policy a"]),
+    ],
+)
 def test_policies_that_cannot_be_meant(policies, trials, texts):
     found = wrong_policies(policies, trials)
     assert len(found) == len(texts) and all(text in message and hint for (message, hint), text in zip(found, texts))
@@ -196,20 +251,27 @@ def test_a_dry_run_names_uploads_without_making_them(volcli):
     wanted = dict(SETTINGS, policies={"a": NFS})
     named = volplugin_settings.Settings(wanted, dry=True).converge()
     assert volcli.uploads() == []
-    assert named == volplugin_settings.Settings(wanted).converge() == ["uploaded the global settings", "uploaded the policy a"]
+    assert (
+        named
+        == volplugin_settings.Settings(wanted).converge()
+        == ["uploaded the global settings", "uploaded the policy a"]
+    )
     assert not volplugin_settings.Settings(wanted, dry=True).converge()
 
 
-@pytest.mark.parametrize("user, more, named", [
-    ("no-such-user", {}, "made the user no-such-user"),
-    ("root", {"checksum": "other"}, "installed volplugin 0.4"),
-    ("root", {}, "set mode or owner of {}/home"),
-    ("root", {}, "wrote {}/config/rules.v4"),
-    ("root", {}, "closed the ports of the store"),
-    ("root", {}, "started " + DRIVER),
-    ("root", {}, "uploaded the global settings"),
-    ("root", {"store": False}, "removed the member of the store"),
-])
+@pytest.mark.parametrize(
+    "user, more, named",
+    [
+        ("no-such-user", {}, "made the user no-such-user"),
+        ("root", {"checksum": "other"}, "installed volplugin 0.4"),
+        ("root", {}, "set mode or owner of {}/home"),
+        ("root", {}, "wrote {}/config/rules.v4"),
+        ("root", {}, "closed the ports of the store"),
+        ("root", {}, "started " + DRIVER),
+        ("root", {}, "uploaded the global settings"),
+        ("root", {"store": False}, "removed the member of the store"),
+    ],
+)
 def test_compare_names_changes_without_making_them(plugin, release, volcli, monkeypatch, user, more, named):
     def run_command(words):
         assert words[1] in ("show", "check")
@@ -218,7 +280,15 @@ def test_compare_names_changes_without_making_them(plugin, release, volcli, monk
     def disk():
         return {path: path.stat().st_ctime_ns for path in volcli.folder.rglob("*") if path.name != "calls"}
 
-    settings = dict(SETTINGS, store=True, driver=True, networks=[], peer_port=2390, firewall="", **release.bring(archive(*volplugin_release.PROGRAMS)))
+    settings = dict(
+        SETTINGS,
+        store=True,
+        driver=True,
+        networks=[],
+        peer_port=2390,
+        firewall="",
+        **release.bring(archive(*volplugin_release.PROGRAMS))
+    )
     volplugin_release.install(settings)
     release.home.chmod(0o777)
     for name in ("HOME", "CONFIG", "DATA", "SYSTEMD"):
@@ -238,17 +308,25 @@ def test_a_refused_policy_is_named(volcli):
     assert volcli.uploads() == ["global upload", "policy upload a"]
 
 
-@pytest.mark.parametrize("text, reason", [
-    ("\nError: Invalid syntax\n\nNAME:\n   volcli - x\n", "Invalid syntax"),
-    ('time="2026-01-01" level=fatal msg="Policy \\"a\\" does not exist"\n', 'Policy "a" does not exist'),
-    ("JSON validation failed: name\n\n\nError: Response Status Code was 500, not 200\n", "JSON validation failed: name"),
-    ("panic: runtime error\n", "panic: runtime error"), ("", "no answer"),
-])
+@pytest.mark.parametrize(
+    "text, reason",
+    [
+        ("\nError: Invalid syntax\n\nNAME:\n   volcli - x\n", "Invalid syntax"),
+        ('time="2026-01-01" level=fatal msg="Policy \\"a\\" does not exist"\n', 'Policy "a" does not exist'),
+        (
+            "JSON validation failed: name\n\n\nError: Response Status Code was 500, not 200\n",
+            "JSON validation failed: name",
+        ),
+        ("panic: runtime error\n", "panic: runtime error"),
+        ("", "no answer"),
+    ],
+)
 def test_reason_in_one_line(text, reason):
     assert volplugin_tool.reason_in(text) == reason
 
 
 # ---- trial volumes ------------------------------------------------------------------------------------
+
 
 @pytest.fixture(name="docker")
 def engine_and_driver(tmp_path, monkeypatch):
@@ -259,10 +337,18 @@ def engine_and_driver(tmp_path, monkeypatch):
         kept.add(body["Name"])
         return 201, body
 
-    driver = {("POST", "/VolumeDriver.List"): lambda _body: {"Volumes": [{"Name": name} for name in sorted(kept)], "Err": ""},
-              ("POST", "/VolumeDriver.Mount"): {"Mountpoint": "/mnt", "Err": ""}, ("POST", "/VolumeDriver.Unmount"): {"Err": ""}}
+    driver = {
+        ("POST", "/VolumeDriver.List"): lambda _body: {"Volumes": [{"Name": name} for name in sorted(kept)], "Err": ""},
+        ("POST", "/VolumeDriver.Mount"): {"Mountpoint": "/mnt", "Err": ""},
+        ("POST", "/VolumeDriver.Unmount"): {"Err": ""},
+    }
     engine = {("POST", "/volumes/create"): made}
-    both = types.SimpleNamespace(kept=kept, driver=Engine(str(tmp_path / "driver"), driver), engine=Engine(str(tmp_path / "engine"), engine), removed=[])
+    both = types.SimpleNamespace(
+        kept=kept,
+        driver=Engine(str(tmp_path / "driver"), driver),
+        engine=Engine(str(tmp_path / "engine"), engine),
+        removed=[],
+    )
 
     def answer(method, path, body):
         return (204, None) if method == "DELETE" else Engine.answer(both.engine, method, path, body)
@@ -284,13 +370,18 @@ def open_engine(default, path=None, timeout=30):
 
 
 def trial(options=None, policy=None):
-    return volplugin_trial.Trial(dict(SETTINGS, policies={"shared": policy or CEPH}, trials={"shared": options or {}}), "shared")
+    return volplugin_trial.Trial(
+        dict(SETTINGS, policies={"shared": policy or CEPH}, trials={"shared": options or {}}), "shared"
+    )
 
 
 def test_a_trial_leaves_no_volume(docker):
     wanted = trial({"size": 10})
     assert wanted.run() == ""
-    assert docker.kept == {"shared/old"} and [words[0] for words in docker.removed] == ["10.0.0.1:9005", "10.0.0.2:9005"]
+    assert docker.kept == {"shared/old"} and [words[0] for words in docker.removed] == [
+        "10.0.0.1:9005",
+        "10.0.0.2:9005",
+    ]
     asked = [(path, body["Name"]) for _method, path, body in docker.driver.calls if "List" not in path]
     assert asked == [("/VolumeDriver.Mount", wanted.volume), ("/VolumeDriver.Unmount", wanted.volume)]
     created = docker.engine.calls[0][2]
@@ -298,7 +389,9 @@ def test_a_trial_leaves_no_volume(docker):
 
 
 def test_the_name_of_a_trial_volume_has_no_point():
-    assert volplugin_trial.Trial(dict(SETTINGS, name="n1.example.com", policies={"a": CEPH}), "a").volume.startswith("a/clusterctl-n1_example_com-")
+    assert volplugin_trial.Trial(dict(SETTINGS, name="n1.example.com", policies={"a": CEPH}), "a").volume.startswith(
+        "a/clusterctl-n1_example_com-"
+    )
 
 
 def test_a_trial_volume_is_locked_so_that_the_driver_reports_a_failed_mount():
@@ -312,16 +405,27 @@ def test_a_volume_that_an_earlier_trial_left_is_used(docker):
     assert trial({"size": 10}).volume != wanted.volume
 
 
-@pytest.mark.parametrize("where, path, answer, text", [
-    ("engine", "/volumes/create", (500, {"message": "create x: VolumeDriver.Create: rbd: no monitor"}), "cannot make the volume shared/clusterctl-n1-"),
-    ("driver", "/VolumeDriver.Mount", {"Err": "access denied by server"}, "access denied by server"),
-    ("driver", "/VolumeDriver.Unmount", {"Err": "device is busy"}, "device is busy"),
-    ("driver", "/VolumeDriver.List", {"Err": "etcd cluster is unavailable"}, "etcd cluster is unavailable"),
-])
+@pytest.mark.parametrize(
+    "where, path, answer, text",
+    [
+        (
+            "engine",
+            "/volumes/create",
+            (500, {"message": "create x: VolumeDriver.Create: rbd: no monitor"}),
+            "cannot make the volume shared/clusterctl-n1-",
+        ),
+        ("driver", "/VolumeDriver.Mount", {"Err": "access denied by server"}, "access denied by server"),
+        ("driver", "/VolumeDriver.Unmount", {"Err": "device is busy"}, "device is busy"),
+        ("driver", "/VolumeDriver.List", {"Err": "etcd cluster is unavailable"}, "etcd cluster is unavailable"),
+    ],
+)
 def test_what_fails_is_told_with_policy_and_back_end(docker, where, path, answer, text):
     getattr(docker, where).answers[("POST", path)] = answer
     message = trial().run()
-    assert message.startswith("volumes of the policy shared do not work here, their back end is ceph: cannot ") and text in message
+    assert (
+        message.startswith("volumes of the policy shared do not work here, their back end is ceph: cannot ")
+        and text in message
+    )
 
 
 def test_a_server_of_nfs_that_does_not_answer_is_not_asked_to_mount(docker, monkeypatch):
@@ -337,17 +441,21 @@ def test_a_server_of_nfs_that_does_not_answer_is_not_asked_to_mount(docker, monk
 
 # ---- managers that the driver knows ---------------------------------------------------------------------
 
-@pytest.mark.parametrize("known, managers, after", [
-    ("", "123", "123"),        # installed now
-    ("123", "123", "123"),
-    ("123", "1234", "123"),    # one more is no reason for a restart
-    ("123", "234", "123"),
-    ("123", "345", "345"),     # one is left
-    ("123", "3", "3"),         # after a recovery
-    ("1", "123", "123"),
-    ("1", "1", "1"),
-    ("1", "2", "2"),
-])
+
+@pytest.mark.parametrize(
+    "known, managers, after",
+    [
+        ("", "123", "123"),  # installed now
+        ("123", "123", "123"),
+        ("123", "1234", "123"),  # one more is no reason for a restart
+        ("123", "234", "123"),
+        ("123", "345", "345"),  # one is left
+        ("123", "3", "3"),  # after a recovery
+        ("1", "123", "123"),
+        ("1", "1", "1"),
+        ("1", "2", "2"),
+    ],
+)
 def test_members_that_a_driver_is_told_of(monkeypatch, tmp_path, known, managers, after):
     def links(numbers):
         return ["http://10.0.0.%s:2389" % number for number in numbers]
@@ -363,13 +471,18 @@ def test_members_that_a_driver_is_told_of(monkeypatch, tmp_path, known, managers
 
 # ---- filters --------------------------------------------------------------------------------------------
 
+
 @pytest.fixture(name="filters")
 def filters_of_the_role(role_filter):
     return role_filter("volplugin")
 
 
 def test_one_manager_begins_the_store(filters):
-    hosts = {"a": {"clusterctl_role": "worker"}, "b": {"clusterctl_role": "manager"}, "c": {"clusterctl_role": "manager"}}
+    hosts = {
+        "a": {"clusterctl_role": "worker"},
+        "b": {"clusterctl_role": "manager"},
+        "c": {"clusterctl_role": "manager"},
+    }
     assert [filters.volplugin_begins(hosts, name, list(hosts)) for name in "bc"] == [True, False]
     assert filters.volplugin_begins(hosts, "c", ["a", "c"]), "b has failed"
     for host in hosts.values():
@@ -378,17 +491,38 @@ def test_one_manager_begins_the_store(filters):
 
 
 def test_data_of_a_store_on_managers_that_do_not_answer(filters):
-    hosts = {"a": {}, "b": {}, "c": {"clusterctl_recorded": {"volplugin": "1f"}}, "d": {"clusterctl_recorded": {"etcd": "2f"}}}
-    answers = [{"volplugin_other": "a", "has_data": True}, {"volplugin_other": "b", "has_data": False},
-               {"volplugin_other": "c", "unreachable": True}, {"volplugin_other": "d", "unreachable": True}]
+    hosts = {
+        "a": {},
+        "b": {},
+        "c": {"clusterctl_recorded": {"volplugin": "1f"}},
+        "d": {"clusterctl_recorded": {"etcd": "2f"}},
+    }
+    answers = [
+        {"volplugin_other": "a", "has_data": True},
+        {"volplugin_other": "b", "has_data": False},
+        {"volplugin_other": "c", "unreachable": True},
+        {"volplugin_other": "d", "unreachable": True},
+    ]
     assert filters.volplugin_holders(hosts, answers) == ["a", "c"]
 
 
 def test_managers_and_networks(filters):
-    hosts = {"a": {"clusterctl_managers": ["a", "b", "gone"], "clusterctl_peer": "b", "ansible_host": "10.0.0.1", "clusterctl_node": {"subnet": "10.0.0.0/24"}},
-             "b": {"ansible_host": "192.0.2.2", "etcd_address": "10.0.0.2"}}
-    assert filters.volplugin_managers(hosts, "a") == [{"name": "a", "address": "10.0.0.1"}, {"name": "b", "address": "10.0.0.2"}]
-    assert filters.volplugin_networks(hosts, "a", []) == ["10.0.0.0/24"] and filters.volplugin_networks(hosts, "a", ["10.0.0.0/8"]) == ["10.0.0.0/8"]
+    hosts = {
+        "a": {
+            "clusterctl_managers": ["a", "b", "gone"],
+            "clusterctl_peer": "b",
+            "ansible_host": "10.0.0.1",
+            "clusterctl_node": {"subnet": "10.0.0.0/24"},
+        },
+        "b": {"ansible_host": "192.0.2.2", "etcd_address": "10.0.0.2"},
+    }
+    assert filters.volplugin_managers(hosts, "a") == [
+        {"name": "a", "address": "10.0.0.1"},
+        {"name": "b", "address": "10.0.0.2"},
+    ]
+    assert filters.volplugin_networks(hosts, "a", []) == ["10.0.0.0/24"] and filters.volplugin_networks(
+        hosts, "a", ["10.0.0.0/8"]
+    ) == ["10.0.0.0/8"]
     hosts["a"]["control_subnet"] = "10.0.0.0/16"
     assert filters.volplugin_networks(hosts, "a", []) == ["10.0.0.0/16"]
 

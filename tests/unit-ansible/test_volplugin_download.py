@@ -1,4 +1,6 @@
-"""volplugin's archive is downloaded from an HTTPS server on loopback, whose certificate is as plain as those of many sites."""
+"""volplugin's archive is downloaded from an HTTPS server on loopback, whose certificate is as plain as those of many
+sites.
+"""
 
 import base64
 import http.server
@@ -22,7 +24,9 @@ openssl req -x509 $key -subj /CN=mirror -CA ca.crt -CAkey ca.key -addext subject
 class Mirror(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         known = self.headers["Authorization"] == "Basic " + base64.b64encode(b"me:se@cret").decode()
-        self.send_response({"/open": 200, "/closed": 200 if known else 401, "/hidden": 200 if known else 404}.get(self.path, 302))
+        self.send_response(
+            {"/open": 200, "/closed": 200 if known else 401, "/hidden": 200 if known else 404}.get(self.path, 302)
+        )
         self.send_header("WWW-Authenticate", 'Basic realm="mirror"')
         self.send_header("Location", f"https://localhost:{self.server.server_port}" + self.path.removeprefix("/moved"))
         self.send_header("Content-Length", "7")

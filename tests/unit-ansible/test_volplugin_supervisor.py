@@ -8,9 +8,20 @@ from ansible.module_utils import clusterctl_problem, volplugin_supervision, volp
 from ansible.module_utils.volplugin_layout import SUPERVISOR, daemons
 from ansible.module_utils.volplugin_supervisor import GRACE, LEASE, LOCK, TICK, TTL, Candidate, StoreError
 
-SETTINGS = {"name": "m1", "managers": [{}, {}], "etcd_port": 2389, "api_port": 9005, "plugin_name": "volcontiv", "verify_wait": 1,
-            "python": "/usr/bin/python3", "supervise": "", "start_driver": ""}
-EARLIER_UNIT = "ExecStart=/usr/local/lib/clusterctl-volplugin/volsupervisor --etcd http://127.0.0.1:2389 --host-label m1\n"
+SETTINGS = {
+    "name": "m1",
+    "managers": [{}, {}],
+    "etcd_port": 2389,
+    "api_port": 9005,
+    "plugin_name": "volcontiv",
+    "verify_wait": 1,
+    "python": "/usr/bin/python3",
+    "supervise": "",
+    "start_driver": "",
+}
+EARLIER_UNIT = (
+    "ExecStart=/usr/local/lib/clusterctl-volplugin/volsupervisor --etcd http://127.0.0.1:2389 --host-label m1\n"
+)
 
 
 class World:
@@ -26,8 +37,14 @@ class World:
                 if name in self.cut_off:
                     raise StoreError("no majority")
                 return method(*arguments)
+
             return call
-        return types.SimpleNamespace(get=reachable(self.get), replace=reachable(self.replace), remove=reachable(lambda key, _seen: self.keys.pop(key)))
+
+        return types.SimpleNamespace(
+            get=reachable(self.get),
+            replace=reachable(self.replace),
+            remove=reachable(lambda key, _seen: self.keys.pop(key)),
+        )
 
     def get(self, key):
         record = self.keys.get(key, {})
@@ -37,7 +54,11 @@ class World:
         if self.get(key) != seen:
             return False
         self.index += 1
-        self.keys[key] = {"value": value, "modifiedIndex": self.index, **({"ttl": ttl, "ends": self.now + ttl} if ttl else {})}
+        self.keys[key] = {
+            "value": value,
+            "modifiedIndex": self.index,
+            **({"ttl": ttl, "ends": self.now + ttl} if ttl else {}),
+        }
         return True
 
     def lock(self, label):
@@ -119,7 +140,11 @@ def supervision_on_a_manager(world, tmp_path, monkeypatch):
         (tmp_path / SUPERVISOR).write_text(unit or daemons(SETTINGS, [], "")[SUPERVISOR]["files"][0]["content"])
         monkeypatch.setattr(volplugin_supervision, "SYSTEMD", f"{tmp_path}/")
         monkeypatch.setattr(volplugin_supervision, "Store", lambda _host, _port: world.member(name))
-        monkeypatch.setattr(volplugin_supervision, "processes", lambda: [(1, ["/x/volsupervisor"])] * (strays + world.running().count(name)))
+        monkeypatch.setattr(
+            volplugin_supervision,
+            "processes",
+            lambda: [(1, ["/x/volsupervisor"])] * (strays + world.running().count(name)),
+        )
         return volplugin_supervision.Supervision(dict(SETTINGS, name=name))
 
     return seen_from
@@ -136,12 +161,12 @@ def test_verify_takes_no_lease_of_a_dead_manager_for_a_supervisor(world, seen_fr
 @pytest.mark.parametrize("name, count", [("m1", "2 here"), ("m2", "1 here and one on m1")])
 def test_a_second_supervisor_is_a_fault(world, seen_from, name, count):
     world.sleep(TTL)
-    warning, = seen_from(name, strays=1).warnings()
+    (warning,) = seen_from(name, strays=1).warnings()
     assert warning["fault"] and warning["message"].endswith(count)
 
 
 def test_a_manager_of_an_earlier_release_only_warns(world, seen_from):
     world.alive.clear()
     supervision = seen_from("m1", strays=1, unit=EARLIER_UNIT)
-    warning, = supervision.warnings()
+    (warning,) = supervision.warnings()
     assert supervision.missing() == "" and "fault" not in warning and "node update" in warning["hint"]

@@ -1,4 +1,6 @@
-"""The catalog of the backups of volumes is read from restic's tags, and only good backups of the same data displace one."""
+"""The catalog of the backups of volumes is read from restic's tags, and only good backups of the same data displace
+one.
+"""
 
 import pathlib
 import sys
@@ -8,34 +10,78 @@ import pytest
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"))
 from clusterctl_volumes import catalog
 
-GIB, LATER = 1 << 30, 2 * 10 ** 9
-PLACE = {"kind": "volume", "source": "rows", "data": "a", "bytes": GIB, "files": 3, "is_file": False, "labels": {}, "options": {}}
+GIB, LATER = 1 << 30, 2 * 10**9
+PLACE = {
+    "kind": "volume",
+    "source": "rows",
+    "data": "a",
+    "bytes": GIB,
+    "files": 3,
+    "is_file": False,
+    "labels": {},
+    "options": {},
+}
 
 
 def snapshot(number, read_back=True, parts=1, group="g", node="node1", **place):
-    backup = {"id": f"job{number}", "group": group + node, "parts": parts, "paused_ms": 5, "hostname": node, "services": ["db"], "user_mapping": []}
-    return {"id": f"{number}{group}{place}", "time": f"2027-01-0{number}T03:00:00.5+01:00", "hostname": node,
-            "tags": catalog.tags_of(backup, {**PLACE, **place}) + ["read-back"] * read_back}
+    backup = {
+        "id": f"job{number}",
+        "group": group + node,
+        "parts": parts,
+        "paused_ms": 5,
+        "hostname": node,
+        "services": ["db"],
+        "user_mapping": [],
+    }
+    return {
+        "id": f"{number}{group}{place}",
+        "time": f"2027-01-0{number}T03:00:00.5+01:00",
+        "hostname": node,
+        "tags": catalog.tags_of(backup, {**PLACE, **place}) + ["read-back"] * read_back,
+    }
 
 
 def test_odd_names_and_labels_survive_the_tags_and_foreign_snapshots_are_left_out():
     odd = {"kind": "bind", "source": "/srv/a, b=%41\n", "labels": {"x,y": "1=2,3"}}
     own = snapshot(1, **odd)
-    backups = catalog.backups_in([own, {"id": "x", "time": own["time"], "hostname": "laptop", "tags": None}], "volumes-0a")
+    backups = catalog.backups_in(
+        [own, {"id": "x", "time": own["time"], "hostname": "laptop", "tags": None}], "volumes-0a"
+    )
     backup = backups.pop()
     assert not backups
     assert not any("," in tag for tag in own["tags"]) and odd.items() <= backup["volumes"][0].items()
     assert (backup["time"], backup["read_back"], catalog.file_of(odd)) == (1798768800, True, "srv-a-b-41.tar")
 
 
-@pytest.mark.parametrize("snapshots, gone", [
-    pytest.param([snapshot(1), snapshot(2), snapshot(3)], ["job1"], id="the oldest"),
-    pytest.param([snapshot(1), snapshot(2), snapshot(3, False), snapshot(4, False)], [], id="unread ones displace none"),
-    pytest.param([snapshot(1, False), snapshot(2), snapshot(3, parts=2)], ["job3", "job1"], id="unread and incomplete ones go"),
-    pytest.param([snapshot(1), snapshot(2), *(snapshot(number, data="b") for number in (3, 4, 5))], ["job3"], id="an empty start"),
-    pytest.param([snapshot(1), snapshot(2), *(snapshot(number, bytes=GIB // 3) for number in (3, 4, 5))], ["job3", "job1"], id="the data has shrunk"),
-    pytest.param([snapshot(number, node=node) for number in (1, 2) for node in ("node1", "node2")], [], id="two nodes in one job count once"),
-])
+@pytest.mark.parametrize(
+    "snapshots, gone",
+    [
+        pytest.param([snapshot(1), snapshot(2), snapshot(3)], ["job1"], id="the oldest"),
+        pytest.param(
+            [snapshot(1), snapshot(2), snapshot(3, False), snapshot(4, False)], [], id="unread ones displace none"
+        ),
+        pytest.param(
+            [snapshot(1, False), snapshot(2), snapshot(3, parts=2)],
+            ["job3", "job1"],
+            id="unread and incomplete ones go",
+        ),
+        pytest.param(
+            [snapshot(1), snapshot(2), *(snapshot(number, data="b") for number in (3, 4, 5))],
+            ["job3"],
+            id="an empty start",
+        ),
+        pytest.param(
+            [snapshot(1), snapshot(2), *(snapshot(number, bytes=GIB // 3) for number in (3, 4, 5))],
+            ["job3", "job1"],
+            id="the data has shrunk",
+        ),
+        pytest.param(
+            [snapshot(number, node=node) for number in (1, 2) for node in ("node1", "node2")],
+            [],
+            id="two nodes in one job count once",
+        ),
+    ],
+)
 def test_backups_expire_when_two_stay(snapshots, gone):
     backups = catalog.backups_in(snapshots, "volumes-0a")
     assert [one["id"] for one in catalog.expired(backups, 2, "volumes-0a", LATER)] == gone
@@ -55,9 +101,15 @@ def test_backups_in_a_damaged_repository_stay_until_the_new_one_has_enough():
 
 
 def test_a_repeated_run_is_listed_once_and_its_instants_are_not_mixed():
-    snapshots = [snapshot(1, False, 2, "first"), *(snapshot(1, True, 2, "second", source=name) for name in ("rows", "log")), snapshot(1, False, 1, "third")]
+    snapshots = [
+        snapshot(1, False, 2, "first"),
+        *(snapshot(1, True, 2, "second", source=name) for name in ("rows", "log")),
+        snapshot(1, False, 1, "third"),
+    ]
     entries = catalog.listed(catalog.backups_in(snapshots, "volumes-0a"), 10)
-    assert [(entry["read_back"], [one["source"] for one in entry["volumes"]]) for entry in entries] == [(True, ["rows", "log"])]
+    assert [(entry["read_back"], [one["source"] for one in entry["volumes"]]) for entry in entries] == [
+        (True, ["rows", "log"])
+    ]
 
 
 def test_a_short_list_still_has_the_newest_backup_of_former_data():

@@ -1,4 +1,6 @@
-"""Each linter and each compiler passes a small good tree with the project's settings, and fails when a fault is planted in it."""
+"""Each linter and each compiler passes a small good tree with the project's settings, and fails when a fault is planted
+in it.
+"""
 
 import re
 
@@ -7,14 +9,26 @@ import pytest
 from small_tree import TOP, SmallTree
 
 LINT = ("scripts/test.d/lint", "build/steps")
-COPIED = ["scripts/test.d/lint*", "scripts/test.d/mypy.ini", "scripts/test.d/pylintrc", ".clang-*", ".yamllint", ".ansible-lint", "CMake*", "cmake",
-          "clusterctl/base/annotations.h"]
+COPIED = [
+    "scripts/test.d/lint*",
+    "scripts/test.d/mypy.ini",
+    "scripts/test.d/pylintrc",
+    ".clang-*",
+    ".yamllint",
+    ".ansible-lint",
+    "CMake*",
+    "cmake",
+    "clusterctl/base/annotations.h",
+]
 EXEMPT = (TOP / "scripts/test.d/lint.exempt").read_text().split()[1::2]
 HELPER = "def double(number: int) -> int:\n    return 2 * number\n"
 GOOD = {
     **dict.fromkeys(EXEMPT, ""),
     "build/steps": "",
-    "clusterctl/CMakeLists.txt": "clusterctl_library(base)\nadd_executable(clusterctl main.cpp)\ntarget_link_libraries(clusterctl clusterctl_base)\n",
+    "clusterctl/CMakeLists.txt": (
+        "clusterctl_library(base)\nadd_executable(clusterctl main.cpp)\ntarget_link_libraries(clusterctl"
+        " clusterctl_base)\n"
+    ),
     "clusterctl/precompiled.h": "",
     "clusterctl/main.cpp": "int main() {}\n",
     "clusterctl/base/one.cpp": '#include "base/one.h"\n',
@@ -44,9 +58,24 @@ FAULTS = [
     ("python", "tests/no-suffix", "#!/usr/bin/python3 -IS\nprint(unknown)\n", "undefined-variable"),
     ("python", "tests/same-name/helper.py", "print(unknown)\n", "undefined-variable"),
     ("types", "scripts/untyped", "#!/usr/bin/python3\ndef main(): pass\n", "[no-untyped-def]"),
-    ("types", "roles/two/library/helper.py", "from ansible.module_utils.helper import double\ndouble('1')\n", "[arg-type]"),
-    ("types", "roles/two/module_utils/look.py", "from ansible.module_utils.look_helper import double\ndouble()\n", "[call-arg]"),
-    ("types", "roles/two/library/calls_exempt.py", "from ansible.module_utils.clusterctl_files import double\ndouble()\n", "[call-arg]"),
+    (
+        "types",
+        "roles/two/library/helper.py",
+        "from ansible.module_utils.helper import double\ndouble('1')\n",
+        "[arg-type]",
+    ),
+    (
+        "types",
+        "roles/two/module_utils/look.py",
+        "from ansible.module_utils.look_helper import double\ndouble()\n",
+        "[call-arg]",
+    ),
+    (
+        "types",
+        "roles/two/library/calls_exempt.py",
+        "from ansible.module_utils.clusterctl_files import double\ndouble()\n",
+        "[call-arg]",
+    ),
     ("types", "roles/two/action_plugins/action.py", "from package.helper import double\ndouble(1, 2)\n", "[call-arg]"),
     ("types", "roles/two/library/misspelt.py", "from ansible.module_utils.hepler import double\n", "[import"),
     ("types", "playbooks/plugins/module_utils/clusterctl_files.py", "def exempt():\n    double()\n", "[call-arg]"),
@@ -54,7 +83,12 @@ FAULTS = [
     ("tidy", "clusterctl/base/one.h", ZERO_POINTER, "modernize-use-nullptr"),
     ("tidy", "clusterctl/main.cpp", ZERO_POINTER, "modernize-use-nullptr"),
     ("tidy", "clusterctl/base/folder/two.cpp", DIVISION, "clang-analyzer-core.DivideZero"),
-    ("tidy", "clusterctl/base/one.cpp", "#include <string>\nchar first(std::string s) { auto* p = s.c_str(); s += s; return *p; }\n", "InnerPointer"),
+    (
+        "tidy",
+        "clusterctl/base/one.cpp",
+        "#include <string>\nchar first(std::string s) { auto* p = s.c_str(); s += s; return *p; }\n",
+        "InnerPointer",
+    ),
 ]
 
 
@@ -110,11 +144,15 @@ def record_lint(tree, latest="passed", commit=""):
     tree.commit()
 
 
-@pytest.mark.parametrize("check, name, fault", [
-    ("python", "tests/größe one.py", "print(unknown)\n"),
-    ("tidy", "clusterctl/base/one.cpp", DIVISION),
-    ("tidy", "clusterctl/base/not_included.h", ZERO_POINTER),
-], ids=["python", "source", "header"])
+@pytest.mark.parametrize(
+    "check, name, fault",
+    [
+        ("python", "tests/größe one.py", "print(unknown)\n"),
+        ("tidy", "clusterctl/base/one.cpp", DIVISION),
+        ("tidy", "clusterctl/base/not_included.h", ZERO_POINTER),
+    ],
+    ids=["python", "source", "header"],
+)
 def test_a_slow_linter_reads_a_file_that_is_new_or_has_changed_since_its_green_run(tree, check, name, fault):
     tree.append(name, fault)
     record_lint(tree)
@@ -139,17 +177,23 @@ def test_a_changed_module_or_header_fails_the_unchanged_file_that_uses_it(tree):
     tree.replace("tests/doubling.py", "number: int", "number: int, other: int")
     tree.replace("clusterctl/base/one.h", "return 1", "return 0")
     output = tree.fails(*LINT, "python", "tidy")
-    assert re.search("caller.py:.*no-value-for-parameter", output) and re.search("two/a.cpp:.*DivideZero", output), output
+    assert re.search("caller.py:.*no-value-for-parameter", output) and re.search(
+        "two/a.cpp:.*DivideZero", output
+    ), output
 
 
-@pytest.mark.parametrize("record, changed", [
-    ({"latest": "failed"}, "README.md"),
-    ({"commit": "0123456789ab"}, "README.md"),
-    ({"commit": "-"}, "README.md"),
-    ({}, ".clang-tidy"),
-    ({}, "scripts/test.d/pylintrc"),
-    ({}, "scripts/test.d/lint.exempt"),
-], ids=str)
+@pytest.mark.parametrize(
+    "record, changed",
+    [
+        ({"latest": "failed"}, "README.md"),
+        ({"commit": "0123456789ab"}, "README.md"),
+        ({"commit": "-"}, "README.md"),
+        ({}, ".clang-tidy"),
+        ({}, "scripts/test.d/pylintrc"),
+        ({}, "scripts/test.d/lint.exempt"),
+    ],
+    ids=str,
+)
 def test_every_file_is_read_without_a_green_run_with_the_same_settings(tree, record, changed):
     tree.append("clusterctl/base/one.cpp", DIVISION)
     record_lint(tree, **record)
@@ -172,10 +216,21 @@ def test_clang_tidy_finds_a_fault_in_each_of_many_rooms(tree):
     assert sorted(re.findall(r"clusterctl/(\w+)/a.cpp:.*DivideZero", output)) == sorted(rooms)
 
 
-@pytest.mark.parametrize("preset, text, finding", [
-    ("release", "void take(int unused) {}\n", "-Werror=unused-parameter"),
-    ("asan", '#include "base/annotations.h"\nclusterctl::Mutex mutex;\nint count GUARDED_BY(mutex);\nint get() { return count; }\n', "-Werror,-Wthread-safety"),
-], ids=["release", "asan"])
+@pytest.mark.parametrize(
+    "preset, text, finding",
+    [
+        ("release", "void take(int unused) {}\n", "-Werror=unused-parameter"),
+        (
+            "asan",
+            (
+                '#include "base/annotations.h"\nclusterctl::Mutex mutex;\nint count GUARDED_BY(mutex);\nint get() {'
+                " return count; }\n"
+            ),
+            "-Werror,-Wthread-safety",
+        ),
+    ],
+    ids=["release", "asan"],
+)
 def test_a_compiler_warning_fails_the_build_in_ci(tree, preset, text, finding):
     flags = re.search(r"(?m)^export (CXXFLAGS=\S+)", (TOP / ".ci/run").read_text())[1]
     tree.passes("env", flags, "cmake", "--preset", preset, "-DCLUSTERCTL_TESTS=OFF")

@@ -1,6 +1,8 @@
-"""The tests that compare documents with sources, and the fuzz suite, fail when a fault is planted in a copy of the tree.
+"""The tests that compare documents with sources, and the fuzz suite, fail when a fault is planted in a copy of the
+tree.
 
-The linters have their faults in lint_test.py. architecture_test.py, openapi_test.py and runner_test.py plant their own."""
+The linters have their faults in lint_test.py. architecture_test.py, openapi_test.py and runner_test.py plant their
+own."""
 
 import runpy
 import sys
@@ -48,7 +50,11 @@ def tree(shared_tree):
 
 
 def load_test(tree, file, words):
-    [test] = [value for name, value in runpy.run_path(str(tree.top / f"tests/unit/{file}_test.py")).items() if name.startswith("test_") and words in name]
+    [test] = [
+        value
+        for name, value in runpy.run_path(str(tree.top / f"tests/unit/{file}_test.py")).items()
+        if name.startswith("test_") and words in name
+    ]
     return test
 
 
@@ -67,10 +73,19 @@ def test_a_renamed_variable_outdates_the_generated_page(tree):
     assert "out of date" in tree.fails("scripts/gen-variables", "--check")
 
 
-@pytest.mark.parametrize("body, finding", [("int most = __INT_MAX__; most += size > 0;", "signed integer overflow"), ("", "is not instrumented")],
-                         ids=["overflow", "no-parser"])
+@pytest.mark.parametrize(
+    "body, finding",
+    [("int most = __INT_MAX__; most += size > 0;", "signed integer overflow"), ("", "is not instrumented")],
+    ids=["overflow", "no-parser"],
+)
 def test_a_faulty_fuzz_target_fails_the_suite(tree, body, finding):
-    tree.append("target.cpp", f'extern "C" int LLVMFuzzerTestOneInput(const char*, unsigned long size) {{ {body} return 0; }}\n')
+    tree.append(
+        "target.cpp", f'extern "C" int LLVMFuzzerTestOneInput(const char*, unsigned long size) {{ {body} return 0; }}\n'
+    )
     (tree.top / "build/asan/bin").mkdir(parents=True, exist_ok=True)
-    tree.passes("clang++-19", "-fsanitize=fuzzer,undefined", "-fuse-ld=lld", "target.cpp", "-o", "build/asan/bin/fuzz_sse")
-    assert finding in tree.fails(sys.executable, "-m", "pytest", "--tb=short", "tests/fuzz/test_fuzz.py::test_the_fuzzer_finds_nothing[sse]")
+    tree.passes(
+        "clang++-19", "-fsanitize=fuzzer,undefined", "-fuse-ld=lld", "target.cpp", "-o", "build/asan/bin/fuzz_sse"
+    )
+    assert finding in tree.fails(
+        sys.executable, "-m", "pytest", "--tb=short", "tests/fuzz/test_fuzz.py::test_the_fuzzer_finds_nothing[sse]"
+    )

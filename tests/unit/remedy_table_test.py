@@ -1,4 +1,6 @@
-"""The table of remedies covers every health check. docs/checks.md is generated from the checks, and health_test keeps it true."""
+"""The table of remedies covers every health check. docs/checks.md is generated from the checks, and health_test keeps
+it true.
+"""
 
 import pathlib
 import re
@@ -7,12 +9,18 @@ from remedy_rows import Elsewhere, Row, name_of
 from remedy_table import TABLE, as_text
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-CHECKS = set(re.findall(r"(?m)^\| `(\w+)` \| (?:note|warning|unknown|critical) \|", (TESTS.parent / "docs/checks.md").read_text()))
+CHECKS = set(
+    re.findall(
+        r"(?m)^\| `(\w+)` \| (?:note|warning|unknown|critical) \|", (TESTS.parent / "docs/checks.md").read_text()
+    )
+)
 ROWS = [row for row in TABLE if isinstance(row, Row)]
 
 
 def test_every_check_has_a_row_or_a_reason():
-    assert {row.check for row in TABLE} == CHECKS, "tests/common/remedy_table.py needs a row for each check, and for nothing else"
+    assert {
+        row.check for row in TABLE
+    } == CHECKS, "tests/common/remedy_table.py needs a row for each check, and for nothing else"
     assert len({name_of(row) for row in TABLE}) == len(TABLE)
 
 

@@ -1,4 +1,7 @@
-"""scripts/test looks after the lab's engine. Here the engine is an idle process named dockerd, and its containers are lines of a file."""
+"""scripts/test looks after the lab's engine.
+
+Here the engine is an idle process named dockerd, and its containers are lines of a file.
+"""
 
 import fcntl
 import os
@@ -74,7 +77,10 @@ def test_a_lock_of_another_lab_or_run_keeps_the_engine(tree, lock):
 def test_only_nodes_of_ended_runs_are_removed(tree):
     impossible_pid = 2**22 + 1
     kept = f"demo|lab|\nforeign||\nnamed|mine|by-hand\nolder-tree|both|{os.getpid()}-123\n"
-    tree.write("containers", kept + f"dead|one|{impossible_pid}-t5\nreused-pid|two|{os.getpid()}-t0\nold|both|{impossible_pid}-123\n")
+    tree.write(
+        "containers",
+        kept + f"dead|one|{impossible_pid}-t5\nreused-pid|two|{os.getpid()}-t0\nold|both|{impossible_pid}-123\n",
+    )
     tree.suite("cp containers at-start")
     tree.rows("lab")
     assert tree.read("at-start") == tree.read("containers") == kept
@@ -82,23 +88,36 @@ def test_only_nodes_of_ended_runs_are_removed(tree):
 
 
 def test_the_nodes_of_a_running_suite_outlast_the_suite_beside_it(tree):
-    tree.suite(""". scripts/test.d/leftovers.sh; rmdir "$scratch"
+    tree.suite(
+        """. scripts/test.d/leftovers.sh; rmdir "$scratch"
         case $name in
           lab) echo "node1|one|$CLUSTERCTL_TEST_RUN" >containers; touch up; ./wait-for third; [ -s containers ] ;;
           trixie) ./wait-for up ;;
           tour) touch third ;;
-        esac""")
+        esac"""
+    )
     assert len(tree.rows("lab", "trixie", "tour")) == 3 and tree.read("containers") == ""
 
 
 @pytest.mark.parametrize("number, code", [(signal.SIGINT, 130), (signal.SIGTERM, 143)])
 def test_an_interrupted_run_ends_its_tests_nodes_and_engine(tree, number, code):
     tree.project("")
-    tree.write("test", '#!/bin/sh\necho "node1|one|$CLUSTERCTL_TEST_RUN" >containers\nsetsid flock daemon sh -c "touch up; sleep 600"\n')
+    tree.write(
+        "test",
+        (
+            '#!/bin/sh\necho "node1|one|$CLUSTERCTL_TEST_RUN" >containers\nsetsid flock daemon sh -c "touch up; sleep'
+            ' 600"\n'
+        ),
+    )
     tree.write("tests/lab/test_long.py", "import os\ndef test_long():\n    os.system('./test')\n")
     with tree.start("lab") as runner:
         tree.run(tree.top / "up", program="wait-for")
         second = tree.run("roles")
         runner.send_signal(number)
     assert second.returncode == 1 and "another scripts/test" in second.stderr
-    assert (runner.returncode, tree.read("containers"), is_held(tree, "daemon"), is_held(tree, "alive")) == (code, "", False, False)
+    assert (runner.returncode, tree.read("containers"), is_held(tree, "daemon"), is_held(tree, "alive")) == (
+        code,
+        "",
+        False,
+        False,
+    )

@@ -12,7 +12,13 @@ TABLE = "scripts/test.d/last-green.txt"
 @pytest.fixture(name="tree")
 def tree_with_four_parts(tmp_path):
     tree = Tree(tmp_path)
-    tree.table("parts", *(f"Part('{name}', 'roles', 'roles', 10, '', '{name}/', covers='roles/{name}/ *word_{name}')" for name in "abcd"))
+    tree.table(
+        "parts",
+        *(
+            f"Part('{name}', 'roles', 'roles', 10, '', '{name}/', covers='roles/{name}/ *word_{name}')"
+            for name in "abcd"
+        ),
+    )
     for name in "abcd":
         tree.write(f"tests/{name}/test_it.py", PASSES)
         tree.write(f"roles/{name}/main.yml", name)
@@ -26,15 +32,28 @@ def recorded(tree):
 def all_green(tree):
     """Records ten minutes for each part. d is the oldest, and a the newest."""
     commit = tree.commit()
-    tree.write(TABLE, "#\n" + "".join(f"{name} {commit} 2020-01-0{day}T00:00:00Z 10.0 passed\n" for day, name in enumerate("dcba", 1)))
+    tree.write(
+        TABLE,
+        "#\n"
+        + "".join(f"{name} {commit} 2020-01-0{day}T00:00:00Z 10.0 passed\n" for day, name in enumerate("dcba", 1)),
+    )
 
 
 def due(tree, minutes):
     return "".join(plan("--due", str(minutes), top=tree.top))
 
 
-@pytest.mark.parametrize("changed, order", [("roles/a/main.yml", "adcb"), ("clusterctl/plan/word_b.cpp", "bdca"), ("docs/word_b.md", "dcba"),
-                                            ("tests/b/test_it.py", "bdca"), ("tests/c/conftest.py", "cdba"), ("tests/c/stack.yml", "cdba")])
+@pytest.mark.parametrize(
+    "changed, order",
+    [
+        ("roles/a/main.yml", "adcb"),
+        ("clusterctl/plan/word_b.cpp", "bdca"),
+        ("docs/word_b.md", "dcba"),
+        ("tests/b/test_it.py", "bdca"),
+        ("tests/c/conftest.py", "cdba"),
+        ("tests/c/stack.yml", "cdba"),
+    ],
+)
 def test_due_lists_affected_parts_first_and_then_the_oldest(tree, changed, order):
     all_green(tree)
     tree.write(changed, "changed")
@@ -120,7 +139,10 @@ def test_due_records_what_it_ran_and_goes_on_with_the_others(tree):
     tree.suite()
     commit = tree.commit()
     assert tree.rows("--due", "10") == ["a", "b"]
-    assert {name: (row[0], row[3]) for name, row in recorded(tree).items()} == {"a": (commit, "passed"), "b": (commit, "passed")}
+    assert {name: (row[0], row[3]) for name, row in recorded(tree).items()} == {
+        "a": (commit, "passed"),
+        "b": (commit, "passed"),
+    }
     assert tree.rows("--due", "10") == ["c", "d"] and list(recorded(tree)) == list("abcd")
 
 
@@ -133,8 +155,14 @@ def test_a_failed_part_keeps_its_green_commit_and_comes_first(tree):
     assert recorded(tree)["a"] == [*before[:3], "failed"] and due(tree, 20) == "adcb"
 
 
-@pytest.mark.parametrize("before, during, variables", [("new", "printf a >roles/a/main.yml", {}), ("a", "echo >roles/a/new.yml", {}),
-                                                       ("a", "", {"PYTEST_ADDOPTS": "-k one"})])
+@pytest.mark.parametrize(
+    "before, during, variables",
+    [
+        ("new", "printf a >roles/a/main.yml", {}),
+        ("a", "echo >roles/a/new.yml", {}),
+        ("a", "", {"PYTEST_ADDOPTS": "-k one"}),
+    ],
+)
 def test_a_run_with_uncommitted_changes_or_a_filter_is_not_recorded(tree, before, during, variables):
     tree.suite(during)
     tree.commit()
@@ -148,7 +176,9 @@ def test_a_part_that_skips_a_test_for_a_missing_tool_is_not_recorded(tree):
         tree.write(f"tests/{name}/test_more.py", f"import pytest\ndef test_skips():\n    pytest.skip('{reason}')\n")
     tree.commit()
     output = tree.run("--part", "a", "--part", "b").stdout
-    assert re.search(r"(?m)^a +PARTIAL", output) and "skipped: weed is missing" in output and list(recorded(tree)) == ["b"]
+    assert (
+        re.search(r"(?m)^a +PARTIAL", output) and "skipped: weed is missing" in output and list(recorded(tree)) == ["b"]
+    )
 
 
 def test_a_damaged_table_is_refused_with_its_line(tree):
@@ -174,7 +204,9 @@ def test_a_fuzz_target_gets_one_minute_and_ten_with_soak(tree):
 
 def test_a_part_gets_its_release_and_tools_also_under_its_former_name(tree):
     tree.table("parts", "Part('a', 'lab', 'lab', 1, '', release='trixie', needs='weed', formerly='old older')")
-    tree.write("bin/micromamba", '#!/bin/sh\necho >>micromamba-calls; mkdir -p "$4/bin"; ln -s /bin/true "$4/bin/weed"\n')
+    tree.write(
+        "bin/micromamba", '#!/bin/sh\necho >>micromamba-calls; mkdir -p "$4/bin"; ln -s /bin/true "$4/bin/weed"\n'
+    )
     tree.suite('weed && [ "$CLUSTERCTL_TEST_RELEASE" = trixie ]')
     assert tree.rows("--part", "old", "--part", "older") == tree.rows("--full") == ["a"]
     assert tree.read("micromamba-calls") == "\n"
@@ -182,19 +214,38 @@ def test_a_part_gets_its_release_and_tools_also_under_its_former_name(tree):
 
 def test_two_parts_run_side_by_side_in_labs_of_their_own(tree):
     for name, other in ("ab", "ba"):
-        tree.write(f"tests/{name}/test_it.py", f"import os\ndef test_it():\n    assert not os.system('echo $CLUSTERCTL_LAB_NAME >{name}; ./wait-for {other}')")
+        tree.write(
+            f"tests/{name}/test_it.py",
+            (
+                f"import os\ndef test_it():\n    assert not os.system('echo $CLUSTERCTL_LAB_NAME >{name}; ./wait-for"
+                f" {other}')"
+            ),
+        )
     assert tree.rows("--part", "a", "--part", "b") == ["a", "b"] and tree.read("a") != tree.read("b")
 
 
-@pytest.mark.parametrize("running, waiting, expected", [
-    ("", "alone lab", "alone"), ("lab", "lab", "lab"), ("lab api", "lint", None), ("alone", "lint", None), ("lab", "alone api", None),
-    ("tour", "trixie lint", "lint"), ("lint", "tsan alone api", "api"), ("asan", "fuzz api_asan", None), ("asan", "fuzz tsan", "tsan"),
-])
+@pytest.mark.parametrize(
+    "running, waiting, expected",
+    [
+        ("", "alone lab", "alone"),
+        ("lab", "lab", "lab"),
+        ("lab api", "lint", None),
+        ("alone", "lint", None),
+        ("lab", "alone api", None),
+        ("tour", "trixie lint", "lint"),
+        ("lint", "tsan alone api", "api"),
+        ("asan", "fuzz api_asan", None),
+        ("asan", "fuzz tsan", "tsan"),
+    ],
+)
 def test_the_next_task_suits_the_running_one(monkeypatch, running, waiting, expected):
     monkeypatch.setenv("CLUSTERCTL_TEST_JOBS", "2")
 
     def tasks(names):
-        return [schedule.Task(name, name.replace("alone", "lab"), "full", (), alone=name == "alone") for name in names.split()]
+        return [
+            schedule.Task(name, name.replace("alone", "lab"), "full", (), alone=name == "alone")
+            for name in names.split()
+        ]
 
     assert getattr(schedule.next_task(tasks(waiting), tasks(running)), "name", None) == expected
 
@@ -202,8 +253,14 @@ def test_the_next_task_suits_the_running_one(monkeypatch, running, waiting, expe
 def test_a_new_file_joins_the_part_that_has_its_folder(tree, monkeypatch):
     for name in ("test_new.py", "test_z.py", "helper.py"):
         tree.write("tests/a/" + name, "")
-    rows = [parts.Part("", "lab", "lab", 1, "", paths, release=release)
-            for paths, release in (("a/", ""), ("a/test_z.py a/test_it.py", ""), ("a/test_new.py", "trixie"))]
+    rows = [
+        parts.Part("", "lab", "lab", 1, "", paths, release=release)
+        for paths, release in (("a/", ""), ("a/test_z.py a/test_it.py", ""), ("a/test_new.py", "trixie"))
+    ]
     monkeypatch.setattr(parts, "TESTS", tree.top / "tests")
     monkeypatch.setattr(parts, "PARTS", rows)
-    assert [parts.arguments_of(part) for part in rows] == [["tests/a/test_new.py"], ["tests/a/test_z.py", "tests/a/test_it.py"], ["tests/a/test_new.py"]]
+    assert [parts.arguments_of(part) for part in rows] == [
+        ["tests/a/test_new.py"],
+        ["tests/a/test_z.py", "tests/a/test_it.py"],
+        ["tests/a/test_new.py"],
+    ]

@@ -18,14 +18,20 @@ lab-authority lab-recover lab-recover-cut lab-power lab-returning lab-stack lab-
 
 
 def collected(*arguments):
-    output = subprocess.check_output([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--collect-only", *arguments], cwd=TOP, text=True,
-                                     env=os.environ | {"CLUSTERCTL_TEST_SOAK": "1"})
+    output = subprocess.check_output(
+        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--collect-only", *arguments],
+        cwd=TOP,
+        text=True,
+        env=os.environ | {"CLUSTERCTL_TEST_SOAK": "1"},
+    )
     return [line for line in output.splitlines() if "::" in line]
 
 
 def test_the_two_steps_of_ci_run_every_suite_and_file_once():
     rows = [*plan().items(), *plan("--rest").items()]
-    assert {name.removesuffix("-rest") for name, _ in rows} >= set("lint unit api web roles lab asan fuzz tsan trixie tour".split())
+    assert {name.removesuffix("-rest") for name, _ in rows} >= set(
+        "lint unit api web roles lab asan fuzz tsan trixie tour".split()
+    )
     # The tests of roles on nodes are too long for CI.
     files = [file for file in TEST_FILES if not file.startswith("tests/roles/test_lab")]
     assert sorted(member for name, members in rows if name != "unit" for member in members.split()) == sorted(files)
@@ -39,7 +45,9 @@ def test_the_second_step_runs_the_unit_tests_of_all_rooms_only_with_sanitizers()
 def test_every_pattern_of_the_fast_tier_matches_a_file_or_room():
     for suite in suites.SUITES:
         members = suites.members_of(suite)
-        assert not [pattern for pattern in suite.fast.split() if not any(suites.matches(member, pattern) for member in members)]
+        assert not [
+            pattern for pattern in suite.fast.split() if not any(suites.matches(member, pattern) for member in members)
+        ]
 
 
 def test_every_test_belongs_to_exactly_one_part():
@@ -52,7 +60,7 @@ def test_every_test_belongs_to_exactly_one_part():
         # A part may repeat tests on Debian 13 or with a sanitizer.
         owners = [part for part in owners if part.release != "trixie" and part.kind != "api_asan"] or owners
         if len(owners) > 1 or owners[0].keyword:
-            options = [parts.arguments_of(part)[len(parts.files_of(part)):] for part in owners]
+            options = [parts.arguments_of(part)[len(parts.files_of(part)) :] for part in owners]
             assert sorted(test for words in options for test in collected(file, *words)) == sorted(collected(file))
 
 
@@ -70,7 +78,11 @@ def test_every_row_has_a_known_kind_suite_release_and_tools():
     for kind in names | {part.kind for part in parts.PARTS}:
         assert kind in schedule.KINDS and f"suite_{kind}()" in (TOP / "scripts/test.d/suite").read_text()
     for part in parts.PARTS:
-        assert part.suite in names and part.release in ("", "bookworm", "trixie") and set(part.needs.split()) <= set(tools.PACKAGES), part.name
+        assert (
+            part.suite in names
+            and part.release in ("", "bookworm", "trixie")
+            and set(part.needs.split()) <= set(tools.PACKAGES)
+        ), part.name
 
 
 def test_covered_paths_exist_and_a_part_with_nodes_covers_each_role_and_playbook():

@@ -1,5 +1,5 @@
-"""A small tree with a copy of scripts/test, whose own tests pass or fail on demand. It has stand-ins for docker and scripts/lab, and an engine
-folder of its own, so that no test of the runner reaches a real lab."""
+"""A small tree with a copy of scripts/test, whose own tests pass or fail on demand. It has stand-ins for docker and
+scripts/lab, and an engine folder of its own, so that no test of the runner reaches a real lab."""
 
 import importlib
 import json
@@ -14,16 +14,28 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 PASSES = "def test_passes():\n    pass\n"
 
 sys.path.append(str(TOP / "scripts/test.d"))
-parts, progress, schedule, suites, tools = map(importlib.import_module, ("parts", "progress", "schedule", "suites", "tools"))
+parts, progress, schedule, suites, tools = map(
+    importlib.import_module, ("parts", "progress", "schedule", "suites", "tools")
+)
 
 
 class Tree:
     def __init__(self, top):
         self.top = top
-        self.environment = {"PATH": f"{top}/bin:/usr/bin:/usr/sbin", "CLUSTERCTL_LAB_ENGINE_DIR": str(top / "engine"), "CLUSTERCTL_TEST_JOBS": "2",
-                            "CLUSTERCTL_CI_DIR": str(top / "ci")}
+        self.environment = {
+            "PATH": f"{top}/bin:/usr/bin:/usr/sbin",
+            "CLUSTERCTL_LAB_ENGINE_DIR": str(top / "engine"),
+            "CLUSTERCTL_TEST_JOBS": "2",
+            "CLUSTERCTL_CI_DIR": str(top / "ci"),
+        }
         shutil.copytree(TOP / "scripts/test.d", top / "scripts/test.d")
-        for name in ("scripts/test", ".ci/run", "tests/pytest.ini", "cmake/clusterctl_sanitizer.cmake", "tests/unit/sanitizer_reports.cpp"):
+        for name in (
+            "scripts/test",
+            ".ci/run",
+            "tests/pytest.ini",
+            "cmake/clusterctl_sanitizer.cmake",
+            "tests/unit/sanitizer_reports.cpp",
+        ):
             self.write(name, (TOP / name).read_text())
         self.write("scripts/test.d/last-green.txt", "")
         for name in ("scripts/setup", "scripts/lab", "bin/docker", "bin/micromamba"):
@@ -41,11 +53,26 @@ class Tree:
     def project(self, script, language="NONE", more=""):
         """Writes a CMake project with one test program. That runs the shell script and then reports one passed test."""
         folders = {"release": "build", "asan": "build/asan", "tsan": "build/tsan"}
-        self.write("CMakePresets.json", json.dumps({
-            "version": 6, "buildPresets": [{"name": name, "configurePreset": name} for name in folders],
-            "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": folder} for name, folder in folders.items()]}))
-        self.write("program", "#!/bin/sh\nmkdir -p results\necho '<testsuite><testcase name=\"one\"/></testsuite>' >results/program.xml\n" + script)
-        self.write("CMakeLists.txt", f"""cmake_minimum_required(VERSION 3.25)
+        self.write(
+            "CMakePresets.json",
+            json.dumps(
+                {
+                    "version": 6,
+                    "buildPresets": [{"name": name, "configurePreset": name} for name in folders],
+                    "configurePresets": [
+                        {"name": name, "generator": "Ninja", "binaryDir": folder} for name, folder in folders.items()
+                    ],
+                }
+            ),
+        )
+        self.write(
+            "program",
+            "#!/bin/sh\nmkdir -p results\necho '<testsuite><testcase name=\"one\"/></testsuite>' >results/program.xml\n"
+            + script,
+        )
+        self.write(
+            "CMakeLists.txt",
+            f"""cmake_minimum_required(VERSION 3.25)
             set(CMAKE_CXX_COMPILER clang++-19)
             set(CMAKE_CXX_COMPILER_FORCED ON)
             project(small {language})
@@ -54,14 +81,19 @@ class Tree:
             enable_testing()
             add_test(NAME program COMMAND {self.top}/program)
             set_tests_properties(program PROPERTIES LABELS threads)
-            {more}""")
+            {more}""",
+        )
 
     def read(self, name):
         return (self.top / name).read_text()
 
     def suite(self, script=""):
-        """Replaces all suites by a shell script, before which one check has passed. $name is the suite or part, and $out its folder."""
-        self.write("scripts/test.d/suite", '#!/bin/bash\nout=$2 name=${2##*/}\necho "passed $1" >"$out/steps"\n' + script)
+        """Replaces all suites by a shell script, before which one check has passed. $name is the suite or part, and
+        $out its folder.
+        """
+        self.write(
+            "scripts/test.d/suite", '#!/bin/bash\nout=$2 name=${2##*/}\necho "passed $1" >"$out/steps"\n' + script
+        )
 
     def table(self, module, *rows):
         """Replaces the rows of parts.py or suites.py."""
@@ -70,15 +102,31 @@ class Tree:
 
     def commit(self):
         self.write(".gitignore", "/build/\n/engine/\n/ci/\n/*-calls\n")
-        return subprocess.check_output("git init -q && git add -A && git -c user.name=test -c user.email=test@localhost commit -qm test && "
-                                       "git rev-parse --short=12 HEAD", shell=True, cwd=self.top, env=self.environment, text=True).strip()
+        return subprocess.check_output(
+            (
+                "git init -q && git add -A && git -c user.name=test -c user.email=test@localhost commit -qm test && "
+                "git rev-parse --short=12 HEAD"
+            ),
+            shell=True,
+            cwd=self.top,
+            env=self.environment,
+            text=True,
+        ).strip()
 
     def start(self, *arguments, stdout=subprocess.DEVNULL):
-        return subprocess.Popen([self.top / "scripts/test", *arguments], env=self.environment, stdin=subprocess.DEVNULL, stdout=stdout)
+        return subprocess.Popen(
+            [self.top / "scripts/test", *arguments], env=self.environment, stdin=subprocess.DEVNULL, stdout=stdout
+        )
 
     def run(self, *arguments, program="scripts/test", **variables):
-        return subprocess.run([self.top / program, *arguments], env=self.environment | variables, text=True, stdin=subprocess.DEVNULL,
-                              capture_output=True, timeout=600)
+        return subprocess.run(
+            [self.top / program, *arguments],
+            env=self.environment | variables,
+            text=True,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            timeout=600,
+        )
 
     def rows(self, *arguments):
         """Runs scripts/test, which must succeed, and returns the names in its table."""
@@ -89,5 +137,9 @@ class Tree:
 
 def plan(*arguments, top=TOP):
     """Returns the names that --plan lists, each with the rest of its line."""
-    output = subprocess.check_output([top / "scripts/test", "--plan", *arguments], env={"PATH": os.environ["PATH"], "CLUSTERCTL_TEST_JOBS": "2"}, text=True)
+    output = subprocess.check_output(
+        [top / "scripts/test", "--plan", *arguments],
+        env={"PATH": os.environ["PATH"], "CLUSTERCTL_TEST_JOBS": "2"},
+        text=True,
+    )
     return dict(re.findall(r"(?m)^([\w-]+)(?: +|$)(.*)", output))

@@ -12,8 +12,15 @@ SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts/setup"
 def apt(**versions):
     """Returns stand-ins for a system with no package, which offers version 99 of all but these."""
     cases = "".join(f"{name.replace('_', '-')}) version='{version}';; " for name, version in versions.items())
-    return {"dpkg-query": "exit 1", "apt-get": 'echo "apt-get $*"', "debconf-set-selections": "read -r _",
-            "apt-cache": f"shift; for name; do case $name in {cases}*) version=1:99;; esac; echo $name:; echo \"  Candidate: $version\"; done"}
+    return {
+        "dpkg-query": "exit 1",
+        "apt-get": 'echo "apt-get $*"',
+        "debconf-set-selections": "read -r _",
+        "apt-cache": (
+            f'shift; for name; do case $name in {cases}*) version=1:99;; esac; echo $name:; echo "  Candidate:'
+            ' $version"; done'
+        ),
+    }
 
 
 @pytest.fixture(name="run")
@@ -26,9 +33,16 @@ def setup_on_a_system(tmp_path):
             (tmp_path / name).symlink_to(shutil.which(name))
         (tmp_path / "os-release").write_text('ID={0}\nVERSION_ID={1}\nPRETTY_NAME="{0} {1}"\n'.format(*system.split()))
         script = SCRIPT.read_text().replace("/etc/", f"{tmp_path}/").replace("/usr/sbin/", f"{tmp_path}/")
-        done = subprocess.run(["/bin/bash", "-c", script, "setup", *options], env={"PATH": str(tmp_path)}, stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            ["/bin/bash", "-c", script, "setup", *options],
+            env={"PATH": str(tmp_path)},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
         return done.returncode, done.stdout.split(), done.stderr.splitlines()
+
     return run
 
 
@@ -41,11 +55,15 @@ DEMO = {"g++", "ccache", "ansible-core", "etcd-server", "docker.io", "mmdebstrap
 TESTS = {"libgtest-dev", "clang-19", "pylint", "python3-pytest", "zsh", "fish"}
 
 
-@pytest.mark.parametrize("option, wanted, unwanted", [
-    ("--demo", DEMO, TESTS | {"chromium"}),
-    ("--no-browser", DEMO | TESTS, {"chromium"}),
-    ("--full", DEMO | TESTS | {"chromium", "nginx"}, set()),
-    ("--build-only", {"g++", "libgtest-dev"}, {"ansible-core", "docker.io", "clang-19"})])
+@pytest.mark.parametrize(
+    "option, wanted, unwanted",
+    [
+        ("--demo", DEMO, TESTS | {"chromium"}),
+        ("--no-browser", DEMO | TESTS, {"chromium"}),
+        ("--full", DEMO | TESTS | {"chromium", "nginx"}, set()),
+        ("--build-only", {"g++", "libgtest-dev"}, {"ansible-core", "docker.io", "clang-19"}),
+    ],
+)
 def test_an_option_installs_only_what_its_work_uses(run, option, wanted, unwanted):
     code, installed, _said = run("debian 13", apt(), option)
     assert code == 0 and wanted <= set(installed) and not unwanted & set(installed)
@@ -65,16 +83,25 @@ def test_ubuntu_gets_what_it_offers_and_is_called_untested_once(run):
     assert len(said) == 2 and said[0].endswith("but not on ubuntu 24.04") and "does not offer chromium," in said[1]
 
 
-@pytest.mark.parametrize("versions, reason", [
-    ({"cmake": "3.22.1-1", "ansible_core": "2.12.0-1"}, "needs at least cmake 3.25 (found 3.22.1-1), ansible-core 2.14 (found 2.12.0-1)"),
-    ({"libexpected_dev": "(none)"}, "apt does not offer libexpected-dev; check its sources")])
+@pytest.mark.parametrize(
+    "versions, reason",
+    [
+        (
+            {"cmake": "3.22.1-1", "ansible_core": "2.12.0-1"},
+            "needs at least cmake 3.25 (found 3.22.1-1), ansible-core 2.14 (found 2.12.0-1)",
+        ),
+        ({"libexpected_dev": "(none)"}, "apt does not offer libexpected-dev; check its sources"),
+    ],
+)
 def test_a_system_that_cannot_build_it_gets_no_package(run, versions, reason):
     code, installed, said = run("ubuntu 22.04", apt(**versions))
     assert (code, installed) == (1, []) and reason in said[-1]
 
 
 def test_programs_from_other_sources_count_and_stay(run):
-    code, installed, _said = run("linuxmint 21", {**apt(cmake="3.22"), "cmake": "echo cmake version 4.0.1", "dockerd": "", "docker": ""})
+    code, installed, _said = run(
+        "linuxmint 21", {**apt(cmake="3.22"), "cmake": "echo cmake version 4.0.1", "dockerd": "", "docker": ""}
+    )
     assert code == 0 and installed and not {"docker.io", "docker-cli"} & set(installed)
 
 

@@ -18,8 +18,15 @@ from harness import TOP, wait_for
 
 WEB = TOP / "web"
 START = "dialog button.first:not([aria-disabled])"
-FLAGS = ("--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1440,1040", "--no-proxy-server",
-         "--disable-background-networking", "--disable-component-update")
+FLAGS = (
+    "--headless=new",
+    "--disable-gpu",
+    "--disable-dev-shm-usage",
+    "--window-size=1440,1040",
+    "--no-proxy-server",
+    "--disable-background-networking",
+    "--disable-component-update",
+)
 
 
 def start_browser(host="127.0.0.1", flags=()):
@@ -53,13 +60,21 @@ class Page:
         self.press(Keys.ENTER)
 
     def go(self, where):
-        self.run("return new Promise(done => { addEventListener('hashchange', () => done()); location.hash = arguments[0] })", where)
+        self.run(
+            (
+                "return new Promise(done => { addEventListener('hashchange', () => done()); location.hash ="
+                " arguments[0] })"
+            ),
+            where,
+        )
 
     def until(self, condition, what, seconds=20):
         try:
             return wait_for(condition, what, seconds)
         except AssertionError as error:
-            raise AssertionError("%s; the page shows:\n%s" % (error, self.run("return document.body.innerText")[-3000:])) from None
+            raise AssertionError(
+                "%s; the page shows:\n%s" % (error, self.run("return document.body.innerText")[-3000:])
+            ) from None
 
     def find(self, selector):
         return self.until(lambda: self.driver.find_elements(By.CSS_SELECTOR, selector), selector)[0]
@@ -79,13 +94,18 @@ class Page:
 
     def click(self, label, within="body"):
         def attempt():
-            found = self.run("""const all = document.querySelectorAll(arguments[1] + ' :is(a, button, summary, label)');
+            found = self.run(
+                """const all = document.querySelectorAll(arguments[1] + ' :is(a, button, summary, label)');
                 const one = [...all].find(one => one.textContent === arguments[0] && one.checkVisibility());
-                one?.scrollIntoView({block: 'nearest'}); return one""", label, within)
+                one?.scrollIntoView({block: 'nearest'}); return one""",
+                label,
+                within,
+            )
             try:
                 return found and not found.click()
             except StaleElementReferenceException:
                 return False
+
         self.next_frame()  # A drawing that is due could move the element from under the click.
         self.until(attempt, "%r in %s" % (label, within))
 
@@ -123,10 +143,15 @@ class Page:
     def emulate(self, width=1440, scheme="light", height=900):
         size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", size)
-        self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+        self.driver.execute_cdp_cmd(
+            "Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]}
+        )
         self.next_frame()
 
     def errors(self):
         """Returns the browser's complaints, without those about refused requests."""
-        return [entry["message"] for entry in self.driver.get_log("browser")
-                if entry["source"] != "network" or not re.search("/v1/|/readyz|/healthz", entry["message"])]
+        return [
+            entry["message"]
+            for entry in self.driver.get_log("browser")
+            if entry["source"] != "network" or not re.search("/v1/|/readyz|/healthz", entry["message"])
+        ]

@@ -31,7 +31,10 @@ def chromium():
 
 @pytest.fixture(name="page")
 def blank_page(driver):
-    """Each test gets a new tab. A later daemon may get the same port, and the old tab would still have the token for it."""
+    """Each test gets a new tab.
+
+    A later daemon may get the same port, and the old tab would still have the token for it.
+    """
     page, first = Page(driver), driver.current_window_handle
     driver.switch_to.new_window("tab")
     page.emulate()
@@ -83,7 +86,13 @@ def cluster_with_looks(commissioned):
 
 @pytest.fixture(name="large")
 def cluster_with_200_more_nodes(cluster):
-    nodes = [{"name": f"n{i}", "spec": {"addr": f"198.51.100.{i + 1}", "labels": {"rack": f"b{i // 20}", "unit": str(i % 20 + 1)}}} for i in range(200)]
+    nodes = [
+        {
+            "name": f"n{i}",
+            "spec": {"addr": f"198.51.100.{i + 1}", "labels": {"rack": f"b{i // 20}", "unit": str(i % 20 + 1)}},
+        }
+        for i in range(200)
+    ]
     plan = cluster.send("POST", "/v1/plans", {"changes": {"nodes": nodes}, "work": False}).ok(201)
     cluster.send("POST", f"/v1/plans/{plan['id']}/apply", {}).ok()
     return cluster

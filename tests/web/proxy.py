@@ -1,4 +1,5 @@
-"""A reverse proxy that serves the daemon under a path prefix. It counts streams, and can break them or lose a response."""
+"""A reverse proxy that serves the daemon under a path prefix. It counts streams, and can break them or lose a response.
+"""
 
 import contextlib
 import re

@@ -36,7 +36,11 @@ def save_views(page, folder, views=VIEWS):
 
 def main(url, folder, *views):
     with start_browser(urllib.parse.urlsplit(url).hostname, ["--ignore-certificate-errors"]) as driver:
-        save_views(Page(driver).open(None, token=sys.stdin.read().strip(), base=url.rstrip("/") + "/"), pathlib.Path(folder), views or VIEWS)
+        save_views(
+            Page(driver).open(None, token=sys.stdin.read().strip(), base=url.rstrip("/") + "/"),
+            pathlib.Path(folder),
+            views or VIEWS,
+        )
 
 
 if __name__ == "__main__":

@@ -52,7 +52,9 @@ def test_a_destination_is_set_and_its_failure_is_shown(page, cluster, tmp_path):
     place = tmp_path / "place"
     place.mkdir()
     page.open(cluster, "/backups").shows("nothing is copied")
-    cluster.send("PATCH", "/v1/backups/policy", {"to": str(tmp_path), "allow_same_disk": True, "recipients": [recipient]}).ok()
+    cluster.send(
+        "PATCH", "/v1/backups/policy", {"to": str(tmp_path), "allow_same_disk": True, "recipients": [recipient]}
+    ).ok()
     page.shows("the last is from")
     cluster.wait(cluster.submit("backup")["id"], "succeeded")
     page.shows("copied", ".backups")

@@ -32,12 +32,20 @@ def test_a_read_only_token_sees_plans_without_a_start(page, cluster):
     page.open(cluster, "/?do=drain&nodes=w1", new_token(cluster, read_only=True)).find(".steps")
     assert page.texts(".buttons > *") == ["Close", "Your token is read-only."]
     offered = set()
-    for where, selector in {"/": ".services", "/nodes": ".tools", "/nodes/w1": ".hands", "/nodes/spare": ".hands"}.items():
+    for where, selector in {
+        "/": ".services",
+        "/nodes": ".tools",
+        "/nodes/w1": ".hands",
+        "/nodes/spare": ".hands",
+    }.items():
         page.go(where)
         page.find(selector)
         offered |= set(page.texts("a.act"))
     assert {"Drain…", "Commission…", "Rename…"} <= offered
-    assert not {"Add node…", "Set variables…", "Label…", "Allocate…", "Change address…", "Forget host key…", "Remove…"} & offered
+    assert (
+        not {"Add node…", "Set variables…", "Label…", "Allocate…", "Change address…", "Forget host key…", "Remove…"}
+        & offered
+    )
 
 
 def test_the_link_of_the_command_line_signs_in_once(page, cluster):
@@ -118,7 +126,10 @@ def test_windows_behind_a_prefix_share_one_token_and_one_stream(page, cluster, p
     cluster.add("shared")
     page.shows("shared", ".row")
     assert len(proxy.streams) == 1
-    assert all(name.startswith(proxy.base) for name in page.run("return performance.getEntriesByType('resource').map(one => one.name)"))
+    assert all(
+        name.startswith(proxy.base)
+        for name in page.run("return performance.getEntriesByType('resource').map(one => one.name)")
+    )
 
     proxy.break_streams()
     cluster.add("unseen")
@@ -145,7 +156,9 @@ def test_windows_behind_a_prefix_share_one_token_and_one_stream(page, cluster, p
 
 def test_all_modules_are_preloaded_and_fit_the_budget(empty):
     files = re.findall(r'(?:href|src)="([^"]+)"', empty.get("/").body)
-    assert {name for name in files if name.endswith(".js")} == {str(path.relative_to(WEB)) for path in (WEB / "js").rglob("*.js")}
+    assert {name for name in files if name.endswith(".js")} == {
+        str(path.relative_to(WEB)) for path in (WEB / "js").rglob("*.js")
+    }
     heads = [empty.ask("HEAD", "/" + name, headers={"Accept-Encoding": "gzip"}) for name in ["", *files]]
     assert {head.status for head in heads} == {200}
     assert sum(int(head.headers["Content-Length"]) for head in heads) <= 150000

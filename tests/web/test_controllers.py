@@ -40,7 +40,9 @@ def test_a_group_is_made_and_ended_from_the_page(page):
         first, second = two.controllers
         page.open(first.start(), "/controllers", base=first.url + "/").click("Enable standbys…")
         page.click("More options")
-        page.fill(name=first.name, addr=first.address, client_port=str(first.client_port), peer_port=str(first.peer_port))
+        page.fill(
+            name=first.name, addr=first.address, client_port=str(first.client_port), peer_port=str(first.peer_port)
+        )
         page.start()
         page.shows("leader", ".controllers")
 
@@ -51,7 +53,15 @@ def test_a_group_is_made_and_ended_from_the_page(page):
         page.click("Close")
         page.run("window.old = true")
         second.write_config()
-        second.succeed(*line[1:], *second.seat(), "--config", str(second.config_file), "--state-dir", str(second.state_dir), "--no-start")
+        second.succeed(
+            *line[1:],
+            *second.seat(),
+            "--config",
+            str(second.config_file),
+            "--state-dir",
+            str(second.state_dir),
+            "--no-start",
+        )
         second.start()
         two.wait_whole()
         page.until(lambda: not page.run("return window.old"), "the page to load a policy that names the standby")
@@ -76,7 +86,11 @@ def test_the_page_goes_on_with_a_job_at_the_new_leader(page):
         page.open(three, "/jobs/last", token, three.first.url + "/").shows("etcd", ".activity")
         three.first.power_cut()
         page.lists(".banner.others button", [one.url for one in three.controllers[1:]])
-        arrives_at(page, three.leader(), "/jobs/" + page.until(lambda: three.job(job).get("resumed_by"), "the job to be resumed"))
+        arrives_at(
+            page,
+            three.leader(),
+            "/jobs/" + page.until(lambda: three.job(job).get("resumed_by"), "the job to be resumed"),
+        )
         page.shows("resumed the interrupted job", ".notice")
         three.double.open_gate("go")
         page.job_is("succeeded")

@@ -19,7 +19,9 @@ console.log(JSON.stringify([states, await addedNodes(api)]));
 
 def test_a_generated_client_compiles_without_casts_and_commissions_a_node(cluster, tmp_path):
     def run(*command, **env):
-        done = subprocess.run(command, cwd=tmp_path, env=dict(cluster.environment(), **env), capture_output=True, text=True, check=False)
+        done = subprocess.run(
+            command, cwd=tmp_path, env=dict(cluster.environment(), **env), capture_output=True, text=True, check=False
+        )
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
 
@@ -30,8 +32,26 @@ def test_a_generated_client_compiles_without_casts_and_commissions_a_node(cluste
         shutil.copy(CLIENT / name, tmp_path)
     (tmp_path / "openapi.json").write_text(cluster.get("/openapi.json").body)
     run("node_modules/.bin/openapi-typescript", "openapi.json", "-o", "api.d.ts")
-    run("node_modules/.bin/tsc", "--strict", "--skipDefaultLibCheck", "--target", "es2022", "--module", "nodenext", "commission.ts")
-    printed = run("node", "--input-type=module", "-e", MAIN, URL=f"http://127.0.0.1:{cluster.port}", TOKEN=cluster.token())
-    assert json.loads(printed) == [["succeeded", "succeeded", "unchanged"], ["m1", "m2", "m3", "w1", "w2", "spare", "w3"]]
+    run(
+        "node_modules/.bin/tsc",
+        "--strict",
+        "--skipDefaultLibCheck",
+        "--target",
+        "es2022",
+        "--module",
+        "nodenext",
+        "commission.ts",
+    )
+    printed = run(
+        "node", "--input-type=module", "-e", MAIN, URL=f"http://127.0.0.1:{cluster.port}", TOKEN=cluster.token()
+    )
+    assert json.loads(printed) == [
+        ["succeeded", "succeeded", "unchanged"],
+        ["m1", "m2", "m3", "w1", "w2", "spare", "w3"],
+    ]
     node = cluster.node("w3")
-    assert (node["status"]["lifecycle"], node["spec"]["labels"], node["spec"]["vars"]) == ("Allocated", {"rack": "r1"}, {"docker_log_max_size": "7m"})
+    assert (node["status"]["lifecycle"], node["spec"]["labels"], node["spec"]["vars"]) == (
+        "Allocated",
+        {"rack": "r1"},
+        {"docker_log_max_size": "7m"},
+    )

@@ -21,9 +21,13 @@ def test_a_lost_majority_is_the_headline_and_one_row_with_its_cure(page, watched
     page.open(watched).lists("h1", ["OK · 5 nodes are healthy"])
     page.shows("s for managers", ".ages")
     assert page.texts(".services .act") == ["Upgrade docker…", "Upgrade etcd…"]
-    watched.double.orders(quick=[f"stopped:{name}:{service}" for name in ("m2", "m3") for service in ("docker", "etcd")])
+    watched.double.orders(
+        quick=[f"stopped:{name}:{service}" for name in ("m2", "m3") for service in ("docker", "etcd")]
+    )
     page.lists("h1", ["Critical · m[2-3]: the majority is lost"])
-    page.lists(".problems .what a", ["m[2-3]: the majority is lost", "m[2-3]: the engine is down", "m[2-3]: etcd is unhealthy"])
+    page.lists(
+        ".problems .what a", ["m[2-3]: the majority is lost", "m[2-3]: the engine is down", "m[2-3]: etcd is unhealthy"]
+    )
     assert page.texts(".verdict > .mark.fault") and "may fail" not in page.texts(".verdict p")[0]
     page.lists(".row:has([data-node=m2]) .version", ["stopped", "stopped"])
     assert page.texts(".row:has([data-node=w1]) .version") == ["20.10.24", ""]
@@ -51,7 +55,9 @@ def test_a_full_disk_is_examined_and_muted(page, watched):
     watched.double.orders(quick=["disk:w1:full"])
     page.open(watched).lists("h1", ["Warning · w1: a disk is full"])
     page.click("Show what takes the space…", ".problems")
-    page.lists(".largest tbody tr > *", ["unused images", "11.7 GiB", "docker image prune -aCopy", "/var/log", "700 MiB", ""])
+    page.lists(
+        ".largest tbody tr > *", ["unused images", "11.7 GiB", "docker image prune -aCopy", "/var/log", "700 MiB", ""]
+    )
     assert page.texts(".buttons > *") == ["Close"] and page.texts(".command code") == ["clusterctl node disk w1"]
     page.press(Keys.ESCAPE)
 
@@ -75,16 +81,29 @@ def test_a_full_disk_is_examined_and_muted(page, watched):
 def test_a_node_that_is_not_seen_is_nowhere_healthy(page, watched):
     """The daemon takes a minute to call a node unseen, so the page gets that row added to the real answer."""
     remedy = {"label": "Show node", "action": "inspect", "command": "clusterctl node inspect m1", "nodes": ["m1"]}
-    unseen = {"code": "NotSeen", "severity": "unknown", "title": "no current facts", "detail": "", "nodes": ["m1"], "range": "m1", "advice": "", "folded": [],
-              "since": "2026-01-02T03:04:05Z", "remedies": [remedy]}
+    unseen = {
+        "code": "NotSeen",
+        "severity": "unknown",
+        "title": "no current facts",
+        "detail": "",
+        "nodes": ["m1"],
+        "range": "m1",
+        "advice": "",
+        "folded": [],
+        "since": "2026-01-02T03:04:05Z",
+        "remedies": [remedy],
+    }
     page.open(watched).shows("1 manager may fail", ".verdict")
-    page.run("""const [real, checks] = [fetch, [arguments[0]]];
+    page.run(
+        """const [real, checks] = [fetch, [arguments[0]]];
         window.fetch = async (url, options) => {
           const response = await real(url, options);
           if (!url.includes("/v1/status")) return response;
           const status = await response.json();
           Object.assign(status.health, {verdict: "unknown", summary: "m1: no current facts", checks});
-          return new Response(JSON.stringify(status), response)}""", unseen)
+          return new Response(JSON.stringify(status), response)}""",
+        unseen,
+    )
     let_time_pass(page, 21)
     page.lists("h1", ["Unknown · m1: no current facts"])
     assert page.texts(".verdict > .mark.unknown") and page.texts(".row.unknown .name a") == ["m1"]
@@ -119,7 +138,9 @@ def test_workloads_say_why_they_are_short_and_where_they_run(page, watched):
     watched.double.orders(workloads=WORKLOADS)
     page.go("/")
     page.click("Show workloads", "[data-check=ReplicasMissing]")
-    page.lists(".part:first-of-type .workloads tbody tr > *", ["!db" + DB["image"], "0 of 1", "none" + NO_PLACE, "", "", ""])
+    page.lists(
+        ".part:first-of-type .workloads tbody tr > *", ["!db" + DB["image"], "0 of 1", "none" + NO_PLACE, "", "", ""]
+    )
     page.click("db")
     page.shows(NO_PLACE, ".tasks")
     page.go("/nodes/w1")
@@ -135,7 +156,10 @@ def test_a_service_without_its_data_is_red_and_has_a_button_that_pins_it(page, w
     page.go("/workloads/shop_db")
     page.shows("its data is on w1", "[data-check=DataLeftBehind]")
     page.shows("starts empty", ".outlook")
-    page.lists(".cure code, .otherwise code", ["clusterctl workload pin shop_db --to w1", "clusterctl workload pin shop_db --to w2"])
+    page.lists(
+        ".cure code, .otherwise code",
+        ["clusterctl workload pin shop_db --to w1", "clusterctl workload pin shop_db --to w2"],
+    )
     assert page.texts("main .mark.fault") and not page.texts("main .mark.well")
     page.click("Pin to w1…")
     page.shows("clusterctl workload pin shop_db --to w1", "dialog")
@@ -173,4 +197,6 @@ def test_the_load_of_a_node_is_shown_only_while_it_is_current(page, watched):
     page.go("/nodes/m1")
     page.shows("It is not known now.")
     page.go("/nodes")
-    page.until(lambda: page.texts(".row:has([data-node=m1]) .use") == ["", "", ""] and not page.texts(".load"), "no figures")
+    page.until(
+        lambda: page.texts(".row:has([data-node=m1]) .use") == ["", "", ""] and not page.texts(".load"), "no figures"
+    )

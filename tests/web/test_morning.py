@@ -31,7 +31,14 @@ def test_the_overview_leads_from_a_stack_to_what_ties_a_service_to_its_node(page
     page.shows("8081:80 (host)", ".workloads")
     assert len(page.texts(".workloads tbody tr")) == 6
     page.click("proxy_certificates")
-    page.lists("dd div", ["certificates:/certificates", "/var/run/docker.sock:/var/run/docker.sock:ro", "node.labels.certificates == true"])
+    page.lists(
+        "dd div",
+        [
+            "certificates:/certificates",
+            "/var/run/docker.sock:/var/run/docker.sock:ro",
+            "node.labels.certificates == true",
+        ],
+    )
 
 
 def test_states_are_plain_words_and_nothing_stays_healthy_without_the_daemon(page, watched):
@@ -51,8 +58,9 @@ def test_states_are_plain_words_and_nothing_stays_healthy_without_the_daemon(pag
 def test_the_page_of_a_patch_lists_its_packages_with_both_versions(page, cluster):
     cluster.double.orders(**{"*": ["lists", "updates:w1:linux-image", "updates:w1:curl", "restarts:w1:nginx"]})
     job = cluster.wait(cluster.submit("patch", nodes=["w1"])["id"], "succeeded")
-    page.open(cluster, "/jobs/" + job["id"]).lists(".changes tbody :is(th, td)", [
-        "curl", "1.0-1+deb12u1", "1.1-1+deb12u2", "linux-image", "new", "1.1-1+deb12u2"])
+    page.open(cluster, "/jobs/" + job["id"]).lists(
+        ".changes tbody :is(th, td)", ["curl", "1.0-1+deb12u1", "1.1-1+deb12u2", "linux-image", "new", "1.1-1+deb12u2"]
+    )
     page.shows("w1: an update of linux-image needs a reboot", ".outcome")
     page.shows("nginx on w1", ".outcome")
 
@@ -64,7 +72,9 @@ def test_a_night_is_summed_up_and_its_job_shows_when_services_were_down(page, wa
     page.shows("2 services were down · longest: chat_db, 43 s", ".card.well")
     page.find(".card.well a").click()
     page.lists(".outcome .answer", ["3 updated", "1 node", "2 services were down"])
-    assert page.texts(".lane.service :is(.label, .total)") == ["chat_db", "43 s", "<b>x</b>", "5 s"] and not page.texts(".warnings")
+    assert page.texts(".lane.service :is(.label, .total)") == ["chat_db", "43 s", "<b>x</b>", "5 s"] and not page.texts(
+        ".warnings"
+    )
     page.run((WEB / "node_modules/axe-core/axe.min.js").read_text())
     for where, selector in {"/": ".stacks", "/patching": ".windows", "/jobs/" + job: ".down"}.items():
         page.go(where)
@@ -106,7 +116,12 @@ def test_the_schedule_is_set_changed_and_turned_off(page, cluster):
     assert cluster.cli(*shlex.split(page.texts(".command code")[0])[1:], "--plan").returncode == 0
     page.start()
     policy = cluster.get(PATH).ok()
-    assert [policy[key] for key in ("days", "no_reboot", "selector", "batch_wait")] == ["second Tuesday", False, "rack=a2", 300]
+    assert [policy[key] for key in ("days", "no_reboot", "selector", "batch_wait")] == [
+        "second Tuesday",
+        False,
+        "rack=a2",
+        300,
+    ]
     page.act("Turn off")
     page.shows("Not scheduled", ".card")
 
@@ -116,7 +131,12 @@ def test_a_patch_gets_an_end_time_and_one_that_ran_out_of_time_is_resumed(page, 
     page.open(cluster).act("Patch", until=(datetime.datetime.now() - datetime.timedelta(hours=2)).strftime("%H:%M"))
     page.job_is("succeeded")
     until = cluster.job("last")["request"]["until"]
-    assert 20 < (datetime.datetime.fromisoformat(until) - datetime.datetime.now(datetime.timezone.utc)) / datetime.timedelta(hours=1) < 24
+    assert (
+        20
+        < (datetime.datetime.fromisoformat(until) - datetime.datetime.now(datetime.timezone.utc))
+        / datetime.timedelta(hours=1)
+        < 24
+    )
     page.go("/jobs/" + cluster.submit("reboot", nodes=["w1"], until=until, batch_time="2d")["id"])
     page.shows("Left to do1 nodew1", ".card")
     page.act("Resume")

@@ -19,7 +19,9 @@ def command(proxy, *words):
 def check_audit(proxy, three):
     forged = {"X-Forwarded-For": "198.51.100.7"}
     proxy.ask("POST", "/v1/tokens", '{"name": "ann"}', forged, source="127.0.0.5").ok(201)
-    three.first.send("POST", "/v1/tokens", {"name": "bob"}, {**forged, **proxy.bearer}, via="tls", source="127.0.0.6").ok(201)
+    three.first.send(
+        "POST", "/v1/tokens", {"name": "bob"}, {**forged, **proxy.bearer}, via="tls", source="127.0.0.6"
+    ).ok(201)
     assert [record["from"] for record in three.get("/v1/audit?limit=2").ok()["records"]] == ["127.0.0.6", "127.0.0.5"]
 
 
@@ -30,11 +32,15 @@ def test_all_clients_go_on_through_the_proxy_when_the_leader_is_lost(page, progr
         three.double.orders(site="gate:go:etcd")
         recipe = Recipe(three, proxy.url + "/v1", proxy.ca_file, proxy.token_file)
         recipe.variables.update(machines=recipe.machines[:1], common={"spec": {"host_group": "service-master"}})
-        with recipe.start() as playbook, background(three, "events", command(proxy, "events", "-f", "-o", "json")) as events:
+        with recipe.start() as playbook, background(
+            three, "events", command(proxy, "events", "-f", "-o", "json")
+        ) as events:
             playbook.shows("Wait for its jobs")
             three.double.wait_gate("go")
             job = three.job("last")["id"]
-            with curl_wait(three, job, proxy.url + "/v1", proxy.ca_file) as curl, background(three, "wait", command(proxy, "job", "wait", job)) as wait:
+            with curl_wait(three, job, proxy.url + "/v1", proxy.ca_file) as curl, background(
+                three, "wait", command(proxy, "job", "wait", job)
+            ) as wait:
                 page.open(three, "/jobs/last", base=proxy.url + "/").shows("etcd", ".activity")
                 slow = proxy.ask("GET", f"/v1/jobs/{job}?wait=11s")
                 assert slow.body.startswith(" ") and slow.ok()["state"] == "running"
@@ -50,7 +56,7 @@ def test_all_clients_go_on_through_the_proxy_when_the_leader_is_lost(page, progr
             proxy.ask("POST", "/v1/nodes", '{"name": "afterwards", "spec": {"addr": "192.0.2.77"}}').ok(201)
             events.shows('"afterwards"')
             seen = [json.loads(line) for line in events.said.split("\n")[:-1] if line.startswith("{")]
-            assert seen == three.get("/v1/events").ok()["events"][:len(seen)]
+            assert seen == three.get("/v1/events").ok()["events"][: len(seen)]
         assert three.get("/v1/audit?outcome=refused").ok()["records"] == []
 
 
@@ -61,11 +67,18 @@ def test_the_page_stays_while_the_proxy_has_not_found_the_new_leader(page):
         proxy.replace(f":{second.port} ", f":{second.port} down ")
         with proxy.running():
             page.open(two, base=proxy.url + "/")
-            page.run("""window.probes = 0; const send = fetch;
-                window.fetch = (url, options) => { probes += url === arguments[0]; return send(url, options) }""", proxy.url + "/healthz")
+            page.run(
+                """window.probes = 0; const send = fetch;
+                window.fetch = (url, options) => { probes += url === arguments[0]; return send(url, options) }""",
+                proxy.url + "/healthz",
+            )
             first.succeed("controller", "step-down")
             page.shows("A proxy answers 502", ".banner")
-            page.until(lambda: page.run("return window.probes ?? 99") > 10, "the page to find the new leader again and again", 60)
+            page.until(
+                lambda: page.run("return window.probes ?? 99") > 10,
+                "the page to find the new leader again and again",
+                60,
+            )
             assert page.driver.current_url.startswith(proxy.url)
             with background(two, "list", command(proxy, "node", "ls")) as listing:
                 assert f"the proxy at {proxy.url} gets no answer from the daemon (502)" in listing.ends(69)

@@ -11,8 +11,14 @@ def offers(page, where, selector):
 
 def test_a_viewer_is_offered_nothing_and_is_never_refused(page, cluster):
     page.open(cluster, "/account", holder(cluster, "ann", "viewer").token).shows("ann (viewer)", ".me")
-    for where, selector in {"/": ".services", "/nodes": ".tools", "/nodes/w1": "dl", "/backups": "section", "/patching": ".cards",
-                            "/jobs/last": ".results"}.items():
+    for where, selector in {
+        "/": ".services",
+        "/nodes": ".tools",
+        "/nodes/w1": "dl",
+        "/backups": "section",
+        "/patching": ".cards",
+        "/jobs/last": ".results",
+    }.items():
         assert not [text for text in offers(page, where, selector) if text.endswith("…")], where
     page.shows("It takes the right read-logs")
     assert "Audit" not in page.texts("nav a")
@@ -21,13 +27,20 @@ def test_a_viewer_is_offered_nothing_and_is_never_refused(page, cluster):
 
 
 def test_a_scoped_operator_is_offered_upkeep_of_its_rack(page, cluster):
-    page.open(cluster, "/account", holder(cluster, "ann", "operator", scope={"selector": "rack=a2"}).token).shows("operator of rack=a2", ".me")
+    page.open(cluster, "/account", holder(cluster, "ann", "operator", scope={"selector": "rack=a2"}).token).shows(
+        "operator of rack=a2", ".me"
+    )
     assert not {"Update…", "Verify…", "Check the managers…"} & offers(page, "/", ".services")
     assert not offers(page, "/nodes/m1", "dl")
     page.go("/nodes")
     page.find(".tools")
     offered = offers(page, "/nodes/w1", ".hands a")
-    assert {"Drain…", "Reboot…", "Patch…", "Update…"} <= offered and not {"Decommission…", "Label…", "Promote…", "Replace…"} & offered
+    assert {"Drain…", "Reboot…", "Patch…", "Update…"} <= offered and not {
+        "Decommission…",
+        "Label…",
+        "Promote…",
+        "Replace…",
+    } & offered
     page.click("Update…")
     page.find(".steps")
     page.lacks("dialog [name=vars], dialog [name=host_group]")

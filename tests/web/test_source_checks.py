@@ -22,13 +22,16 @@ def test_a_wrong_type_and_a_field_renamed_in_the_description_fail_the_check(tmp_
     tree.append("web/js/reader.js", "/** @param {Mute} mute */\nexport const who = mute => mute.by;\n")
     tree.replace(DESCRIPTION, '"by"', '"author"')
     output = tree.fails(*CHECK)
-    assert "planted.js(1,30): error TS2345" in output and "reader.js(2,33): error TS2339: Property 'by'" in output, output
+    assert (
+        "planted.js(1,30): error TS2345" in output and "reader.js(2,33): error TS2339: Property 'by'" in output
+    ), output
 
 
-@pytest.mark.parametrize("text, finding", [
-    ("export const same = Math.random() == 1;\n", "eqeqeq"),
-    ("export const  one = 1;\n", "Code style issues"),
-], ids=["eslint", "prettier"])
+@pytest.mark.parametrize(
+    "text, finding",
+    [("export const same = Math.random() == 1;\n", "eqeqeq"), ("export const  one = 1;\n", "Code style issues")],
+    ids=["eslint", "prettier"],
+)
 def test_a_planted_fault_fails_the_check_of_the_sources(tmp_path, text, finding):
     tree = tree_with(tmp_path, [], text)
     tree.append(TYPES, "")  # It is newer than the description, so no time goes to generating it.

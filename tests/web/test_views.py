@@ -11,10 +11,14 @@ MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
 
 def test_a_silent_rack_is_named_and_its_nodes_get_no_update(page, cluster):
     page.open(cluster)
-    cluster.send("POST", "/v1/monitor/event", {"name": "disappeared", "nodes": [{"name": name} for name in ("w1", "w2", "m3")]}).ok()
+    cluster.send(
+        "POST", "/v1/monitor/event", {"name": "disappeared", "nodes": [{"name": name} for name in ("w1", "w2", "m3")]}
+    ).ok()
     page.shows("m3, w[1-2]: no answer", "[data-check=Disappeared]")
     assert page.texts(".silent") == ["No node of rack a2 answers. Check power and uplink first."]
-    assert page.texts(".services .act") == [] and not {"Update…", "Patch…", "Reboot…"} & set(page.texts(".controls > .act"))
+    assert page.texts(".services .act") == [] and not {"Update…", "Patch…", "Reboot…"} & set(
+        page.texts(".controls > .act")
+    )
     page.click("Verify…", "[data-check=Disappeared]")
     page.shows("Verify m3, w1 and w2", "dialog h2")
     page.go("/nodes?q=unit=1")
@@ -24,16 +28,25 @@ def test_a_silent_rack_is_named_and_its_nodes_get_no_update(page, cluster):
     assert page.texts(".chosen > .act") == ["Start maintenance (w1)…", "Drain…", "Verify…", "Label…"]
 
 
-@pytest.mark.parametrize("old, loaded, new, selector", [
-    ("/", ".stacks", "/workloads", ".workloads"), ("/nodes/w1", "dl", "/nodes/w2", "dl"), ("/workloads/db", ".tasks", "/workloads/web", ".tasks")])
+@pytest.mark.parametrize(
+    "old, loaded, new, selector",
+    [
+        ("/", ".stacks", "/workloads", ".workloads"),
+        ("/nodes/w1", "dl", "/nodes/w2", "dl"),
+        ("/workloads/db", ".tasks", "/workloads/web", ".tasks"),
+    ],
+)
 def test_a_frame_during_navigation_draws_no_view_with_the_data_of_another(page, watched, old, loaded, new, selector):
     watched.double.orders(workloads=WORKLOADS)
     page.open(watched, old).find(loaded)
     # The browser changes the address at once, and sends hashchange later. A frame can come between the two.
-    before, between = page.run("""return import("./js/state.js").then(({drawNow}) => {
+    before, between = page.run(
+        """return import("./js/state.js").then(({drawNow}) => {
         const draw = () => (drawNow(), document.title), before = draw();
         location.hash = arguments[0];
-        return [before, draw()] })""", new)
+        return [before, draw()] })""",
+        new,
+    )
     assert between == before
     page.until(lambda: new.split("/")[-1] in page.driver.title, "the new view")
     page.find(selector)
@@ -65,12 +78,22 @@ def test_the_filter_is_the_address_and_back_returns_to_the_same_row(page, large)
     entries = page.run("return history.length")
     page.find("#filter").send_keys("rack=a* role!=manager")
     page.shows("2 of 206 nodes")
-    assert page.driver.current_url.endswith("#/nodes?q=rack=a*+role!=manager") and page.run("return history.length") == entries
+    assert (
+        page.driver.current_url.endswith("#/nodes?q=rack=a*+role!=manager")
+        and page.run("return history.length") == entries
+    )
     page.driver.refresh()
     page.shows("2 of 206 nodes")
-    for text, names in {"!rack": ["spare"], "etcd=3*": ["m1", "m2", "m3"], "N199": ["n199"], "is=free+unit=2+rack=a1,b0": ["n1"],
-                        "n[198:199],spare": ["n198", "n199", "spare"], "name=M[1-2]": ["m1", "m2"], "name!=m[1-2]+role=manager": ["m3"],
-                        "constructor=1": []}.items():
+    for text, names in {
+        "!rack": ["spare"],
+        "etcd=3*": ["m1", "m2", "m3"],
+        "N199": ["n199"],
+        "is=free+unit=2+rack=a1,b0": ["n1"],
+        "n[198:199],spare": ["n198", "n199", "spare"],
+        "name=M[1-2]": ["m1", "m2"],
+        "name!=m[1-2]+role=manager": ["m3"],
+        "constructor=1": [],
+    }.items():
         page.go("/nodes?q=" + text)
         assert page.texts(".name a") == names
     page.shows("No node has a label or service “constructor”")
@@ -170,7 +193,9 @@ def test_new_lines_leave_the_reader_of_a_log_alone(page, cluster):
 
 def test_a_drain_shows_what_is_left(page, cluster):
     many = [f"web.{number} is pending: no suitable node" for number in range(12)]
-    cluster.double.orders(availability=["left:w1:placed:" + "|".join(many), "left:w1:stopped:" + MARKUP], reboot="gate:booted")
+    cluster.double.orders(
+        availability=["left:w1:placed:" + "|".join(many), "left:w1:stopped:" + MARKUP], reboot="gate:booted"
+    )
     job = cluster.submit("reboot", nodes=["w1"])["id"]
     page.open(cluster, "/jobs/" + job).lists(".remaining td div", many[:10])
     page.shows("and 2 more", ".remaining td")
@@ -188,8 +213,15 @@ def test_markup_stays_text(page, cluster):
     cluster.double.orders(site="fail-host:w1:docker:" + MARKUP, hardware={"w1": {"model": MARKUP}})
     cluster.wait(cluster.submit("update", nodes=["w1"], reason=MARKUP)["id"], "failed")
     page.open(cluster)
-    places = {"/nodes": ".how", "/": ".problems", "/nodes/w1": "dd", "/jobs": ".cause", "/jobs/last": ".line", "/events": ".events",
-              "/?do=drain&nodes=" + MARKUP: "dialog h2"}
+    places = {
+        "/nodes": ".how",
+        "/": ".problems",
+        "/nodes/w1": "dd",
+        "/jobs": ".cause",
+        "/jobs/last": ".line",
+        "/events": ".events",
+        "/?do=drain&nodes=" + MARKUP: "dialog h2",
+    }
     for where, selector in places.items():
         page.go(where)
         page.shows(MARKUP, selector)
@@ -201,6 +233,11 @@ def test_markup_stays_text(page, cluster):
 
 def test_wrong_addresses_are_explained(page, cluster):
     page.open(cluster)
-    for where, text in {"/nodes/nobody": "nobody", "/jobs/zzzzzz": "zzzzzz", "/constructor": "no such page", "/nodes/%": "cannot be shown"}.items():
+    for where, text in {
+        "/nodes/nobody": "nobody",
+        "/jobs/zzzzzz": "zzzzzz",
+        "/constructor": "no such page",
+        "/nodes/%": "cannot be shown",
+    }.items():
         page.go(where)
         page.shows(text, "main")

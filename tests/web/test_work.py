@@ -32,7 +32,9 @@ def test_from_an_empty_fleet_to_a_cluster(page, empty):
     page.job_is("succeeded")
     page.lists(".lane .who a", ["m1", "m2"])
     events = map(json.loads, empty.get("/v1/jobs/last/events").body.splitlines())
-    results = [event for event in events if event["event"] == "result" and (event.get("service") or event.get("module"))]
+    results = [
+        event for event in events if event["event"] == "result" and (event.get("service") or event.get("module"))
+    ]
     page.until(lambda: len(page.texts(".line")) == len(results), "all %d results" % len(results))
     followed = page.texts(".line")
     page.driver.refresh()
@@ -56,7 +58,9 @@ def test_a_capability_places_a_node_that_is_added_without_a_group(page, empty):
 
 
 def test_a_refusal_has_every_reason_a_remedy_and_no_start(page, cluster):
-    refusal = cluster.send("POST", "/v1/jobs", {"kind": "maintenance-enter", "nodes": ["m2", "m3"], "dry_run": True}).json
+    refusal = cluster.send(
+        "POST", "/v1/jobs", {"kind": "maintenance-enter", "nodes": ["m2", "m3"], "dry_run": True}
+    ).json
     page.open(cluster, "/nodes?do=maintenance-enter&nodes=m2,m3").find(".refusal")
     assert sorted(page.texts(".refusal li")) == sorted(reason["message"] for reason in refusal["problems"])
     assert not page.texts("dialog button.first")
@@ -86,7 +90,9 @@ def test_a_decommission_names_its_losses_and_offers_to_accept_a_downtime(page, c
 
 
 def test_the_table_of_services_stands_beside_a_refusal_and_in_the_plan(page, cluster):
-    cluster.double.orders(survey=["data:w1:db", "single:w1:lone", "row:w1:<b>web</b>:stays_up", "row:w1:db:loses_data:refused"])
+    cluster.double.orders(
+        survey=["data:w1:db", "single:w1:lone", "row:w1:<b>web</b>:stays_up", "row:w1:db:loses_data:refused"]
+    )
     page.open(cluster, "/nodes?do=decommission&nodes=w1&leave_data=db").shows("without its data", ".refusal")
     page.shows("loses data (refused)", ".outlook tbody tr:first-child")
     assert not page.texts("dialog button.first"), "a link cannot give up data"
@@ -165,7 +171,9 @@ def test_a_remedy_keeps_the_variables_of_the_failed_job(page, cluster):
 def test_a_join_with_another_host_key_shows_its_remedy(page, empty):
     token = joining.new_token(empty, uses=2)["token"]
     joining.join(empty, joining.announcement(token, 1)).ok()
-    joining.join(empty, joining.announcement(token, 1, host_keys=[joining.host_key(2)])).problem(409, "host_key_changed")
+    joining.join(empty, joining.announcement(token, 1, host_keys=[joining.host_key(2)])).problem(
+        409, "host_key_changed"
+    )
     page.open(empty).shows("a machine at 192.0.2.11 tried to join as n1 with another host key, SHA256:", ".problems")
     page.click("Forget host key…", ".problems")
     page.start()
@@ -179,7 +187,9 @@ def test_accepting_shows_host_keys(page, empty):
     for number in (1, 2):
         joining.join(empty, joining.announcement(token, number, requested={"host_group": "service-master"})).ok()
     page.open(empty).click("Accept…", ".problems")
-    page.shows(subprocess.check_output(["ssh-keygen", "-lf", "-"], input=joining.host_key(1), text=True).split()[1], ".keys")
+    page.shows(
+        subprocess.check_output(["ssh-keygen", "-lf", "-"], input=joining.host_key(1), text=True).split()[1], ".keys"
+    )
     page.click("Leave n2 out")
     page.fill(labels="rack=c4")
     page.start()
@@ -237,25 +247,72 @@ def test_a_link_with_an_empty_choice_plans_nothing(page, cluster):
 
 
 LINKS = {
-    "commission": "nodes=spare&host_group=service-worker", "check": "nodes=spare", "maintenance-enter": "nodes=w1&for=2h&reason=it's+the+fan",
-    "maintenance-exit": "nodes=w2", "drain": "nodes=w1&max_unavailable=2", "activate": "nodes=w1", "pause": "nodes=w1", "verify": "",
-    "update": "services=docker&drain=never&max_failures=2&always=true", "reboot": "nodes=m1", "promote": "nodes=w1", "demote": "nodes=m3",
-    "replace": "nodes=w1&with=spare", "decommission": "nodes=w1&level=packages", "service-upgrade": "services=etcd&version=3.5", "observe": "",
-    "add": "name=x&addr=192.0.2.77&ssh_port=2222&labels=a=b", "label": "nodes=w1,w2&labels=a=b+unit-", "allocate": "nodes=spare&allocation=retired",
-    "move": "nodes=spare&addr=192.0.2.78", "rename": "nodes=spare&name=x", "forget-hostkey": "nodes=w1", "rm": "nodes=spare", "reject": "nodes=spare",
-    "unlock": "nodes=m1", "backup": "", "rotate-ssh-key": "", "rotate-join-tokens": "", "rotate-swarm-ca": "", "rotate-etcd-ca": "", "rotate-unlock-key": "",
-    "patch": "nodes=m1,w1&canary=1", "rotate-sealing-key": "", "patch-services": "nodes=w1", "patch-kernels": "nodes=w1", "rebalance": "workloads=web",
-    "prune": "nodes=m1&services=etcd", "shutdown": "", "workload-move": "workload=db&source=w1&destination=m1", "release": "nodes=w1",
-    "guards-on": "", "guards-off": "",
-    "workload-pin": "workload=db&destination=w1", "workload-start-empty": "workload=db", "workload-restore": "workload=db&destination=w1&drill=true",
+    "commission": "nodes=spare&host_group=service-worker",
+    "check": "nodes=spare",
+    "maintenance-enter": "nodes=w1&for=2h&reason=it's+the+fan",
+    "maintenance-exit": "nodes=w2",
+    "drain": "nodes=w1&max_unavailable=2",
+    "activate": "nodes=w1",
+    "pause": "nodes=w1",
+    "verify": "",
+    "update": "services=docker&drain=never&max_failures=2&always=true",
+    "reboot": "nodes=m1",
+    "promote": "nodes=w1",
+    "demote": "nodes=m3",
+    "replace": "nodes=w1&with=spare",
+    "decommission": "nodes=w1&level=packages",
+    "service-upgrade": "services=etcd&version=3.5",
+    "observe": "",
+    "add": "name=x&addr=192.0.2.77&ssh_port=2222&labels=a=b",
+    "label": "nodes=w1,w2&labels=a=b+unit-",
+    "allocate": "nodes=spare&allocation=retired",
+    "move": "nodes=spare&addr=192.0.2.78",
+    "rename": "nodes=spare&name=x",
+    "forget-hostkey": "nodes=w1",
+    "rm": "nodes=spare",
+    "reject": "nodes=spare",
+    "unlock": "nodes=m1",
+    "backup": "",
+    "rotate-ssh-key": "",
+    "rotate-join-tokens": "",
+    "rotate-swarm-ca": "",
+    "rotate-etcd-ca": "",
+    "rotate-unlock-key": "",
+    "patch": "nodes=m1,w1&canary=1",
+    "rotate-sealing-key": "",
+    "patch-services": "nodes=w1",
+    "patch-kernels": "nodes=w1",
+    "rebalance": "workloads=web",
+    "prune": "nodes=m1&services=etcd",
+    "shutdown": "",
+    "workload-move": "workload=db&source=w1&destination=m1",
+    "release": "nodes=w1",
+    "guards-on": "",
+    "guards-off": "",
+    "workload-pin": "workload=db&destination=w1",
+    "workload-start-empty": "workload=db",
+    "workload-restore": "workload=db&destination=w1&drill=true",
 }
 # These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.
-OTHER_KINDS = {"adopt", "recover", "restore", "release-address", "scan", "power-off", "power-on", "power-cycle", "locate", "start"}
+OTHER_KINDS = {
+    "adopt",
+    "recover",
+    "restore",
+    "release-address",
+    "scan",
+    "power-off",
+    "power-on",
+    "power-cycle",
+    "locate",
+    "start",
+}
 
 
 @pytest.mark.full
 def test_every_kind_of_work_has_a_plan_and_a_working_command(page, cluster):
-    assert set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS) | OTHER_KINDS
+    assert (
+        set(cluster.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]) <= set(LINKS) | OTHER_KINDS
+    )
     leave_backup_of_db(cluster)
     cluster.send("PATCH", "/v1/cluster", {"max_unavailable": 2}).ok()
     cluster.wait(cluster.submit("maintenance-enter", nodes=["w2"])["id"], "succeeded")
@@ -270,12 +327,14 @@ def test_every_kind_of_work_has_a_plan_and_a_working_command(page, cluster):
 
 
 def test_the_command_line_has_every_option_that_a_form_offers(page, empty):
-    commands = page.open(empty).run("""return (async () => {
+    commands = page.open(empty).run(
+        """return (async () => {
         const [{ACTIONS}, {commandOf}] = await Promise.all(["actions", "command"].map(name => import(`/js/work/${name}.js`)));
         return Object.entries(ACTIONS).map(([kind, action]) => {
           const keys = [action.required, action.fields, action.more].flatMap(list => list ?? []);
           return [{}, Object.fromEntries(keys.map(key => [key, "x"]))].map(input => commandOf({kind, action, input}));
-        })})()""")
+        })})()"""
+    )
     for bare, full in commands:
         known = empty.cli(*bare.split()[1:], "--help").stdout.replace(",", " ").split()
         assert {word for word in full.split() if word.startswith("--")} <= set(known), full

@@ -17,11 +17,22 @@ def usual_workloads(down=()):
             wanted = len(NODES) if "mode" in deploy else deploy.get("replicas", 1)
             running = 0 if name in down else wanted
             mounts = [one for one in service.get("volumes", []) if isinstance(one, str)]
-            found["services"].append({
-                "name": name, "stack": path.stem, "mode": deploy.get("mode", "replicated"), "image": f"registry.test/{short}:1.4", "mounts": mounts,
-                "running": running, "wanted": wanted, "reason": "" if running else "task: non-zero exit (1)",
-                "ports": [f"{one['published']}:{one['target']} (host)" for one in service.get("ports", [])],
-                "constraints": deploy.get("placement", {}).get("constraints", [])})
+            found["services"].append(
+                {
+                    "name": name,
+                    "stack": path.stem,
+                    "mode": deploy.get("mode", "replicated"),
+                    "image": f"registry.test/{short}:1.4",
+                    "mounts": mounts,
+                    "running": running,
+                    "wanted": wanted,
+                    "reason": "" if running else "task: non-zero exit (1)",
+                    "ports": [f"{one['published']}:{one['target']} (host)" for one in service.get("ports", [])],
+                    "constraints": deploy.get("placement", {}).get("constraints", []),
+                }
+            )
             found["tasks"] += [task(name, slot + 1, NODES[(number + slot) % len(NODES)]) for slot in range(running)]
-            found["reboot"].append(outlook(name, "waits", "its data is on w1") if mounts else outlook(name, "stays_up", "it moves in time"))
+            found["reboot"].append(
+                outlook(name, "waits", "its data is on w1") if mounts else outlook(name, "stays_up", "it moves in time")
+            )
     return found

@@ -1,6 +1,8 @@
-"""Asks a BMC or UCS Manager for its machines, and switches those that are nodes. docs/run-contract.md has the arguments and results.
+"""Asks a BMC or UCS Manager for its machines, and switches those that are nodes. docs/run-contract.md has the arguments
+and results.
 
-It works inside Ansible's own process on the control host. So no node is contacted, and the password reaches no file or command line.
+It works inside Ansible's own process on the control host. So no node is contacted, and the password reaches no file or
+command line.
 """
 
 import os
@@ -32,4 +34,9 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         except Exception as error:  # pylint: disable=broad-except
             # The text of an unforeseen exception could hold the password, so only its place is shown.
             place = traceback.extract_tb(error.__traceback__)[-1]
-            return dict(result, failed=True, msg="clusterctl_bmc has a bug: %s in %s, line %s" % (type(error).__name__, place.filename, place.lineno))
+            return dict(
+                result,
+                failed=True,
+                msg="clusterctl_bmc has a bug: %s in %s, line %s"
+                % (type(error).__name__, place.filename, place.lineno),
+            )

@@ -1,10 +1,12 @@
 """Moves a file that only root may read from a node to the control host, or copies one the other way.
 
-    clusterctl_fetch: {src: PATH ON THE NODE, dest: PATH HERE}   # removes src, also after a failure, unless `keep` is true
-    clusterctl_fetch: {src: PATH HERE, to_node: true}            # returns `path`; the module that reads that file removes it
+    clusterctl_fetch: {src: PATH ON THE NODE, dest: PATH HERE}   # removes src, also after a failure, unless `keep` is
+    true
+    clusterctl_fetch: {src: PATH HERE, to_node: true}            # returns `path`; the module that reads that file
+    removes it
 
-Both return `size` and `sha256`, which was computed on both sides. The file travels in pieces through the module of the same name. So it is never
-in memory as a whole, the login user cannot read it, and no sftp is needed.
+Both return `size` and `sha256`, which was computed on both sides. The file travels in pieces through the module of the
+same name. So it is never in memory as a whole, the login user cannot read it, and no sftp is needed.
 """
 
 import base64
@@ -30,12 +32,20 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         result: Dict[str, Any] = super().run(tmp, task_vars)
         self.variables, args = task_vars, self._task.args
         try:
-            return dict(result, changed=False, **(self.send(args["src"]) if args.get("to_node") else self.take(args["src"], args["dest"])))
+            return dict(
+                result,
+                changed=False,
+                **(self.send(args["src"]) if args.get("to_node") else self.take(args["src"], args["dest"]))
+            )
         except OSError as error:
-            raise AnsibleActionFail("%s on the control host: %s" % (error.filename or args.get("dest"), error.strerror)) from error
+            raise AnsibleActionFail(
+                "%s on the control host: %s" % (error.filename or args.get("dest"), error.strerror)
+            ) from error
 
     def on_node(self, op: str, path: str, **more: Any) -> Dict[str, Any]:
-        answer: Dict[str, Any] = self._execute_module("clusterctl_fetch", module_args=dict(more, op=op, path=path), task_vars=self.variables)
+        answer: Dict[str, Any] = self._execute_module(
+            "clusterctl_fetch", module_args=dict(more, op=op, path=path), task_vars=self.variables
+        )
         if answer.get("failed"):
             # The output of a module that was cut off would hold a piece of the file, so it is not passed on.
             raise AnsibleActionFail(str(answer.get("msg", "the transfer has failed"))[:300])

@@ -1,7 +1,7 @@
 """Files of the control host go to a module on a node, which says first which of them it lacks.
 
-The module `to` gets `files`, a list of {name, size}, beside `options`. When its result names some in `missing`, they are copied to the node, and
-the module runs again with `copies`: {name: path of the copy}, which it may move away.
+The module `to` gets `files`, a list of {name, size}, beside `options`. When its result names some in `missing`, they
+are copied to the node, and the module runs again with `copies`: {name: path of the copy}, which it may move away.
 """
 
 import os
@@ -39,7 +39,10 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             raise AnsibleActionFail("%s: %s" % (path, error.strerror)) from error
 
     def send(self, path: str) -> str:
-        """The path of the copy. It goes through sftp: our usual way reads a whole file into memory, and archives of images are gigabytes."""
+        """The path of the copy.
+
+        It goes through sftp: our usual way reads a whole file into memory, and archives of images are gigabytes.
+        """
         shell = self._connection._shell  # pylint: disable=protected-access
         if not shell.tmpdir:
             self._make_tmp_path()  # removed when the task ends

@@ -1,7 +1,8 @@
 """Logs in to a host anew from the control host, and finds out which key its sshd has accepted.
 
-A login alone proves nothing, because a shared connection, an agent or a key from ssh's own configuration may have made it. So this one
-shares nothing, and ssh's log names the key. The other keys are offered too, so that a refused one is no failed login for fail2ban.
+A login alone proves nothing, because a shared connection, an agent or a key from ssh's own configuration may have made
+it. So this one shares nothing, and ssh's log names the key. The other keys are offered too, so that a refused one is no
+failed login for fail2ban.
 """
 
 import base64
@@ -14,12 +15,20 @@ from typing import Any, Dict, List
 
 from ansible.plugins.action import ActionBase
 
-OWN_LOGIN = ["ControlMaster=no", "BatchMode=yes", "IdentitiesOnly=yes", "IdentityAgent=none", "PreferredAuthentications=publickey"]
+OWN_LOGIN = [
+    "ControlMaster=no",
+    "BatchMode=yes",
+    "IdentitiesOnly=yes",
+    "IdentityAgent=none",
+    "PreferredAuthentications=publickey",
+]
 LOGIN_SECONDS = 120
 
 
 def fingerprint(public_key: str) -> str:
-    return "SHA256:" + base64.b64encode(hashlib.sha256(base64.b64decode(public_key.split()[1])).digest()).decode().rstrip("=")
+    return "SHA256:" + base64.b64encode(
+        hashlib.sha256(base64.b64decode(public_key.split()[1])).digest()
+    ).decode().rstrip("=")
 
 
 def accepted_key(log: str) -> str:
@@ -29,7 +38,9 @@ def accepted_key(log: str) -> str:
 
 
 def objection(rotation: Dict[str, Any], proves: str, jump: str, code: int, log: str) -> str:
-    """Returns why the rotation cannot go on, or "". A node that logs in with none of the controller's keys does not depend on them."""
+    """Returns why the rotation cannot go on, or "". A node that logs in with none of the controller's keys does not
+    depend on them.
+    """
     public_file = rotation["new"]["file"] + ".pub"
     if code != 0:
         said = [line.strip() for line in log.splitlines() if line.strip() and not re.match(r"debug\d: |OpenSSH_", line)]
@@ -43,8 +54,14 @@ def objection(rotation: Dict[str, Any], proves: str, jump: str, code: int, log: 
     if not old:
         return ""
     if proves == "new_works":
-        return "sshd does not accept the new key, so the old one stays: authorize %s in the same way as the old key" % public_file
-    return "sshd still accepts the old key %s, which no AuthorizedKeysFile holds: remove it where sshd gets it from" % accepted
+        return (
+            "sshd does not accept the new key, so the old one stays: authorize %s in the same way as the old key"
+            % public_file
+        )
+    return (
+        "sshd still accepts the old key %s, which no AuthorizedKeysFile holds: remove it where sshd gets it from"
+        % accepted
+    )
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
@@ -59,10 +76,14 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         jump = rotation["jumps"].get(task_vars["inventory_hostname"], {})
         command = self.ssh_command(first + [rotation["new"]["file"]], OWN_LOGIN + ([jump["option"]] if jump else []))
         try:
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LOGIN_SECONDS, check=False)
+            done = subprocess.run(
+                command, stdin=subprocess.DEVNULL, capture_output=True, timeout=LOGIN_SECONDS, check=False
+            )
         except subprocess.TimeoutExpired:
             return dict(result, failed=True, msg="a login with the new key did not end within %d s" % LOGIN_SECONDS)
-        message = objection(rotation, proves, jump.get("host", ""), done.returncode, done.stderr.decode(errors="replace"))
+        message = objection(
+            rotation, proves, jump.get("host", ""), done.returncode, done.stderr.decode(errors="replace")
+        )
         return dict(result, failed=True, msg=message) if message else result
 
     def ssh_command(self, keys: List[str], options: List[str]) -> List[str]:

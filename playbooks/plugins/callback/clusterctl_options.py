@@ -1,4 +1,7 @@
-"""Refuses the options of ansible-playbook that our playbooks cannot honour, before a task runs. Other playbooks are left alone."""
+"""Refuses the options of ansible-playbook that our playbooks cannot honour, before a task runs.
+
+Other playbooks are left alone.
+"""
 
 import pathlib
 import sys
@@ -42,7 +45,10 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
         if path.parent != PLAYBOOKS:
             return
         if play.check_mode and path.name not in READ_ONLY:
-            refuse("%s does not support --check; run check.yml with -e clusterctl_compare=true to see what would change" % path.name)
+            refuse(
+                "%s does not support --check; run check.yml with -e clusterctl_compare=true to see what would change"
+                % path.name
+            )
         services = {role.name for role in PLAYBOOKS.parent.glob("roles/*")}
         selects = not EVERY_TASK & set(play.only_tags) or (EVERY_TASK | services) & set(play.skip_tags)
         if selects and is_named_on_command_line(path):

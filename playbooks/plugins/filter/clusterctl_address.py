@@ -4,7 +4,9 @@ from typing import Any, Callable, Dict, List, Mapping
 
 
 def clusterctl_services_of(hostvars: Mapping[str, Any], hosts: List[str]) -> List[str]:
-    return sorted({service for name in hosts if name in hostvars for service in hostvars[name].get("clusterctl_services") or []})
+    return sorted(
+        {service for name in hosts if name in hostvars for service in hostvars[name].get("clusterctl_services") or []}
+    )
 
 
 def clusterctl_answered_in(departures: Mapping[str, Any]) -> List[Dict[str, Any]]:

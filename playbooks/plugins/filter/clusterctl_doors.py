@@ -3,10 +3,29 @@
 from typing import Any, Callable, Dict, List, Mapping, Optional
 
 # Modules word their changes as done, even in check mode.
-IMPERATIVES = {"wrote": "write", "made": "make", "removed": "remove", "emptied": "empty", "started": "start", "restarted": "restart",
-               "stopped": "stop", "enabled": "enable", "disabled": "disable", "unmasked": "unmask", "loaded": "load", "installed": "install",
-               "uploaded": "upload", "gave": "give", "joined": "join", "reconfigured": "reconfigure", "upgraded": "upgrade", "closed": "close",
-               "opened": "open", "reloaded": "reload", "added": "add"}
+IMPERATIVES = {
+    "wrote": "write",
+    "made": "make",
+    "removed": "remove",
+    "emptied": "empty",
+    "started": "start",
+    "restarted": "restart",
+    "stopped": "stop",
+    "enabled": "enable",
+    "disabled": "disable",
+    "unmasked": "unmask",
+    "loaded": "load",
+    "installed": "install",
+    "uploaded": "upload",
+    "gave": "give",
+    "joined": "join",
+    "reconfigured": "reconfigure",
+    "upgraded": "upgrade",
+    "closed": "close",
+    "opened": "open",
+    "reloaded": "reload",
+    "added": "add",
+}
 # These changes show that a service does not work, or will not after a reboot. All others are drift.
 FAULTS = {"started": "%s is not running", "enabled": "%s is not enabled for boot", "unmasked": "%s is masked"}
 
@@ -23,15 +42,29 @@ def as_orders(message: str) -> str:
 
 
 def clusterctl_with_drift(fact: Mapping[str, Any]) -> Dict[str, Any]:
-    """Judges the `changes` of a verify fact: a unit that is down makes the service unhealthy, and the rest becomes a warning."""
+    """Judges the `changes` of a verify fact: a unit that is down makes the service unhealthy, and the rest becomes a
+    warning.
+    """
     parts = [change.partition(" ") for change in fact.get("changes") or []]
     wrong = [FAULTS[verb] % unit for verb, _space, unit in parts if verb in FAULTS]
     drift = [as_order("".join(part)) for part in parts if part[0] not in FAULTS]
     warnings = list(fact.get("warnings") or [])
     if drift:
-        warnings.append({"code": "drifted", "message": "an update would " + ", ".join(drift), "hint": "clusterctl node update applies this"})
+        warnings.append(
+            {
+                "code": "drifted",
+                "message": "an update would " + ", ".join(drift),
+                "hint": "clusterctl node update applies this",
+            }
+        )
     cause = {"cause": "stopped"} if any(part[0] == "started" for part in parts) else {}
-    return {**cause, **fact, "healthy": fact["healthy"] and not wrong, "message": "; ".join(filter(None, wrong + [fact["message"]])), "warnings": warnings}
+    return {
+        **cause,
+        **fact,
+        "healthy": fact["healthy"] and not wrong,
+        "message": "; ".join(filter(None, wrong + [fact["message"]])),
+        "warnings": warnings,
+    }
 
 
 def clusterctl_door(services: List[str], door: str, **options: bool) -> List[Dict[str, Any]]:
@@ -41,36 +74,63 @@ def clusterctl_door(services: List[str], door: str, **options: bool) -> List[Dic
 
 def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) -> List[Dict[str, str]]:
     """Returns the reasons to converge a host. A door that has reported nothing is such a reason."""
-    found = list(variables.get("clusterctl_package_changes", [{"service": variables["clusterctl_machine_role"], "message": "packages were not compared"}]))
+    found = list(
+        variables.get(
+            "clusterctl_package_changes",
+            [{"service": variables["clusterctl_machine_role"], "message": "packages were not compared"}],
+        )
+    )
     for service in services:
-        fact, changes = variables.get("clusterctl_service_" + service) or {}, variables.get("clusterctl_changes_" + service)
+        fact, changes = variables.get("clusterctl_service_" + service) or {}, variables.get(
+            "clusterctl_changes_" + service
+        )
         messages = [] if fact.get("healthy") is True else [fact.get("message") or "it could not be verified"]
         if changes is None:
             messages = messages or ["its role cannot tell what an update would change"]
-        messages += [warning["message"] for warning in fact.get("warnings") or [] if warning.get("code") == "other_version"]
-        unnamed = [change for change in dict.fromkeys([*fact.get("changes", []), *(changes or [])]) if change not in "".join(messages)]
+        messages += [
+            warning["message"] for warning in fact.get("warnings") or [] if warning.get("code") == "other_version"
+        ]
+        unnamed = [
+            change
+            for change in dict.fromkeys([*fact.get("changes", []), *(changes or [])])
+            if change not in "".join(messages)
+        ]
         messages += ["to do: " + ", ".join(map(as_order, unnamed))] if unnamed else []
         found += [{"service": service, "message": as_orders(message)} for message in messages]
     return found
 
 
-def clusterctl_with_differences(facts: Dict[str, Any], machine_role: str = "", services: Optional[List[str]] = None) -> Dict[str, Any]:
-    """Adds `clusterctl_differences` to the facts of a bundle that has compared these services, unless the check has more to do or refuses the host."""
-    if services is None or any(facts.get("clusterctl_" + name) for name in ("doors_left", "problems", "restart_problem")):
+def clusterctl_with_differences(
+    facts: Dict[str, Any], machine_role: str = "", services: Optional[List[str]] = None
+) -> Dict[str, Any]:
+    """Adds `clusterctl_differences` to the facts of a bundle that has compared these services, unless the check has
+    more to do or refuses the host.
+    """
+    if services is None or any(
+        facts.get("clusterctl_" + name) for name in ("doors_left", "problems", "restart_problem")
+    ):
         return facts
-    return dict(facts, clusterctl_differences=clusterctl_differences(dict(facts, clusterctl_machine_role=machine_role), services))
+    return dict(
+        facts,
+        clusterctl_differences=clusterctl_differences(dict(facts, clusterctl_machine_role=machine_role), services),
+    )
 
 
 def clusterctl_verify_warnings(variables: Mapping[str, Any]) -> List[Dict[str, str]]:
     """Returns the warnings of a host, with those in its verify facts."""
-    found = [dict(warning, service=service) for service in variables["clusterctl_services"]
-             for warning in (variables.get("clusterctl_service_" + service) or {}).get("warnings") or []]
+    found = [
+        dict(warning, service=service)
+        for service in variables["clusterctl_services"]
+        for warning in (variables.get("clusterctl_service_" + service) or {}).get("warnings") or []
+    ]
     return found + list(variables.get("clusterctl_warnings", []))
 
 
 def clusterctl_is_sound(variables: Mapping[str, Any], services: List[str]) -> bool:
     """Returns whether these services are healthy, and nothing that has been verified on the host has a fault."""
-    are_healthy = all((variables.get("clusterctl_service_" + service) or {}).get("healthy") is True for service in services)
+    are_healthy = all(
+        (variables.get("clusterctl_service_" + service) or {}).get("healthy") is True for service in services
+    )
     return are_healthy and not any(warning.get("fault") for warning in clusterctl_verify_warnings(variables))
 
 
@@ -97,7 +157,15 @@ def clusterctl_with_warnings(fact: Dict[str, Any], warnings: List[Dict[str, Any]
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"clusterctl_door": clusterctl_door, "clusterctl_differences": clusterctl_differences, "clusterctl_unfounded": clusterctl_unfounded,
-                "clusterctl_any": clusterctl_any, "clusterctl_verify_warnings": clusterctl_verify_warnings, "clusterctl_with_drift": clusterctl_with_drift,
-                "clusterctl_restarts": clusterctl_restarts, "clusterctl_with_warnings": clusterctl_with_warnings,
-                "clusterctl_with_differences": clusterctl_with_differences, "clusterctl_is_sound": clusterctl_is_sound}
+        return {
+            "clusterctl_door": clusterctl_door,
+            "clusterctl_differences": clusterctl_differences,
+            "clusterctl_unfounded": clusterctl_unfounded,
+            "clusterctl_any": clusterctl_any,
+            "clusterctl_verify_warnings": clusterctl_verify_warnings,
+            "clusterctl_with_drift": clusterctl_with_drift,
+            "clusterctl_restarts": clusterctl_restarts,
+            "clusterctl_with_warnings": clusterctl_with_warnings,
+            "clusterctl_with_differences": clusterctl_with_differences,
+            "clusterctl_is_sound": clusterctl_is_sound,
+        }

@@ -1,4 +1,6 @@
-"""Files on the control host that are for nodes: packages, and the archives of images that belong to a version of a product."""
+"""Files on the control host that are for nodes: packages, and the archives of images that belong to a version of a
+product.
+"""
 
 import os
 import re
@@ -13,8 +15,9 @@ def fits(name: str, products: Sequence[str], version: str) -> bool:
     """ucp_images_3.2.8.tar.gz is an archive of UCP 3.2.8. Those for Windows and mainframes are left out."""
     name = name.lower()
     product = re.search(r"(^|[^a-z0-9])(%s)([^a-z0-9]|$)" % "|".join(map(re.escape, products)), name)
-    return bool(product and re.search(r"(?<![\d.])%s(?!\.?\d)" % re.escape(version), name)
-                and not OTHER_PLATFORMS.search(name))
+    return bool(
+        product and re.search(r"(?<![\d.])%s(?!\.?\d)" % re.escape(version), name) and not OTHER_PLATFORMS.search(name)
+    )
 
 
 def clusterctl_files(places: Union[str, Sequence[str], None], suffixes: Sequence[str]) -> List[str]:
@@ -28,7 +31,11 @@ def clusterctl_files(places: Union[str, Sequence[str], None], suffixes: Sequence
 
 def clusterctl_archives(places: Union[str, Sequence[str], None], products: Sequence[str], version: str) -> List[str]:
     """Paths of the archives in `places` that hold this version of a product."""
-    return [path for path in clusterctl_files(places, SUFFIXES) if version and fits(os.path.basename(path), products, version)]
+    return [
+        path
+        for path in clusterctl_files(places, SUFFIXES)
+        if version and fits(os.path.basename(path), products, version)
+    ]
 
 
 class FilterModule:

@@ -8,7 +8,10 @@ from typing import Any, Callable, Dict
 
 def clusterctl_trial_layer(node: str) -> str:
     """Returns the path of the layer that the replica on this node has pushed."""
-    return "/v2/clusterctl/verify-%s/blobs/sha256:%s" % (re.sub("[^a-z0-9]+", "-", node), hashlib.sha256(bytes(1024)).hexdigest())
+    return "/v2/clusterctl/verify-%s/blobs/sha256:%s" % (
+        re.sub("[^a-z0-9]+", "-", node),
+        hashlib.sha256(bytes(1024)).hexdigest(),
+    )
 
 
 class FilterModule:

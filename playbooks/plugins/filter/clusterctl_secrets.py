@@ -21,12 +21,17 @@ def is_stored(path: pathlib.Path) -> bool:
 
 
 def clusterctl_stored_secret(path: str, first: str = "") -> str:
-    """Returns the secret in the file, which the first caller creates from `first` or at random. Ansible's lookup `password` makes concurrent callers sleep."""
+    """Returns the secret in the file, which the first caller creates from `first` or at random.
+
+    Ansible's lookup `password` makes concurrent callers sleep.
+    """
     path = os.path.expanduser(path)
     if not os.path.exists(path):
         os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
         with tempfile.NamedTemporaryFile("w", dir=os.path.dirname(path)) as draft, contextlib.suppress(FileExistsError):
-            draft.write((first or "".join(secrets.choice(string.ascii_letters + string.digits) for _ in range(16))) + "\n")
+            draft.write(
+                (first or "".join(secrets.choice(string.ascii_letters + string.digits) for _ in range(16))) + "\n"
+            )
             draft.flush()
             os.fsync(draft.fileno())
             os.link(draft.name, path)

@@ -1,4 +1,7 @@
-"""Holds an Ansible that the controller has started ahead of its run. It adds no host: the next source has the inventory."""
+"""Holds an Ansible that the controller has started ahead of its run.
+
+It adds no host: the next source has the inventory.
+"""
 
 import contextlib
 import os
@@ -19,7 +22,12 @@ description:
 def load_plugins() -> None:
     """A plugin that fails here is reported when the run needs it."""
     with contextlib.suppress(Exception):
-        for kind in (plugin_loaders.connection_loader, plugin_loaders.shell_loader, plugin_loaders.become_loader, plugin_loaders.callback_loader):
+        for kind in (
+            plugin_loaders.connection_loader,
+            plugin_loaders.shell_loader,
+            plugin_loaders.become_loader,
+            plugin_loaders.callback_loader,
+        ):
             list(kind.all(class_only=True))
         plugin_loaders.strategy_loader.get("linear", class_only=True)
         for action in ("set_fact", "clusterctl_node", "clusterctl_doors"):

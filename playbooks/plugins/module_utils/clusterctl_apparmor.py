@@ -14,12 +14,20 @@ def lacks_parser() -> bool:
 
 
 def apparmor_packages(wanted: Iterable[str], installed: Iterable[str]) -> List[str]:
-    """Only a node's first engine brings the parser. The containers of an existing one might stop working once they are confined."""
+    """Only a node's first engine brings the parser.
+
+    The containers of an existing one might stop working once they are confined.
+    """
     return ["apparmor"] if not ENGINES.isdisjoint(wanted) and ENGINES.isdisjoint(installed) and lacks_parser() else []
 
 
 def apparmor_findings() -> List[Dict[str, Any]]:
     if not lacks_parser():
         return []
-    return [{"code": "apparmor", "message": "the kernel has AppArmor, but apparmor_parser is missing, so containers run unconfined",
-             "hint": "add apparmor to base_extra_packages, then run clusterctl node update and clusterctl node reboot"}]
+    return [
+        {
+            "code": "apparmor",
+            "message": "the kernel has AppArmor, but apparmor_parser is missing, so containers run unconfined",
+            "hint": "add apparmor to base_extra_packages, then run clusterctl node update and clusterctl node reboot",
+        }
+    ]

@@ -16,10 +16,14 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_revoked import LIST, NOTE, Certificates
 
 # Extensions of an authority, in a configuration of openssl, and of the certificates that it signs.
-AUTHORITY = ("[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:true,pathlen:0\n"
-             "keyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\n")
-CERTIFICATE = ("basicConstraints=critical,CA:false\nkeyUsage=critical,digitalSignature\nextendedKeyUsage=serverAuth,clientAuth\n"
-               "subjectKeyIdentifier=hash\nauthorityKeyIdentifier=keyid\nsubjectAltName=%s\n")
+AUTHORITY = (
+    "[req]\ndistinguished_name=dn\n[dn]\n[ca]\nbasicConstraints=critical,CA:true,pathlen:0\n"
+    "keyUsage=critical,keyCertSign,cRLSign\nsubjectKeyIdentifier=hash\n"
+)
+CERTIFICATE = (
+    "basicConstraints=critical,CA:false\nkeyUsage=critical,digitalSignature\nextendedKeyUsage=serverAuth,clientAuth\n"
+    "subjectKeyIdentifier=hash\nauthorityKeyIdentifier=keyid\nsubjectAltName=%s\n"
+)
 STORE_SECONDS = 60
 
 
@@ -29,7 +33,10 @@ def is_filled(path: str) -> bool:
 
 
 def wait_until_stored(path: str) -> None:
-    """A group of controllers lists its stored files in pki/.stored. A key that only this machine has would be lost with it."""
+    """A group of controllers lists its stored files in pki/.stored.
+
+    A key that only this machine has would be lost with it.
+    """
     digest = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
     for listing in [folder / ".stored" for folder in pathlib.Path(path).parents][:3]:
         end = time.monotonic() + STORE_SECONDS
@@ -50,7 +57,10 @@ class Authority:
     """The files of one authority, and `openssl` that works with them."""
 
     def __init__(self, module: Any, subfolder: str = "", **params: Any) -> None:
-        """`params` replace the options of clusterctl_ca. An authority in a `subfolder` shares the directory's lock and revoked certificates."""
+        """`params` replace the options of clusterctl_ca.
+
+        An authority in a `subfolder` shares the directory's lock and revoked certificates.
+        """
         self.module = module
         self.params: Dict[str, Any] = dict(module.params, **params)
         self.directory: str = self.params["directory"]
@@ -61,7 +71,9 @@ class Authority:
     def attempt(self, *arguments: str, data: Optional[str] = None) -> Tuple[str, str]:
         """(output, "") of openssl, or ("", what it said against it)."""
         # The public authorities of the system are of no use here, and take long to read.
-        code, out, error = self.module.run_command(["openssl"] + list(arguments), data=data, environ_update={"SSL_CERT_FILE": os.devnull})
+        code, out, error = self.module.run_command(
+            ["openssl"] + list(arguments), data=data, environ_update={"SSL_CERT_FILE": os.devnull}
+        )
         return (out, "") if code == 0 else ("", (error or out).strip() or "exit code %d" % code)
 
     def openssl(self, *arguments: str, data: Optional[str] = None) -> str:
@@ -84,7 +96,9 @@ class Authority:
             self.make()
             return
         if not is_filled(self.key):
-            raise Problem("%s is missing or empty, but %s is there: restore it from a backup" % (self.key, self.certificate))
+            raise Problem(
+                "%s is missing or empty, but %s is there: restore it from a backup" % (self.key, self.certificate)
+            )
         if os.stat(self.key).st_mode & 0o077:
             os.chmod(self.key, 0o600)
             self.changed = True
@@ -100,8 +114,24 @@ class Authority:
                 self.openssl("genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", key)
             finally:
                 os.umask(old)
-            self.openssl("req", "-new", "-x509", "-key", key, "-sha256", "-days", str(self.params["authority_days"]),
-                         "-subj", "/CN=" + self.params["common_name"], "-config", config, "-extensions", "ca", "-out", certificate)
+            self.openssl(
+                "req",
+                "-new",
+                "-x509",
+                "-key",
+                key,
+                "-sha256",
+                "-days",
+                str(self.params["authority_days"]),
+                "-subj",
+                "/CN=" + self.params["common_name"],
+                "-config",
+                config,
+                "-extensions",
+                "ca",
+                "-out",
+                certificate,
+            )
             sync_paths(key, certificate)
             os.chmod(key, 0o600)
             for name in (NOTE, LIST):  # of an earlier authority
@@ -119,7 +149,8 @@ class Authority:
         wanted = set()
         for text in self.params["alternatives"]:
             address = as_address(text)
-            # Behind a % (the zone of an IPv6 address) any text may stand, also a further line for the configuration of openssl.
+            # Behind a % (the zone of an IPv6 address) any text may stand, also a further line for the configuration of
+            # openssl.
             if address is not None and "%" not in text:
                 wanted.add("IP:%s" % address)
             elif NAME.match(text):
@@ -134,7 +165,7 @@ class Authority:
         found = set()
         for part in [part.strip() for part in text.replace("\n", ",").split(",")]:
             if part.startswith("IP Address:"):
-                found.add("IP:%s" % as_address(part[len("IP Address:"):]))
+                found.add("IP:%s" % as_address(part[len("IP Address:") :]))
             elif part.startswith("DNS:"):
                 found.add(part)
         return sorted(found)
@@ -166,14 +197,31 @@ class Authority:
         try:
             if self.is_current(scratch):
                 return self.params["certificate"]
-            subject = self.openssl("req", "-noout", "-verify", "-subject", "-nameopt", "RFC2253", data=self.params["csr"])
+            subject = self.openssl(
+                "req", "-noout", "-verify", "-subject", "-nameopt", "RFC2253", data=self.params["csr"]
+            )
             if "subject=CN=%s" % name not in subject.splitlines():
                 raise Problem("the certificate request of %s is for %s" % (name, subject.strip()))
             extensions = write(os.path.join(scratch, "ext.cnf"), CERTIFICATE % ",".join(self.subject_alternatives()))
             request = write(os.path.join(scratch, "csr.pem"), self.params["csr"])
             self.changed = True
-            return self.openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-sha256",
-                                "-set_serial", "0x%s" % os.urandom(16).hex(), "-days", str(self.params["days"]), "-extfile", extensions)
+            return self.openssl(
+                "x509",
+                "-req",
+                "-in",
+                request,
+                "-CA",
+                self.certificate,
+                "-CAkey",
+                self.key,
+                "-sha256",
+                "-set_serial",
+                "0x%s" % os.urandom(16).hex(),
+                "-days",
+                str(self.params["days"]),
+                "-extfile",
+                extensions,
+            )
         finally:
             shutil.rmtree(scratch, ignore_errors=True)
 
@@ -194,15 +242,28 @@ class Authority:
         if self.attempt("x509", "-noout", "-checkend", "0", data=authority)[1]:
             raise Problem("%s is not a valid certificate, or has expired" % self.certificate)
         if self.params["has_data"] and self.params["authority"].strip() not in ("", authority.strip()):
-            raise Problem("%s holds data of a cluster with another certificate authority than %s: give back that cluster's directory"
-                          " (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.certificate), "etcd_cluster_id")
+            raise Problem(
+                "%s holds data of a cluster with another certificate authority than %s: give back that cluster's"
+                " directory (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.certificate),
+                "etcd_cluster_id",
+            )
         certificate = self.sign() if self.params["name"] else ""
-        return {"certificate": certificate, "authority": authority, "revoked": self.revoked(certificate), "changed": self.changed}
+        return {
+            "certificate": certificate,
+            "authority": authority,
+            "revoked": self.revoked(certificate),
+            "changed": self.changed,
+        }
 
     def preview(self) -> Dict[str, Any]:
         """Returns the result of the module in check mode."""
         pending = {"certificate": "", "authority": "", "revoked": "", "changed": True}
-        if self.params["revoke"] or not is_filled(self.certificate) or not is_filled(self.key) or os.stat(self.key).st_mode & 0o077:
+        if (
+            self.params["revoke"]
+            or not is_filled(self.certificate)
+            or not is_filled(self.key)
+            or os.stat(self.key).st_mode & 0o077
+        ):
             return pending
         with tempfile.TemporaryDirectory() as scratch:
             if self.params["name"] and not self.is_current(scratch):

@@ -15,13 +15,18 @@ class Row(NamedTuple):
 
 def rows_in(text: str) -> List[Row]:
     lines = [line.split(",") for line in text.splitlines() if not line.startswith("#")]
-    return [Row(fields[0], fields[1], int(fields[4]) if fields[4].isdecimal() else 0, fields[17]) for fields in lines if len(fields) > 17]
+    return [
+        Row(fields[0], fields[1], int(fields[4]) if fields[4].isdecimal() else 0, fields[17])
+        for fields in lines
+        if len(fields) > 17
+    ]
 
 
 def statistics(address: str, port: int, seconds: float) -> Optional[List[Row]]:
     """Returns None if haproxy does not answer."""
-    with contextlib.suppress(OSError, ValueError, OverflowError, http.client.HTTPException), \
-            contextlib.closing(http.client.HTTPConnection(address, port, timeout=seconds)) as connection:
+    with contextlib.suppress(OSError, ValueError, OverflowError, http.client.HTTPException), contextlib.closing(
+        http.client.HTTPConnection(address, port, timeout=seconds)
+    ) as connection:
         connection.request("GET", "/;csv")
         answer = connection.getresponse()
         if answer.status == 200:

@@ -1,7 +1,8 @@
 """The record of what was on a node before its commission. Every cleanup reads it and leaves those things alone.
 
-The file holds {"v": 1, "commissions": [...]}, oldest first. There is more than one entry if a node was commissioned again while it still carried
-the results of an earlier commission. docs/run-contract.md describes the fields. A node that an earlier release commissioned has no record.
+The file holds {"v": 1, "commissions": [...]}, oldest first. There is more than one entry if a node was commissioned
+again while it still carried the results of an earlier commission. docs/run-contract.md describes the fields. A node
+that an earlier release commissioned has no record.
 """
 
 import contextlib
@@ -114,10 +115,15 @@ class Before:
                 self.last.update(values)
 
     def _takes(self, kind: str, path: str) -> bool:
-        return kind in self.last and not self.last.get("ended") and path not in self.last[kind] and not is_own_name(path)
+        return (
+            kind in self.last and not self.last.get("ended") and path not in self.last[kind] and not is_own_name(path)
+        )
 
     def save(self, path: str, shared: bool = False) -> None:
-        """Call this before a file or folder is changed. A `shared` file also gets the operator's later changes, so its role restores it."""
+        """Call this before a file or folder is changed.
+
+        A `shared` file also gets the operator's later changes, so its role restores it.
+        """
         kind, path = ("folders", os.path.realpath(path)) if os.path.isdir(path) else ("files", os.path.normpath(path))
         if not self._takes(kind, path):
             return
@@ -128,7 +134,11 @@ class Before:
     def _copy(self, path: str, shared: bool) -> Optional[Entry]:
         if not os.path.lexists(path):
             return None
-        name = "%d-%s-%s" % (len(self.commissions), hashlib.sha256(os.fsencode(path)).hexdigest()[:12], os.path.basename(path))
+        name = "%d-%s-%s" % (
+            len(self.commissions),
+            hashlib.sha256(os.fsencode(path)).hexdigest()[:12],
+            os.path.basename(path),
+        )
         os.makedirs(self.copies, 0o700, exist_ok=True)
         with open(os.path.join(self.copies, name), "wb") as copy:
             copy.write(read_bytes(path))
@@ -139,7 +149,9 @@ class Before:
         return dict(attributes_of(path), copy=name, mtime=os.stat(path).st_mtime, shared=shared)
 
     def originals(self, kind: str = "files") -> Dict[str, Optional[Entry]]:
-        """Returns the operator's version of each path that clusterctl has changed, or None if the path did not exist."""
+        """Returns the operator's version of each path that clusterctl has changed, or None if the path did not
+        exist.
+        """
         found: Dict[str, Optional[Entry]] = {}
         for commission in reversed(self.commissions):
             found.update(commission.get(kind) or {})
@@ -150,15 +162,21 @@ class Before:
         return read_bytes(os.path.join(self.copies, saved["copy"])) if saved else b""
 
     def is_operators(self, path: str) -> bool:
-        """Returns whether the path is one of the watched ones that was there before, and is still or again the operator's."""
+        """Returns whether the path is one of the watched ones that was there before, and is still or again the
+        operator's.
+        """
         if not self.commissions:
             return os.path.lexists(path) and not is_own_name(path) and not has_traces()
         saved = self.originals().get(path)
         return path in self.first.get("present", []) and (saved is None or self.is_back(path, saved))
 
     def may_be_ours(self, path: str) -> bool:
-        """With a complete record, a file is clusterctl's only if clusterctl has written it, even if the operator added it later."""
-        return not self.is_operators(path) and ("files" not in self.first or is_own_name(path) or path in self.originals())
+        """With a complete record, a file is clusterctl's only if clusterctl has written it, even if the operator added
+        it later.
+        """
+        return not self.is_operators(path) and (
+            "files" not in self.first or is_own_name(path) or path in self.originals()
+        )
 
     def is_back(self, path: str, saved: Entry) -> bool:
         if "link" in saved:
@@ -167,8 +185,13 @@ class Before:
         return same_kind and read_bytes(path) == self.content(saved) and attributes_of(path).items() <= saved.items()
 
     def restore(self, path: str, saved: Entry) -> None:
-        """Writes in place, because /etc/hostname can be a mount point. The copy stays, so an interrupted call can be repeated."""
-        with open(os.path.join(self.copies, saved["copy"]), "rb") as copy:  # A lost copy must not pass for an empty file.
+        """Writes in place, because /etc/hostname can be a mount point.
+
+        The copy stays, so an interrupted call can be repeated.
+        """
+        with open(
+            os.path.join(self.copies, saved["copy"]), "rb"
+        ) as copy:  # A lost copy must not pass for an empty file.
             content = copy.read()
         os.makedirs(os.path.dirname(path), 0o755, exist_ok=True)
         if os.path.islink(path) or ("link" in saved and os.path.exists(path)):
@@ -188,8 +211,12 @@ class Before:
         return (self.first.get("units") or {}).get(name) or {}
 
     def has_operators_swarm(self) -> bool:
-        """Returns whether the node's swarm is older than the cluster: the node was one of its managers, or was told so when it joined."""
-        return bool(self.last.get("operators_swarm") or (self.engine.get("swarm") and self.engine.get("swarm_control", True)))
+        """Returns whether the node's swarm is older than the cluster: the node was one of its managers, or was told so
+        when it joined.
+        """
+        return bool(
+            self.last.get("operators_swarm") or (self.engine.get("swarm") and self.engine.get("swarm_control", True))
+        )
 
     def keeps_swarm(self) -> bool:
         """Returns whether the cleanup has found this node to be the last manager of the operator's swarm."""
@@ -200,34 +227,52 @@ class Before:
         return not (self.last.get("ended") or self.last.get("visit")) if self.last else os.path.exists(ENGINE_MARKER)
 
     def adoption(self) -> Entry:
-        """Returns {by_hand, advertised} if the node was adopted, or else {}. `by_hand` is false for a node that clusterctl has made."""
+        """Returns {by_hand, advertised} if the node was adopted, or else {}. `by_hand` is false for a node that
+        clusterctl has made.
+        """
         if not self.last.get("adopted") and not self.last.get("taken_over"):
             return {}
         return {"by_hand": bool(self.last.get("adopted")), "advertised": self.last.get("advertised", "")}
 
     def spares_engine(self, adopted: bool, wipe: bool) -> bool:
-        """Returns whether a cleanup has to leave the engine with all that it holds. `adopted` is what the controller says."""
+        """Returns whether a cleanup has to leave the engine with all that it holds.
+
+        `adopted` is what the controller says.
+        """
         return not wipe and bool(adopted or self.last.get("adopted") or self.last.get("engine_stays"))
 
     def keeps_engine(self) -> bool:
-        """Returns whether the engine goes on running after a cleanup: the operator had it running, or has containers or a swarm on it."""
-        in_use = self.unit("docker.service").get("active") or self.engine.get("running") or self.engine.get("swarm_control")
+        """Returns whether the engine goes on running after a cleanup: the operator had it running, or has containers or
+        a swarm on it.
+        """
+        in_use = (
+            self.unit("docker.service").get("active") or self.engine.get("running") or self.engine.get("swarm_control")
+        )
         return bool(in_use or self.keeps_swarm() or self.last.get("engine_stays"))
 
     def keeps_engine_settings(self) -> bool:
-        """Returns whether the engine needs clusterctl's daemon.json to find the containers, volumes and swarm that stay."""
+        """Returns whether the engine needs clusterctl's daemon.json to find the containers, volumes and swarm that
+        stay.
+        """
         holds_data = self.engine.get("containers") or self.engine.get("volumes") or self.engine.get("swarm_control")
         root = self.last.get("swarm_stays_in") or (self.engine["root"] if holds_data else "")
-        return bool(self.last.get("engine_stays")) or bool(root) and root != (self.first.get("engine") or {}).get("root")
+        return (
+            bool(self.last.get("engine_stays")) or bool(root) and root != (self.first.get("engine") or {}).get("root")
+        )
 
 
 def spared(kind: str) -> Set[str]:
-    """Returns what a cleanup keeps: "containers" by id and by name, "volumes" by name, "networks" and "images" by id."""
+    """Returns what a cleanup keeps: "containers" by id and by name, "volumes" by name, "networks" and "images"
+    by id.
+    """
     before = Before()
     found = [] if before.last.get("wiping") and kind in ("containers", "volumes") else before.engine.get(kind) or []
     return set(found) | (set(found.values()) if isinstance(found, dict) else set())
 
 
 def is_spared_container(container: Entry, kept: Set[str]) -> bool:
-    """Takes an item of the engine's list. A container that its owner has created again under the same name is still the owner's."""
+    """Takes an item of the engine's list.
+
+    A container that its owner has created again under the same name is still the owner's.
+    """
     return bool(kept & {container["Id"], *(name.lstrip("/") for name in container.get("Names") or [])})

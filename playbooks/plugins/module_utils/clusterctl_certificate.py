@@ -16,7 +16,8 @@ X509 = ["env", "SSL_CERT_FILE=/dev/null", "openssl", "x509"]
 def client_context(authority: str = "") -> ssl.SSLContext:
     """Trusts this authority, or else those of the system.
 
-    Python 3.13 would also refuse certificates that Docker, curl and older Pythons accept, such as an authority without the extension keyUsage.
+    Python 3.13 would also refuse certificates that Docker, curl and older Pythons accept, such as an authority without
+    the extension keyUsage.
     """
     context = ssl.create_default_context(cadata=authority or None)
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT

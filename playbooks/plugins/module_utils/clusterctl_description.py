@@ -10,8 +10,16 @@ class Description:
         self.service = service
         self.vars: Dict[str, Any] = {}
         self.cluster_vars: Dict[str, Any] = {}
-        self.fields: Dict[str, Any] = {"of_managers": of_managers, "vars": self.vars, "cluster_vars": self.cluster_vars, "versions": {}, "found": [],
-                                       "needs": [], "remarks": [], "problems": []}
+        self.fields: Dict[str, Any] = {
+            "of_managers": of_managers,
+            "vars": self.vars,
+            "cluster_vars": self.cluster_vars,
+            "versions": {},
+            "found": [],
+            "needs": [],
+            "remarks": [],
+            "problems": [],
+        }
 
     def found(self, version: str = "") -> None:
         """Says that the role can manage the service as it runs here."""

@@ -1,4 +1,7 @@
-"""What the Docker engine is set up with and what it holds, read from the disk. This also works for a stopped engine, and does not start it."""
+"""What the Docker engine is set up with and what it holds, read from the disk.
+
+This also works for a stopped engine, and does not start it.
+"""
 
 import base64
 import glob
@@ -14,30 +17,90 @@ from ansible.module_utils.clusterctl_notes import read_note
 
 DAEMON_JSON = "/etc/docker/daemon.json"
 DEFAULT_ROOT = "/var/lib/docker"
-UNIT_FOLDERS = ("/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system")
+UNIT_FOLDERS = (
+    "/etc/systemd/system",
+    "/run/systemd/system",
+    "/usr/local/lib/systemd/system",
+    "/usr/lib/systemd/system",
+    "/lib/systemd/system",
+)
 # The lines of the packaged unit that matter, for a machine that has no engine yet.
-PACKAGED_UNIT = "EnvironmentFile=-/etc/default/docker\nExecStart=dockerd -H fd:// --containerd=/run/containerd/containerd.sock $DOCKER_OPTS\n"
+PACKAGED_UNIT = (
+    "EnvironmentFile=-/etc/default/docker\nExecStart=dockerd -H fd:// --containerd=/run/containerd/containerd.sock"
+    " $DOCKER_OPTS\n"
+)
 # The key of daemon.json for each flag that has another name.
 KEY_OF_FLAG = {
-    "H": "hosts", "host": "hosts", "g": "graph", "s": "storage-driver", "D": "debug", "l": "log-level", "b": "bridge", "G": "group", "p": "pidfile",
-    "log-opt": "log-opts", "label": "labels", "storage-opt": "storage-opts", "exec-opt": "exec-opts", "dns-opt": "dns-opts",
-    "insecure-registry": "insecure-registries", "registry-mirror": "registry-mirrors", "add-runtime": "runtimes",
-    "default-ulimit": "default-ulimits", "default-address-pool": "default-address-pools", "authorization-plugin": "authorization-plugins",
-    "node-generic-resource": "node-generic-resources", "default-network-opt": "default-network-opts", "feature": "features",
+    "H": "hosts",
+    "host": "hosts",
+    "g": "graph",
+    "s": "storage-driver",
+    "D": "debug",
+    "l": "log-level",
+    "b": "bridge",
+    "G": "group",
+    "p": "pidfile",
+    "log-opt": "log-opts",
+    "label": "labels",
+    "storage-opt": "storage-opts",
+    "exec-opt": "exec-opts",
+    "dns-opt": "dns-opts",
+    "insecure-registry": "insecure-registries",
+    "registry-mirror": "registry-mirrors",
+    "add-runtime": "runtimes",
+    "default-ulimit": "default-ulimits",
+    "default-address-pool": "default-address-pools",
+    "authorization-plugin": "authorization-plugins",
+    "node-generic-resource": "node-generic-resources",
+    "default-network-opt": "default-network-opts",
+    "feature": "features",
 }
 
 # The entries that an engine creates in its data folder: first the state of containers, then images and the rest.
-STATE_ENTRIES = ("containers", "volumes", "network", "swarm", "plugins", "runtimes", "tmp", "tmp-old", "trust", "buildkit")
-IMAGE_ENTRIES = ("image", "overlay2", "overlay", "fuse-overlayfs", "aufs", "btrfs", "zfs", "vfs", "devicemapper", "containerd", "rootfs", "builder",
-                 "engine-id", "graph", "linkgraph.db", "nuke-graph-directory.sh")
+STATE_ENTRIES = (
+    "containers",
+    "volumes",
+    "network",
+    "swarm",
+    "plugins",
+    "runtimes",
+    "tmp",
+    "tmp-old",
+    "trust",
+    "buildkit",
+)
+IMAGE_ENTRIES = (
+    "image",
+    "overlay2",
+    "overlay",
+    "fuse-overlayfs",
+    "aufs",
+    "btrfs",
+    "zfs",
+    "vfs",
+    "devicemapper",
+    "containerd",
+    "rootfs",
+    "builder",
+    "engine-id",
+    "graph",
+    "linkgraph.db",
+    "nuke-graph-directory.sh",
+)
 # With user namespaces the engine works in a subfolder that is named after the mapped user and group.
 REMAPPED = re.compile(r"\d+\.\d+\Z")
 
 
 def unit_lines() -> List[List[str]]:
     """Returns the [key, value] lines of docker.service and its drop-ins, in the order in which systemd applies them."""
-    unit = next((text for text in (read_text(folder + "/docker.service") for folder in UNIT_FOLDERS) if text), PACKAGED_UNIT)
-    drop_ins = {os.path.basename(path): path for folder in reversed(UNIT_FOLDERS) for path in glob.glob(folder + "/docker.service.d/*.conf")}
+    unit = next(
+        (text for text in (read_text(folder + "/docker.service") for folder in UNIT_FOLDERS) if text), PACKAGED_UNIT
+    )
+    drop_ins = {
+        os.path.basename(path): path
+        for folder in reversed(UNIT_FOLDERS)
+        for path in glob.glob(folder + "/docker.service.d/*.conf")
+    }
     text = "\n".join([unit] + [read_text(drop_ins[name]) for name in sorted(drop_ins)]).replace("\\\n", " ")
     return [[part.strip() for part in line.split("=", 1)] for line in text.splitlines() if "=" in line]
 
@@ -72,7 +135,9 @@ def flags_in(words: List[str]) -> Dict[str, str]:
     for word, following in zip(words, words[1:] + ["-"]):
         if word.startswith("-"):
             name, has_value, value = word.lstrip("-").partition("=")
-            flags[KEY_OF_FLAG.get(name, name)] = value if has_value else "true" if following.startswith("-") else following
+            flags[KEY_OF_FLAG.get(name, name)] = (
+                value if has_value else "true" if following.startswith("-") else following
+            )
     return flags
 
 
@@ -107,7 +172,15 @@ def entries(folder: str) -> List[str]:
 
 
 def is_engine_folder(folder: str) -> bool:
-    proofs = ("image/*/imagedb", "engine-id", "volumes/metadata.db", "network/files", "containers/*/config.v2.json", "overlay2/l", "buildkit/cache.db")
+    proofs = (
+        "image/*/imagedb",
+        "engine-id",
+        "volumes/metadata.db",
+        "network/files",
+        "containers/*/config.v2.json",
+        "overlay2/l",
+        "buildkit/cache.db",
+    )
     return any(glob.glob(os.path.join(glob.escape(folder), proof)) for proof in proofs)
 
 
@@ -117,9 +190,16 @@ def remapped_entries(root: str) -> List[str]:
 
 
 def own_entries(root: str) -> List[str]:
-    """Returns the entries that an engine has made. A folder of the operator may well have a `tmp` or `volumes` of its own."""
+    """Returns the entries that an engine has made.
+
+    A folder of the operator may well have a `tmp` or `volumes` of its own.
+    """
     remapped = remapped_entries(root)
-    return remapped + [name for name in entries(root) if name in STATE_ENTRIES + IMAGE_ENTRIES] if remapped or is_engine_folder(root) else []
+    return (
+        remapped + [name for name in entries(root) if name in STATE_ENTRIES + IMAGE_ENTRIES]
+        if remapped or is_engine_folder(root)
+        else []
+    )
 
 
 def work_folders(root: str) -> List[str]:
@@ -129,29 +209,43 @@ def work_folders(root: str) -> List[str]:
 def common_name(certificate: str) -> str:
     """Returns the node id from the PEM text of a swarm certificate."""
     blocks = re.findall(r"-----BEGIN CERTIFICATE-----(.*?)-----END", certificate, re.S)
-    found = re.search(rb"\x06\x03\x55\x04\x03[\x0c\x13]\x19([0-9a-z]{25})", base64.b64decode(blocks[0]) if blocks else b"")
+    found = re.search(
+        rb"\x06\x03\x55\x04\x03[\x0c\x13]\x19([0-9a-z]{25})", base64.b64decode(blocks[0]) if blocks else b""
+    )
     return found.group(1).decode() if found else ""
 
 
 def is_guard(volume_folder: str) -> bool:
     """The role swarm places these volumes, which cannot be mounted and hold no data."""
     device = str(read_note(volume_folder + "/opts.json").get("MountDevice", ""))
-    return device.startswith(("/proc/clusterctl-guard/", "/proc/data-was-moved-to-")) and not entries(volume_folder + "/_data")
+    return device.startswith(("/proc/clusterctl-guard/", "/proc/data-was-moved-to-")) and not entries(
+        volume_folder + "/_data"
+    )
 
 
 def contents(root: str) -> Dict[str, Any]:
-    """Returns the containers ({id: name}), volumes, networks and images in a data folder, and the node's id in a swarm or ""."""
+    """Returns the containers ({id: name}), volumes, networks and images in a data folder, and the node's id in a swarm
+    or "".
+    """
     found: Dict[str, Any] = {"containers": {}, "volumes": [], "networks": [], "images": [], "swarm": ""}
     for folder in work_folders(root) if own_entries(root) else []:
         for name in entries(folder + "/containers"):
             config = read_note("%s/containers/%s/config.v2.json" % (folder, name))
             if re.fullmatch(r"[0-9a-f]{64}", name) and not config.get("Name", "").startswith("/clusterctl-keeps-data-"):
                 found["containers"][name] = config.get("Name", name[:12]).lstrip("/")
-        found["volumes"] += [name for name in entries(folder + "/volumes")
-                             if os.path.isdir("%s/volumes/%s" % (folder, name)) and not is_guard("%s/volumes/%s" % (folder, name))]
-        networks = re.findall(rb"network/v1\.0/network/([0-9a-f]{64})", read_bytes(folder + "/network/files/local-kv.db"))
+        found["volumes"] += [
+            name
+            for name in entries(folder + "/volumes")
+            if os.path.isdir("%s/volumes/%s" % (folder, name)) and not is_guard("%s/volumes/%s" % (folder, name))
+        ]
+        networks = re.findall(
+            rb"network/v1\.0/network/([0-9a-f]{64})", read_bytes(folder + "/network/files/local-kv.db")
+        )
         found["networks"] += sorted({network.decode() for network in networks})
-        found["images"] += ["sha256:" + os.path.basename(path) for path in glob.glob(glob.escape(folder) + "/image/*/imagedb/content/sha256/*")]
+        found["images"] += [
+            "sha256:" + os.path.basename(path)
+            for path in glob.glob(glob.escape(folder) + "/image/*/imagedb/content/sha256/*")
+        ]
         if os.path.exists(folder + "/swarm/docker-state.json"):
             found["swarm"] = common_name(read_text(folder + "/swarm/certificates/swarm-node.crt")) or "unknown"
     return found

@@ -12,7 +12,9 @@ NO_FOLDER = "/dev/null/clusterctl"
 
 
 def rejection(module: Any, settings: Dict[str, Any], path: str) -> str:
-    """Returns why dockerd rejects the settings, or "". Engines before 23 have no --validate, but stop at a data folder that cannot exist."""
+    """Returns why dockerd rejects the settings, or "". Engines before 23 have no --validate, but stop at a data folder
+    that cannot exist.
+    """
     program = module.get_bin_path("dockerd")
     if not program:
         return ""
@@ -26,7 +28,9 @@ def rejection(module: Any, settings: Dict[str, Any], path: str) -> str:
 
 
 def start_obstacle(module: Any) -> str:
-    """Returns why the engine would not start again with its present file, or "". Some engines ignore what follows the first JSON value."""
+    """Returns why the engine would not start again with its present file, or "". Some engines ignore what follows the
+    first JSON value.
+    """
     path = dockerd.settings_path(dockerd.unit_flags())
     try:
         settings = json.JSONDecoder().raw_decode(read_bytes(path).decode("utf-8-sig", "replace").strip() or "{}")[0]

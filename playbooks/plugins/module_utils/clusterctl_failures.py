@@ -13,7 +13,13 @@ LOGGED_WITHIN = 20  # The program has logged its reason at most so many seconds 
 TRACE_LINES = 24
 BLOCKED = r"unknown (shorthand )?flag|flag provided but not defined|address already in use"
 # With these words the machine is at fault, and the data may be sound.
-NOT_THE_DATA = re.compile(r"no space left|permission denied|read-only file system|input/output error|(out of|allocate) memory|too many open files", re.I)
+NOT_THE_DATA = re.compile(
+    (
+        r"no space left|permission denied|read-only file system|input/output error|(out of|allocate) memory|too many"
+        r" open files"
+    ),
+    re.I,
+)
 
 # `trace` is the reason together with the first lines of its stack trace.
 Failure = NamedTuple("Failure", [("reason", str), ("trace", str)])
@@ -30,17 +36,23 @@ def last_failure(module: Any, unit: str) -> Optional[Failure]:
     if state.get("ActiveState") != "failed" and (state.get("ActiveState") == "inactive" or age > RESTARTS_WITHIN):
         return None
     since = "@%d" % (time.time() - age - LOGGED_WITHIN)
-    return failure_in(module.run_command(["journalctl", "_SYSTEMD_UNIT=" + unit, "--since", since, "--no-pager", "-o", "cat"])[1], state.get("Result", ""))
+    return failure_in(
+        module.run_command(["journalctl", "_SYSTEMD_UNIT=" + unit, "--since", since, "--no-pager", "-o", "cat"])[1],
+        state.get("Result", ""),
+    )
 
 
 def failure_in(journal: str, result: str) -> Failure:
-    """`result` is systemd's word for the end of the unit. After a kill, the last lines of the program say nothing about it."""
+    """`result` is systemd's word for the end of the unit.
+
+    After a kill, the last lines of the program say nothing about it.
+    """
     if result in ("oom-kill", "signal", "watchdog", "timeout"):
         return Failure("systemd reports " + result, "")
     lines = journal.splitlines()[-3000:]
     last = max((number for number, line in enumerate(lines) if FATAL.search(line)), default=len(lines))
     reason = " | ".join(telling_lines("\n".join(lines)))[:400] or "its journal gives no reason"
-    return Failure(reason, "\n".join([reason] + lines[last:last + TRACE_LINES]))
+    return Failure(reason, "\n".join([reason] + lines[last : last + TRACE_LINES]))
 
 
 def cause_of(failure: Failure, signs: Sequence[Tuple[str, str]]) -> str:

@@ -15,7 +15,9 @@ UFW_SETTINGS, UFW_PROGRAM = "/etc/ufw/ufw.conf", "/usr/sbin/ufw"
 
 
 def active_firewalls() -> List[str]:
-    ufw_enabled = re.search(r"""^ENABLED=["']?yes""", read_text(UFW_SETTINGS), re.I | re.M) and os.path.exists(UFW_PROGRAM)
+    ufw_enabled = re.search(r"""^ENABLED=["']?yes""", read_text(UFW_SETTINGS), re.I | re.M) and os.path.exists(
+        UFW_PROGRAM
+    )
     return [name for name, active in (("firewalld", os.path.lexists(FIREWALLD_RUNS)), ("ufw", ufw_enabled)) if active]
 
 

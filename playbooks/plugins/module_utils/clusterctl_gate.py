@@ -15,5 +15,8 @@ def term_to_beat() -> int:
 
 
 def release() -> None:
-    """Frees the machine for other clusters. The copy in memory keeps older controllers of this cluster out until the next boot."""
+    """Frees the machine for other clusters.
+
+    The copy in memory keeps older controllers of this cluster out until the next boot.
+    """
     shutil.rmtree(KEPT, ignore_errors=True)

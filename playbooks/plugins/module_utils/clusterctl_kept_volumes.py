@@ -1,6 +1,7 @@
 """The volumes that a cleanup has to keep, because services name them.
 
-Only a manager knows the services, and a cleanup takes the node out of its swarm first. So an earlier stage leaves the names in a note on the node.
+Only a manager knows the services, and a cleanup takes the node out of its swarm first. So an earlier stage leaves the
+names in a note on the node.
 """
 
 import contextlib
@@ -20,7 +21,10 @@ def note_path() -> str:
 def kept_volumes() -> Set[str]:
     names = read_note(note_path()).get("volumes")
     if not isinstance(names, list) and os.path.lexists(note_path()):
-        raise Problem("%s is damaged, so it is not known which volumes services use: save those that you need, and delete that file" % note_path())
+        raise Problem(
+            "%s is damaged, so it is not known which volumes services use: save those that you need, and delete that"
+            " file" % note_path()
+        )
     return set(names or [])
 
 

@@ -19,7 +19,10 @@ OPTIONS = r'(?:[^\s"#]|"(?:\\"|[^"])*")(?:[^\s"]|"(?:\\"|[^"])*")*[ \t]+'
 
 
 def options_of(line: str, key: str) -> Optional[str]:
-    """Returns what precedes the key if the line lets that key log in. A key in a comment, in an option or as an authority does not."""
+    """Returns what precedes the key if the line lets that key log in.
+
+    A key in a comment, in an option or as an authority does not.
+    """
     found = re.match(r"[ \t]*(%s)?%s(?:\s|$)" % (OPTIONS, r"[ \t]+".join(map(re.escape, key.split()))), line)
     if not found:
         return None
@@ -67,7 +70,9 @@ def replace(path: str, text: str) -> None:
 
 
 def this_connection() -> List[str]:
-    """Returns the addresses and ports of this login. sudo hides them, so they come from the nearest parent that has them."""
+    """Returns the addresses and ports of this login. sudo hides them, so they come from the nearest parent that has
+    them.
+    """
     process = str(os.getpid())
     with contextlib.suppress(OSError):
         while process != "0":
@@ -80,7 +85,11 @@ def this_connection() -> List[str]:
 
 def paths_in(setting: str, account: Any) -> List[str]:
     tokens = {"%": "%", "h": account.pw_dir, "u": account.pw_name, "U": str(account.pw_uid)}
-    names = [re.sub(r"%(.)", lambda token: tokens.get(str(token.group(1)), ""), name) for name in shlex.split(setting) if name != "none"]
+    names = [
+        re.sub(r"%(.)", lambda token: tokens.get(str(token.group(1)), ""), name)
+        for name in shlex.split(setting)
+        if name != "none"
+    ]
     return sorted({os.path.realpath(os.path.join(account.pw_dir, re.sub(r"^~/", "", name))) for name in names})
 
 
@@ -88,7 +97,13 @@ def sshd_settings(module: Any, user: str) -> str:
     """Returns the settings for this user's login, also where a Match block decides them."""
     client, _, server, port = this_connection()
     sshd = module.get_bin_path("sshd")
-    return module.run_command([sshd, "-T", "-C", "user=%s,host=%s,addr=%s,laddr=%s,lport=%s" % (user, client, client, server, port)])[1] if sshd else ""
+    return (
+        module.run_command(
+            [sshd, "-T", "-C", "user=%s,host=%s,addr=%s,laddr=%s,lport=%s" % (user, client, client, server, port)]
+        )[1]
+        if sshd
+        else ""
+    )
 
 
 def key_files(module: Any, user: str) -> List[str]:

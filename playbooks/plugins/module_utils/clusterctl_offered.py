@@ -16,14 +16,18 @@ def without_epoch(version: str) -> str:
 
 
 def version_matches(version: str, wanted: str) -> bool:
-    """1.2 is met by 1.2, 1:1.2-3 and 1.2.5, not by 1.20. Epochs do not count, because Docker's rpms of engine and client have different ones."""
+    """1.2 is met by 1.2, 1:1.2-3 and 1.2.5, not by 1.20. Epochs do not count, because Docker's rpms of engine and
+    client have different ones.
+    """
     version, wanted = without_epoch(version), without_epoch(wanted)
     return version == wanted or (version.startswith(wanted) and not version[len(wanted)].isalnum())
 
 
 def apt_versions(module: Any, name: str, options: List[str]) -> List[str]:
     """The versions that apt knows, the one it would install first."""
-    _code, policy, _error = module.run_command(["apt-cache"] + options + ["policy", name], environ_update={"LC_ALL": "C"})
+    _code, policy, _error = module.run_command(
+        ["apt-cache"] + options + ["policy", name], environ_update={"LC_ALL": "C"}
+    )
     candidate = re.search(r"^  Candidate: (\S+)$", policy, re.M)
     if not candidate or candidate.group(1) == "(none)":
         return []
@@ -44,14 +48,28 @@ def updated_copy(module: Any, files: List[str], *settings: str) -> Iterator[Tupl
         for path in files:
             with contextlib.suppress(FileNotFoundError):
                 shutil.copy2(path, folder)
-        options = ["-o", "Dir::State::Lists=" + folder, "-o", "Dir::Cache::pkgcache=%s/cache.bin" % folder, "-o", "Dir::Cache::srcpkgcache="]
-        limits = [word for one in ("Acquire::http::Timeout=10", "Acquire::https::Timeout=10", *settings) for word in ("-o", one)]
+        options = [
+            "-o",
+            "Dir::State::Lists=" + folder,
+            "-o",
+            "Dir::Cache::pkgcache=%s/cache.bin" % folder,
+            "-o",
+            "Dir::Cache::srcpkgcache=",
+        ]
+        limits = [
+            word
+            for one in ("Acquire::http::Timeout=10", "Acquire::https::Timeout=10", *settings)
+            for word in ("-o", one)
+        ]
         yield options, module.run_command(["apt-get", "-qq"] + limits + options + ["update"])[2]
 
 
 @contextlib.contextmanager
 def new_lists(module: Any) -> Iterator[Tuple[List[str], str]]:
-    """Options with which apt knows what the repositories have now, and what kept it from reading some of them. The node's own lists stay as they are."""
+    """Options with which apt knows what the repositories have now, and what kept it from reading some of them.
+
+    The node's own lists stay as they are.
+    """
     with updated_copy(module, []) as (options, error):
         yield options, " ".join(error.split())[:300]
 
@@ -69,17 +87,32 @@ def from_apt(module: Any, name: str, wanted: str, update: bool) -> str:
 def rpm_order(text: str) -> List[Tuple[int, Any]]:
     """Returns a key that sorts versions as rpm does: 1.0~rc1, 1.0, 1.0a, 1.0.1, 1.9, 1.10."""
     parts = re.findall(r"~|\d+|[a-zA-Z]+", text)
-    key: List[Tuple[int, Any]] = [(-1, "") if part == "~" else (2, int(part)) if part.isdigit() else (1, part) for part in parts]
+    key: List[Tuple[int, Any]] = [
+        (-1, "") if part == "~" else (2, int(part)) if part.isdigit() else (1, part) for part in parts
+    ]
     return key + [(0, "")]
 
 
 def all_dnf_versions(module: Any, names: List[str], *options: str) -> Tuple[Dict[str, List[str]], str]:
-    """Returns the versions of each package, newest first, and dnf's errors about its repositories. dnf refreshes its lists by itself."""
-    command = ["dnf", "-q", SKIP_BROKEN_SOURCES, *options, "repoquery", "--qf", "%{name} %{epoch}:%{version}-%{release}\n", *names]
+    """Returns the versions of each package, newest first, and dnf's errors about its repositories. dnf refreshes its
+    lists by itself.
+    """
+    command = [
+        "dnf",
+        "-q",
+        SKIP_BROKEN_SOURCES,
+        *options,
+        "repoquery",
+        "--qf",
+        "%{name} %{epoch}:%{version}-%{release}\n",
+        *names,
+    ]
     _code, out, error = module.run_command(command)
     rows = set(re.findall(r"^(\S+) (\d+):(\S+)-(\S+)$", out, re.M))
     found: Dict[str, List[str]] = {}
-    for name, epoch, version, release in sorted(rows, key=lambda row: [rpm_order(part) for part in row[1:]], reverse=True):
+    for name, epoch, version, release in sorted(
+        rows, key=lambda row: [rpm_order(part) for part in row[1:]], reverse=True
+    ):
         found.setdefault(name, []).append("%s%s-%s" % ("" if epoch == "0" else epoch + ":", version, release))
     return found, " ".join(error.split())[:300]
 
@@ -105,7 +138,8 @@ def installed_version(module: Any, family: str, name: str) -> str:
 def version_to_be(module: Any, family: str, name: str, wanted: str = "", update: bool = True) -> str:
     """What `name` will be after the packages of the node were installed; "" when nobody knows.
 
-    An installed package stays unless another version is wanted. `update`: read the lists of the repositories when those of the node do not help.
+    An installed package stays unless another version is wanted. `update`: read the lists of the repositories when those
+    of the node do not help.
     """
     installed = installed_version(module, family, name)
     if installed and (not wanted or version_matches(installed, wanted)):
@@ -115,8 +149,11 @@ def version_to_be(module: Any, family: str, name: str, wanted: str = "", update:
 
 def lacking(wanted: List[Tuple[str, str]], known: Dict[str, List[str]], reason: str = "") -> List[Dict[str, Any]]:
     """The packages of which `known` has no version that fits, each with the versions that there are."""
-    return [{"name": name, "version": version, "offered": known.get(name, []), "reason": reason}
-            for name, version in wanted if not first_match(known.get(name, []), version)]
+    return [
+        {"name": name, "version": version, "offered": known.get(name, []), "reason": reason}
+        for name, version in wanted
+        if not first_match(known.get(name, []), version)
+    ]
 
 
 def all_versions(module: Any, names: List[str], options: List[str]) -> Dict[str, List[str]]:
@@ -155,4 +192,8 @@ def not_offered(module: Any, family: str, wanted: List[Tuple[str, str]]) -> List
     # The node's own lists may be old, and a new machine has none.
     with new_lists(module) as (options, error):
         missing = lacking(wanted, all_versions(module, names, options), error)
-        return [package for package in missing if package["version"] or not stands_for_others(module, package["name"], options)]
+        return [
+            package
+            for package in missing
+            if package["version"] or not stands_for_others(module, package["name"], options)
+        ]

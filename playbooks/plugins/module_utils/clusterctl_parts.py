@@ -1,4 +1,5 @@
-"""Everything that a service has on a node, brought into place in one go: directories, files, blocks of text and units."""
+"""Everything that a service has on a node, brought into place in one go: directories, files, blocks of text and units.
+"""
 
 import hashlib
 import json
@@ -22,14 +23,30 @@ def list_of(**options: Any) -> Dict[str, Any]:
 # The arguments of the module clusterctl_unit.
 PART_ARGUMENTS = {
     "directories": list_of(path=PATH, mode={"type": "str", "default": "0755"}, **OWNER),
-    "files": list_of(path=PATH, content={"type": "str", "required": True}, mode={"type": "str", "default": "0644"}, accepts={"type": "str"},
-                     in_place={"type": "bool", "default": False}, restart={"type": "bool", "default": True},
-                     spares={"type": "list", "elements": "str"}, **OWNER),
-    "blocks": list_of(path=PATH, name={"type": "str", "required": True}, content={"type": "str", "default": ""},
-                      enough={"type": "list", "elements": "str"}),
+    "files": list_of(
+        path=PATH,
+        content={"type": "str", "required": True},
+        mode={"type": "str", "default": "0644"},
+        accepts={"type": "str"},
+        in_place={"type": "bool", "default": False},
+        restart={"type": "bool", "default": True},
+        spares={"type": "list", "elements": "str"},
+        **OWNER
+    ),
+    "blocks": list_of(
+        path=PATH,
+        name={"type": "str", "required": True},
+        content={"type": "str", "default": ""},
+        enough={"type": "list", "elements": "str"},
+    ),
     "absent": {"type": "list", "elements": "path", "default": []},
-    "units": list_of(name={"type": "str", "required": True}, state={"type": "str", "choices": ["started", "stopped"]}, enabled={"type": "bool"},
-                     restart={"type": "bool", "default": True}, program={"type": "bool", "default": False}),
+    "units": list_of(
+        name={"type": "str", "required": True},
+        state={"type": "str", "choices": ["started", "stopped"]},
+        enabled={"type": "bool"},
+        restart={"type": "bool", "default": True},
+        program={"type": "bool", "default": False},
+    ),
     "inputs": {"type": "dict", "default": {}},
     "settle": {"type": "float", "default": 1.0},
     "reload": {"type": "bool", "default": True},
@@ -45,7 +62,10 @@ def digest_of(files: List[Dict[str, Any]], blocks: List[Dict[str, Any]], inputs:
 
 def as_needed_by(unit: str, files: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
     """Returns the files, with the present text of those that spare this unit."""
-    return [dict(f, content=to_native(Files.read(f["path"]) or f["content"])) if unit in (f.get("spares") or []) else f for f in files]
+    return [
+        dict(f, content=to_native(Files.read(f["path"]) or f["content"])) if unit in (f.get("spares") or []) else f
+        for f in files
+    ]
 
 
 def last_change(files: List[Dict[str, Any]]) -> float:
@@ -78,11 +98,18 @@ class Parts:
         """Reloads systemd at most once for all new files and all newly enabled units."""
         self.units.read_states()
         states = [self.units.show(unit["name"]) for unit in started]
-        disabled = [unit["name"] for unit, state in zip(started, states) if unit["enabled"] and state.get("UnitFileState") == "disabled"]
+        disabled = [
+            unit["name"]
+            for unit, state in zip(started, states)
+            if unit["enabled"] and state.get("UnitFileState") == "disabled"
+        ]
         if disabled:
             self.units.enable_before_reload(disabled)
         changed = self.files.reload or bool(disabled)
-        stale = any(state.get("NeedDaemonReload") == "yes" or (changed and state.get("LoadState") == "not-found") for state in states)
+        stale = any(
+            state.get("NeedDaemonReload") == "yes" or (changed and state.get("LoadState") == "not-found")
+            for state in states
+        )
         if stale or (changed and self.wanted.get("reload", True)):
             self.units.must("daemon-reload")
 
@@ -92,7 +119,9 @@ class Parts:
         for name in self.units.names:
             needed = as_needed_by(name, wanted["files"])
             if needed != wanted["files"]:
-                if not Record(name).outdated(self.units.show(name), digest_of(needed, wanted["blocks"], wanted["inputs"]), last_change(needed)):
+                if not Record(name).outdated(
+                    self.units.show(name), digest_of(needed, wanted["blocks"], wanted["inputs"]), last_change(needed)
+                ):
                     found.add(name)
         return found
 

@@ -5,7 +5,8 @@ Importing this file does it. Every module imports it, most of them through clust
 
 import os
 
-# With a strict umask from sudoers or login.defs, services could not enter the folders that modules and packages create for them.
+# With a strict umask from sudoers or login.defs, services could not enter the folders that modules and packages create
+# for them.
 INHERITED_UMASK = os.umask(0o022)
 
 # Modules and hints match the English messages of programs. gettext prefers LANGUAGE even to LC_ALL.

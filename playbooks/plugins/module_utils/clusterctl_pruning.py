@@ -38,6 +38,6 @@ def name_in(reference: str) -> str:
     """Returns the name and the tag as the engine lists them."""
     name = reference.partition("@")[0]
     for prefix in ("docker.io/", "index.docker.io/"):
-        name = name[len(prefix):] if name.startswith(prefix) else name
-    name = name[len("library/"):] if name.startswith("library/") and name.count("/") == 1 else name
+        name = name[len(prefix) :] if name.startswith(prefix) else name
+    name = name[len("library/") :] if name.startswith("library/") and name.count("/") == 1 else name
     return name if ":" in name.rpartition("/")[2] else name + ":latest"

@@ -16,15 +16,23 @@ SHORTEST_PREFIX = 8  # A wider route stands in for the default route, as with ma
 def site_routes() -> List[Dict[str, Any]]:
     """Returns the IPv4 routes as {network, interface, direct}, without the default route and those of the engine."""
     found = []
-    for interface, destination, gateway, _flags, _refs, _use, _metric, mask, *_rest in map(str.split, read_text(ROUTES).splitlines()[1:]):
-        address, prefix = ipaddress.IPv4Address(int(destination, 16).to_bytes(4, sys.byteorder)), bin(int(mask, 16)).count("1")
+    for interface, destination, gateway, _flags, _refs, _use, _metric, mask, *_rest in map(
+        str.split, read_text(ROUTES).splitlines()[1:]
+    ):
+        address, prefix = ipaddress.IPv4Address(int(destination, 16).to_bytes(4, sys.byteorder)), bin(
+            int(mask, 16)
+        ).count("1")
         if prefix >= SHORTEST_PREFIX and interface != "*" and not ENGINE_BRIDGE.fullmatch(interface):
-            found.append({"network": "%s/%d" % (address, prefix), "interface": interface, "direct": not int(gateway, 16)})
+            found.append(
+                {"network": "%s/%d" % (address, prefix), "interface": interface, "direct": not int(gateway, 16)}
+            )
     return found
 
 
 def hidden_route(pool: str, routes: List[Dict[str, Any]]) -> str:
-    """Returns a route that overlaps the pool, or "". A wider route through a gateway does not count: a site may set a part of it aside."""
+    """Returns a route that overlaps the pool, or "". A wider route through a gateway does not count: a site may set a
+    part of it aside.
+    """
     try:
         network = ipaddress.ip_network(pool, strict=False)
     except ValueError:

@@ -1,6 +1,8 @@
-"""A service whose unit touches /run/NAME/started when it starts. It is outdated as soon as one of its files is newer than that.
+"""A service whose unit touches /run/NAME/started when it starts. It is outdated as soon as one of its files is newer
+than that.
 
-A handler would be lost if a run broke off between writing a file and restarting. This way the next run still finds the restart due.
+A handler would be lost if a run broke off between writing a file and restarting. This way the next run still finds the
+restart due.
 """
 
 import contextlib
@@ -20,9 +22,18 @@ Item = Dict[str, Any]
 USUAL = {"owner": "root", "group": "root", "in_place": False, "restart": False}
 RUNNING = ("active", "reloading", "activating", "deactivating")
 # Settings hold passwords, so no content is logged.
-FILES_ARGUMENT = {"type": "list", "elements": "dict", "default": [], "options": {
-    "path": {"type": "path", "required": True}, "content": {"type": "str", "required": True, "no_log": True},
-    "mode": {"type": "str", "default": "0644"}, "group": {"type": "str", "default": "root"}, "validate": {"type": "list", "elements": "str"}}}
+FILES_ARGUMENT = {
+    "type": "list",
+    "elements": "dict",
+    "default": [],
+    "options": {
+        "path": {"type": "path", "required": True},
+        "content": {"type": "str", "required": True, "no_log": True},
+        "mode": {"type": "str", "default": "0644"},
+        "group": {"type": "str", "default": "root"},
+        "validate": {"type": "list", "elements": "str"},
+    },
+}
 
 
 def stamp_of(unit: str) -> str:
@@ -30,8 +41,13 @@ def stamp_of(unit: str) -> str:
 
 
 def newer_than(stamp: str, paths: List[str]) -> List[str]:
-    """Returns the plain files at or below these paths that have changed since the stamp was touched. Without a stamp there are none."""
-    below = [os.path.join(folder, name) for path in paths for folder, _folders, names in os.walk(path) for name in names]
+    """Returns the plain files at or below these paths that have changed since the stamp was touched.
+
+    Without a stamp there are none.
+    """
+    below = [
+        os.path.join(folder, name) for path in paths for folder, _folders, names in os.walk(path) for name in names
+    ]
     found = []
     for path in paths + below:
         with contextlib.suppress(OSError):
@@ -75,7 +91,10 @@ class Service:
             draft.flush()
             code, out, error = self.module.run_command(item["validate"] + [draft.name])
         if code != 0:
-            raise Problem("%s refuses the new %s: %s" % (item["validate"][0], item["path"], " ".join((error or out).split()) or "exit code %d" % code))
+            raise Problem(
+                "%s refuses the new %s: %s"
+                % (item["validate"][0], item["path"], " ".join((error or out).split()) or "exit code %d" % code)
+            )
 
     def outdated_files(self, unit: str, watched: List[str]) -> List[str]:
         """Returns those of the unit's file and of the files in `watched` that the running service has not seen."""
@@ -101,7 +120,10 @@ class Service:
         units, began = self.units(), time.time()
         code, _out, error = units.systemctl(verb, "--", unit)
         if code != 0:
-            raise Problem("%s did not %s: %s" % (unit, "reload" if verb == "reload" else "start", units.reason(unit, began) or error.strip()))
+            raise Problem(
+                "%s did not %s: %s"
+                % (unit, "reload" if verb == "reload" else "start", units.reason(unit, began) or error.strip())
+            )
 
     def run(self, unit: str, outdated: bool, verb: str = "restart") -> None:
         """Enables and starts the unit. If it runs and is outdated, it gets the order `verb`."""

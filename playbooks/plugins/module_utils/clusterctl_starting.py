@@ -1,4 +1,7 @@
-"""Gives a vendor's product time to start. After a reboot or an upgrade, UCP and DTR need minutes until they are healthy."""
+"""Gives a vendor's product time to start.
+
+After a reboot or an upgrade, UCP and DTR need minutes until they are healthy.
+"""
 
 import os
 import time
@@ -21,7 +24,10 @@ def time_to_start(containers: Iterable[Mapping[str, Any]], seconds: float) -> fl
 
 
 def wrong_in_the_end(look: Callable[[], str], seconds: float, more: Callable[[], float], pause: float) -> str:
-    """Works like still_wrong, and then goes on for the seconds that `more` grants. It stops as soon as `more` returns 0."""
+    """Works like still_wrong, and then goes on for the seconds that `more` grants.
+
+    It stops as soon as `more` returns 0.
+    """
     wrong = str(still_wrong(look, seconds, pause))
     until = time.time() + (more() if wrong else 0)
     while wrong and time.time() < until and more() > 0:

@@ -26,5 +26,11 @@ def step_problem(product: str, installed: Version, wanted: Version, last_minors:
         return "", ""
     names = (product, ".".join(map(str, installed)), ".".join(map(str, wanted)))
     if wanted < installed:
-        return "%s %s runs, and an older one (%s) cannot replace it" % names, "set the version to %s or a newer one" % names[1]
-    return "%s cannot go from %s to %s: no minor version may be left out" % names, "upgrade to the newest %d.%d first" % following
+        return (
+            "%s %s runs, and an older one (%s) cannot replace it" % names,
+            "set the version to %s or a newer one" % names[1],
+        )
+    return (
+        "%s cannot go from %s to %s: no minor version may be left out" % names,
+        "upgrade to the newest %d.%d first" % following,
+    )

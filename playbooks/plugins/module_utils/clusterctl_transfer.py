@@ -1,4 +1,7 @@
-"""Keeps the files that travel between a node and the control host. They hold secrets, so only root can read them, and none stays."""
+"""Keeps the files that travel between a node and the control host.
+
+They hold secrets, so only root can read them, and none stays.
+"""
 
 import contextlib
 import errno

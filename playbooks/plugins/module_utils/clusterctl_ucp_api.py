@@ -11,14 +11,17 @@ from urllib.parse import urlencode
 from ansible.module_utils.clusterctl_problem import Problem
 
 PARTIAL_CHAIN = 0x80000  # X509_V_FLAG_PARTIAL_CHAIN: an authority below another one is trusted, too
-ALL_NODES = 3  # A question about all nodes takes as long as the slowest of them: it may take so many times longer than others.
+ALL_NODES = (
+    3  # A question about all nodes takes as long as the slowest of them: it may take so many times longer than others.
+)
 AFTER_REFUSAL = 30  # A refused password is not tried again for so many seconds.
 
 
 class Session:
     """The one login of a module run, which holds on all controllers.
 
-    An account has only ten sessions, and each further one ends the least recently used: that of the administrator's browser, or of DTR's tool.
+    An account has only ten sessions, and each further one ends the least recently used: that of the administrator's
+    browser, or of DTR's tool.
     """
 
     def __init__(self) -> None:
@@ -34,12 +37,21 @@ class Session:
 class Ucp:
     """One controller, with the account of an administrator.
 
-    Without `authority` the controller is asked for it first. That is safe on the controller itself. Elsewhere, take the authority from there
-    and give it. The name in the certificate is not compared with the address: an operator's own certificate may name the balancer only.
+    Without `authority` the controller is asked for it first. That is safe on the controller itself. Elsewhere, take the
+    authority from there and give it. The name in the certificate is not compared with the address: an operator's own
+    certificate may name the balancer only.
     """
 
-    def __init__(self, address: str, port: int = 443, username: str = "", password: str = "", authority: Optional[str] = None,
-                 timeout: float = 20, session: Optional[Session] = None) -> None:
+    def __init__(
+        self,
+        address: str,
+        port: int = 443,
+        username: str = "",
+        password: str = "",
+        authority: Optional[str] = None,
+        timeout: float = 20,
+        session: Optional[Session] = None,
+    ) -> None:
         self.address, self.port, self.timeout = address, port, timeout
         self.account = {"username": username, "password": password}
         self.trusted = authority
@@ -66,19 +78,25 @@ class Ucp:
         return context
 
     def _connect(self, verify: bool, patience: float = 1) -> http.client.HTTPSConnection:
-        connection = http.client.HTTPSConnection(self.address, self.port, timeout=self.timeout * patience, context=self._context(verify))
+        connection = http.client.HTTPSConnection(
+            self.address, self.port, timeout=self.timeout * patience, context=self._context(verify)
+        )
         try:
             connection.connect()
         except ssl.SSLError as error:
             wrong = getattr(error, "verify_message", "")
-            raise Problem("%s shows a certificate that its authority did not sign (%s)" % (self.url, wrong) if wrong else
-                          "%s does not speak TLS: %s" % (self.url, error.reason or error)) from None
+            raise Problem(
+                "%s shows a certificate that its authority did not sign (%s)" % (self.url, wrong)
+                if wrong
+                else "%s does not speak TLS: %s" % (self.url, error.reason or error)
+            ) from None
         except OSError as error:
             raise Problem("%s does not answer: %s" % (self.url, error.strerror or error)) from None
         return connection
 
-    def _ask(self, method: str, path: str, body: Any = None, verify: bool = True, patience: float = 1,
-             token: str = "") -> Tuple[int, str, Dict[str, str]]:
+    def _ask(
+        self, method: str, path: str, body: Any = None, verify: bool = True, patience: float = 1, token: str = ""
+    ) -> Tuple[int, str, Dict[str, str]]:
         """(status, text, headers in lower case)"""
         headers = {"Authorization": "Bearer " + token} if token else {}
         data = None
@@ -88,7 +106,11 @@ class Ucp:
         try:
             connection.request(method, path, data, headers)
             answer = connection.getresponse()
-            return answer.status, answer.read().decode("utf-8", "replace"), {key.lower(): value for key, value in answer.getheaders()}
+            return (
+                answer.status,
+                answer.read().decode("utf-8", "replace"),
+                {key.lower(): value for key, value in answer.getheaders()},
+            )
         except (OSError, http.client.HTTPException) as error:
             raise Problem("%s%s does not answer: %s" % (self.url, path, error or type(error).__name__)) from None
         finally:
@@ -100,8 +122,10 @@ class Ucp:
             status, text, _headers = self._ask("POST", "/auth/login", self.account)
             self.session.refused_at = time.time() if status == 401 else 0.0
         if self.session.refused_at:
-            raise Problem("%s refuses the administrator %s: set ucp_admin_username and ucp_admin_password to an account that UCP has"
-                          % (self.url, self.account["username"]))
+            raise Problem(
+                "%s refuses the administrator %s: set ucp_admin_username and ucp_admin_password to an account that"
+                " UCP has" % (self.url, self.account["username"])
+            )
         try:
             self.session.token, self.session.controller = str(json.loads(text)["auth_token"]), self
         except (ValueError, KeyError, TypeError):
@@ -116,7 +140,10 @@ class Ucp:
             pass
 
     def call(self, method: str, path: str, body: Any = None, patience: float = 1) -> Any:
-        """The decoded answer to an administrator; None when it is empty. `patience` multiplies the time that the answer may take."""
+        """The decoded answer to an administrator; None when it is empty.
+
+        `patience` multiplies the time that the answer may take.
+        """
         status, text = 401, ""
         if self.session.token:
             status, text, _headers = self._ask(method, path, body, patience=patience, token=self.session.token)
@@ -130,7 +157,10 @@ class Ucp:
             value = text
         if status >= 400:
             message = value.get("message") if isinstance(value, dict) else ""
-            raise Problem("%s%s answers with status %d%s" % (self.url, path.partition("?")[0], status, ": %s" % message if message else ""))
+            raise Problem(
+                "%s%s answers with status %d%s"
+                % (self.url, path.partition("?")[0], status, ": %s" % message if message else "")
+            )
         return value
 
     def _list(self, path: str) -> List[Dict[str, Any]]:
@@ -151,14 +181,24 @@ class Ucp:
         return self.trusted
 
     def ping(self) -> Dict[str, Any]:
-        """{"healthy", "message", "version"}. The controller looks at all its parts. `message` says what is wrong, `version` may be empty."""
+        """{"healthy", "message", "version"}. The controller looks at all its parts.
+
+        `message` says what is wrong, `version` may be empty.
+        """
         try:
             status, text, headers = self._ask("GET", "/_ping")
         except Problem as problem:
             return {"healthy": False, "message": str(problem), "version": ""}
         detail = " ".join(text.split())[:200]
-        return {"healthy": status == 200, "version": (headers.get("ucp-version") or "").partition(" ")[0],
-                "message": "" if status == 200 else "%s/_ping answers with status %d%s" % (self.url, status, ": " + detail if detail else "")}
+        return {
+            "healthy": status == 200,
+            "version": (headers.get("ucp-version") or "").partition(" ")[0],
+            "message": (
+                ""
+                if status == 200
+                else "%s/_ping answers with status %d%s" % (self.url, status, ": " + detail if detail else "")
+            ),
+        }
 
     def names(self) -> List[str]:
         """Names and addresses in the certificate that the controller shows."""
@@ -171,9 +211,15 @@ class Ucp:
         return [value for kind, value in shown.get("subjectAltName", ()) if kind in ("DNS", "IP Address")]
 
     def nodes(self) -> List[Dict[str, Any]]:
-        """All nodes in the form of the engine's interface. Status.State and Status.Message are what UCP thinks of them."""
+        """All nodes in the form of the engine's interface.
+
+        Status.State and Status.Message are what UCP thinks of them.
+        """
         return self._list("/nodes")
 
     def containers(self, filters: Optional[Dict[str, List[str]]] = None) -> List[Dict[str, Any]]:
         """Containers of all nodes, also stopped ones. Their names look like /NODE/NAME."""
-        return self._list("/containers/json?" + urlencode(dict({"all": "true"}, **({"filters": json.dumps(filters)} if filters else {}))))
+        return self._list(
+            "/containers/json?"
+            + urlencode(dict({"all": "true"}, **({"filters": json.dumps(filters)} if filters else {})))
+        )

@@ -21,7 +21,10 @@ def is_archive(path: str) -> bool:
 
 
 def save_archive(tool: Callable[[], Dict[str, Any]], path: str) -> str:
-    """Runs `tool`, which saves its output in `path`. Returns why there is no archive, or "". A failure leaves no file."""
+    """Runs `tool`, which saves its output in `path`.
+
+    Returns why there is no archive, or "". A failure leaves no file.
+    """
     os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
     answer = tool()
     if answer["resumed"]:
@@ -35,6 +38,8 @@ def save_archive(tool: Callable[[], Dict[str, Any]], path: str) -> str:
 
 
 def described(service: str, version: str, path: str) -> Dict[str, Any]:
-    """Returns the answer of a module: the file on the node, its name on the control host, and the service's entry in the report."""
+    """Returns the answer of a module: the file on the node, its name on the control host, and the service's entry in
+    the report.
+    """
     name = "%s-%s.tar" % (service, version)
     return {"path": path, "name": name, "report": {"version": version, "files": [name], "taken": int(time.time())}}

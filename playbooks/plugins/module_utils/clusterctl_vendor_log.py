@@ -11,7 +11,9 @@ LONGEST_LOG = 4 << 20
 
 COLOUR = re.compile(r"\x1b\[[0-9;]*[A-Za-z]")
 # These secrets are masked even if the run does not know them.
-UNKNOWN_SECRETS = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----|(?<=random admin password: )[^\s\"]+", re.S)
+UNKNOWN_SECRETS = re.compile(
+    r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----|(?<=random admin password: )[^\s\"]+", re.S
+)
 LOG_LINE = re.compile(r'^time="[^"]*" level=(\w+) msg=("(?:[^"\\]|\\.)*"|\S*)')
 TERMINAL_LINE = re.compile(r"^(DEBU|INFO|WARN|ERRO|FATA)\[\d+\] ?(.*)")
 LEVELS = {"DEBU": "debug", "INFO": "info", "WARN": "warning", "ERRO": "error", "FATA": "fatal"}
@@ -50,7 +52,9 @@ def messages(output: str) -> List[Tuple[str, str]]:
 
 def masked(text: str, secrets: Sequence[str]) -> str:
     """Returns the text without secrets, also where a log line has quoted them."""
-    spellings = {spelling for secret in secrets for spelling in (secret.strip(), json.dumps(secret.strip())[1:-1]) if spelling}
+    spellings = {
+        spelling for secret in secrets for spelling in (secret.strip(), json.dumps(secret.strip())[1:-1]) if spelling
+    }
     for secret in sorted(spellings, key=len, reverse=True):
         text = text.replace(secret, "***")
     return UNKNOWN_SECRETS.sub("***", text)

@@ -5,8 +5,10 @@ DOCUMENTATION = r"""
 module: clusterctl_ca
 short_description: Certificate authority of one service
 description:
-  - Runs on the control host. Makes the authority once (C(ca.key), mode 0600, and C(ca.crt)) and signs certificate requests.
-  - A certificate is kept as long as it fits the request, the names and the authority and does not expire within O(renew_days).
+  - Runs on the control host. Makes the authority once (C(ca.key), mode 0600, and C(ca.crt)) and signs certificate
+    requests.
+  - A certificate is kept as long as it fits the request, the names and the authority and does not expire within
+    O(renew_days).
   - In check mode it reports a change, and returns empty texts, if it would create, sign or record anything.
   - Several runs at once are safe (a lock on the directory). The private key of a certificate never comes here.
 options:
@@ -17,11 +19,13 @@ options:
   csr: {description: Certificate request for O(name) (PEM)., type: str, default: ""}
   certificate: {description: The certificate that is in use now., type: str, default: ""}
   authority: {description: The authority's certificate that is in use now., type: str, default: ""}
-  has_data: {description: The node holds data of a cluster whose authority must be this one., type: bool, default: false}
+  has_data: {description: The node holds data of a cluster whose authority must be this one., type: bool, default:
+    false}
   days: {description: Validity of a new certificate., type: int, default: 1095}
   authority_days: {description: Validity of a new authority., type: int, default: 3650}
   renew_days: {description: Renew when fewer days than this are left., type: int, default: 90}
-  revocable: {description: "Remember whose certificates there are, and tell those that are C(revoked).", type: bool, default: false}
+  revocable: {description: "Remember whose certificates there are, and tell those that are C(revoked).", type: bool,
+    default: false}
   revoke: {description: "Nodes whose certificates end now, with O(revocable).", type: list, elements: str, default: []}
 author: [clusterctl]
 """
@@ -41,7 +45,8 @@ EXAMPLES = r"""
 RETURN = r"""
 certificate: {description: "the certificate, or an empty text without O(name)", type: str, returned: always}
 authority: {description: certificate of the authority, type: str, returned: always}
-revoked: {description: "the list of revoked certificates (DER, in base64), or an empty text without O(revocable)", type: str, returned: always}
+revoked: {description: "the list of revoked certificates (DER, in base64), or an empty text without O(revocable)", type:
+  str, returned: always}
 """
 
 import os
@@ -55,7 +60,10 @@ TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {
     "directory": {"type": "path", "required": True},
     "common_name": {"type": "str", "required": True},
-    "name": TEXT, "csr": TEXT, "certificate": TEXT, "authority": TEXT,
+    "name": TEXT,
+    "csr": TEXT,
+    "certificate": TEXT,
+    "authority": TEXT,
     "alternatives": {"type": "list", "elements": "str", "default": []},
     "has_data": {"type": "bool", "default": False},
     "days": {"type": "int", "default": 1095},

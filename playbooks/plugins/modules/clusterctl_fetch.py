@@ -59,13 +59,15 @@ STEPS = {"create": create, "read": read, "append": append, "measure": measure, "
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(STEPS)},
-        "path": {"type": "str", "required": True},
-        "offset": {"type": "int", "default": 0},
-        "size": {"type": "int", "default": 0},
-        "data": {"type": "str", "default": "", "no_log": True},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(STEPS)},
+            "path": {"type": "str", "required": True},
+            "offset": {"type": "int", "default": 0},
+            "size": {"type": "int", "default": 0},
+            "data": {"type": "str", "default": "", "no_log": True},
+        }
+    )
     try:
         result = STEPS[module.params["op"]](module.params)
     except OSError as error:

@@ -62,7 +62,11 @@ def missing(engine: Any, record: Dict[str, Any], files: List[Dict[str, Any]]) ->
     found = []
     for archive in files:
         known = record.get(archive["name"]) or {}
-        if known.get("size") != archive["size"] or not known.get("images") or not all(is_there(engine, image) for image in known["images"]):
+        if (
+            known.get("size") != archive["size"]
+            or not known.get("images")
+            or not all(is_there(engine, image) for image in known["images"])
+        ):
             found.append(archive["name"])
     return found
 
@@ -79,8 +83,12 @@ def load(module: Any, name: str, path: str) -> List[str]:
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "files": {"type": "list", "elements": "dict", "required": True,
-                      "options": {"name": {"type": "str", "required": True}, "size": {"type": "int", "required": True}}},
+            "files": {
+                "type": "list",
+                "elements": "dict",
+                "required": True,
+                "options": {"name": {"type": "str", "required": True}, "size": {"type": "int", "required": True}},
+            },
             "copies": {"type": "dict", "default": {}},
             "record": {"type": "path", "default": "/var/lib/clusterctl-node/images.json"},
         },

@@ -9,12 +9,14 @@ description:
   - It also tells the state of the first unit, in the form that the filter C(clusterctl_unit_fact) takes.
 options:
   units: {description: The systemd units., type: list, elements: str, required: true}
-  variables: {description: A pattern for the environment variables that the program prefers to its file., type: str, default: ""}
+  variables: {description: A pattern for the environment variables that the program prefers to its file., type: str,
+    default: ""}
 author: [clusterctl]
 """
 
 RETURN = r"""
-findings: {description: "warnings for the fact of verify, with the code C(setting_overridden)", type: list, elements: dict, returned: always}
+findings: {description: "warnings for the fact of verify, with the code C(setting_overridden)", type: list, elements:
+  dict, returned: always}
 name: {description: the first unit, type: str, returned: always}
 status: {description: what systemd shows of it, type: dict, returned: always}
 """
@@ -26,11 +28,20 @@ from ansible.module_utils.clusterctl_systemd import show_all
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"units": {"type": "list", "elements": "str", "required": True}, "variables": {"type": "str", "default": ""}},
-                           supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={
+            "units": {"type": "list", "elements": "str", "required": True},
+            "variables": {"type": "str", "default": ""},
+        },
+        supports_check_mode=True,
+    )
     names = module.params["units"]
     states = show_all(module, names)[0]
-    findings = [one for name in names for one in Unit(name, states[name].get("MainPID", "")).findings(module.params["variables"])]
+    findings = [
+        one
+        for name in names
+        for one in Unit(name, states[name].get("MainPID", "")).findings(module.params["variables"])
+    ]
     module.exit_json(changed=False, findings=findings, name=names[0], status=states[names[0]])
 
 

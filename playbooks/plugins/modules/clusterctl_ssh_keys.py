@@ -8,7 +8,8 @@ description:
   - Works on the files that sshd's AuthorizedKeysFile names for this login.
 options:
   op:
-    description: C(add) copies each line of the first old key that has any, with its options, for the new key. C(remove) deletes the lines of all old keys.
+    description: C(add) copies each line of the first old key that has any, with its options, for the new key. C(remove)
+      deletes the lines of all old keys.
     type: str
     required: true
     choices: [add, remove]
@@ -58,7 +59,10 @@ def with_new_key(texts: Dict[str, str], old: List[str], new: str, comment: str) 
 
 
 def without_keys(texts: Dict[str, str], old: List[str]) -> Dict[str, str]:
-    kept = {path: "".join(line for line in lines_of(text) if not any(holds(line, key) for key in old)) for path, text in texts.items()}
+    kept = {
+        path: "".join(line for line in lines_of(text) if not any(holds(line, key) for key in old))
+        for path, text in texts.items()
+    }
     return {path: text for path, text in kept.items() if text != texts[path]}
 
 
@@ -67,20 +71,28 @@ def with_new_membership(path: str, old: List[str], new: str) -> Dict[str, str]:
         membership = json.loads(read(path).encode("latin-1").decode())
     except (FileNotFoundError, ValueError):
         return {}
-    return {path: json.dumps(dict(membership, public_key=new), indent=2) + "\n"} if membership.get("public_key") in old else {}
+    return (
+        {path: json.dumps(dict(membership, public_key=new), indent=2) + "\n"}
+        if membership.get("public_key") in old
+        else {}
+    )
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": ["add", "remove"]},
-        "user": {"type": "str", "default": ""},
-        "new": {"type": "str", "required": True},
-        "old": {"type": "list", "elements": "str", "default": []},
-        "comment": {"type": "str", "default": "clusterctl"},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": ["add", "remove"]},
+            "user": {"type": "str", "default": ""},
+            "new": {"type": "str", "required": True},
+            "old": {"type": "list", "elements": "str", "default": []},
+            "comment": {"type": "str", "default": "clusterctl"},
+        }
+    )
     old, new = module.params["old"], module.params["new"]
     try:
-        texts = {path: read(path) for path in key_files(module, module.params["user"] or os.environ.get("SUDO_USER", "root"))}
+        texts = {
+            path: read(path) for path in key_files(module, module.params["user"] or os.environ.get("SUDO_USER", "root"))
+        }
         if module.params["op"] == "add":
             changed = with_new_key(texts, old, new, module.params["comment"])
         else:
@@ -90,8 +102,11 @@ def main() -> None:
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error))
         return
-    module.exit_json(changed=bool(changed), changes=["wrote " + path for path in changed],
-                     files=[path for path, text in texts.items() if holds(changed.get(path, text), new)])
+    module.exit_json(
+        changed=bool(changed),
+        changes=["wrote " + path for path in changed],
+        files=[path for path, text in texts.items() if holds(changed.get(path, text), new)],
+    )
 
 
 if __name__ == "__main__":

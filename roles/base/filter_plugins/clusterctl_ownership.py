@@ -8,7 +8,13 @@ from typing import Any, Callable, Dict, List, Mapping
 def base_addresses(host: str, hostvars: Mapping[str, Any]) -> List[str]:
     """Returns the addresses under which a swarm may know the host."""
     known = hostvars[host] if host in hostvars else {}
-    return sorted({str(address) for address in (known.get("ansible_host"), (known.get("clusterctl_node") or {}).get("address")) if address})
+    return sorted(
+        {
+            str(address)
+            for address in (known.get("ansible_host"), (known.get("clusterctl_node") or {}).get("address"))
+            if address
+        }
+    )
 
 
 def base_certificate(path: str) -> str:

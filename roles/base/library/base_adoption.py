@@ -6,7 +6,8 @@ module: base_adoption
 short_description: Describe a machine that is in use, or record that what it holds belongs to the operator
 description:
   - O(op=describe) returns the C(description) and changes nothing.
-  - O(op=adopt) writes the record and the note. A node that clusterctl has in service keeps its record, which passes to this controller.
+  - O(op=adopt) writes the record and the note. A node that clusterctl has in service keeps its record, which passes to
+    this controller.
 options:
   op: {type: str, required: true, choices: [describe, adopt], description: The step.}
   node: {type: dict, required: true, description: The fact C(clusterctl_node).}
@@ -41,9 +42,14 @@ from ansible.module_utils.base_ownership import Ownership
 
 TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {
-    "op": {"type": "str", "required": True, "choices": ["describe", "adopt"]}, "node": {"type": "dict", "required": True},
-    "findings": {"type": "list", "elements": "dict", "default": []}, "controller": TEXT, "order": TEXT, "note": {"type": "dict", "default": {}},
-    "docker_data_root": {"type": "path", "default": "/var/lib/docker"}, "etcd_data_dir": {"type": "path", "default": "/var/lib/etcd/clusterctl"},
+    "op": {"type": "str", "required": True, "choices": ["describe", "adopt"]},
+    "node": {"type": "dict", "required": True},
+    "findings": {"type": "list", "elements": "dict", "default": []},
+    "controller": TEXT,
+    "order": TEXT,
+    "note": {"type": "dict", "default": {}},
+    "docker_data_root": {"type": "path", "default": "/var/lib/docker"},
+    "etcd_data_dir": {"type": "path", "default": "/var/lib/etcd/clusterctl"},
 }
 # The roles cannot work on a machine with one of these findings. The others only stand in the way of an update.
 OBSTACLES = ("os_unsupported", "not_root", "no_systemd", "no_control_address")
@@ -85,8 +91,11 @@ def describe(module: Any) -> Dict[str, Any]:
     if before.is_damaged:
         told.problem("record_damaged", DAMAGED % before.path, DAMAGED_HINT)
     if before.is_in_service():
-        told.fields["made_by"] = {"controller": before.last.get("controller", ""), "cluster_name": note.get("cluster_name", ""),
-                                  "adopted": bool(before.last.get("adopted"))}
+        told.fields["made_by"] = {
+            "controller": before.last.get("controller", ""),
+            "cluster_name": note.get("cluster_name", ""),
+            "adopted": bool(before.last.get("adopted")),
+        }
         told.fields.update({"note": note} if note else {})
         told.vars.update({} if before.last.get("adopted") else own_settings(module, note))
     return {"changed": False, "description": told.fields}
@@ -110,7 +119,9 @@ def adopt(module: Any) -> Dict[str, Any]:
                 os.unlink(path)
         before.commissions = []
         before.store()
-        Ownership(module).add_entry(in_use.look(module), adopted=True, operators_swarm=True, advertised=foreign_address(module.params["node"]))
+        Ownership(module).add_entry(
+            in_use.look(module), adopted=True, operators_swarm=True, advertised=foreign_address(module.params["node"])
+        )
     else:
         before.commissions = before.commissions or [dict(EARLIER_RELEASE)]
         before.last.update(controller=controller, **({} if before.last.get("adopted") else {"taken_over": True}))

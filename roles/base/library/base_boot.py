@@ -6,7 +6,8 @@ module: base_boot
 short_description: Look for what would keep the machine from booting
 options:
   name: {type: str, required: true, description: The name of the node in the message.}
-  lock_wait: {type: int, default: 0, description: Seconds to wait for a program that is installing a kernel. With 0 that kernel is not judged.}
+  lock_wait: {type: int, default: 0, description: Seconds to wait for a program that is installing a kernel. With 0 that
+    kernel is not judged.}
 author: [clusterctl]
 """
 
@@ -20,7 +21,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"name": {"type": "str", "required": True}, "lock_wait": {"type": "int", "default": 0}}, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={"name": {"type": "str", "required": True}, "lock_wait": {"type": "int", "default": 0}},
+        supports_check_mode=True,
+    )
     module.exit_json(changed=False, problem=boot_problem(module, module.params["name"], module.params["lock_wait"]))
 
 

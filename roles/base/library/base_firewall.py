@@ -8,14 +8,17 @@ description:
   - The rules carry a mark, and the module changes no rule without it. It never starts, enables or reloads a firewall.
   - In check mode it returns C(error) instead of failing.
 options:
-  state: {type: str, default: present, choices: [present, absent], description: C(absent) also removes the rules of a firewall that is not active.}
+  state: {type: str, default: present, choices: [present, absent], description: C(absent) also removes the rules of a
+    firewall that is not active.}
   openings:
-    description: The traffic to let in. Each entry has C(network), C(interface), C(protocol) and, for TCP and UDP, C(port).
+    description: The traffic to let in. Each entry has C(network), C(interface), C(protocol) and, for TCP and UDP,
+      C(port).
     type: list
     elements: dict
     default: []
   order: {type: str, default: "", description: The id that a job shares with its continuations.}
-  only_of_order: {type: bool, default: false, description: C(absent) acts only if the job O(order) has made the first rule.}
+  only_of_order: {type: bool, default: false, description: C(absent) acts only if the job O(order) has made the first
+    rule.}
 author: [clusterctl]
 """
 
@@ -38,7 +41,10 @@ FIREWALLS = ((Firewalld, "firewall-offline-cmd"), (Ufw, "ufw"))
 def converge(module: Any, firewall: Any, changes: List[str]) -> None:
     """New rules come before old ones go, so a port that stays is never closed in between."""
     wanted = rules_for(firewall, module.params["openings"])
-    for verb, rules, step in (("opened", wanted - firewall.ours, firewall.add), ("closed", firewall.ours - wanted, firewall.remove)):
+    for verb, rules, step in (
+        ("opened", wanted - firewall.ours, firewall.add),
+        ("closed", firewall.ours - wanted, firewall.remove),
+    ):
         changes += ["%s %s" % (verb, text) for text in described(rules, firewall.name)]
         if not module.check_mode:
             step(rules)
@@ -64,9 +70,15 @@ def absent(module: Any, changes: List[str]) -> None:
 
 
 def main() -> None:
-    module = AnsibleModule(supports_check_mode=True, argument_spec={
-        "state": {"type": "str", "default": "present", "choices": ["present", "absent"]}, "openings": {"type": "list", "elements": "dict", "default": []},
-        "order": {"type": "str", "default": ""}, "only_of_order": {"type": "bool", "default": False}})
+    module = AnsibleModule(
+        supports_check_mode=True,
+        argument_spec={
+            "state": {"type": "str", "default": "present", "choices": ["present", "absent"]},
+            "openings": {"type": "list", "elements": "dict", "default": []},
+            "order": {"type": "str", "default": ""},
+            "only_of_order": {"type": "bool", "default": False},
+        },
+    )
     changes: List[str] = []
     try:
         {"present": present, "absent": absent}[module.params["state"]](module, changes)

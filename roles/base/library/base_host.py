@@ -16,10 +16,12 @@ options:
   drained: {description: "The node was drained (compare), or will be (survey).", type: bool, default: false}
   patched: {description: The node will be patched or rebooted (survey)., type: bool, default: false}
   attended: {description: An operator has worked on the node and may have stopped units., type: bool, default: false}
-  blocks_unattended: {description: An update of the node turns off the reboots of unattended-upgrades., type: bool, default: true}
+  blocks_unattended: {description: An update of the node turns off the reboots of unattended-upgrades., type: bool,
+    default: true}
   may_start: {description: Start units again (compare)., type: bool, default: true}
   wait: {description: Seconds that a unit's first start may take., type: int, default: 600}
-  patience: {description: "Seconds to wait for a port, a container, or a unit that keeps ending.", type: int, default: 90}
+  patience: {description: "Seconds to wait for a port, a container, or a unit that keeps ending.", type: int, default:
+    90}
   socket: {description: The engine's socket., type: path, default: /var/run/docker.sock}
 author: [clusterctl]
 """
@@ -50,25 +52,29 @@ def survey(module: Any) -> Dict[str, Any]:
 
 
 def note(module: Any) -> Dict[str, Any]:
-    return dict(note_what_works(module), boots_quickly=(boot_seconds(module) or QUICK_BOOT_SECONDS) < QUICK_BOOT_SECONDS)
+    return dict(
+        note_what_works(module), boots_quickly=(boot_seconds(module) or QUICK_BOOT_SECONDS) < QUICK_BOOT_SECONDS
+    )
 
 
 def main() -> None:
     steps = {"survey": survey, "note": note, "compare": compare_with_note}
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(steps)},
-        "order": {"type": "str", "default": ""},
-        "host": {"type": "str", "default": ""},
-        "exempt": {"type": "list", "elements": "str", "default": []},
-        "drained": {"type": "bool", "default": False},
-        "patched": {"type": "bool", "default": False},
-        "attended": {"type": "bool", "default": False},
-        "blocks_unattended": {"type": "bool", "default": True},
-        "may_start": {"type": "bool", "default": True},
-        "wait": {"type": "int", "default": 600},
-        "patience": {"type": "int", "default": 90},
-        "socket": {"type": "path", "default": "/var/run/docker.sock"},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(steps)},
+            "order": {"type": "str", "default": ""},
+            "host": {"type": "str", "default": ""},
+            "exempt": {"type": "list", "elements": "str", "default": []},
+            "drained": {"type": "bool", "default": False},
+            "patched": {"type": "bool", "default": False},
+            "attended": {"type": "bool", "default": False},
+            "blocks_unattended": {"type": "bool", "default": True},
+            "may_start": {"type": "bool", "default": True},
+            "wait": {"type": "int", "default": 600},
+            "patience": {"type": "int", "default": 90},
+            "socket": {"type": "path", "default": "/var/run/docker.sock"},
+        }
+    )
     try:
         module.exit_json(**{"changed": False, **steps[module.params["op"]](module)})
     except OSError as error:

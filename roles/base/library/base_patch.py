@@ -7,22 +7,29 @@ short_description: The operating system's updates, without those of the cluster'
 description:
   - C(survey) lists the updates, and C(verify) warns of them. Neither changes the node, unless O(refresh) is set.
   - C(fetch) reads the package lists anew and downloads the updates. C(install) installs them.
-  - C(install_services) installs the fixes of O(services) without restarting them. A package that gives a service its version keeps that version.
+  - C(install_services) installs the fixes of O(services) without restarting them. A package that gives a service its
+    version keeps that version.
 options:
   op: {description: The step., type: str, required: true, choices: [survey, verify, fetch, install, install_services]}
   family: {description: Family of the operating system., type: str, required: true, choices: [Debian, RedHat]}
   held: {description: Packages that stay as they are., type: list, elements: str, default: []}
   versioned: {description: The packages that give each service its version. They are held too., type: dict, default: {}}
-  chosen: {description: "The packages of those services, as C(NAME=VERSION) where the operator has chosen one.", type: list, elements: str, default: []}
-  services: {description: Held packages whose fixes this patch installs during a reboot., type: list, elements: str, default: []}
-  excluded: {description: "Packages that the operator keeps out of patches, as names or patterns.", type: list, elements: str, default: []}
+  chosen: {description: "The packages of those services, as C(NAME=VERSION) where the operator has chosen one.", type:
+    list, elements: str, default: []}
+  services: {description: Held packages whose fixes this patch installs during a reboot., type: list, elements: str,
+    default: []}
+  excluded: {description: "Packages that the operator keeps out of patches, as names or patterns.", type: list,
+    elements: str, default: []}
   failed:
-    description: Packages whose installation has failed in this job, and which are left out. If it is empty, C(install) goes on around the first failure.
+    description: Packages whose installation has failed in this job, and which are left out. If it is empty, C(install)
+      goes on around the first failure.
     type: list
     elements: str
-  remove_old_kernels: {description: Remove the kernels that the package manager calls unused., type: bool, default: false}
+  remove_old_kernels: {description: Remove the kernels that the package manager calls unused., type: bool, default:
+    false}
   refresh: {description: Read the package lists anew before C(verify)., type: bool, default: false}
-  blocks_unattended: {description: An update of the node turns off the reboots of unattended-upgrades., type: bool, default: true}
+  blocks_unattended: {description: An update of the node turns off the reboots of unattended-upgrades., type: bool,
+    default: true}
   lock_wait: {description: Seconds to wait for another program that changes packages., type: int, default: 300}
   retries: {description: How often a failed download is tried again., type: int, default: 3}
 author: [clusterctl]
@@ -32,7 +39,8 @@ RETURN = r"""
 updates: {description: the fact clusterctl_updates, type: dict, returned: by survey}
 findings: {description: entries of the fact clusterctl_foreseen, type: list, elements: dict, returned: by survey}
 found: {description: "C(warnings), C(offered) and C(installed) for the verify fact", type: dict, returned: by verify}
-report: {description: the fact clusterctl_report, type: dict, returned: "by fetch, install and install_services, and by an install that has failed"}
+report: {description: the fact clusterctl_report, type: dict, returned: "by fetch, install and install_services, and by
+  an install that has failed"}
 """
 
 import fnmatch
@@ -40,11 +48,30 @@ import re
 
 from typing import Any, Callable, Dict, List
 
-from ansible.module_utils.base_kernels import KERNEL, KERNEL_PACKAGES, kernel_warnings, lack_of_room, room, room_warnings
+from ansible.module_utils.base_kernels import (
+    KERNEL,
+    KERNEL_PACKAGES,
+    kernel_warnings,
+    lack_of_room,
+    room,
+    room_warnings,
+)
 from ansible.module_utils.base_patch_outcome import Before
 from ansible.module_utils.base_sources import Findings, known_refusals, remember_refusals
-from ansible.module_utils.base_updates import (NEEDS_REBOOT, AptUpdates, DnfUpdates, Update, ask_for_reboot, first_of, held_warnings, left_out_warnings,
-                                               reboot_reason, summary, upstream_version, warnings)
+from ansible.module_utils.base_updates import (
+    NEEDS_REBOOT,
+    AptUpdates,
+    DnfUpdates,
+    Update,
+    ask_for_reboot,
+    first_of,
+    held_warnings,
+    left_out_warnings,
+    reboot_reason,
+    summary,
+    upstream_version,
+    warnings,
+)
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_offered import version_matches
 from ansible.module_utils.clusterctl_problem import Problem, in_words
@@ -65,11 +92,20 @@ class Unfinished(Problem):
 
 
 def needs_upgrade(update: Update, installed: Dict[str, str], params: Result) -> bool:
-    """A new version of a service is left to its upgrade, which makes a backup and can go back. So is one that the operator's choice rules out."""
+    """A new version of a service is left to its upgrade, which makes a backup and can go back.
+
+    So is one that the operator's choice rules out.
+    """
     if not any(update.name in names for names in params["versioned"].values()):
         return False
-    chosen = [version for name, _sign, version in (spec.partition("=") for spec in params["chosen"]) if version and name.rstrip("?") == update.name]
-    return upstream_version(update.version) != upstream_version(installed[update.name]) or not all(version_matches(update.version, one) for one in chosen)
+    chosen = [
+        version
+        for name, _sign, version in (spec.partition("=") for spec in params["chosen"])
+        if version and name.rstrip("?") == update.name
+    ]
+    return upstream_version(update.version) != upstream_version(installed[update.name]) or not all(
+        version_matches(update.version, one) for one in chosen
+    )
 
 
 def fixes_of_services(manager: Any, params: Result) -> List[Update]:
@@ -77,7 +113,11 @@ def fixes_of_services(manager: Any, params: Result) -> List[Update]:
     if not params["services"]:
         return []
     installed = manager.installed()
-    fixes = [update for update in manager.everything() if update.name in params["services"] and not needs_upgrade(update, installed, params)]
+    fixes = [
+        update
+        for update in manager.everything()
+        if update.name in params["services"] and not needs_upgrade(update, installed, params)
+    ]
     possible = {update.name for update in manager.pending([update.name for update in fixes])} if fixes else set()
     return [update for update in fixes if update.name in possible]
 
@@ -87,12 +127,20 @@ def matching(names: List[str], patterns: List[str]) -> List[str]:
 
 
 def exclude(manager: Any, params: Result) -> Findings:
-    """Leaves out what the operator has excluded, and what has failed on another node. Names the entries that match nothing."""
-    manager.left_out += [entry for entry in params["excluded"] + (params.get("failed") or []) if PATTERN.fullmatch(entry)]
+    """Leaves out what the operator has excluded, and what has failed on another node.
+
+    Names the entries that match nothing.
+    """
+    manager.left_out += [
+        entry for entry in params["excluded"] + (params.get("failed") or []) if PATTERN.fullmatch(entry)
+    ]
     installed = list(manager.installed()) if params["excluded"] else []
     unmatched = [entry for entry in params["excluded"] if not matching(installed, [entry])]
-    finding = {"code": "exclude_unmatched", "message": "no installed package matches %s in base_patch_exclude" % first_of(unmatched),
-               "hint": "give a package's whole name, or a pattern such as nvidia-*"}
+    finding = {
+        "code": "exclude_unmatched",
+        "message": "no installed package matches %s in base_patch_exclude" % first_of(unmatched),
+        "hint": "give a package's whole name, or a pattern such as nvidia-*",
+    }
     return [finding] if unmatched else []
 
 
@@ -109,43 +157,88 @@ def leave_out_kernel(manager: Any, params: Result, pending: List[Update], remove
     manager.left_out += KERNEL_PACKAGES
     pending[:] = manager.pending()
     lack = lack_of_room(free, needed, not params.get("remove_old_kernels"))
-    return [{"code": "kernel_left_out", "message": "%s is left out: %s" % (first_of(kernels), lack["message"]), "hint": lack["hint"]}]
+    return [
+        {
+            "code": "kernel_left_out",
+            "message": "%s is left out: %s" % (first_of(kernels), lack["message"]),
+            "hint": lack["hint"],
+        }
+    ]
 
 
 def leave_out_not_fetched(manager: Any, problem: Problem) -> Findings:
     names = [name for name in manager.not_fetched() if not manager.is_left_out(name)]
     manager.left_out += names
-    finding = {"code": "package_not_fetched", "message": "%s cannot be downloaded and is left out: %s" % (first_of(names), str(problem)[:300]),
-               "hint": "the next patch tries again; if that fails too, check the package's source"}
+    finding = {
+        "code": "package_not_fetched",
+        "message": "%s cannot be downloaded and is left out: %s" % (first_of(names), str(problem)[:300]),
+        "hint": "the next patch tries again; if that fails too, check the package's source",
+    }
     return [finding] if names else []
 
 
 def left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> Findings:
     known = {update.name for update in pending} | set(on_hold)
-    left = [update for update in manager.everything() if update.security and update.name not in known and not manager.is_left_out(update.name)]
+    left = [
+        update
+        for update in manager.everything()
+        if update.security and update.name not in known and not manager.is_left_out(update.name)
+    ]
     fixes, upgrades = [], []
     if any(update.name in manager.held for update in left):
         installed, fixable = manager.installed(), fixes_of_services(manager, dict(params, services=manager.held))
         fixes = [update.name for update in left if update in fixable]
         upgrades = [update.name for update in left if needs_upgrade(update, installed, params)]
-    return list(left_out_warnings(fixes, upgrades, [update.name for update in left if update.name not in fixes + upgrades]))
+    return list(
+        left_out_warnings(fixes, upgrades, [update.name for update in left if update.name not in fixes + upgrades])
+    )
 
 
 def others_left_out(manager: Any, params: Result, pending: List[Update], on_hold: List[str]) -> Findings:
     """Names the excluded updates, and those without a security fix that apt keeps back."""
-    offered, known = [update.name for update in manager.everything()], {update.name for update in pending} | set(on_hold) | manager.held
-    kept = [update.name for update in manager.everything() if not update.security and update.name not in known and not manager.is_left_out(update.name)]
-    rows = [("updates_excluded", matching(offered, params["excluded"]), "base_patch_exclude keeps back the updates of %s", ""),
-            ("updates_held", kept, "apt keeps back the updates of %s", "they need a removal, or a package that is left out"),
-            ("package_left_out", matching(offered, params.get("failed") or []), "%s is left out, because its installation has failed on another node",
-             "patch again when it is mended, or add it to base_patch_exclude")]
-    return [{"code": code, "message": message % first_of(names), "hint": hint} for code, names, message, hint in rows if names]
+    offered, known = [update.name for update in manager.everything()], {update.name for update in pending} | set(
+        on_hold
+    ) | manager.held
+    kept = [
+        update.name
+        for update in manager.everything()
+        if not update.security and update.name not in known and not manager.is_left_out(update.name)
+    ]
+    rows = [
+        (
+            "updates_excluded",
+            matching(offered, params["excluded"]),
+            "base_patch_exclude keeps back the updates of %s",
+            "",
+        ),
+        (
+            "updates_held",
+            kept,
+            "apt keeps back the updates of %s",
+            "they need a removal, or a package that is left out",
+        ),
+        (
+            "package_left_out",
+            matching(offered, params.get("failed") or []),
+            "%s is left out, because its installation has failed on another node",
+            "patch again when it is mended, or add it to base_patch_exclude",
+        ),
+    ]
+    return [
+        {"code": code, "message": message % first_of(names), "hint": hint}
+        for code, names, message, hint in rows
+        if names
+    ]
 
 
 def all_left_out(manager: Any, params: Result, pending: List[Update]) -> Findings:
     """Names each update that the patch does not install, unless another finding does."""
     on_hold = manager.on_hold()
-    return left_out(manager, params, pending, on_hold) + list(held_warnings(on_hold)) + others_left_out(manager, params, pending, on_hold)
+    return (
+        left_out(manager, params, pending, on_hold)
+        + list(held_warnings(on_hold))
+        + others_left_out(manager, params, pending, on_hold)
+    )
 
 
 def survey(manager: Any, params: Result) -> Result:
@@ -158,11 +251,18 @@ def survey(manager: Any, params: Result) -> Result:
         remarks = ["the patch finishes the installation of %s." % first_of(unfinished)] if unfinished else []
         removals = old + manager.removals([update.name for update in fixes])
         # The controller shortens a long remark.
-        remarks += ["the patch removes %s." % ", ".join(removals[start:start + 8]) for start in range(0, len(removals), 8)]
+        remarks += [
+            "the patch removes %s." % ", ".join(removals[start : start + 8]) for start in range(0, len(removals), 8)
+        ]
         left = left_out(manager, params, pending, on_hold) + others_left_out(manager, params, pending, on_hold)
         remarks += ["; ".join(filter(None, (one["message"], one["hint"]))) + "." for one in left]
     found = summary(pending)
-    return {"updates": dict(found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=True, remarks=remarks), "findings": findings}
+    return {
+        "updates": dict(
+            found, needs_reboot=found["needs_reboot"] or bool(fixes), on_hold=on_hold[:500], fresh=True, remarks=remarks
+        ),
+        "findings": findings,
+    }
 
 
 def refresh(manager: Any) -> Findings:
@@ -177,10 +277,14 @@ def verify(manager: Any, params: Result) -> Result:
         refresh(manager)
     packages = {service: names[0] for service, names in params["versioned"].items()}
     known, present = (manager.offered(list(packages.values())), manager.installed()) if packages else ({}, {})
-    offered = {service: [version.split(":")[-1] for version in known.get(name, [])] for service, name in packages.items()}
+    offered = {
+        service: [version.split(":")[-1] for version in known.get(name, [])] for service, name in packages.items()
+    }
     installed = {service: present[name].split(":")[-1] for service, name in packages.items() if name in present}
     pending, on_hold = manager.pending(), manager.on_hold()
-    found = warnings(pending, on_hold, manager.age_of_lists(), manager.unfinished()) + left_out(manager, params, pending, on_hold)
+    found = warnings(pending, on_hold, manager.age_of_lists(), manager.unfinished()) + left_out(
+        manager, params, pending, on_hold
+    )
     found += known_refusals() + kernel_warnings() + room_warnings() + unattended_reboots(manager.module)
     return {"found": {"warnings": found, "offered": offered, "installed": installed}}
 
@@ -202,7 +306,14 @@ def fetch(manager: Any, params: Result) -> Result:
         manager.fetch([update.name for update in fixes])
     work = bool(updates or fixes or old or manager.unfinished() or reboot_reason())
     # With work to do, the installation names what is left.
-    return {"report": {"v": 1, "count": len(updates + fixes), "work": work, "warnings": findings + ([] if work else all_left_out(manager, params, []))}}
+    return {
+        "report": {
+            "v": 1,
+            "count": len(updates + fixes),
+            "work": work,
+            "warnings": findings + ([] if work else all_left_out(manager, params, [])),
+        }
+    }
 
 
 class Installation:
@@ -233,7 +344,10 @@ class Installation:
         self.manager.install(names)
 
     def goes_on_after(self, step: Callable[[], None]) -> bool:
-        """Returns true if the step has met a package that is left out from now on. The second node of a job on which one fails stops the job."""
+        """Returns true if the step has met a package that is left out from now on.
+
+        The second node of a job on which one fails stops the job.
+        """
         try:
             step()
             return False
@@ -244,8 +358,14 @@ class Installation:
             new = [name for name in failed if name not in self.failed]
             self.failed += new
             self.manager.left_out += new
-            finding = {"code": "package_failed", "message": "the installation of %s has failed: %s" % (first_of(new), problem),
-                       "hint": "repair it on the node until `dpkg --configure -a` succeeds, and keep it from the other nodes with base_patch_exclude"}
+            finding = {
+                "code": "package_failed",
+                "message": "the installation of %s has failed: %s" % (first_of(new), problem),
+                "hint": (
+                    "repair it on the node until `dpkg --configure -a` succeeds, and keep it from the other nodes with"
+                    " base_patch_exclude"
+                ),
+            }
             self.findings += missing + ([finding] if new else [])
             return bool(missing or new)
 
@@ -259,12 +379,19 @@ class Installation:
             self.upgrade()  # Nothing more is left out, so a further obstacle fails the patch.
         left = [update.name for update in self.manager.pending()] if self.failed else []
         if left:
-            self.findings.append({"code": "package_left_out", "message": "%s is left out, because dpkg has stopped at %s" % (first_of(left), self.failed[0]),
-                                  "hint": "patch the node again after the repair"})
+            self.findings.append(
+                {
+                    "code": "package_left_out",
+                    "message": "%s is left out, because dpkg has stopped at %s" % (first_of(left), self.failed[0]),
+                    "hint": "patch the node again after the repair",
+                }
+            )
 
 
 def in_a_line(packages: List[List[str]], finished: List[str]) -> str:
-    updated, removed = sorted({name for name, _old, new in packages if new} | set(finished)), [name for name, _old, new in packages if not new]
+    updated, removed = sorted({name for name, _old, new in packages if new} | set(finished)), [
+        name for name, _old, new in packages if not new
+    ]
     return "updated " + (", ".join(updated) or "nothing") + ("; removed " + ", ".join(removed) if removed else "")
 
 
@@ -275,10 +402,23 @@ def install(manager: Any, params: Result) -> Result:
     except Problem as problem:
         raise Unfinished(problem, before.report()) from problem
     report, fixes = before.report(), [] if work.failed else fixes_of_services(manager, params)
-    reason = before.reason_of_lost_rules() or reboot_reason() or ("the fixes of %s need a reboot" % first_of([one.name for one in fixes]) if fixes else "")
-    report.update(at_reboot=len(fixes), needs_reboot=bool(reason) and not work.failed, reboot_reason=reason, failed_packages=work.failed,
-                  warnings=work.findings + all_left_out(manager, params, fixes))
-    return {"changed": bool(work.finished or report["packages"]), "msg": in_a_line(report["packages"], work.finished), "report": report}
+    reason = (
+        before.reason_of_lost_rules()
+        or reboot_reason()
+        or ("the fixes of %s need a reboot" % first_of([one.name for one in fixes]) if fixes else "")
+    )
+    report.update(
+        at_reboot=len(fixes),
+        needs_reboot=bool(reason) and not work.failed,
+        reboot_reason=reason,
+        failed_packages=work.failed,
+        warnings=work.findings + all_left_out(manager, params, fixes),
+    )
+    return {
+        "changed": bool(work.finished or report["packages"]),
+        "msg": in_a_line(report["packages"], work.finished),
+        "report": report,
+    }
 
 
 def install_services(manager: Any, params: Result) -> Result:
@@ -292,22 +432,30 @@ def install_services(manager: Any, params: Result) -> Result:
 
 
 def main() -> None:
-    steps = {"survey": survey, "verify": verify, "fetch": fetch, "install": install, "install_services": install_services}
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(steps)},
-        "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
-        "held": {"type": "list", "elements": "str", "default": []},
-        "versioned": {"type": "dict", "default": {}},
-        "chosen": {"type": "list", "elements": "str", "default": []},
-        "services": {"type": "list", "elements": "str", "default": []},
-        "excluded": {"type": "list", "elements": "str", "default": []},
-        "failed": {"type": "list", "elements": "str"},
-        "blocks_unattended": {"type": "bool", "default": True},
-        "remove_old_kernels": {"type": "bool", "default": False},
-        "refresh": {"type": "bool", "default": False},
-        "lock_wait": {"type": "int", "default": 300},
-        "retries": {"type": "int", "default": 3},
-    })
+    steps = {
+        "survey": survey,
+        "verify": verify,
+        "fetch": fetch,
+        "install": install,
+        "install_services": install_services,
+    }
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(steps)},
+            "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
+            "held": {"type": "list", "elements": "str", "default": []},
+            "versioned": {"type": "dict", "default": {}},
+            "chosen": {"type": "list", "elements": "str", "default": []},
+            "services": {"type": "list", "elements": "str", "default": []},
+            "excluded": {"type": "list", "elements": "str", "default": []},
+            "failed": {"type": "list", "elements": "str"},
+            "blocks_unattended": {"type": "bool", "default": True},
+            "remove_old_kernels": {"type": "bool", "default": False},
+            "refresh": {"type": "bool", "default": False},
+            "lock_wait": {"type": "int", "default": 300},
+            "retries": {"type": "int", "default": 3},
+        }
+    )
     params = module.params
     held = set(params["held"]).union(*params["versioned"].values())
     manager = (AptUpdates if params["family"] == "Debian" else DnfUpdates)(module, held)

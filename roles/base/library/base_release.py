@@ -31,15 +31,34 @@ from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.clusterctl_unattended import BLACKLIST, NEEDRESTART, NO_REBOOTS
 
-ARGUMENTS = {"user": {"type": "str", "default": ""}, "own_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
-             "controller": {"type": "str", "default": ""}, "previewing": {"type": "bool", "default": False}}
-ONLY_FOR_THE_CONTROLLER = [MEMBERSHIP, "/var/cache/clusterctl-former-packages", "/var/lib/apt/periodic/clusterctl-update", "/var/lib/clusterctl-gate",
-                           "/run/clusterctl-gate", FOLDER + "/host.json", FOLDER + "/sources.json"]
+ARGUMENTS = {
+    "user": {"type": "str", "default": ""},
+    "own_keys": {"type": "list", "elements": "str", "default": [], "no_log": False},
+    "controller": {"type": "str", "default": ""},
+    "previewing": {"type": "bool", "default": False},
+}
+ONLY_FOR_THE_CONTROLLER = [
+    MEMBERSHIP,
+    "/var/cache/clusterctl-former-packages",
+    "/var/lib/apt/periodic/clusterctl-update",
+    "/var/lib/clusterctl-gate",
+    "/run/clusterctl-gate",
+    FOLDER + "/host.json",
+    FOLDER + "/sources.json",
+]
 # Each of these keeps the node from an address or a load balancer, also after a reboot.
 ASIDE = [FOLDER + "/*-aside", "/var/lib/clusterctl-*.aside"]
 # These show that clusterctl has set up something on an adopted machine, or keeps files of the operator.
-SET_UP = ["/etc/clusterctl-*/*", "/etc/systemd/system/clusterctl-*", "/etc/systemd/system/*.service.d/clusterctl*", FOLDER + "/firewall.json",
-          FOLDER + "/services/*.json", FOLDER + "/before/*", FOLDER + "/*-backup*/*", FOLDER + "/docker-packages/*"]
+SET_UP = [
+    "/etc/clusterctl-*/*",
+    "/etc/systemd/system/clusterctl-*",
+    "/etc/systemd/system/*.service.d/clusterctl*",
+    FOLDER + "/firewall.json",
+    FOLDER + "/services/*.json",
+    FOLDER + "/before/*",
+    FOLDER + "/*-backup*/*",
+    FOLDER + "/docker-packages/*",
+]
 
 
 def notice(code: str, message: str, hint: str = "") -> Dict[str, Any]:
@@ -51,7 +70,9 @@ def has_hosts_block() -> bool:
 
 
 def needs_records() -> bool:
-    """The services that clusterctl has set up use their folder, and a later adoption must know what was there before them."""
+    """The services that clusterctl has set up use their folder, and a later adoption must know what was there before
+    them.
+    """
     before = Before()
     has_installed = not before.last.get("adopted") and (bool(before.commissions) or has_traces())
     return before.is_damaged or has_installed or has_hosts_block() or any(map(glob.glob, SET_UP))
@@ -69,8 +90,12 @@ class Release:
 
     def __init__(self, module: Any) -> None:
         self.module = module
-        self.access = access = Access(module, module.params["user"] or os.environ.get("SUDO_USER", "root"), module.params["own_keys"],
-                                      module.params["controller"])
+        self.access = access = Access(
+            module,
+            module.params["user"] or os.environ.get("SUDO_USER", "root"),
+            module.params["own_keys"],
+            module.params["controller"],
+        )
         self.key_files = access.files_without_own_keys()
         self.blocks = [path for path in (BLACKLIST, NO_REBOOTS, NEEDRESTART) if os.path.exists(path)]
         self.loses_sudo_rule = access.wrote_sudo_rule() and not (access.made_account() and access.has_other_login())
@@ -79,42 +104,78 @@ class Release:
 
     def check(self) -> None:
         if any(map(glob.glob, ASIDE)):
-            raise Problem("the node would stay out of its load balancer or virtual address for good: "
-                          "run `clusterctl node activate NODE`, or `clusterctl node maintenance enter NODE` and `exit` if it is active")
+            raise Problem(
+                "the node would stay out of its load balancer or virtual address for good: run `clusterctl node"
+                " activate NODE`, or `clusterctl node maintenance enter NODE` and `exit` if it is active"
+            )
         if (self.key_files or self.loses_sudo_rule) and not self.access.owner_can_become_root(self.loses_sudo_rule):
-            raise Problem("nobody could become root after the release: give root, or an account with a sudo rule of its own, your SSH key or a password")
+            raise Problem(
+                "nobody could become root after the release: give root, or an account with a sudo rule of its own, your"
+                " SSH key or a password"
+            )
 
     def warnings(self) -> List[Dict[str, Any]]:
         access = self.access
         if access.made_account() and not self.loses_account:
-            why = "stays, because %s holds other files" % access.home if self.loses_sudo_rule else "keeps its sudo rule for its other keys or its password"
+            why = (
+                "stays, because %s holds other files" % access.home
+                if self.loses_sudo_rule
+                else "keeps its sudo rule for its other keys or its password"
+            )
             return [notice("account_kept", "the account %s %s" % (access.user, why), "remove it if nobody needs it")]
         if os.path.exists(access.sudo_file) and not self.loses_sudo_rule:
-            return [notice("account_kept", "%s stays, because somebody has edited it" % access.sudo_file, "remove it if nobody needs it")]
+            return [
+                notice(
+                    "account_kept",
+                    "%s stays, because somebody has edited it" % access.sudo_file,
+                    "remove it if nobody needs it",
+                )
+            ]
         return []
 
     def preview(self) -> List[Dict[str, Any]]:
         user = self.access.user
-        goes = [("the account " + user, self.loses_account), ("the sudo rule for " + user, self.loses_sudo_rule),
-                ("the controller's SSH key", bool(self.key_files)), ("the blocks on unattended upgrades, which may then restart Docker", bool(self.blocks))]
-        stays = [("the account " + user, not self.loses_account), ("your own key, with which the controller logs in", not self.key_files),
-                 ("the names in /etc/hosts", has_hosts_block()), (FOLDER, self.keeps_records)]
-        lists = [(verb, [what for what, applies in rows if applies]) for verb, rows in (("removes", goes), ("keeps", stays))]
-        return [notice("would_release", "the release %s %s" % (verb, "; ".join(items))) for verb, items in lists if items]
+        goes = [
+            ("the account " + user, self.loses_account),
+            ("the sudo rule for " + user, self.loses_sudo_rule),
+            ("the controller's SSH key", bool(self.key_files)),
+            ("the blocks on unattended upgrades, which may then restart Docker", bool(self.blocks)),
+        ]
+        stays = [
+            ("the account " + user, not self.loses_account),
+            ("your own key, with which the controller logs in", not self.key_files),
+            ("the names in /etc/hosts", has_hosts_block()),
+            (FOLDER, self.keeps_records),
+        ]
+        lists = [
+            (verb, [what for what, applies in rows if applies]) for verb, rows in (("removes", goes), ("keeps", stays))
+        ]
+        return [
+            notice("would_release", "the release %s %s" % (verb, "; ".join(items))) for verb, items in lists if items
+        ]
 
     def carry_out(self) -> List[str]:
-        """Returns what could not be removed after the key. That is no failure, because the job cannot be repeated any more."""
+        """Returns what could not be removed after the key.
+
+        That is no failure, because the job cannot be repeated any more.
+        """
         for number in (signal.SIGHUP, signal.SIGPIPE):
             signal.signal(number, signal.SIG_IGN)
         for path in self.blocks:
             remove(path)
         for path, text in self.key_files.items():
             replace(path, text)
-        paths = ([self.access.sudo_file] if self.loses_sudo_rule else []) + ONLY_FOR_THE_CONTROLLER + ([] if self.keeps_records else [FOLDER])
+        paths = (
+            ([self.access.sudo_file] if self.loses_sudo_rule else [])
+            + ONLY_FOR_THE_CONTROLLER
+            + ([] if self.keeps_records else [FOLDER])
+        )
         errors = []
         if self.loses_account:
             # Without --force, userdel refuses because of this very login.
-            code, _, error = self.module.run_command([self.module.get_bin_path("userdel") or "userdel", "--force", self.access.user])
+            code, _, error = self.module.run_command(
+                [self.module.get_bin_path("userdel") or "userdel", "--force", self.access.user]
+            )
             errors += [error.strip()] if code else []
             paths += [] if code else [self.access.home]
         for path in paths:
@@ -137,7 +198,9 @@ def main() -> None:
             module.exit_json(changed=False, notices=release.preview() + notices if module.params["previewing"] else [])
         notices += [notice("release_incomplete", error, "remove that by hand") for error in release.carry_out()]
         # A cancel may end the run before its next task, so the module itself reports.
-        module.exit_json(changed=True, notices=notices, ansible_facts={"clusterctl_report": {"v": 1}, "clusterctl_warnings": notices})
+        module.exit_json(
+            changed=True, notices=notices, ansible_facts={"clusterctl_report": {"v": 1}, "clusterctl_warnings": notices}
+        )
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error))
 

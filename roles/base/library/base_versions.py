@@ -18,7 +18,8 @@ author: [clusterctl]
 """
 
 RETURN = r"""
-former: {description: "the version that the upgrade replaces, or empty if it replaces none", type: str, returned: by fetch}
+former: {description: "the version that the upgrade replaces, or empty if it replaces none", type: str, returned: by
+  fetch}
 """
 
 from typing import Any, Dict, List, Tuple
@@ -48,7 +49,14 @@ def fetch(module: Any, manager: Any) -> Dict[str, Any]:
     else:
         manager.update()  # Lists that are an hour old may name files that the mirror has dropped.
         # Docker's packages allow a client that is newer than the wanted engine.
-        manager.apt("install", "--download-only", "--no-install-recommends", "--no-remove", "--allow-downgrades", *[manager.resolve(*pair) for pair in wanted])
+        manager.apt(
+            "install",
+            "--download-only",
+            "--no-install-recommends",
+            "--no-remove",
+            "--allow-downgrades",
+            *[manager.resolve(*pair) for pair in wanted]
+        )
     changing = manager.simulate_install(wanted).installs
     replaced = {name: installed[name] for name in changing if name in installed}
     base_former_packages.note_upgrade(module.params["service"], replaced, sorted(changing - set(installed)))
@@ -58,7 +66,9 @@ def fetch(module: Any, manager: Any) -> Dict[str, Any]:
 
 
 def rollback_with_dnf(replaced: Dict[str, str], manager: Dnf) -> Dict[str, Any]:
-    """It does not fail if a dependency cannot go back, because the next task can still install the service's own former version."""
+    """It does not fail if a dependency cannot go back, because the next task can still install the service's own former
+    version.
+    """
     installed = manager.installed()
     former = [(name, version) for name, version in sorted(replaced.items()) if installed.get(name) != version]
     wanted = [(name, version) for name, version in former if version in manager.offered(name)]
@@ -75,7 +85,8 @@ def rollback(module: Any, manager: Any) -> Dict[str, Any]:
         return rollback_with_dnf(upgrade["replaced"], manager)
     files = base_former_packages.kept(module.params["service"])
     if files:
-        # A package that the upgrade has split off another one cannot stay beside the former version. Nothing else may go.
+        # A package that the upgrade has split off another one cannot stay beside the former version. Nothing else may
+        # go.
         in_the_way = simulate_apt(module, "install", *files).removes
         guard = [] if in_the_way and in_the_way.issubset(upgrade["added"]) else ["--no-remove"]
         with manager.services_held_back():
@@ -85,14 +96,16 @@ def rollback(module: Any, manager: Any) -> Dict[str, Any]:
 
 def main() -> None:
     steps = {"fetch": fetch, "rollback": rollback}
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(steps)},
-        "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
-        "service": {"type": "str", "required": True},
-        "names": {"type": "list", "elements": "str", "default": []},
-        "lock_wait": {"type": "int", "default": 300},
-        "retries": {"type": "int", "default": 3},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(steps)},
+            "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
+            "service": {"type": "str", "required": True},
+            "names": {"type": "list", "elements": "str", "default": []},
+            "lock_wait": {"type": "int", "default": 300},
+            "retries": {"type": "int", "default": 3},
+        }
+    )
     manager = Apt(module) if module.params["family"] == "Debian" else Dnf(module)
     try:
         module.exit_json(**{"changed": False, **steps[module.params["op"]](module, manager)})

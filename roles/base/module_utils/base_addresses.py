@@ -25,12 +25,19 @@ def of_ucarp(_root: str, words: List[str]) -> str:
 
 
 def of_pacemaker(root: str, _words: List[str]) -> str:
-    return " ".join(re.findall(r"<nvpair (?=[^>]*name=\"ip\")[^>]*value=\"([^\"]+)\"", read_text(root + "/var/lib/pacemaker/cib/cib.xml")))
+    return " ".join(
+        re.findall(
+            r"<nvpair (?=[^>]*name=\"ip\")[^>]*value=\"([^\"]+)\"", read_text(root + "/var/lib/pacemaker/cib/cib.xml")
+        )
+    )
 
 
 # Each row has a reader for the addresses that the program may hold, and the command that moves them to another machine.
-PROGRAMS = {"keepalived": (of_keepalived, "systemctl stop keepalived"), "ucarp": (of_ucarp, "pkill -USR2 ucarp"),
-            "pacemakerd": (of_pacemaker, "crm_standby -v on")}
+PROGRAMS = {
+    "keepalived": (of_keepalived, "systemctl stop keepalived"),
+    "ucarp": (of_ucarp, "pkill -USR2 ucarp"),
+    "pacemakerd": (of_pacemaker, "crm_standby -v on"),
+}
 
 
 def held_addresses(module: Any) -> List[Dict[str, str]]:
@@ -41,7 +48,16 @@ def held_addresses(module: Any) -> List[Dict[str, str]]:
         if program in PROGRAMS and not re.search(r"/clusterctl-[^/\n]*\.service", read_text(folder + "/cgroup")):
             claims.update(dict.fromkeys(ADDRESS.findall(PROGRAMS[program][0](folder + "/root", words)), program))
     present = re.findall(r"inet6? ([^\s/]+)", module.run_command(["ip", "-o", "address", "show"])[1]) if claims else []
-    return [{"code": "foreign_address",
-             "message": "%s holds the address %s, which stays on the node while the drain stops its tasks" % (claims[address], address),
-             "hint": "move it first with `%s` on the node, unless the site's before-leave.yml does that" % PROGRAMS[claims[address]][1]}
-            for address in present if address in claims]
+    return [
+        {
+            "code": "foreign_address",
+            "message": "%s holds the address %s, which stays on the node while the drain stops its tasks"
+            % (claims[address], address),
+            "hint": (
+                "move it first with `%s` on the node, unless the site's before-leave.yml does that"
+                % PROGRAMS[claims[address]][1]
+            ),
+        }
+        for address in present
+        if address in claims
+    ]

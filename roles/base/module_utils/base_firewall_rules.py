@@ -9,9 +9,9 @@ from ansible.module_utils.clusterctl_problem import Problem
 
 class Rule(NamedTuple):
     network: str
-    protocol: str            # tcp, udp, or the number of an IP protocol
-    ports: str = ""          # "2377" or "2379-2380"
-    zone: str = ""           # Only firewalld has zones,
+    protocol: str  # tcp, udp, or the number of an IP protocol
+    ports: str = ""  # "2377" or "2379-2380"
+    zone: str = ""  # Only firewalld has zones,
     permanent: bool = False  # and it keeps its saved rules apart from the running ones.
 
     @property
@@ -40,7 +40,9 @@ class Firewall:
 
     def failure(self, words: List[str], said: str) -> Problem:
         way_out = ", or set base_open_ports=false" if self.module.params.get("state") == "present" else ""
-        return Problem("`%s` failed: %s; repair %s%s" % (" ".join(words)[:160], " ".join(said.split())[:200], self.name, way_out))
+        return Problem(
+            "`%s` failed: %s; repair %s%s" % (" ".join(words)[:160], " ".join(said.split())[:200], self.name, way_out)
+        )
 
     def run(self, program: str, *words: str) -> str:
         code, out, error = self.module.run_command([self.module.get_bin_path(program) or program, *words])
@@ -76,15 +78,26 @@ def rules_for(firewall: Firewall, openings: List[Dict[str, Any]]) -> Set[Rule]:
     for opening in openings:
         network = as_network(opening["network"])
         if network is None:
-            raise Problem("base_cluster_networks has %r, which is not a network; write it like 10.0.0.0/24" % opening["network"])
-        grouped.setdefault((str(network), str(opening["protocol"]), opening["interface"]), []).extend([opening["port"]] if "port" in opening else [])
-    return {rule for (network, protocol, interface), ports in grouped.items() for span in port_ranges(ports) or [""]
-            for rule in firewall.wanted(Rule(network, protocol, span), interface)}
+            raise Problem(
+                "base_cluster_networks has %r, which is not a network; write it like 10.0.0.0/24" % opening["network"]
+            )
+        grouped.setdefault((str(network), str(opening["protocol"]), opening["interface"]), []).extend(
+            [opening["port"]] if "port" in opening else []
+        )
+    return {
+        rule
+        for (network, protocol, interface), ports in grouped.items()
+        for span in port_ranges(ports) or [""]
+        for rule in firewall.wanted(Rule(network, protocol, span), interface)
+    }
 
 
 def described(rules: Set[Rule], firewall: str) -> List[str]:
     """Returns one text for each network, such as "2377/tcp, IP protocol 50 to 10.0.0.0/24 in ufw"."""
     labels: Dict[str, Dict[str, None]] = {}
-    for rule in sorted(rules, key=lambda one: (one.network, not one.ports, int(one.ports.partition("-")[0] or one.protocol), one.protocol)):
+    for rule in sorted(
+        rules,
+        key=lambda one: (one.network, not one.ports, int(one.ports.partition("-")[0] or one.protocol), one.protocol),
+    ):
         labels.setdefault(rule.network, {})[rule.label] = None
     return ["%s to %s in %s" % (", ".join(found), network, firewall) for network, found in labels.items()]

@@ -1,4 +1,6 @@
-"""Notes what an upgrade changes, and keeps the Debian packages that it replaces, so that their rollback needs no repository."""
+"""Notes what an upgrade changes, and keeps the Debian packages that it replaces, so that their rollback needs no
+repository.
+"""
 
 import glob
 import os
@@ -39,15 +41,21 @@ def copy_installed_files(paths: List[str], tree: str) -> List[str]:
 
 
 def repack(module: Any, name: str, folder: str) -> None:
-    """Builds the package from its installed files, because a repository drops a version as soon as it has a newer one."""
+    """Builds the package from its installed files, because a repository drops a version as soon as it has a
+    newer one.
+    """
     with tempfile.TemporaryDirectory(dir=folder) as tree:
         os.chmod(tree, 0o755)
-        copied = copy_installed_files(re.findall(r"^/(?!\.$).*", output_of(module, "dpkg-query", "--listfiles", name), re.M), tree)
+        copied = copy_installed_files(
+            re.findall(r"^/(?!\.$).*", output_of(module, "dpkg-query", "--listfiles", name), re.M), tree
+        )
         os.mkdir(tree + "/DEBIAN")
         status = output_of(module, "dpkg-query", "--status", name)
         settings = [path for path in re.findall(r"^ (/\S+) [0-9a-f]{32}$", status, re.M) if path in copied]
-        texts = {"control": re.sub(r"^(Status|Config-Version|Conffiles):.*\n( .*\n)*", "", status, flags=re.M),
-                 "conffiles": "".join(path + "\n" for path in settings)}
+        texts = {
+            "control": re.sub(r"^(Status|Config-Version|Conffiles):.*\n( .*\n)*", "", status, flags=re.M),
+            "conffiles": "".join(path + "\n" for path in settings),
+        }
         for part, text in texts.items():
             with open("%s/DEBIAN/%s" % (tree, part), "w", encoding="utf-8") as handle:
                 handle.write(text)
@@ -63,7 +71,10 @@ def keep(module: Any, service: str, versions: Dict[str, str]) -> None:
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(folder)
     for name, version in sorted(versions.items()):
-        if module.run_command(["env", "--chdir=" + folder, "apt-get", "-qq", "download", "%s=%s" % (name, version)])[0] != 0:
+        if (
+            module.run_command(["env", "--chdir=" + folder, "apt-get", "-qq", "download", "%s=%s" % (name, version)])[0]
+            != 0
+        ):
             repack(module, name, folder)
     sync_paths(*kept(service), folder)
 

@@ -17,7 +17,9 @@ STARTS_SESSIONS = ("ssh.service", "sshd.service", "cron.service", "crond.service
 
 
 def is_session(folder: str, unit: str) -> bool:
-    return unit.startswith(("ssh@", "sshd@")) or (unit in STARTS_SESSIONS and "\nPPid:\t1\n" not in read_text(folder + "/status"))
+    return unit.startswith(("ssh@", "sshd@")) or (
+        unit in STARTS_SESSIONS and "\nPPid:\t1\n" not in read_text(folder + "/status")
+    )
 
 
 def services_with_old_libraries(proc: str = "/proc") -> List[str]:
@@ -29,5 +31,5 @@ def services_with_old_libraries(proc: str = "/proc") -> List[str]:
             continue
         with contextlib.suppress(OSError):
             if os.path.samestat(os.stat(folder + "/root"), root) and REPLACED.search(read_text(folder + "/maps")):
-                found.add("systemd" if unit.group(1) == "init.scope" else unit.group(1)[:-len(".service")])
+                found.add("systemd" if unit.group(1) == "init.scope" else unit.group(1)[: -len(".service")])
     return sorted(found)

@@ -7,8 +7,18 @@ from typing import Any, Dict, List
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils import clusterctl_in_use as in_use
-from ansible.module_utils.clusterctl_before import (EARLIER_RELEASE, FOLDER, LEFT, LEFT_TEXT, LEFT_TEXT_WITH_DATA, Before, Entry, attributes_of, has_traces,
-                                                    set_attributes)
+from ansible.module_utils.clusterctl_before import (
+    EARLIER_RELEASE,
+    FOLDER,
+    LEFT,
+    LEFT_TEXT,
+    LEFT_TEXT_WITH_DATA,
+    Before,
+    Entry,
+    attributes_of,
+    has_traces,
+    set_attributes,
+)
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
 from ansible.module_utils.clusterctl_kept_volumes import keep_volumes, kept_volumes
@@ -33,7 +43,11 @@ class Ownership:
         self.changes: List[str] = []
 
     def is_of_this_job(self) -> bool:
-        return bool(self.params["order"]) and self.before.last.get("order") == self.params["order"] and not self.before.last.get("ended")
+        return (
+            bool(self.params["order"])
+            and self.before.last.get("order") == self.params["order"]
+            and not self.before.last.get("ended")
+        )
 
     def needs_entry(self) -> bool:
         """A commission gets an entry. Other runs write one only on a machine that clusterctl does not have in use."""
@@ -61,13 +75,26 @@ class Ownership:
 
     def add_entry(self, held: Entry, **more: Any) -> None:
         engine = held["engine"]
-        if not (engine["containers"] or engine["volumes"] or engine["images"] or engine["swarm"]) and engine["images_known"]:
+        if (
+            not (engine["containers"] or engine["volumes"] or engine["images"] or engine["swarm"])
+            and engine["images_known"]
+        ):
             self.forget_own_entries(engine["entries"])
         folders = (self.params["docker_data_root"], self.params["etcd_data_dir"], in_use.ETCD_HOME, in_use.ETCD_CONFIG)
-        self.before.commissions.append(dict(
-            held, order=self.params["order"], controller=self.params["controller"], files={}, firewall=in_use.has_engine_firewall(self.module),
-            containerd=bool(dockerd.entries("/var/lib/containerd")) and read_text(LEFT) != LEFT_TEXT,
-            folders={os.path.realpath(folder): attributes_of(folder) for folder in folders if os.path.isdir(folder)}, **more))
+        self.before.commissions.append(
+            dict(
+                held,
+                order=self.params["order"],
+                controller=self.params["controller"],
+                files={},
+                firewall=in_use.has_engine_firewall(self.module),
+                containerd=bool(dockerd.entries("/var/lib/containerd")) and read_text(LEFT) != LEFT_TEXT,
+                folders={
+                    os.path.realpath(folder): attributes_of(folder) for folder in folders if os.path.isdir(folder)
+                },
+                **more
+            )
+        )
         self.before.store()
 
     def forget_own_entries(self, entries: Dict[str, List[str]]) -> None:
@@ -76,7 +103,9 @@ class Ownership:
             return
         earlier = self.before.engine.get("entries") or {}
         for root, names in entries.items():
-            entries[root] = [name for name in names if name not in dockerd.own_entries(root) or name in earlier.get(root, [])]
+            entries[root] = [
+                name for name in names if name not in dockerd.own_entries(root) or name in earlier.get(root, [])
+            ]
 
     def begin_cleanup(self) -> Dict[str, Any]:
         """Returns the level of the cleanup and the services that it has to leave alone."""
@@ -85,8 +114,11 @@ class Ownership:
         last, level, everything = self.before.last, self.params["level"], self.params["services"]
         if self.params["undo"] and not self.is_of_this_job():
             return {"level": level, "spared": everything}
-        # The cleanup that a commission owes is not for a machine that was given back, or that another controller has taken since.
-        if self.params["existing"] and (last.get("ended") or last.get("controller") not in (None, "", self.params["controller"])):
+        # The cleanup that a commission owes is not for a machine that was given back, or that another controller has
+        # taken since.
+        if self.params["existing"] and (
+            last.get("ended") or last.get("controller") not in (None, "", self.params["controller"])
+        ):
             return {"level": level, "spared": everything}
         if not last and not has_traces():
             self.visit()
@@ -95,19 +127,42 @@ class Ownership:
         swarm = self.before.engine.get("swarm")
         had_swarm = bool(swarm) or self.before.has_operators_swarm()
         if self.undoes_second_commission():
-            return {"level": "membership", "spared": everything if swarm else [], "etcd_is_new": not last.get("etcd"), "had_swarm": had_swarm,
-                    "stays_in_swarm": bool(swarm)}
-        stays = bool(swarm) and (swarm != self.params["recorded"] if self.before.last.get("visit") else self.takes_back_commission())
-        return {"level": level, "spared": SWARM_SERVICES if stays else [], "had_swarm": had_swarm, "stays_in_swarm": stays, **self.stale_stores()}
+            return {
+                "level": "membership",
+                "spared": everything if swarm else [],
+                "etcd_is_new": not last.get("etcd"),
+                "had_swarm": had_swarm,
+                "stays_in_swarm": bool(swarm),
+            }
+        stays = bool(swarm) and (
+            swarm != self.params["recorded"] if self.before.last.get("visit") else self.takes_back_commission()
+        )
+        return {
+            "level": level,
+            "spared": SWARM_SERVICES if stays else [],
+            "had_swarm": had_swarm,
+            "stays_in_swarm": stays,
+            **self.stale_stores(),
+        }
 
     def stale_stores(self) -> Dict[str, bool]:
-        """A node that returns with its volumes cannot use its stores again, because a restore may have replaced their cluster."""
-        return {"stores_are_stale": True} if self.params["existing"] == "keep" and self.params["returning"] and not self.params["undo"] else {}
+        """A node that returns with its volumes cannot use its stores again, because a restore may have replaced their
+        cluster.
+        """
+        return (
+            {"stores_are_stale": True}
+            if self.params["existing"] == "keep" and self.params["returning"] and not self.params["undo"]
+            else {}
+        )
 
     def ends_adoption(self) -> bool:
-        """The undo of a commission, and the cleanup with which one begins, follow their own rules unless they wipe or end a decommission."""
+        """The undo of a commission, and the cleanup with which one begins, follow their own rules unless they wipe or
+        end a decommission.
+        """
         last, is_adopted = self.before.last, self.before.spares_engine(self.params.get("adopted", False), wipe=False)
-        is_owed = self.params["returning"] and not last.get("ended") and last.get("controller") == self.params["controller"]
+        is_owed = (
+            self.params["returning"] and not last.get("ended") and last.get("controller") == self.params["controller"]
+        )
         return bool(is_adopted and not self.params["undo"] and (self.params["existing"] in ("", "wipe") or is_owed))
 
     def begin_cleanup_of_adopted(self) -> Dict[str, Any]:
@@ -122,16 +177,27 @@ class Ownership:
         if "docker" in self.params["services"]:
             self.before.note(engine_stays=not wiping, wiping=wiping and not self.before.last.get("taken_over"))
         had_swarm = bool(self.before.engine.get("swarm")) or self.before.has_operators_swarm()
-        return {"level": self.params["level"], "spared": [], "had_swarm": had_swarm, "stays_in_swarm": False, "engine_stays": not wiping,
-                **self.stale_stores()}
+        return {
+            "level": self.params["level"],
+            "spared": [],
+            "had_swarm": had_swarm,
+            "stays_in_swarm": False,
+            "engine_stays": not wiping,
+            **self.stale_stores(),
+        }
 
     def takes_back_commission(self) -> bool:
-        """A commission that is repeated cleans up first, which is a late undo. On a returning node that cleanup ends a decommission instead."""
+        """A commission that is repeated cleans up first, which is a late undo.
+
+        On a returning node that cleanup ends a decommission instead.
+        """
         existing = self.params["existing"] if self.params["order"] else ""
         return bool(self.params["undo"] or existing == "keep" or (existing and not self.params["returning"]))
 
     def spare_newcomers(self) -> None:
-        """The operator goes on using a kept engine while its commission runs, and the undo must not remove what they have added."""
+        """The operator goes on using a kept engine while its commission runs, and the undo must not remove what they
+        have added.
+        """
         engine = self.before.engine
         if not engine.get("root") or not (self.before.keeps_engine() or engine["containers"] or engine["volumes"]):
             return
@@ -145,9 +211,14 @@ class Ownership:
         self.before.note(engine=dict(now, later_networks=networks) if networks else now)
 
     def visit(self) -> None:
-        """All that is on a machine that clusterctl has not changed belongs to the operator. The entry says so until the cleanup ends."""
+        """All that is on a machine that clusterctl has not changed belongs to the operator.
+
+        The entry says so until the cleanup ends.
+        """
         held = in_use.look(self.module)
-        if self.params["level"] == "images" and read_text(LEFT) == LEFT_TEXT:  # This deepens a cleanup that has left only our own images.
+        if (
+            self.params["level"] == "images" and read_text(LEFT) == LEFT_TEXT
+        ):  # This deepens a cleanup that has left only our own images.
             held["engine"].update(images=[], images_known=True)
         self.add_entry(held, visit=True)
 
@@ -156,15 +227,24 @@ class Ownership:
         commissions, engine = self.before.commissions, self.before.engine
         if not self.params["undo"] or len(commissions) < 2 or commissions[-1].get("wiped"):
             return False
-        return bool(commissions[-2].get("ended") or commissions[-1].get("etcd") or any(engine.get(kind) for kind in ("containers", "volumes", "swarm")))
+        return bool(
+            commissions[-2].get("ended")
+            or commissions[-1].get("etcd")
+            or any(engine.get(kind) for kind in ("containers", "volumes", "swarm"))
+        )
 
     def packages(self) -> Dict[str, Any]:
         """Returns whether the packages have to stay, and whether their removal has to spare the data folders."""
         self.before = Before()
         installed = read_record()
         stay = self.before.keeps_engine() and any(installed_by_us(installed, name) for name in ENGINE_PACKAGES)
-        foreign = set(dockerd.entries(dockerd.DEFAULT_ROOT)) - set(dockerd.STATE_ENTRIES + dockerd.IMAGE_ENTRIES) or dockerd.entries(in_use.ETCD_HOME)
-        return {"stay": stay, "keep_data": bool(foreign or self.had_engine_data() or self.before.first.get("containerd"))}
+        foreign = set(dockerd.entries(dockerd.DEFAULT_ROOT)) - set(
+            dockerd.STATE_ENTRIES + dockerd.IMAGE_ENTRIES
+        ) or dockerd.entries(in_use.ETCD_HOME)
+        return {
+            "stay": stay,
+            "keep_data": bool(foreign or self.had_engine_data() or self.before.first.get("containerd")),
+        }
 
     def had_engine_data(self) -> bool:
         stays = self.before.keeps_swarm() or self.before.last.get("engine_stays") or kept_volumes()
@@ -180,7 +260,9 @@ class Ownership:
             self.restore(before.first, before.originals())
             self.remove_hosts_block()
             before.last.update({"ended": True} if before.last else {})
-        elif not os.path.exists(FOLDER + "/services/docker"):  # With this marker, the cleanup was limited to some services.
+        elif not os.path.exists(
+            FOLDER + "/services/docker"
+        ):  # With this marker, the cleanup was limited to some services.
             self.give_back()
             before.commissions = []
         before.store()
@@ -194,14 +276,18 @@ class Ownership:
 
     def give_back(self) -> None:
         self.restore(self.before.first, self.before.originals())
-        steps = [("enabled", "enable"), ("active", "start")] + ([] if self.before.keeps_swarm() else [("masked", "mask")])
+        steps = [("enabled", "enable"), ("active", "start")] + (
+            [] if self.before.keeps_swarm() else [("masked", "mask")]
+        )
         for name, now in in_use.unit_states(self.module).items():
             for state, verb in steps:
                 if self.before.unit(name).get(state) and not now[state]:
                     self.module.run_command(["systemctl", verb, "--quiet", "--", name], check_rc=True)
                     self.changes.append("%s is %s again" % (name, state))
         if self.params["level"] == "state" and read_record()["packages"] and not self.before.last.get("visit"):
-            Files(self.module, lambda: None).replace(LEFT, (LEFT_TEXT_WITH_DATA if self.had_engine_data() else LEFT_TEXT).encode(), 0o644, "root", "root")
+            Files(self.module, lambda: None).replace(
+                LEFT, (LEFT_TEXT_WITH_DATA if self.had_engine_data() else LEFT_TEXT).encode(), 0o644, "root", "root"
+            )
 
     def restore(self, entry: Entry, files: Dict[str, Any]) -> None:
         self.restore_files(files)
@@ -215,10 +301,17 @@ class Ownership:
     def restore_files(self, originals: Dict[str, Any]) -> None:
         settings = dockerd.settings_path(dockerd.unit_flags())
         # The engine that goes on has to find its data again at its next start.
-        moved = self.params["level"] == "membership" and dockerd.configured_root() != (self.before.first.get("engine") or {}).get("root")
+        moved = self.params["level"] == "membership" and dockerd.configured_root() != (
+            self.before.first.get("engine") or {}
+        ).get("root")
         needed = not self.undoes_second_commission() and (moved or self.before.keeps_engine_settings())
         for path, saved in sorted(originals.items()):
-            if saved and not saved["shared"] and not (path == settings and needed) and not self.before.is_back(path, saved):
+            if (
+                saved
+                and not saved["shared"]
+                and not (path == settings and needed)
+                and not self.before.is_back(path, saved)
+            ):
                 self.before.restore(path, saved)
                 self.changes.append("restored " + path)
 

@@ -8,10 +8,29 @@ import time
 from typing import Any, Callable, Dict, List, Optional, Tuple
 
 STARTING = ("", "initializing", "starting")
-NEEDED_BY_TASKS = ("*.mount", "*-fs.target", "network-online.target", "containerd.service", "docker.service", "cloud-init*.service")
+NEEDED_BY_TASKS = (
+    "*.mount",
+    "*-fs.target",
+    "network-online.target",
+    "containerd.service",
+    "docker.service",
+    "cloud-init*.service",
+)
 # These units change neither mounts nor the firewall, so the verification may begin while they start.
-HARMLESS = ("containerd.service", "docker.service", "etcd.service", "clusterctl-*", "multi-user.target", "graphical.target",
-            "systemd-update-utmp-runlevel.service", "getty*", "console-getty.service", "session-*.scope", "user@*", "user-*")
+HARMLESS = (
+    "containerd.service",
+    "docker.service",
+    "etcd.service",
+    "clusterctl-*",
+    "multi-user.target",
+    "graphical.target",
+    "systemd-update-utmp-runlevel.service",
+    "getty*",
+    "console-getty.service",
+    "session-*.scope",
+    "user@*",
+    "user-*",
+)
 GRACE_SECONDS = 3  # Any other unit holds up the tasks for so long after the engine has started.
 
 
@@ -31,11 +50,17 @@ def can_run_tasks(module: Any) -> bool:
 def can_be_verified(module: Any) -> bool:
     if all(is_among(unit, HARMLESS) for unit in due_units(module)):
         return True
-    started = module.run_command(["systemctl", "show", "--value", "--property=ActiveEnterTimestampMonotonic", "docker.service"])[1]
+    started = module.run_command(
+        ["systemctl", "show", "--value", "--property=ActiveEnterTimestampMonotonic", "docker.service"]
+    )[1]
     return time.monotonic() - int(started.strip() or 0) / 1e6 >= GRACE_SECONDS and can_run_tasks(module)
 
 
-GOALS: Dict[str, Callable[[Any], bool]] = {"verify": can_be_verified, "tasks": can_run_tasks, "system": lambda _module: False}
+GOALS: Dict[str, Callable[[Any], bool]] = {
+    "verify": can_be_verified,
+    "tasks": can_run_tasks,
+    "system": lambda _module: False,
+}
 
 
 def await_start(module: Any, seconds: float, goal: str) -> Tuple[str, bool]:
@@ -58,7 +83,10 @@ def may_limit_connections(module: Any) -> bool:
 
 
 def boot_seconds(module: Any) -> Optional[float]:
-    """Returns how long the last boot took. That is unknown on a real machine whose firmware does not report its own time."""
+    """Returns how long the last boot took.
+
+    That is unknown on a real machine whose firmware does not report its own time.
+    """
     names = ("FirmwareTimestampMonotonic", "UserspaceTimestampMonotonic", "FinishTimestampMonotonic")
     out = module.run_command(["systemctl", "show", "--property=" + ",".join(names + ("Virtualization",))])[1]
     shown = dict(line.partition("=")[::2] for line in out.splitlines())

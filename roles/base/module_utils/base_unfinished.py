@@ -28,7 +28,9 @@ def program_at_work() -> str:
 
 
 def await_package_manager(seconds: float) -> str:
-    """Returns the program that is still at work after that time, or "". apt lets go of its locks between two steps, so they must stay free."""
+    """Returns the program that is still at work after that time, or "". apt lets go of its locks between two steps, so
+    they must stay free.
+    """
     until, free = time.monotonic() + seconds, 0
     program = program_at_work()
     while program or 0 < free < 4:
@@ -47,5 +49,7 @@ def unfinished_packages(module: Any) -> List[str]:
     """
     out = module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${db:Status-Abbrev}\n"])[1]
     journal = "\n".join(read_text(path) for path in glob.glob(JOURNAL + "/[0-9]*"))
-    names = sorted(set(re.findall(r"^(\S+)\t(?:.[HUFWt]|..R)", out, re.M) or re.findall(r"^Package: (\S+)", journal, re.M)))
+    names = sorted(
+        set(re.findall(r"^(\S+)\t(?:.[HUFWt]|..R)", out, re.M) or re.findall(r"^Package: (\S+)", journal, re.M))
+    )
     return [] if names and program_at_work() else names

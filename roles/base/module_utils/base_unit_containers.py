@@ -1,4 +1,5 @@
-"""Finds the containers that a unit starts. Such a unit stays active when they are gone, and removes them when it stops."""
+"""Finds the containers that a unit starts. Such a unit stays active when they are gone, and removes them when it stops.
+"""
 
 import re
 
@@ -30,7 +31,9 @@ def name_of(container: Item) -> str:
 def is_started_by(container: Item, commands: str) -> bool:
     labels, name = container.get("Labels") or {}, name_of(container)
     if "/" not in name:
-        return bool(re.search(r"(--name[ =]|docker (container )?start (\S+ )*?)['\"]?%s(?![\w.-])" % re.escape(name), commands))
+        return bool(
+            re.search(r"(--name[ =]|docker (container )?start (\S+ )*?)['\"]?%s(?![\w.-])" % re.escape(name), commands)
+        )
     folder = labels.get(COMPOSE + "project.working_dir", "").rstrip("/")
     in_folder = folder and re.search(r"(?<![\w/.-])%s(/[\w.-]*)?(?![\w/.-])" % re.escape(folder), commands)
     by_name = re.search(r"(-p|--project-name)[ =]%s(?![\w.-])" % re.escape(name.partition("/")[0]), commands)

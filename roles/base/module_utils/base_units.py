@@ -13,20 +13,29 @@ from ansible.module_utils.clusterctl_machine import read_text
 
 PROC = "/proc"
 SYSTEMD = "/run/systemd/system"
-PROPERTIES = ("Id LoadState ActiveState SubState UnitFileState InvocationID Result NRestarts MainPID Job ConditionResult ConditionTimestampMonotonic "
-              "InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic ActiveExitTimestampMonotonic ExecMainExitTimestampMonotonic ExecMainStatus "
-              "TriggeredBy BusName WantedBy RequiredBy Requires BindsTo PartOf After Before DefaultDependencies "
-              "WorkingDirectory ExecStartPre ExecStart ExecStartPost")
+PROPERTIES = (
+    "Id LoadState ActiveState SubState UnitFileState InvocationID Result NRestarts MainPID Job ConditionResult"
+    " ConditionTimestampMonotonic InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic"
+    " ActiveExitTimestampMonotonic ExecMainExitTimestampMonotonic ExecMainStatus TriggeredBy BusName WantedBy"
+    " RequiredBy Requires BindsTo PartOf After Before DefaultDependencies WorkingDirectory ExecStartPre ExecStart"
+    " ExecStartPost"
+)
 LISTENS = {"tcp": "0A", "udp": "07"}  # The kernel's tables have this state for a socket that waits for clients.
-LOOPBACK = re.compile(r"((0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000):")  # Each word of an address is in the processor's byte order.
+LOOPBACK = re.compile(
+    r"((0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000):"
+)  # Each word of an address is in the processor's byte order.
 ON_LOOPBACK = " on loopback"
 RANDOM_UDP = range(600, 1024)  # RPC programs take another of these at each start.
-STARTUP_SECONDS = 120  # A process that a unit starts later is a piece of work, such as a build, and its ports end with it.
+STARTUP_SECONDS = (
+    120  # A process that a unit starts later is a piece of work, such as a build, and its ports end with it.
+)
 
 
 class Unit:
     def __init__(self, properties: Dict[str, str]) -> None:
-        self.properties = dict(properties, Job=properties.get("Job", "").lstrip("0"))  # Older versions write 0 for none.
+        self.properties = dict(
+            properties, Job=properties.get("Job", "").lstrip("0")
+        )  # Older versions write 0 for none.
         self.name, self.state = self["Id"], self["ActiveState"]
 
     def __getitem__(self, key: str) -> str:
@@ -44,17 +53,24 @@ class Unit:
 
     def is_enabled(self) -> bool:
         """A generator enables PostgreSQL's clusters and the scripts in /etc/init.d."""
-        return self["UnitFileState"] in ("enabled", "enabled-runtime", "generated") and bool(self["WantedBy"] or self["RequiredBy"])
+        return self["UnitFileState"] in ("enabled", "enabled-runtime", "generated") and bool(
+            self["WantedBy"] or self["RequiredBy"]
+        )
 
     def was_stopped(self) -> bool:
         """A program that ends by itself is gone before its unit stops."""
-        return bool(self.when("ActiveExit")) and (self.name.endswith(".socket") or not 0 < self.when("ExecMainExit") <= self.when("ActiveExit"))
+        return bool(self.when("ActiveExit")) and (
+            self.name.endswith(".socket") or not 0 < self.when("ExecMainExit") <= self.when("ActiveExit")
+        )
 
     def commands(self) -> str:
         """Returns its commands, its folder, and the scripts that the commands name."""
         text = " ".join(self[key] for key in ("ExecStartPre", "ExecStart", "ExecStartPost", "WorkingDirectory"))
         paths = set(re.findall(r"path=(/\S+)", text) + re.findall(r"(?<![\w/])/[\w./-]+\.sh\b", text))
-        return "\n".join([text] + [script_at(path) for path in sorted(paths) if not re.match(r"(/usr)?/s?bin/", path)]) + "\n"
+        return (
+            "\n".join([text] + [script_at(path) for path in sorted(paths) if not re.match(r"(/usr)?/s?bin/", path)])
+            + "\n"
+        )
 
     def needs_docker(self) -> bool:
         needs = " ".join(self[key] for key in ("Requires", "BindsTo", "PartOf", "After")).split()
@@ -63,7 +79,9 @@ class Unit:
 
 def script_at(path: str) -> str:
     """A network file system might hang, so it is not entered."""
-    shares = re.findall(r"^\S+ (\S+) (?:nfs|cifs|smb|ceph|fuse|autofs|glusterfs)", read_text(PROC + "/self/mounts"), re.M)
+    shares = re.findall(
+        r"^\S+ (\S+) (?:nfs|cifs|smb|ceph|fuse|autofs|glusterfs)", read_text(PROC + "/self/mounts"), re.M
+    )
     if any(path.startswith(point + "/") for point in shares):
         return ""
     with contextlib.suppress(OSError):
@@ -90,22 +108,39 @@ def read_units(module: Any, names: Sequence[str] = ("*.service", "*.socket")) ->
 
 
 def invocations(module: Any) -> Dict[str, str]:
-    """Returns an id for each running service, which changes when it is restarted. It is "" if systemd has done that by itself."""
+    """Returns an id for each running service, which changes when it is restarted.
+
+    It is "" if systemd has done that by itself.
+    """
     with contextlib.suppress(OSError):
-        return {name: "" if unit.restarts() or ".timer" in unit["TriggeredBy"] else unit["InvocationID"]
-                for name, unit in read_units(module, ["*.service"]).items() if unit["SubState"] == "running"}
+        return {
+            name: "" if unit.restarts() or ".timer" in unit["TriggeredBy"] else unit["InvocationID"]
+            for name, unit in read_units(module, ["*.service"]).items()
+            if unit["SubState"] == "running"
+        }
     return {}
 
 
 def listening() -> Dict[str, str]:
-    """Returns a port such as 80/tcp for the inode of each listening socket. Ports that differ from start to start are left out."""
+    """Returns a port such as 80/tcp for the inode of each listening socket.
+
+    Ports that differ from start to start are left out.
+    """
     low, high = map(int, read_text(PROC + "/sys/net/ipv4/ip_local_port_range").split() or (32768, 60999))
     random = range(max(low, 32768), high + 1)  # Busy servers widen this range over their own ports.
     found = {}
     for protocol, state in LISTENS.items():
-        for row in (line.split() for suffix in ("", "6") for line in read_text("%s/net/%s%s" % (PROC, protocol, suffix)).splitlines()[1:]):
+        for row in (
+            line.split()
+            for suffix in ("", "6")
+            for line in read_text("%s/net/%s%s" % (PROC, protocol, suffix)).splitlines()[1:]
+        ):
             port = int(row[1].rpartition(":")[2], 16)
-            if row[3] == state and port not in random and not (protocol == "udp" and (port in RANDOM_UDP or low <= port <= high)):
+            if (
+                row[3] == state
+                and port not in random
+                and not (protocol == "udp" and (port in RANDOM_UDP or low <= port <= high))
+            ):
                 found[row[9]] = "%d/%s%s" % (port, protocol, ON_LOOPBACK if LOOPBACK.match(row[1]) else "")
     return found
 
@@ -118,7 +153,10 @@ def lasting_processes(units: Dict[str, Unit]) -> Iterator[Tuple[str, str]]:
         fields = read_text(folder + "/stat").rpartition(") ")[2].split()
         if not unit or not fields or is_session(folder, unit.name):
             continue
-        if os.path.basename(folder) == unit["MainPID"] or int(fields[19]) / os.sysconf("SC_CLK_TCK") < unit.when("ActiveEnter") + STARTUP_SECONDS:
+        if (
+            os.path.basename(folder) == unit["MainPID"]
+            or int(fields[19]) / os.sysconf("SC_CLK_TCK") < unit.when("ActiveEnter") + STARTUP_SECONDS
+        ):
             yield unit.name, folder
 
 

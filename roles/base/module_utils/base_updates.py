@@ -24,7 +24,9 @@ from ansible.module_utils.clusterctl_simulation import APT_OPTIONS, apt_errors, 
 
 REBOOT_REQUIRED = "/run/reboot-required"
 # A running system goes on with the old version of these packages.
-NEEDS_REBOOT = re.compile(r"linux-image-.*|kernel(-core|-uek)?|libc6|glibc|dbus(-broker|-daemon)?|(intel|amd64)-microcode|microcode_ctl")
+NEEDS_REBOOT = re.compile(
+    r"linux-image-.*|kernel(-core|-uek)?|libc6|glibc|dbus(-broker|-daemon)?|(intel|amd64)-microcode|microcode_ctl"
+)
 OLD_LISTS_DAYS = 7
 UPGRADE = ("upgrade", "--with-new-pkgs")
 IGNORE_HOLDS = ("--ignore-hold", "--allow-change-held-packages")
@@ -32,7 +34,10 @@ KEEP_SETTINGS = ("-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::
 # These units only load a firewall's rules. A restart would delete those of Docker, and the loaded ones work without it.
 RULE_LOADERS = ("nftables", "netfilter-persistent")
 KERNEL_PART = re.compile(r"linux-(image|headers|modules|modules-extra|tools)-(unsigned-)?\d.*")
-BAD_PACKAGE = re.compile(r"dpkg: error processing (?:package ([^\s:]+)|archive \S*/(?:\d+-)?([^/_\s]+)_)\S* \(--\w+\):\s+.*(?:script|trying to overwrite)")
+BAD_PACKAGE = re.compile(
+    r"dpkg: error processing (?:package ([^\s:]+)|archive \S*/(?:\d+-)?([^/_\s]+)_)\S* \(--\w+\):\s+.*(?:script|trying"
+    r" to overwrite)"
+)
 
 
 class Update(NamedTuple):
@@ -52,7 +57,9 @@ def reboot_reason() -> str:
     if not os.path.exists(REBOOT_REQUIRED):
         services = services_with_old_libraries()
         return "an update has replaced libraries that are still in use by " + first_of(services) if services else ""
-    return "an update of %s needs a reboot" % (", ".join(sorted(set(read_text(REBOOT_REQUIRED + ".pkgs").split()))[:5]) or "a package")
+    return "an update of %s needs a reboot" % (
+        ", ".join(sorted(set(read_text(REBOOT_REQUIRED + ".pkgs").split()))[:5]) or "a package"
+    )
 
 
 def ask_for_reboot(names: Sequence[str]) -> None:
@@ -90,10 +97,16 @@ class AptUpdates(Updates):
 
     @contextlib.contextmanager
     def pinned(self, freed: Sequence[str] = ()) -> Iterator[List[str]]:
-        """Yields options that pin the held packages for one command, so that an interrupted run leaves no hold behind. The first pin that fits counts."""
+        """Yields options that pin the held packages for one command, so that an interrupted run leaves no hold behind.
+
+        The first pin that fits counts.
+        """
         held = self.held - set(freed)
-        pins = ["Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair for pair in sorted(self.installed().items())
-                if pair[0] in held or self.is_left_out(pair[0])]
+        pins = [
+            "Package: %s\nPin: version %s\nPin-Priority: 1001\n\n" % pair
+            for pair in sorted(self.installed().items())
+            if pair[0] in held or self.is_left_out(pair[0])
+        ]
         pins += ["Package: %s\nPin: version *\nPin-Priority: -1\n\n" % pattern for pattern in self.left_out]
         with tempfile.NamedTemporaryFile("w", prefix="clusterctl-pins-") as preferences:
             preferences.write("".join(pins) + read_text("/etc/apt/preferences"))
@@ -114,9 +127,13 @@ class AptUpdates(Updates):
             return self.simulate(*UPGRADE, *pins, *options)
 
     def everything(self) -> List[Update]:
-        """Returns the updates of installed packages that apt would make if it could remove packages and nothing was pinned or on hold."""
+        """Returns the updates of installed packages that apt would make if it could remove packages and nothing was
+        pinned or on hold.
+        """
         if self.all_updates is None:
-            installed, found = self.installed(), self.simulate("dist-upgrade", "--no-install-recommends", *IGNORE_HOLDS, *self.lists)
+            installed, found = self.installed(), self.simulate(
+                "dist-upgrade", "--no-install-recommends", *IGNORE_HOLDS, *self.lists
+            )
             self.all_updates = [update for update in found if update.name in installed]
         return self.all_updates
 
@@ -135,16 +152,27 @@ class AptUpdates(Updates):
 
     def on_hold(self) -> List[str]:
         """Returns the packages that would get an update if `apt-mark hold` did not keep them back."""
-        marked = {name.partition(":")[0] for name in self.module.run_command(["apt-mark", "showhold"])[1].split()} - self.held
+        marked = {
+            name.partition(":")[0] for name in self.module.run_command(["apt-mark", "showhold"])[1].split()
+        } - self.held
         return sorted(marked & {update.name for update in self.pending(options=IGNORE_HOLDS)}) if marked else []
 
     @contextlib.contextmanager
     def newest_lists(self) -> Iterator[Findings]:
-        """Updates a copy of the node's lists, so that apt judges the sources as it will in the patch. It yields those that apt refuses."""
+        """Updates a copy of the node's lists, so that apt judges the sources as it will in the patch.
+
+        It yields those that apt refuses.
+        """
         files = list(filter(os.path.isfile, glob.glob(clusterctl_apt_lists.LISTS + "/*_*")))
-        with updated_copy(self.module, files, "APT::Update::Error-Mode=any", "Acquire::Retries=0") as (self.lists, error):
-            unnamed = {"code": "source_refused", "message": "apt cannot read its sources, so the updates are not known: " + apt_errors(error)[:200],
-                       "hint": "see `apt-get update` on the node"}
+        with updated_copy(self.module, files, "APT::Update::Error-Mode=any", "Acquire::Retries=0") as (
+            self.lists,
+            error,
+        ):
+            unnamed = {
+                "code": "source_refused",
+                "message": "apt cannot read its sources, so the updates are not known: " + apt_errors(error)[:200],
+                "hint": "see `apt-get update` on the node",
+            }
             yield apt_refusals(error) or [unnamed] if re.search("^E: ", error, re.M) else []
 
     def refresh(self) -> Findings:
@@ -156,8 +184,12 @@ class AptUpdates(Updates):
             refused = apt_refusals(self.apt.output)
             if not refused:
                 raise
-            if len(refused) >= len(re.findall(r"/InRelease'", self.module.run_command(["apt-get", "--print-uris", "update"])[1])):
-                raise Problem("apt-get update: " + "; ".join("%(message)s; %(hint)s" % one for one in refused[:2])) from problem
+            if len(refused) >= len(
+                re.findall(r"/InRelease'", self.module.run_command(["apt-get", "--print-uris", "update"])[1])
+            ):
+                raise Problem(
+                    "apt-get update: " + "; ".join("%(message)s; %(hint)s" % one for one in refused[:2])
+                ) from problem
         clusterctl_apt_lists.note_update()
         return list(refused)
 
@@ -170,7 +202,10 @@ class AptUpdates(Updates):
         return dict(all_versions(self.module, names, self.lists))
 
     def fetch(self, freed: Sequence[str] = ()) -> None:
-        """After an interrupted installation apt refuses even a download. The installation then fetches what it needs."""
+        """After an interrupted installation apt refuses even a download.
+
+        The installation then fetches what it needs.
+        """
         if not self.unfinished():
             with self.pinned(freed) as pins:
                 self.apt.apt(*UPGRADE, *pins, "--download-only")
@@ -190,12 +225,24 @@ class AptUpdates(Updates):
 
     def old_kernels(self) -> List[str]:
         """Returns the packages of the kernels that apt calls unused, unless their removal would take others along."""
-        def removed_by(*command: str) -> List[str]:
-            return re.findall(r"^(?:Remv|Purg) ([^\s:]+)", self.module.run_command(["apt-get", "-q", "--simulate", *command, *self.lists])[1], re.M)
 
-        needed = [re.sub(r"(-[a-z][a-z0-9]*)+$", "", release) + "-" for release in needed_kernels()]  # Headers have no flavour such as -amd64.
-        names = sorted(name for name in removed_by("autoremove")
-                       if KERNEL_PART.fullmatch(name) and not any("-" + release in name + "-" for release in needed) and not self.is_left_out(name))
+        def removed_by(*command: str) -> List[str]:
+            return re.findall(
+                r"^(?:Remv|Purg) ([^\s:]+)",
+                self.module.run_command(["apt-get", "-q", "--simulate", *command, *self.lists])[1],
+                re.M,
+            )
+
+        needed = [
+            re.sub(r"(-[a-z][a-z0-9]*)+$", "", release) + "-" for release in needed_kernels()
+        ]  # Headers have no flavour such as -amd64.
+        names = sorted(
+            name
+            for name in removed_by("autoremove")
+            if KERNEL_PART.fullmatch(name)
+            and not any("-" + release in name + "-" for release in needed)
+            and not self.is_left_out(name)
+        )
         return names if names and set(removed_by("remove", *names, *APT_OPTIONS)) <= set(names) else []
 
     def remove(self, names: List[str]) -> None:
@@ -219,8 +266,14 @@ class AptUpdates(Updates):
         code, out, _error = self.module.run_command(command, environ_update=self.apt.environment)
         self.apt.output = out
         # A newer version may mend a script that fails, and apt fetches what a half-installed package lacks.
-        if code != 0 and set(self.unfinished()) - {update.name for update in self.pending()} and "dependency problems" not in out:
-            raise Problem("dpkg cannot finish the installation of %s: %s" % (first_of(self.unfinished()), dpkg_errors(out)))
+        if (
+            code != 0
+            and set(self.unfinished()) - {update.name for update in self.pending()}
+            and "dependency problems" not in out
+        ):
+            raise Problem(
+                "dpkg cannot finish the installation of %s: %s" % (first_of(self.unfinished()), dpkg_errors(out))
+            )
         if self.unfinished() and not self.pending():
             with self.pinned() as pins:
                 self.apt.apt("install", "--fix-broken", "--no-remove", *pins, *KEEP_SETTINGS)
@@ -228,10 +281,15 @@ class AptUpdates(Updates):
     def install(self, names: Sequence[str], freed: Sequence[str] = ()) -> None:
         """`names` are the pending updates. The services of the `freed` packages are not restarted."""
         spared = [] if freed else [name for name in RULE_LOADERS if name in names]
-        with self.apt.services_held_back(spared) if freed or spared else contextlib.suppress(), self.pinned(freed) as pins:
+        with self.apt.services_held_back(spared) if freed or spared else contextlib.suppress(), self.pinned(
+            freed
+        ) as pins:
             self.apt.apt(*UPGRADE, *pins, *KEEP_SETTINGS)
         if self.unfinished():
-            raise Problem("the installation of %s is not finished; dpkg --audit on the node says more" % first_of(self.unfinished()))
+            raise Problem(
+                "the installation of %s is not finished; dpkg --audit on the node says more"
+                % first_of(self.unfinished())
+            )
 
 
 class DnfUpdates(Updates):
@@ -273,8 +331,14 @@ class DnfUpdates(Updates):
         everything = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command)
         if everything.error:
             raise Problem("dnf upgrade: " + everything.error)
-        self.removed_by[command] = sorted(everything.removes) + ["the oldest " + name for name in everything.removes_oldest]
-        security = simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command, "--security").installs if everything.installs else set()
+        self.removed_by[command] = sorted(everything.removes) + [
+            "the oldest " + name for name in everything.removes_oldest
+        ]
+        security = (
+            simulate_dnf(self.module, SKIP_BROKEN_SOURCES, *command, "--security").installs
+            if everything.installs
+            else set()
+        )
         return [Update(name, "", name in security) for name in sorted(everything.installs)]
 
     def removals(self, freed: Sequence[str] = ()) -> List[str]:
@@ -299,7 +363,12 @@ class DnfUpdates(Updates):
         refused: Dict[str, Dict[str, str]] = {}
         while True:
             try:
-                self.dnf.dnf("makecache", *options, "--setopt=*.skip_if_unavailable=False", *["--disablerepo=" + name for name in refused])
+                self.dnf.dnf(
+                    "makecache",
+                    *options,
+                    "--setopt=*.skip_if_unavailable=False",
+                    *["--disablerepo=" + name for name in refused]
+                )
                 return list(refused.values())
             except Problem as problem:
                 found = dnf_refusal(str(problem))
@@ -322,12 +391,28 @@ class DnfUpdates(Updates):
 
     def old_kernels(self) -> List[str]:
         """Returns the packages of all kernels but the newest two, unless their removal would take others along."""
-        query = ["dnf", "-q", "--disablerepo=*", "repoquery", "--installonly", "--latest-limit=-2", "--qf", "%{name}-%{version}-%{release}.%{arch}\n"]
+        query = [
+            "dnf",
+            "-q",
+            "--disablerepo=*",
+            "repoquery",
+            "--installonly",
+            "--latest-limit=-2",
+            "--qf",
+            "%{name}-%{version}-%{release}.%{arch}\n",
+        ]
         needed = tuple(needed_kernels())
-        names = sorted(name for name in self.module.run_command(query)[1].split()
-                       if name.startswith("kernel") and not name.endswith(needed) and not self.is_left_out(name.rsplit("-", 2)[0]))
+        names = sorted(
+            name
+            for name in self.module.run_command(query)[1].split()
+            if name.startswith("kernel") and not name.endswith(needed) and not self.is_left_out(name.rsplit("-", 2)[0])
+        )
         removal = self.dnf.simulate_removal(names) if names else None
-        return names if removal and not removal.error and all(name.startswith("kernel") for name in removal.removes) else []
+        return (
+            names
+            if removal and not removal.error and all(name.startswith("kernel") for name in removal.removes)
+            else []
+        )
 
     def remove(self, names: List[str]) -> None:
         self.dnf.dnf("remove", "--noautoremove", "--disablerepo=*", *names)
@@ -336,8 +421,13 @@ class DnfUpdates(Updates):
 def summary(updates: List[Update]) -> Dict[str, Any]:
     """Returns the fact clusterctl_updates, with the security updates first."""
     ordered = sorted(updates, key=lambda update: not update.security)
-    return {"v": 1, "count": len(updates), "security": sum(update.security for update in updates), "packages": [update.name for update in ordered[:500]],
-            "needs_reboot": bool(reboot_reason()) or any(NEEDS_REBOOT.fullmatch(update.name) for update in updates)}
+    return {
+        "v": 1,
+        "count": len(updates),
+        "security": sum(update.security for update in updates),
+        "packages": [update.name for update in ordered[:500]],
+        "needs_reboot": bool(reboot_reason()) or any(NEEDS_REBOOT.fullmatch(update.name) for update in updates),
+    }
 
 
 def first_of(names: Sequence[str]) -> str:
@@ -350,35 +440,70 @@ def left_out_warnings(fixes: List[str], upgrades: List[str], kept_back: List[str
     if fixes or upgrades:
         hints = ["clusterctl node patch --with-services installs " + first_of(fixes)] if fixes else []
         hints += ["clusterctl service upgrade installs the new version of " + first_of(upgrades)] if upgrades else []
-        found.append({"code": "service_updates", "message": "there are security updates for " + first_of(fixes + upgrades), "hint": "; ".join(hints),
-                      "remedy": "patch" if fixes else "service-upgrade"})
+        found.append(
+            {
+                "code": "service_updates",
+                "message": "there are security updates for " + first_of(fixes + upgrades),
+                "hint": "; ".join(hints),
+                "remedy": "patch" if fixes else "service-upgrade",
+            }
+        )
     if kept_back:
-        found.append({"code": "security_kept_back", "message": "apt keeps back the security updates of " + first_of(kept_back),
-                      "hint": "they need a removal, the end of a hold or a newer version of a service; "
-                              "apt-get --simulate --ignore-hold full-upgrade on the node says which"})
+        found.append(
+            {
+                "code": "security_kept_back",
+                "message": "apt keeps back the security updates of " + first_of(kept_back),
+                "hint": (
+                    "they need a removal, the end of a hold or a newer version of a service; "
+                    "apt-get --simulate --ignore-hold full-upgrade on the node says which"
+                ),
+            }
+        )
     return found
 
 
 def held_warnings(on_hold: Sequence[str]) -> List[Dict[str, str]]:
-    finding = {"code": "updates_held", "message": "a hold keeps back the updates of " + first_of(on_hold),
-               "hint": "after apt-mark unhold on the node, clusterctl node patch installs them"}
+    finding = {
+        "code": "updates_held",
+        "message": "a hold keeps back the updates of " + first_of(on_hold),
+        "hint": "after apt-mark unhold on the node, clusterctl node patch installs them",
+    }
     return [finding] if on_hold else []
 
 
-def warnings(updates: List[Update], on_hold: Sequence[str], age_of_lists: float, unfinished: Sequence[str] = ()) -> List[Dict[str, str]]:
+def warnings(
+    updates: List[Update], on_hold: Sequence[str], age_of_lists: float, unfinished: Sequence[str] = ()
+) -> List[Dict[str, str]]:
     found = []
     if unfinished:
-        found.append({"code": "packages_unfinished", "message": "the installation of %s is not finished" % first_of(unfinished),
-                      "hint": "clusterctl node patch finishes it"})
+        found.append(
+            {
+                "code": "packages_unfinished",
+                "message": "the installation of %s is not finished" % first_of(unfinished),
+                "hint": "clusterctl node patch finishes it",
+            }
+        )
     names = [update.name for update in updates if update.security]
     if names:
-        found.append({"code": "security_updates", "message": "there are security updates for " + first_of(names),
-                      "hint": "clusterctl node patch installs them"})
+        found.append(
+            {
+                "code": "security_updates",
+                "message": "there are security updates for " + first_of(names),
+                "hint": "clusterctl node patch installs them",
+            }
+        )
     found += held_warnings(on_hold)
     reason = reboot_reason()
     if reason:
         found.append({"code": "reboot_due", "message": reason, "hint": "clusterctl node reboot drains the node first"})
     if age_of_lists > OLD_LISTS_DAYS * 86400:
-        found.append({"code": "updates_unknown", "message": "the package lists are older than %d days, so pending updates are not known" % OLD_LISTS_DAYS,
-                      "hint": "clusterctl service ls --refresh reads them anew"})
+        found.append(
+            {
+                "code": "updates_unknown",
+                "message": (
+                    "the package lists are older than %d days, so pending updates are not known" % OLD_LISTS_DAYS
+                ),
+                "hint": "clusterctl service ls --refresh reads them anew",
+            }
+        )
     return found

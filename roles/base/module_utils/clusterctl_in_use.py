@@ -24,12 +24,22 @@ PACKAGED_ETCD = ETCD_HOME + "/default"
 
 def unit_states(module: Any) -> Dict[str, Dict[str, bool]]:
     states = show_all(module, UNITS)[0] if os.path.isdir("/run/systemd/system") else {}
-    return {name: {"active": state.get("ActiveState") in ("active", "activating", "reloading"), "enabled": state.get("UnitFileState") == "enabled",
-                   "masked": state.get("UnitFileState") == "masked"} for name, state in states.items()}
+    return {
+        name: {
+            "active": state.get("ActiveState") in ("active", "activating", "reloading"),
+            "enabled": state.get("UnitFileState") == "enabled",
+            "masked": state.get("UnitFileState") == "masked",
+        }
+        for name, state in states.items()
+    }
 
 
 def engine_processes() -> List[int]:
-    """Returns the dockerd processes that work on the machine's own network. Rootless engines and those in containers have their own."""
+    """Returns the dockerd processes that work on the machine's own network.
+
+    Rootless engines and those in containers have their own.
+    """
+
     def network_of(process: Any) -> str:
         try:
             return os.readlink("/proc/%s/ns/net" % process)
@@ -37,14 +47,27 @@ def engine_processes() -> List[int]:
             return ""
 
     # The check of the role docker runs dockerd at the same time, for its version and to validate settings.
-    found = [pid for pid, words in processes() if os.path.basename(words[0]) == "dockerd" and not re.search("--version|/clusterctl-", " ".join(words))]
+    found = [
+        pid
+        for pid, words in processes()
+        if os.path.basename(words[0]) == "dockerd" and not re.search("--version|/clusterctl-", " ".join(words))
+    ]
     return sorted(pid for pid in found if network_of(pid) == network_of("self"))
 
 
 def engine_contents(data_root: str, runs: bool) -> Dict[str, Any]:
     """Reads the disk, and adds what only a running engine can tell."""
     root = dockerd.configured_root()
-    found: Dict[str, Any] = {"root": root, "entries": {}, "containers": {}, "volumes": [], "networks": [], "images": [], "swarm": "", "running": []}
+    found: Dict[str, Any] = {
+        "root": root,
+        "entries": {},
+        "containers": {},
+        "volumes": [],
+        "networks": [],
+        "images": [],
+        "swarm": "",
+        "running": [],
+    }
     for folder in sorted({root, os.path.realpath(data_root)}):
         held = dockerd.contents(folder)
         found["entries"][folder] = dockerd.entries(folder)
@@ -53,7 +76,9 @@ def engine_contents(data_root: str, runs: bool) -> Dict[str, Any]:
         for kind in ("volumes", "networks", "images"):
             found[kind] += held[kind]
     # Since version 29 images are kept in containerd, where only the engine can list them.
-    found["images_known"] = not os.path.exists(root + "/engine-id") or bool(glob.glob(glob.escape(root) + "/image/*/imagedb"))
+    found["images_known"] = not os.path.exists(root + "/engine-id") or bool(
+        glob.glob(glob.escape(root) + "/image/*/imagedb")
+    )
     if runs:
         try:
             found.update(ask_engine(Engine(timeout=20), found))
@@ -64,12 +89,16 @@ def engine_contents(data_root: str, runs: bool) -> Dict[str, Any]:
 
 def ask_engine(engine: Engine, on_disk: Dict[str, Any]) -> Dict[str, Any]:
     listed = engine.get("/containers/json", {"all": "true"})
-    containers, probes = [item for item in listed if not is_probe(item)], [item["Id"] for item in listed if is_probe(item)]
+    containers, probes = [item for item in listed if not is_probe(item)], [
+        item["Id"] for item in listed if is_probe(item)
+    ]
     stored = {key: name for key, name in on_disk["containers"].items() if key not in probes}
     swarm = engine.info().get("Swarm") or {}
     member = swarm.get("LocalNodeState", "inactive") != "inactive"
     return {
-        "containers": dict(stored, **{item["Id"]: (item.get("Names") or [item["Id"]])[0].lstrip("/") for item in containers}),
+        "containers": dict(
+            stored, **{item["Id"]: (item.get("Names") or [item["Id"]])[0].lstrip("/") for item in containers}
+        ),
         "running": [item["Id"] for item in containers if item.get("State") == "running"],
         "networks": [item["Id"] for item in engine.get("/networks")] if not member else local_networks(engine),
         "images": [item["Id"] for item in engine.get("/images/json", {"all": "true"})],
@@ -88,12 +117,17 @@ def local_networks(engine: Engine) -> List[str]:
 def etcd_folders(data_dir: str) -> List[str]:
     """Returns the folders that hold the data of a member of etcd."""
     candidates = [data_dir, ETCD_HOME] + glob.glob(ETCD_HOME + "/*") + glob.glob("/var/lib/clusterctl-volplugin/*")
-    texts = [read_text(path) for path in ["/etc/default/etcd", "/etc/systemd/system/etcd.service"] + glob.glob(ETCD_CONFIG + "/*.[cy]*")]
+    texts = [
+        read_text(path)
+        for path in ["/etc/default/etcd", "/etc/systemd/system/etcd.service"] + glob.glob(ETCD_CONFIG + "/*.[cy]*")
+    ]
     texts += [read_text(path) for path in glob.glob("/etc/systemd/system/etcd.service.d/*.conf")]
     texts += [" ".join(words) for _pid, words in etcd_processes()]
     for text in texts:
         candidates += re.findall(r"""^[^#\n]*?(?:ETCD_DATA_DIR|data-dir)["']?[=: ]+["']?(/[^\s"',]+)""", text, re.M)
-    return sorted({os.path.realpath(folder) for folder in candidates if glob.glob(glob.escape(folder) + "/member/wal/*.wal")})
+    return sorted(
+        {os.path.realpath(folder) for folder in candidates if glob.glob(glob.escape(folder) + "/member/wal/*.wal")}
+    )
 
 
 def packaged_etcd_is_empty() -> bool:
@@ -113,7 +147,10 @@ def has_engine_firewall(module: Any) -> bool:
     if any(re.match(r"docker0$|docker_gwbridge$|br-[0-9a-f]{12}$", name) for name in dockerd.entries("/sys/class/net")):
         return True
     programs = [path for path in map(module.get_bin_path, ("iptables-save", "ip6tables-save")) if path]
-    return any(re.search(r"\bDOCKER\b|\bdocker0\b|\bdocker_gwbridge\b", module.run_command([program])[1]) for program in programs)
+    return any(
+        re.search(r"\bDOCKER\b|\bdocker0\b|\bdocker_gwbridge\b", module.run_command([program])[1])
+        for program in programs
+    )
 
 
 def look(module: Any) -> Dict[str, Any]:

@@ -10,9 +10,16 @@ MODULES = "/lib/modules"
 
 
 def packages_with_modules(modules: List[str]) -> List[str]:
-    """RHEL 10 keeps the modules of iptables in a package that nothing requires. A container has no index of modules, and needs no package."""
+    """RHEL 10 keeps the modules of iptables in a package that nothing requires.
+
+    A container has no index of modules, and needs no package.
+    """
     release = os.uname().release
-    index = "".join(read_text(os.path.join(MODULES, release, name)) for name in ("modules.dep", "modules.builtin")) if modules else ""
+    index = (
+        "".join(read_text(os.path.join(MODULES, release, name)) for name in ("modules.dep", "modules.builtin"))
+        if modules
+        else ""
+    )
     if not index or all("/%s.ko" % name in index for name in modules):
         return []
     version, _plus, variant = release.partition("+")  # An example is 6.12.0-55.el10.aarch64+64k.

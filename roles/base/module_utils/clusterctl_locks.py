@@ -11,7 +11,10 @@ PAUSE = 2.0
 
 
 def run_when_free(module: Any, command: List[str], seconds: float, **options: Any) -> Tuple[int, str, str]:
-    """(exit code, output, errors). While another program holds the lock, the command is tried again, for so many seconds."""
+    """(exit code, output, errors).
+
+    While another program holds the lock, the command is tried again, for so many seconds.
+    """
     until = time.monotonic() + seconds
     while True:
         code, out, error = module.run_command(command, **options)

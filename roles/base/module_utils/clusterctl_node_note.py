@@ -1,4 +1,7 @@
-"""The note that tells a later adoption what a node was for. Anybody with root on the node can write it, so it is only a claim."""
+"""The note that tells a later adoption what a node was for.
+
+Anybody with root on the node can write it, so it is only a claim.
+"""
 
 import contextlib
 import json
@@ -10,7 +13,15 @@ from typing import Any, Dict
 from ansible.module_utils import clusterctl_before
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 
-FIELDS = {"name": str, "cluster_name": str, "host_group": str, "capabilities": list, "labels": dict, "vars": dict, "written": str}
+FIELDS = {
+    "name": str,
+    "cluster_name": str,
+    "host_group": str,
+    "capabilities": list,
+    "labels": dict,
+    "vars": dict,
+    "written": str,
+}
 MOST_BYTES = 16384  # The note has to fit into the report of describe.yml.
 
 

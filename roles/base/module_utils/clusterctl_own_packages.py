@@ -1,4 +1,6 @@
-"""Keeps the record of the packages that clusterctl installed (see clusterctl_installed), and decides which of them may be removed."""
+"""Keeps the record of the packages that clusterctl installed (see clusterctl_installed), and decides which of them may
+be removed.
+"""
 
 import contextlib
 import os
@@ -25,7 +27,10 @@ def begin(path: str, record: Record, manager: Any, requested: List[str]) -> None
 
 
 def settle(path: str, record: Record, manager: Any, named: Set[str], check_mode: bool = False) -> List[str]:
-    """Adds what the last installation has brought to the record, and returns its names. `named`: the packages that the roles ask for."""
+    """Adds what the last installation has brought to the record, and returns its names.
+
+    `named`: the packages that the roles ask for.
+    """
     if "transaction" not in record and "before" not in record:
         return []
     present = manager.installed(unfinished=True)
@@ -42,7 +47,11 @@ def settle(path: str, record: Record, manager: Any, named: Set[str], check_mode:
         # An earlier release noted only what was there. The operator may have installed any of the rest since.
         since = sorted(set(present) - set(record.pop("before")))
         manual = manager.manual()
-        new = [name for name in since if name in named or (name not in manual and manager.simulate_removal([name]).removes & named)]
+        new = [
+            name
+            for name in since
+            if name in named or (name not in manual and manager.simulate_removal([name]).removes & named)
+        ]
         details = {name: {"requested": name in named} for name in new}
     for name in new:
         record["packages"][name] = dict(details[name], version=present[name], time=int(time.time()))
@@ -66,7 +75,11 @@ def removable(record: Record, manager: Any, named: Set[str]) -> Tuple[List[str],
     ours = set(record["packages"]) & set(manager.installed(unfinished=True))
     if not ours:
         return [], {}
-    kept = {name: "marked as manually installed" for name in ours & manager.manual() if not was_requested(name, record, manager, named)}
+    kept = {
+        name: "marked as manually installed"
+        for name in ours & manager.manual()
+        if not was_requested(name, record, manager, named)
+    }
     if os.path.exists(GROUP):
         kept.update(dict.fromkeys(ours & ETCD_PACKAGES, "needed by the controller on this machine"))
     candidates = ours - set(kept)

@@ -12,17 +12,30 @@ from ansible.module_utils.clusterctl_locks import LOCKED, run_when_free
 from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_offered import SKIP_BROKEN_SOURCES, dnf_versions, first_match
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_simulation import (APT_OPTIONS, BROKEN_SOURCE, Simulation, apt_can_install, apt_errors, held_by_apt, held_by_dnf,
-                                                        simulate_apt, simulate_dnf)
+from ansible.module_utils.clusterctl_simulation import (
+    APT_OPTIONS,
+    BROKEN_SOURCE,
+    Simulation,
+    apt_can_install,
+    apt_errors,
+    held_by_apt,
+    held_by_dnf,
+    simulate_apt,
+    simulate_dnf,
+)
 
 POLICY = "/usr/sbin/policy-rc.d"
 POLICY_HEAD = "#!/bin/sh\n# clusterctl: packages being installed do not start their services\n"
 # Another program may install packages while we wait for its lock. Its services start and restart as usual.
 POLICY_TEXT = POLICY_HEAD + '[ -z "$CLUSTERCTL_INSTALLING" ] || exit 101\n'
-# It spares only the named services. An action in parentheses is for a disabled service, which any other exit code would start.
-SPARING_POLICY_TEXT = POLICY_HEAD + """case "$*" in *'('*) exit 101 ;; esac
+# It spares only the named services. An action in parentheses is for a disabled service, which any other exit code would
+# start.
+SPARING_POLICY_TEXT = (
+    POLICY_HEAD
+    + """case "$*" in *'('*) exit 101 ;; esac
 for word; do case " $CLUSTERCTL_SPARED " in *" ${word%.service} "*) exit 101 ;; esac; done
 """
+)
 # Removing docker.io leaves this script in the engine's data, and a later purge runs it to delete them.
 DOCKER_PURGE_SCRIPT = "/var/lib/docker/nuke-graph-directory.sh"
 RPM_KEYS = "gpg-pubkey"  # rpm lists imported keys under this name, but dnf cannot remove them.
@@ -32,15 +45,31 @@ Findings = List[Dict[str, str]]
 
 
 def conflicts(wanted: Wanted, removed: Set[str], held: List[str], release: str) -> Findings:
-    """Returns findings about the packages that an installation would remove, and about those on hold. `release` ends a hold."""
+    """Returns findings about the packages that an installation would remove, and about those on hold.
+
+    `release` ends a hold.
+    """
     installing = "installing " + ", ".join(name for name, _version in wanted)
     found = []
     if removed:
-        found.append({"code": "package_conflict", "message": "%s would remove the installed package %s" % (installing, ", ".join(sorted(removed))),
-                      "hint": "clusterctl never removes a package to install another: choose packages that fit, or uninstall it if nothing needs it"})
+        found.append(
+            {
+                "code": "package_conflict",
+                "message": "%s would remove the installed package %s" % (installing, ", ".join(sorted(removed))),
+                "hint": (
+                    "clusterctl never removes a package to install another: choose packages that fit, or uninstall it"
+                    " if nothing needs it"
+                ),
+            }
+        )
     if held:
-        found.append({"code": "package_held", "message": "%s would change the held package %s" % (installing, ", ".join(held)),
-                      "hint": "release it on the node: %s %s" % (release, " ".join(held))})
+        found.append(
+            {
+                "code": "package_held",
+                "message": "%s would change the held package %s" % (installing, ", ".join(held)),
+                "hint": "release it on the node: %s %s" % (release, " ".join(held)),
+            }
+        )
     return found
 
 
@@ -53,12 +82,20 @@ def exact_version(name: str, version: str, offered: List[str]) -> str:
 
 def dpkg_errors(output: str) -> str:
     """Returns dpkg's first complaint about a package, after what the package's script has printed before it."""
-    lines = [line.strip() for line in re.sub(r"\x1b\[[\d;]*m", "", output).replace("\r", "\n").splitlines() if line.strip()]
+    lines = [
+        line.strip() for line in re.sub(r"\x1b\[[\d;]*m", "", output).replace("\r", "\n").splitlines() if line.strip()
+    ]
     error = next((index for index, line in enumerate(lines) if line.startswith("dpkg: error processing")), None)
     if error is None:
         return " ".join(lines[-2:])[:800]
-    steps = [index for index, line in enumerate(lines[:error]) if re.match(r"(Setting up|Unpacking|Preparing to unpack|Processing triggers) ", line)]
-    return "; ".join(lines[max(steps[-1] + 1, error - 3) if steps else error:error] + [" ".join(lines[error:error + 2])])[:800]
+    steps = [
+        index
+        for index, line in enumerate(lines[:error])
+        if re.match(r"(Setting up|Unpacking|Preparing to unpack|Processing triggers) ", line)
+    ]
+    return "; ".join(
+        lines[max(steps[-1] + 1, error - 3) if steps else error : error] + [" ".join(lines[error : error + 2])]
+    )[:800]
 
 
 class Apt:
@@ -71,7 +108,9 @@ class Apt:
 
     def in_states(self, states: str) -> Dict[str, str]:
         """Returns the version of each package whose state has one of dpkg's letters."""
-        code, out, error = self.module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${Version}\t${db:Status-Abbrev}\n"])
+        code, out, error = self.module.run_command(
+            ["dpkg-query", "-W", "-f", "${Package}\t${Version}\t${db:Status-Abbrev}\n"]
+        )
         if code != 0:
             raise Problem("dpkg-query: %s" % error.strip())
         rows = (line.split("\t") for line in out.splitlines())
@@ -81,8 +120,15 @@ class Apt:
         return self.in_states("iHUFWt" if unfinished else "i")
 
     def providers(self, names: List[str]) -> Dict[str, Set[str]]:
-        """Returns the installed packages that provide each name. A name that is also a real package needs that package."""
-        out = self.module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${db:Status-Abbrev}\t${Provides}\n"])[1] if names else ""
+        """Returns the installed packages that provide each name.
+
+        A name that is also a real package needs that package.
+        """
+        out = (
+            self.module.run_command(["dpkg-query", "-W", "-f", "${Package}\t${db:Status-Abbrev}\t${Provides}\n"])[1]
+            if names
+            else ""
+        )
         found: Dict[str, Set[str]] = {}
         for package, provided in re.findall(r"^(\S+)\t.i.*\t(.+)$", out, re.M):
             for name in set(names) & {entry.split()[0] for entry in provided.split(",")}:
@@ -95,7 +141,11 @@ class Apt:
 
     def with_older_configuration(self, names: List[str], time: float) -> Set[str]:
         """Returns the packages with a configuration file that was there before `time`."""
-        out = self.module.run_command(["dpkg-query", "-W", "-f", "\n${Package}\n${Conffiles}", *names])[1] if names else ""
+        out = (
+            self.module.run_command(["dpkg-query", "-W", "-f", "\n${Package}\n${Conffiles}", *names])[1]
+            if names
+            else ""
+        )
         found, package = set(), ""
         for line in out.splitlines():
             if not line.startswith(" "):
@@ -113,8 +163,18 @@ class Apt:
         # Unless it is very quiet, apt waits for ever for somebody to insert a disc.
         quiet = "-qq" if clusterctl_apt_lists.disc_sources() else "-q"
         # apt has an option to wait for the lock of dpkg, and none for those of its lists and downloads.
-        command = ["apt-get", quiet, "-y", "-o", "Acquire::Retries=%d" % self.module.params["retries"], *arguments, *APT_OPTIONS]
-        code, out, error = run_when_free(self.module, command, self.module.params["lock_wait"], environ_update=self.environment)
+        command = [
+            "apt-get",
+            quiet,
+            "-y",
+            "-o",
+            "Acquire::Retries=%d" % self.module.params["retries"],
+            *arguments,
+            *APT_OPTIONS,
+        ]
+        code, out, error = run_when_free(
+            self.module, command, self.module.params["lock_wait"], environ_update=self.environment
+        )
         self.output = out + error
         if code != 0:
             of_dpkg = dpkg_errors(out + error) + "; " if "dpkg: error processing" in out + error else ""
@@ -175,8 +235,13 @@ class Apt:
         if not simulation.error:
             return conflicts(wanted, simulation.removes, [], "")
         if BROKEN_SOURCE.search(simulation.error):
-            return [{"code": "package_source_broken", "message": "apt cannot read its sources: " + simulation.error,
-                     "hint": "correct that entry, or comment it out"}]
+            return [
+                {
+                    "code": "package_source_broken",
+                    "message": "apt cannot read its sources: " + simulation.error,
+                    "hint": "correct that entry, or comment it out",
+                }
+            ]
         return conflicts(wanted, set(), held_by_apt(self.module, specs) if specs else [], "apt-mark unhold") or None
 
     def unmet_dependencies(self, _wanted: Wanted) -> Findings:
@@ -203,9 +268,17 @@ class Apt:
     def install_from_lists(self, wanted: Wanted, arrivals: str) -> None:
         # apt gives this hook a line "NAME OLD-VERSION < NEW-VERSION FILE" for each package, while it holds the lock.
         hook = "awk '$2 == \"-\" { print $1 }' >>%s && sync %s" % (shlex.quote(arrivals), shlex.quote(arrivals))
-        settings = ["Dpkg::Options::=--force-confdef", "Dpkg::Options::=--force-confold", "DPkg::Pre-Install-Pkgs::=" + hook,
-                    "DPkg::Tools::Options::awk::Version=2"]
-        options = [word for setting in settings for word in ("-o", setting)] + ["--no-install-recommends", "--allow-downgrades", "--no-remove"]
+        settings = [
+            "Dpkg::Options::=--force-confdef",
+            "Dpkg::Options::=--force-confold",
+            "DPkg::Pre-Install-Pkgs::=" + hook,
+            "DPkg::Tools::Options::awk::Version=2",
+        ]
+        options = [word for setting in settings for word in ("-o", setting)] + [
+            "--no-install-recommends",
+            "--allow-downgrades",
+            "--no-remove",
+        ]
         with self.services_held_back():
             self.apt("install", *options, *[self.resolve(*pair) for pair in wanted])
 
@@ -219,7 +292,9 @@ class Apt:
         os.chmod(POLICY, 0o755)
         sync_paths(POLICY)  # After a power cut, an empty file would be taken for the operator's.
         # Each package would reload systemd, although none may start its service. One reload follows below.
-        added = {"CLUSTERCTL_SPARED": " ".join(only)} if only else {"SYSTEMD_OFFLINE": "1", "CLUSTERCTL_INSTALLING": "1"}
+        added = (
+            {"CLUSTERCTL_SPARED": " ".join(only)} if only else {"SYSTEMD_OFFLINE": "1", "CLUSTERCTL_INSTALLING": "1"}
+        )
         self.environment.update(added)
         try:
             yield
@@ -233,7 +308,11 @@ class Apt:
     @staticmethod
     def policy_is_ours() -> bool:
         with open(POLICY, encoding="utf-8", errors="replace") as handle:
-            return handle.read() in (POLICY_TEXT, SPARING_POLICY_TEXT, POLICY_HEAD + "exit 101\n")  # An interrupted run of an older release leaves the last.
+            return handle.read() in (
+                POLICY_TEXT,
+                SPARING_POLICY_TEXT,
+                POLICY_HEAD + "exit 101\n",
+            )  # An interrupted run of an older release leaves the last.
 
     def remove(self, names: List[str], purged: List[str]) -> None:
         # --auto-remove would also take what was unused before us.
@@ -259,7 +338,9 @@ class Dnf:
         return dict(self.versions_installed())
 
     def versions_installed(self) -> List[Tuple[str, str]]:
-        code, out, error = self.module.run_command(["rpm", "-qa", "--qf", "%{NAME}\t%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}\n"])
+        code, out, error = self.module.run_command(
+            ["rpm", "-qa", "--qf", "%{NAME}\t%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}\n"]
+        )
         if code != 0:
             raise Problem("rpm: %s" % error.strip())
         rows = (line.split("\t") for line in out.splitlines() if "\t" in line)
@@ -284,7 +365,11 @@ class Dnf:
         return set()
 
     def manual(self) -> Set[str]:
-        return set(self.module.run_command(["dnf", "-q", "--disablerepo=*", "repoquery", "--userinstalled", "--qf", "%{name}\n"])[1].split())
+        return set(
+            self.module.run_command(
+                ["dnf", "-q", "--disablerepo=*", "repoquery", "--userinstalled", "--qf", "%{name}\n"]
+            )[1].split()
+        )
 
     def dnf(self, *arguments: str) -> None:
         # By itself it waits for ever.
@@ -312,11 +397,16 @@ class Dnf:
         return self.versions[name]
 
     def resolve(self, name: str, version: str) -> str:
-        """Names one exact version, because the pattern 29.1* also matches 29.10. If only an excluded one fits, dnf will say so."""
+        """Names one exact version, because the pattern 29.1* also matches 29.10. If only an excluded one fits, dnf will
+        say so.
+        """
         if not version:
             return name
         found = first_match(self.offered(name), version)
-        return "%s-%s" % (name, found or exact_version(name, version, dnf_versions(self.module, name, "--setopt=disable_excludes=all")))
+        return "%s-%s" % (
+            name,
+            found or exact_version(name, version, dnf_versions(self.module, name, "--setopt=disable_excludes=all")),
+        )
 
     def specs(self, wanted: Wanted) -> List[str]:
         return [self.resolve(*pair) for pair in wanted]
@@ -336,15 +426,34 @@ class Dnf:
         if not simulation.error:
             return conflicts(wanted, simulation.removes, [], "")
         erasing = self.simulate_install(wanted, "--allowerasing")
-        return conflicts(wanted, erasing.removes, held_by_dnf(simulation), "end its exclude= setting, or run dnf versionlock delete") or None
+        return (
+            conflicts(
+                wanted,
+                erasing.removes,
+                held_by_dnf(simulation),
+                "end its exclude= setting, or run dnf versionlock delete",
+            )
+            or None
+        )
 
     def unmet_dependencies(self, wanted: Wanted) -> Findings:
         error = self.simulate_install(wanted).error
-        return [{"code": "package_dependencies", "message": "dnf cannot install the packages: " + error,
-                 "hint": "enable the repository that has what they need, such as AppStream"}] if error else []
+        return (
+            [
+                {
+                    "code": "package_dependencies",
+                    "message": "dnf cannot install the packages: " + error,
+                    "hint": "enable the repository that has what they need, such as AppStream",
+                }
+            ]
+            if error
+            else []
+        )
 
     def install(self, wanted: Wanted, arrivals: str) -> None:
-        """Appends the names of new packages to the file `arrivals` first. dnf would silently remove packages that the new ones obsolete."""
+        """Appends the names of new packages to the file `arrivals` first. dnf would silently remove packages that the
+        new ones obsolete.
+        """
         simulation = self.simulate_install(wanted)
         found = self.obstacles(wanted, simulation)
         if found:

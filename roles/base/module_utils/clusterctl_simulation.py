@@ -9,14 +9,24 @@ class Simulation(NamedTuple):
     installs: Set[str]  # This includes upgrades and downgrades.
     removes: Set[str]
     error: str
-    removes_oldest: Sequence[str] = ()  # dnf keeps only so many versions of these packages, such as three of the kernel.
+    removes_oldest: Sequence[
+        str
+    ] = ()  # dnf keeps only so many versions of these packages, such as three of the kernel.
 
 
-BROKEN_SOURCE = re.compile(r"Malformed (entry|line|stanza)|is not known on (line|stanza)|Conflicting values set for option")
+BROKEN_SOURCE = re.compile(
+    r"Malformed (entry|line|stanza)|is not known on (line|stanza)|Conflicting values set for option"
+)
 # An operator's apt.conf may make every command also remove unused packages, or purge.
 APT_OPTIONS = ["-o", "APT::Get::AutomaticRemove=false", "-o", "APT::Get::Purge=false"]
 DNF_SECTION = re.compile(r"[A-Z].*:")
-DNF_ACTIONS = ("Installing", "Upgrading", "Downgrading", "Reinstalling", "Removing")  # Other sections list skipped packages or module streams.
+DNF_ACTIONS = (
+    "Installing",
+    "Upgrading",
+    "Downgrading",
+    "Reinstalling",
+    "Removing",
+)  # Other sections list skipped packages or module streams.
 
 
 def apt_errors(output: str) -> str:
@@ -26,10 +36,14 @@ def apt_errors(output: str) -> str:
 
 
 def simulate_apt(module: Any, *arguments: str) -> Simulation:
-    code, out, error = module.run_command(["apt-get", "-q", "-y", "--simulate", "--no-install-recommends", "--allow-downgrades", *APT_OPTIONS, *arguments])
+    code, out, error = module.run_command(
+        ["apt-get", "-q", "-y", "--simulate", "--no-install-recommends", "--allow-downgrades", *APT_OPTIONS, *arguments]
+    )
     if code != 0:
         return Simulation(set(), set(), apt_errors(out + error) or "exit code %d" % code)
-    return Simulation(set(re.findall(r"^Inst ([^\s:]+)", out, re.M)), set(re.findall(r"^(?:Remv|Purg) (\S+)", out, re.M)), "")
+    return Simulation(
+        set(re.findall(r"^Inst ([^\s:]+)", out, re.M)), set(re.findall(r"^(?:Remv|Purg) (\S+)", out, re.M)), ""
+    )
 
 
 def apt_can_install(module: Any, specs: List[str]) -> bool:
@@ -71,5 +85,7 @@ def simulate_dnf(module: Any, *arguments: str) -> Simulation:
 
 def held_by_dnf(simulation: Simulation) -> List[str]:
     """Returns the packages that a version lock or an `exclude` setting has hidden."""
-    named = re.findall(r"exclude filtering for argument: (\S+)|package (\S+) .{0,60}?is filtered out by exclude", simulation.error)
+    named = re.findall(
+        r"exclude filtering for argument: (\S+)|package (\S+) .{0,60}?is filtered out by exclude", simulation.error
+    )
     return sorted({argument or package for argument, package in named})

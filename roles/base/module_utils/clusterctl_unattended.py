@@ -1,4 +1,6 @@
-"""Keeps unattended-upgrades and needrestart from restarting the cluster's services, or rebooting the nodes, all in the same night."""
+"""Keeps unattended-upgrades and needrestart from restarting the cluster's services, or rebooting the nodes, all in the
+same night.
+"""
 
 import os
 import re
@@ -9,7 +11,9 @@ from ansible.module_utils.clusterctl_files import naming
 from ansible.module_utils.clusterctl_machine import read_text
 
 BLACKLIST = "/etc/apt/apt.conf.d/52clusterctl-unattended-upgrades"
-NO_REBOOTS = "/etc/apt/apt.conf.d/zz-clusterctl-no-reboots"  # The last value counts, and operators' files begin with a number.
+NO_REBOOTS = (  # The last value counts, and operators' files begin with a number.
+    "/etc/apt/apt.conf.d/zz-clusterctl-no-reboots"
+)
 PROGRAM = "/usr/bin/unattended-upgrade"
 DNF_AUTOMATIC = "/etc/dnf/automatic.conf"
 NEEDRESTART = "/etc/needrestart/conf.d/clusterctl.conf"
@@ -17,7 +21,10 @@ HEAD = "Written by clusterctl. Set base_block_unattended_upgrades to false to re
 
 
 def blacklist_text(names: List[str]) -> str:
-    """apt appends this list to the operator's own. Its entries are regular expressions that match from the start of a name."""
+    """apt appends this list to the operator's own.
+
+    Its entries are regular expressions that match from the start of a name.
+    """
     entries = "".join('  "%s$";\n' % re.sub(r"[.+]", r"[\g<0>]", name) for name in names)
     return "// %s\nUnattended-Upgrade::Package-Blacklist {\n%s};\n" % (HEAD, entries) if names else ""
 
@@ -51,18 +58,33 @@ def block_reboots(module: Any, blocks: bool) -> List[str]:
     """A node that does not reboot by itself needs no update for this file, and gets it with its next one."""
     if module.check_mode and blocks and not apt_reboots(module):
         return []
-    return set_text(NO_REBOOTS, '// %s\nUnattended-Upgrade::Automatic-Reboot "false";\n' % HEAD if blocks else "", module.check_mode)
+    return set_text(
+        NO_REBOOTS, '// %s\nUnattended-Upgrade::Automatic-Reboot "false";\n' % HEAD if blocks else "", module.check_mode
+    )
 
 
 def unattended_reboots(module: Any) -> List[Dict[str, str]]:
     message = "%s reboots the node without a drain when an update needs a reboot"
     if re.search(r"^\s*reboot\s*=\s*when-", read_text(DNF_AUTOMATIC), re.M):
-        return [{"code": "unattended_reboots", "message": message % "dnf-automatic", "hint": "set reboot = never in " + DNF_AUTOMATIC}]
+        return [
+            {
+                "code": "unattended_reboots",
+                "message": message % "dnf-automatic",
+                "hint": "set reboot = never in " + DNF_AUTOMATIC,
+            }
+        ]
     if not apt_reboots(module):
         return []
-    found = {"code": "unattended_reboots", "message": message % "unattended-upgrades", "hint": "turn Automatic-Reboot off in /etc/apt on the node"}
+    found = {
+        "code": "unattended_reboots",
+        "message": message % "unattended-upgrades",
+        "hint": "turn Automatic-Reboot off in /etc/apt on the node",
+    }
     if module.params.get("blocks_unattended", True) and not os.path.exists(NO_REBOOTS):
-        found.update(hint="clusterctl node update --service base turns that off; with one or two managers, add --allow-outage", remedy="update")
+        found.update(
+            hint="clusterctl node update --service base turns that off; with one or two managers, add --allow-outage",
+            remedy="update",
+        )
     return [found]
 
 
@@ -77,4 +99,6 @@ def exempt_from_needrestart(units: List[str], check_mode: bool) -> List[str]:
 
 
 def lacks_a_file(family: str) -> bool:
-    return (family == "Debian" and not os.path.exists(BLACKLIST)) or (has_needrestart() and not os.path.exists(NEEDRESTART))
+    return (family == "Debian" and not os.path.exists(BLACKLIST)) or (
+        has_needrestart() and not os.path.exists(NEEDRESTART)
+    )

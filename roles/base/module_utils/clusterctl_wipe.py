@@ -1,4 +1,7 @@
-"""Deletes the swarm membership, containers, volumes and etcd data of a machine whose commission was told to wipe it. Images and other files stay."""
+"""Deletes the swarm membership, containers, volumes and etcd data of a machine whose commission was told to wipe it.
+
+Images and other files stay.
+"""
 
 import glob
 import os
@@ -20,11 +23,15 @@ def wipe(module: Any, held: Dict[str, Any]) -> List[str]:
     stop_services(module, held)
     changes = empty_engine() if "swarm_managers" in held["engine"] else []
     if not changes and held["units"].get("docker.service", {}).get("active") and "swarm_managers" not in held["engine"]:
-        module.run_command(["systemctl", "stop", "docker.socket", "docker.service"], check_rc=True)  # It runs, but does not answer.
+        module.run_command(
+            ["systemctl", "stop", "docker.socket", "docker.service"], check_rc=True
+        )  # It runs, but does not answer.
     for root in held["engine"]["entries"]:
         left = dockerd.contents(root)
         for folder in dockerd.work_folders(root):
-            paths = ["containers/" + name for name in left["containers"]] + ["volumes/" + name for name in left["volumes"]]
+            paths = ["containers/" + name for name in left["containers"]] + [
+                "volumes/" + name for name in left["volumes"]
+            ]
             for path in paths + (["swarm"] if left["swarm"] else []):
                 files.absent(os.path.join(folder, path))
     for folder in held["etcd"]:
@@ -43,7 +50,10 @@ def stop_services(module: Any, held: Dict[str, Any]) -> None:
     own_root = os.readlink("/proc/self/ns/mnt")
     for pid, _words in etcd_processes() if held["etcd"] else []:
         if os.path.realpath("/proc/%d/ns/mnt" % pid).endswith(own_root):
-            raise Problem("an etcd outside etcd.service still uses %s (process %d): stop it first" % (", ".join(held["etcd"]), pid))
+            raise Problem(
+                "an etcd outside etcd.service still uses %s (process %d): stop it first"
+                % (", ".join(held["etcd"]), pid)
+            )
     if os.path.exists("/etc/systemd/system/etcd.service.d/clusterctl.conf"):
         for name in ("member.crt", "ca.crt", "revoked.crl"):  # The other controller has signed them.
             Files(module, lambda: None).absent(os.path.join(in_use.ETCD_CONFIG, name))

@@ -12,15 +12,19 @@ description:
   - In check mode C(prepare) and C(converge) only list the changes.
 options:
   op: {description: The step., type: str, required: true, choices: [check, prepare, converge, verify]}
-  folder: {description: "The folder of the images, if the step is to look at it, make it or ask for its free space.", type: str, default: ""}
+  folder: {description: "The folder of the images, if the step is to look at it, make it or ask for its free space.",
+    type: str, default: ""}
   uid: {description: User and group id of the service (C(prepare))., type: int, default: 0}
   package_unit: {description: A unit of the package that is stopped and disabled (C(prepare))., type: str, default: ""}
-  files: {description: "The files, as C(clusterctl_service) takes them (C(converge)).", type: list, elements: dict, default: []}
-  users: {description: "A JSON object of names and passwords (C(converge)). As one text, it lets no short password mask parts of the result.", type: str}
+  files: {description: "The files, as C(clusterctl_service) takes them (C(converge)).", type: list, elements: dict,
+    default: []}
+  users: {description: "A JSON object of names and passwords (C(converge)). As one text, it lets no short password mask
+    parts of the result.", type: str}
   port: {description: The port of the replica (C(verify))., type: int, default: 0}
   wait: {description: Seconds that the replica may take to answer (C(verify))., type: int, default: 0}
   running: {description: Whether its unit is active. Otherwise it is not asked (C(verify))., type: bool, default: true}
-  repository: {description: The name of the empty image. Without it nothing is pushed (C(verify))., type: str, default: ""}
+  repository: {description: The name of the empty image. Without it nothing is pushed (C(verify))., type: str, default:
+    ""}
 author: [clusterctl]
 """
 
@@ -63,12 +67,26 @@ STEPS = {"check": check, "prepare": prepare, "converge": converge, "verify": ver
 
 def main() -> None:
     text, number = {"type": "str", "default": ""}, {"type": "int", "default": 0}
-    module = AnsibleModule(supports_check_mode=True, argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(STEPS)}, "folder": text, "uid": number, "package_unit": text, "files": FILES_ARGUMENT,
-        "users": {"type": "str", "no_log": True}, "port": number, "wait": number, "running": {"type": "bool", "default": True}, "repository": text})
+    module = AnsibleModule(
+        supports_check_mode=True,
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(STEPS)},
+            "folder": text,
+            "uid": number,
+            "package_unit": text,
+            "files": FILES_ARGUMENT,
+            "users": {"type": "str", "no_log": True},
+            "port": number,
+            "wait": number,
+            "running": {"type": "bool", "default": True},
+            "repository": text,
+        },
+    )
     service = Service(module)
     try:
-        module.exit_json(**STEPS[module.params["op"]](module, service), changed=bool(service.changes), changes=service.changes)
+        module.exit_json(
+            **STEPS[module.params["op"]](module, service), changed=bool(service.changes), changes=service.changes
+        )
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error), changes=service.changes)
 

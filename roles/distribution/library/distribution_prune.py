@@ -6,10 +6,12 @@ module: distribution_prune
 short_description: Find and delete the garbage of the registry, and stop the uploads meanwhile
 description:
   - C(find) changes nothing. It says what would be deleted, and how long the replicas may have to be read-only for that.
-  - C(set_timer) lets the node resume its uploads after O(seconds) by itself. C(stop_uploads) and C(resume_uploads) restart the replica.
+  - C(set_timer) lets the node resume its uploads after O(seconds) by itself. C(stop_uploads) and C(resume_uploads)
+    restart the replica.
   - C(delete) deletes the garbage, and stops at O(ends).
 options:
-  op: {description: The step., type: str, required: true, choices: [find, set_timer, stop_uploads, delete, resume_uploads]}
+  op: {description: The step., type: str, required: true, choices: [find, set_timer, stop_uploads, delete,
+    resume_uploads]}
   needed: {description: The images of all services and their rollbacks., type: list, elements: str, default: []}
   seconds: {description: The time of the timer., type: int, default: 0}
   ends: {description: The result C(ends) of C(set_timer) on this node., type: float, default: 0}
@@ -47,7 +49,11 @@ def images_in_words(manifests: List[Manifest]) -> str:
 
 def in_notices(garbage: Garbage, preview: bool) -> List[Notice]:
     parts = [images_in_words(garbage.manifests)] if garbage.manifests else []
-    parts += ["%s in %s" % (megabytes(sum(garbage.blobs.values())), counted(len(garbage.blobs), "blob"))] if garbage.blobs else []
+    parts += (
+        ["%s in %s" % (megabytes(sum(garbage.blobs.values())), counted(len(garbage.blobs), "blob"))]
+        if garbage.blobs
+        else []
+    )
     return list(deleted("distribution", preview, parts))
 
 
@@ -57,9 +63,16 @@ def take_step(module: Any) -> Dict[str, Any]:
     if given["op"] == "find":
         garbage = Collector(module, needed, FIND_SECONDS).find()
         seconds = 60 + 6 * (time.monotonic() - began) + len(garbage.manifests) + len(garbage.blobs) / 4
-        return {"changed": False, "notices": in_notices(garbage, True), "seconds": int(seconds) if garbage.manifests or garbage.blobs else 0}
+        return {
+            "changed": False,
+            "notices": in_notices(garbage, True),
+            "seconds": int(seconds) if garbage.manifests or garbage.blobs else 0,
+        }
     if given["op"] == "delete":
-        return {"changed": True, "notices": in_notices(Collector(module, needed, given["ends"] - began).delete(), False)}
+        return {
+            "changed": True,
+            "notices": in_notices(Collector(module, needed, given["ends"] - began).delete(), False),
+        }
     if given["op"] == "set_timer":
         Uploads(module).set_timer(given["seconds"] + MARGIN)
         return {"changed": True, "ends": began + given["seconds"]}
@@ -67,12 +80,18 @@ def take_step(module: Any) -> Dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": ["find", "set_timer", "stop_uploads", "delete", "resume_uploads"]},
-        "needed": {"type": "list", "elements": "str", "default": []},
-        "seconds": {"type": "int", "default": 0},
-        "ends": {"type": "float", "default": 0},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {
+                "type": "str",
+                "required": True,
+                "choices": ["find", "set_timer", "stop_uploads", "delete", "resume_uploads"],
+            },
+            "needed": {"type": "list", "elements": "str", "default": []},
+            "seconds": {"type": "int", "default": 0},
+            "ends": {"type": "float", "default": 0},
+        }
+    )
     try:
         module.exit_json(**take_step(module))
     except (Problem, OSError, ValueError) as error:

@@ -1,7 +1,8 @@
 """Finds and deletes the garbage of a registry.
 
-The registry's own `--delete-untagged` would delete the platforms of a multi-platform image, and the images that services name by digest. So it
-only lists the candidates here, and the others are deleted through the API of a private replica on the loopback address.
+The registry's own `--delete-untagged` would delete the platforms of a multi-platform image, and the images that
+services name by digest. So it only lists the candidates here, and the others are deleted through the API of a private
+replica on the loopback address.
 """
 
 import contextlib
@@ -23,8 +24,15 @@ Manifest = Tuple[str, str]  # It holds the repository and the digest.
 
 AS_SERVICE = ["setpriv", "--reuid=clusterctl-registry", "--regid=clusterctl-registry", "--clear-groups"]
 CURL = ["curl", "--config", os.path.dirname(CONFIG) + "/curlrc"]
-ACCEPT = "Accept: " + ", ".join("application/vnd." + name + "+json" for name in (
-    "docker.distribution.manifest.v2", "docker.distribution.manifest.list.v2", "oci.image.manifest.v1", "oci.image.index.v1"))
+ACCEPT = "Accept: " + ", ".join(
+    "application/vnd." + name + "+json"
+    for name in (
+        "docker.distribution.manifest.v2",
+        "docker.distribution.manifest.list.v2",
+        "oci.image.manifest.v1",
+        "oci.image.index.v1",
+    )
+)
 
 
 class Marks(NamedTuple):
@@ -39,7 +47,10 @@ class Garbage(NamedTuple):
 
 
 def read_marks(output: str) -> Marks:
-    """Reads what a dry run of garbage-collect prints. The name of a repository stands alone on the line before its manifests."""
+    """Reads what a dry run of garbage-collect prints.
+
+    The name of a repository stands alone on the line before its manifests.
+    """
     marks, repository = Marks([], set(), set()), ""
     for line in output.splitlines():
         words = line.split()
@@ -55,7 +66,10 @@ def read_marks(output: str) -> Marks:
 
 
 def marks_by_tags(output: str, tagged: Callable[[str], Set[str]]) -> Marks:
-    """Reads a dry run without --delete-untagged, which marks every manifest. A repository stays whole unless its tags lead to those manifests."""
+    """Reads a dry run without --delete-untagged, which marks every manifest.
+
+    A repository stays whole unless its tags lead to those manifests.
+    """
     repositories: Dict[str, Dict[str, Set[str]]] = {}
     blobs: Set[str] = set()
     for repository, kind, digest in re.findall(r"^(\S+): marking (manifest|blob) (\S+)", output, re.M):
@@ -100,7 +114,10 @@ def stored_size(digest: str) -> int:
     algorithm, _colon, number = digest.partition(":")
     with contextlib.suppress(OSError):
         if folder:
-            return os.path.getsize("%s/docker/registry/v2/blobs/%s/%s/%s/data" % (json.loads(folder.group(1)), algorithm, number[:2], number))
+            return os.path.getsize(
+                "%s/docker/registry/v2/blobs/%s/%s/%s/data"
+                % (json.loads(folder.group(1)), algorithm, number[:2], number)
+            )
     return 0
 
 
@@ -120,19 +137,29 @@ class Collector:
         code, out, error = self.module.run_command(self.limited(words), cwd="/")
         if code != 0:
             self.limited([])
-            raise Problem("the registry's garbage cannot be collected: %s" % ("".join(error.strip().splitlines()[-1:]) or "exit code %d" % code))
+            raise Problem(
+                "the registry's garbage cannot be collected: %s"
+                % ("".join(error.strip().splitlines()[-1:]) or "exit code %d" % code)
+            )
         return str(out)
 
     def collect(self, *options: str) -> str:
         return self.run(AS_SERVICE + ["docker-registry", "garbage-collect", *options, CONFIG])
 
     def ask(self, port: int, manifest: Manifest, *options: str) -> str:
-        return self.run(CURL + ["--header", ACCEPT, *options, "https://127.0.0.1:%d/v2/%s/manifests/%s" % (port, *manifest)])
+        return self.run(
+            CURL + ["--header", ACCEPT, *options, "https://127.0.0.1:%d/v2/%s/manifests/%s" % (port, *manifest)]
+        )
 
     def tagged(self, repository: str) -> Set[str]:
         """Returns the digests that the tags lead to, with "" for a tag that leads nowhere."""
         port = port_of_replica()
-        tags = json.loads(self.run(CURL + ["--no-fail", "https://127.0.0.1:%d/v2/%s/tags/list" % (port, repository)])).get("tags") or []
+        tags = (
+            json.loads(self.run(CURL + ["--no-fail", "https://127.0.0.1:%d/v2/%s/tags/list" % (port, repository)])).get(
+                "tags"
+            )
+            or []
+        )
         heads = [self.ask(port, (repository, tag), "--no-fail", "--head") for tag in tags]
         return {"".join(re.findall(r"(?im)^docker-content-digest: (\S+)", head)) for head in heads}
 
@@ -154,8 +181,12 @@ class Collector:
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", 0))
             port = probe.getsockname()[1]
-        words = self.limited(AS_SERVICE + ["env", "REGISTRY_HTTP_ADDR=127.0.0.1:%d" % port, "docker-registry", "serve", CONFIG])
-        with subprocess.Popen(words, cwd="/", stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        words = self.limited(
+            AS_SERVICE + ["env", "REGISTRY_HTTP_ADDR=127.0.0.1:%d" % port, "docker-registry", "serve", CONFIG]
+        )
+        with subprocess.Popen(
+            words, cwd="/", stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        ) as process:
             try:
                 await_listener(port)
                 yield port
@@ -167,7 +198,9 @@ class Collector:
         garbage = self.find()
         if garbage.manifests:
             with self.private_replica() as port:
-                for manifest in sorted(garbage.manifests, key=lambda one: "manifests" not in json.loads(self.ask(port, one))):
+                for manifest in sorted(
+                    garbage.manifests, key=lambda one: "manifests" not in json.loads(self.ask(port, one))
+                ):
                     self.ask(port, manifest, "--request", "DELETE")
         self.collect()
         return garbage

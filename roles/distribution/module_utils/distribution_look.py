@@ -1,4 +1,7 @@
-"""The quick look at a replica of the registry. It pulls the layer that verify has pushed, because the front page answers without the storage."""
+"""The quick look at a replica of the registry.
+
+It pulls the layer that verify has pushed, because the front page answers without the storage.
+"""
 
 import base64
 import json
@@ -26,7 +29,9 @@ def look(node: Node) -> Fact:
     node.require_units(UNITS)
     url = "https://127.0.0.1:" + "".join(re.findall(r'addr: ":(\d+)"', read_text(ETC + "/config.yml")))
     place = read_text(ETC + "/place").strip() or "its storage"
-    status, _body = node.http_get(url + LAYER % re.sub("[^a-z0-9]+", "-", node.request.get("name", "")), login(), SECONDS)
+    status, _body = node.http_get(
+        url + LAYER % re.sub("[^a-z0-9]+", "-", node.request.get("name", "")), login(), SECONDS
+    )
     if status == 404:  # Somebody may have deleted that image, and then any other proves the storage.
         status, body = node.http_get(url + "/v2/_catalog?n=1", login(), SECONDS)
         if status == 200 and not json.loads(body.decode()).get("repositories"):

@@ -16,7 +16,11 @@ ACCOUNT = "clusterctl-registry"
 ETC = "/etc/clusterctl-registry"
 KEY, USERS = ETC + "/server.key", ETC + "/htpasswd"
 PROGRAM = "/usr/bin/docker-registry"
-UNIT, BOOT_UNIT, MOUNT_UNIT = "clusterctl-registry.service", "clusterctl-registry-boot.service", "srv-clusterctl_images.mount"
+UNIT, BOOT_UNIT, MOUNT_UNIT = (
+    "clusterctl-registry.service",
+    "clusterctl-registry-boot.service",
+    "srv-clusterctl_images.mount",
+)
 
 
 def must(module: Any, words: List[str], data: Optional[str] = None) -> str:
@@ -39,7 +43,9 @@ def account_commands(uid: int) -> List[List[str]]:
         return commands + [["useradd", "-u", str(uid), "-g", ACCOUNT, "-d", home, "-M", ACCOUNT]]
     if (user.pw_uid, user.pw_gid, user.pw_dir) != (uid, uid, home):
         commands += [["usermod", "-u", str(uid), "-g", ACCOUNT, "-d", home, ACCOUNT]]
-    return commands + ([["usermod", "-L", ACCOUNT]] if re.search("(?m)^%s:[^!]" % ACCOUNT, read_text("/etc/shadow")) else [])
+    return commands + (
+        [["usermod", "-L", ACCOUNT]] if re.search("(?m)^%s:[^!]" % ACCOUNT, read_text("/etc/shadow")) else []
+    )
 
 
 def request(module: Any) -> str:
@@ -50,7 +56,10 @@ def request(module: Any) -> str:
 
 def major_version(module: Any) -> int:
     """Returns 0 if the package is not installed."""
-    found = re.match(r"(?:\d+:)?(\d+)\.", module.run_command(["dpkg-query", "--show", "--showformat=${Version}", "docker-registry"])[1])
+    found = re.match(
+        r"(?:\d+:)?(\d+)\.",
+        module.run_command(["dpkg-query", "--show", "--showformat=${Version}", "docker-registry"])[1],
+    )
     return int(found.group(1)) if found else 0
 
 
@@ -68,7 +77,11 @@ def prepare(module: Any, service: Service) -> Dict[str, Any]:
     csr = request(module)
     is_usable = bool(csr) or module.run_command(["openssl", "pkey", "-noout", "-in", KEY])[0] == 0
     if not is_usable:
-        key = "" if module.check_mode else must(module, ["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"])
+        key = (
+            ""
+            if module.check_mode
+            else must(module, ["openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"])
+        )
         service.write({"path": KEY, "content": key or "a new key", "mode": "0640", "group": ACCOUNT})
     elif service.files.attributes(KEY, 0o640, "root", ACCOUNT):
         service.files.note("set mode or owner of", KEY)
@@ -79,8 +92,12 @@ def prepare(module: Any, service: Service) -> Dict[str, Any]:
 
 def users_text(module: Any) -> str:
     """Each hash has a new salt, so they are made only if one is wrong, missing or too many."""
-    users, present = [(name, str(password)) for name, password in json.loads(module.params["users"]).items()], read_text(USERS)
-    if len(present.split()) == len(users) and all(module.run_command(["htpasswd", "-vi", USERS, name], data=password)[0] == 0 for name, password in users):
+    users, present = [
+        (name, str(password)) for name, password in json.loads(module.params["users"]).items()
+    ], read_text(USERS)
+    if len(present.split()) == len(users) and all(
+        module.run_command(["htpasswd", "-vi", USERS, name], data=password)[0] == 0 for name, password in users
+    ):
         return str(present)
     return "".join(must(module, ["htpasswd", "-niB", name], password).strip() + "\n" for name, password in users)
 

@@ -1,4 +1,7 @@
-"""Verifies a replica. It is asked with curl and the options in curlrc, as keepalived asks it. `module.params` are those of distribution_node."""
+"""Verifies a replica.
+
+It is asked with curl and the options in curlrc, as keepalived asks it. `module.params` are those of distribution_node.
+"""
 
 import hashlib
 import json
@@ -18,16 +21,35 @@ def digest(data: bytes) -> str:
 
 # The one layer of this image is an empty archive. The image never changes, so the registry does not grow.
 LAYER = bytes(1024)
-CONFIG = json.dumps({"architecture": "amd64", "os": "linux", "rootfs": {"type": "layers", "diff_ids": [digest(LAYER)]}}).encode()
+CONFIG = json.dumps(
+    {"architecture": "amd64", "os": "linux", "rootfs": {"type": "layers", "diff_ids": [digest(LAYER)]}}
+).encode()
 MANIFEST_TYPE = "application/vnd.docker.distribution.manifest.v2+json"
-MANIFEST = json.dumps({"schemaVersion": 2, "mediaType": MANIFEST_TYPE,
-                       "config": {"mediaType": "application/vnd.docker.container.image.v1+json", "size": len(CONFIG), "digest": digest(CONFIG)},
-                       "layers": [{"mediaType": "application/vnd.docker.image.rootfs.diff.tar", "size": len(LAYER), "digest": digest(LAYER)}]}).encode()
+MANIFEST = json.dumps(
+    {
+        "schemaVersion": 2,
+        "mediaType": MANIFEST_TYPE,
+        "config": {
+            "mediaType": "application/vnd.docker.container.image.v1+json",
+            "size": len(CONFIG),
+            "digest": digest(CONFIG),
+        },
+        "layers": [
+            {"mediaType": "application/vnd.docker.image.rootfs.diff.tar", "size": len(LAYER), "digest": digest(LAYER)}
+        ],
+    }
+).encode()
 
 
 def curl(*words: str, data: bytes = b"") -> bytes:
     try:
-        done = subprocess.run(["curl", "--config", ETC + "/curlrc", *words], input=data, stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False)
+        done = subprocess.run(
+            ["curl", "--config", ETC + "/curlrc", *words],
+            input=data,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            check=False,
+        )
     except OSError as error:
         raise Problem("curl: %s" % error.strerror) from error
     if done.returncode:
@@ -48,7 +70,10 @@ def push_and_pull(server: str, repository: str) -> None:
     for upload, blob in zip(uploads, (LAYER, CONFIG)):
         put("%s%s&digest=%s" % (server, upload, digest(blob)), "application/octet-stream", blob)
     put(url + "/manifests/latest", MANIFEST_TYPE, MANIFEST)
-    if curl("--header", "Accept: " + MANIFEST_TYPE, url + "/manifests/latest", url + "/blobs/" + digest(LAYER)) != MANIFEST + LAYER:
+    if (
+        curl("--header", "Accept: " + MANIFEST_TYPE, url + "/manifests/latest", url + "/blobs/" + digest(LAYER))
+        != MANIFEST + LAYER
+    ):
         raise Problem("it differs from what was pushed")
 
 
@@ -77,9 +102,15 @@ def output_of(module: Any, program: str, *words: str) -> str:
 
 
 def verify(module: Any, _service: Any) -> Dict[str, Any]:
-    found: Dict[str, Any] = {"version": output_of(module, "dpkg-query", "--show", "--showformat=${Version}", "docker-registry"),
-                             "certificate_ends": first_end(module, [ETC + "/server.crt"]),
-                             "trouble": trouble(module) if module.params["running"] else ""}
+    found: Dict[str, Any] = {
+        "version": output_of(module, "dpkg-query", "--show", "--showformat=${Version}", "docker-registry"),
+        "certificate_ends": first_end(module, [ETC + "/server.crt"]),
+        "trouble": trouble(module) if module.params["running"] else "",
+    }
     folder = module.params["folder"]  # It may be a share that hangs.
-    space = output_of(module, "timeout", "--signal=KILL", "5", "df", "--block-size=1M", "--output=avail", folder).split() if folder else []
+    space = (
+        output_of(module, "timeout", "--signal=KILL", "5", "df", "--block-size=1M", "--output=avail", folder).split()
+        if folder
+        else []
+    )
     return dict(found, free_mb=int(space[-1])) if space and space[-1].isdecimal() else found

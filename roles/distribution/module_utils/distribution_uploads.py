@@ -1,7 +1,8 @@
 """Stops and resumes the uploads of one replica without failing a pull.
 
-The registry reads this setting only when it starts. The read-only mode outlasts a reboot, because another replica may still be deleting.
-A timer on the node ends it even if nobody comes back to do so. After a reboot that timer starts anew, so no clock has to be right.
+The registry reads this setting only when it starts. The read-only mode outlasts a reboot, because another replica may
+still be deleting. A timer on the node ends it even if nobody comes back to do so. After a reboot that timer starts
+anew, so no clock has to be right.
 """
 
 import contextlib
@@ -22,7 +23,11 @@ UNITS = "/etc/systemd/system"
 DROP_IN = "%s/%s.d/clusterctl-prune.conf" % (UNITS, UNIT)
 READ_ONLY = "[Service]\nEnvironment='REGISTRY_STORAGE_MAINTENANCE={readonly: {enabled: true}}'\n"
 TIMER = "clusterctl-registry-writable.timer"
-TIMER_FILES = (UNITS + "/timers.target.wants/" + TIMER, UNITS + "/" + TIMER, UNITS + "/" + TIMER.replace(".timer", ".service"))
+TIMER_FILES = (
+    UNITS + "/timers.target.wants/" + TIMER,
+    UNITS + "/" + TIMER,
+    UNITS + "/" + TIMER.replace(".timer", ".service"),
+)
 ESTABLISHED = "01"
 QUIET_SECONDS, HELD_SECONDS, START_SECONDS = 20, 3, 30
 
@@ -93,8 +98,15 @@ class Uploads:
     def set_timer(self, seconds: int) -> None:
         """The timer's service removes its own file, so it has only one command."""
         link, timer, service = TIMER_FILES
-        steps = ["iptables -w -D " + self.hold, "systemctl stop " + TIMER, "rm -f " + " ".join((DROP_IN,) + TIMER_FILES), "rmdir " + os.path.dirname(DROP_IN),
-                 "systemctl daemon-reload", "systemctl try-restart " + UNIT, "true"]
+        steps = [
+            "iptables -w -D " + self.hold,
+            "systemctl stop " + TIMER,
+            "rm -f " + " ".join((DROP_IN,) + TIMER_FILES),
+            "rmdir " + os.path.dirname(DROP_IN),
+            "systemctl daemon-reload",
+            "systemctl try-restart " + UNIT,
+            "true",
+        ]
         write_unit(service, "[Service]\nType=oneshot\nExecStart=/bin/sh -c '%s'\n" % "; ".join(steps))
         write_unit(timer, "[Timer]\nOnActiveSec=%d\nAccuracySec=1s\n[Install]\nWantedBy=timers.target\n" % seconds)
         self.must("systemctl", "enable", TIMER)

@@ -13,7 +13,8 @@ options:
   marker: {type: path, required: true, description: The file which shows that clusterctl manages the engine.}
   marker_text: {type: str, default: "", description: The text of that file.}
   proxy_file: {type: path, required: true, description: The role's drop-in with the proxies.}
-  repository_paths: {type: list, elements: path, default: [], description: The files of a package source that the role has added.}
+  repository_paths: {type: list, elements: path, default: [], description: The files of a package source that the role
+    has added.}
   absent: {type: list, elements: path, default: [], description: The paths that the node's variables would remove.}
 author: [clusterctl]
 """
@@ -44,13 +45,22 @@ from ansible.module_utils.docker_site_networks import pool_remarks
 
 PATHS = {"type": "list", "elements": "path", "default": []}
 ARGUMENTS = {
-    "op": {"type": "str", "required": True, "choices": ["describe", "adopt"]}, "family": {"type": "str", "default": ""},
-    "marker": {"type": "path", "required": True}, "marker_text": {"type": "str", "default": ""}, "proxy_file": {"type": "path", "required": True},
-    "repository_paths": PATHS, "absent": PATHS,
+    "op": {"type": "str", "required": True, "choices": ["describe", "adopt"]},
+    "family": {"type": "str", "default": ""},
+    "marker": {"type": "path", "required": True},
+    "marker_text": {"type": "str", "default": ""},
+    "proxy_file": {"type": "path", "required": True},
+    "repository_paths": PATHS,
+    "absent": PATHS,
 }
-# Each row holds an edition, and its packages as vars/<family>.yml lists them: that of the engine, that of the client, and further ones.
-EDITIONS = (("distribution", ["docker.io", "docker-cli?"]), ("ce", ["docker-ce", "docker-ce-cli", "containerd.io"]),
-            ("mcr", ["docker-ee", "docker-ee-cli?", "containerd.io?"]), ("cs", ["docker-engine"]))
+# Each row holds an edition, and its packages as vars/<family>.yml lists them: that of the engine, that of the client,
+# and further ones.
+EDITIONS = (
+    ("distribution", ["docker.io", "docker-cli?"]),
+    ("ce", ["docker-ce", "docker-ce-cli", "containerd.io"]),
+    ("mcr", ["docker-ee", "docker-ee-cli?", "containerd.io?"]),
+    ("cs", ["docker-engine"]),
+)
 
 
 def describe_packages(module: Any, told: Description, running: str) -> None:
@@ -59,18 +69,27 @@ def describe_packages(module: Any, told: Description, running: str) -> None:
     edition, specs = next((row for row in EDITIONS if installed_version(module, family, row[1][0])), ("", []))
     if not edition:
         told.vars["docker_packages"] = []
-        told.remark("engine_packages", "the engine comes from no package that clusterctl knows, so `service upgrade` cannot upgrade it",
-                    "give new machines docker_packages of their own")
+        told.remark(
+            "engine_packages",
+            "the engine comes from no package that clusterctl knows, so `service upgrade` cannot upgrade it",
+            "give new machines docker_packages of their own",
+        )
         return
     versions = {spec: installed_version(module, family, spec.rstrip("?")) for spec in specs}
     told.vars["docker_edition"] = edition
-    if any(not found and (not spec.endswith("?") or version_to_be(module, family, spec[:-1], update=False)) for spec, found in versions.items()):
+    if any(
+        not found and (not spec.endswith("?") or version_to_be(module, family, spec[:-1], update=False))
+        for spec, found in versions.items()
+    ):
         told.vars["docker_packages"] = [spec for spec in specs if versions[spec]]
     number = re.split(r"[^\d.]", running)[0].rstrip(".")
     if number and all(version_matches(versions[spec], number) for spec in specs[:2] if versions[spec]):
         told.vars["docker_version"] = number
     if edition != "distribution":
-        told.need("docker_repository", "a new machine needs a source for the package %s, and docker_repository_key_file with it" % specs[0])
+        told.need(
+            "docker_repository",
+            "a new machine needs a source for the package %s, and docker_repository_key_file with it" % specs[0],
+        )
 
 
 def describe_settings(service: Service, told: Description, present: Settings) -> None:
@@ -82,11 +101,16 @@ def describe_settings(service: Service, told: Description, present: Settings) ->
     if service.before.is_in_service():
         service.params = {"data_root": root, "log_options": DEFAULT_LOG_OPTIONS, "options": {}}
         told.vars.update(variables.variables_of_role(present, service.sources()))
-    told.vars.update(docker_data_root=root, docker_daemon_options=dict(options, **told.vars.get("docker_daemon_options", {})))
+    told.vars.update(
+        docker_data_root=root, docker_daemon_options=dict(options, **told.vars.get("docker_daemon_options", {}))
+    )
     secret = variables.secret_keys(dict(flags, **present))
     if secret:
-        told.remark("engine_secrets", "these settings of the engine may hold a password, so they stay on the machine: " + ", ".join(secret),
-                    "a new machine gets them only from docker_daemon_options")
+        told.remark(
+            "engine_secrets",
+            "these settings of the engine may hold a password, so they stay on the machine: " + ", ".join(secret),
+            "a new machine gets them only from docker_daemon_options",
+        )
 
 
 def describe_surroundings(module: Any, told: Description) -> None:
@@ -96,14 +120,29 @@ def describe_surroundings(module: Any, told: Description) -> None:
     elif env:
         told.vars["env"] = env
     elif any(key == "Environment" and "_proxy=" in value.lower() for key, value in dockerd.unit_lines()):
-        told.remark("engine_proxy", "docker.service has proxy settings of its own, which stay", "give a new machine the variable env")
-    if told.vars.get("docker_edition", "distribution") == "distribution" and any(map(os.path.exists, module.params["repository_paths"])):
-        told.need("docker_repository", "this node keeps the source of its engine, but a new machine needs this variable or docker_packages_dir")
+        told.remark(
+            "engine_proxy",
+            "docker.service has proxy settings of its own, which stay",
+            "give a new machine the variable env",
+        )
+    if told.vars.get("docker_edition", "distribution") == "distribution" and any(
+        map(os.path.exists, module.params["repository_paths"])
+    ):
+        told.need(
+            "docker_repository",
+            "this node keeps the source of its engine, but a new machine needs this variable or docker_packages_dir",
+        )
     state = show(module, SERVICE)[0]
     if state.get("UnitFileState") == "disabled":
-        told.remark("engine_not_enabled", "docker.service is not enabled for boot", "run `systemctl enable docker.service` on the machine")
+        told.remark(
+            "engine_not_enabled",
+            "docker.service is not enabled for boot",
+            "run `systemctl enable docker.service` on the machine",
+        )
     if replaced(state):
-        told.remark("restart_due", "the engine's program was replaced after its start, so the next restart runs another one")
+        told.remark(
+            "restart_due", "the engine's program was replaced after its start, so the next restart runs another one"
+        )
 
 
 def docker_users() -> List[str]:
@@ -117,12 +156,23 @@ def describe(module: Any) -> Dict[str, Any]:
     told, service, info = Description("docker"), Service(module), engine_info()
     present = service.present()
     if info is None and show(module, SERVICE)[0].get("ActiveState") != "active" and in_use.engine_processes():
-        told.problem("engine_unmanaged", "the engine runs outside docker.service, for example from a snap or a shell",
-                     "drain the node, stop that engine, and start docker.service with the same data folder")
+        told.problem(
+            "engine_unmanaged",
+            "the engine runs outside docker.service, for example from a snap or a shell",
+            "drain the node, stop that engine, and start docker.service with the same data folder",
+        )
     elif info is None:
-        told.problem("engine_stopped", "no engine answers on this machine", "start docker.service there, or commission the machine if it has no engine")
+        told.problem(
+            "engine_stopped",
+            "no engine answers on this machine",
+            "start docker.service there, or commission the machine if it has no engine",
+        )
     elif present is None:
-        told.problem("daemon_option", "%s is no valid JSON, so the engine would not start again" % service.path, "correct the file")
+        told.problem(
+            "daemon_option",
+            "%s is no valid JSON, so the engine would not start again" % service.path,
+            "correct the file",
+        )
     else:
         told.found(info.get("ServerVersion", ""))
         describe_packages(module, told, info.get("ServerVersion", ""))
@@ -133,7 +183,11 @@ def describe(module: Any) -> Dict[str, Any]:
             told.remark(**remark)
         for finding in settings_findings(info, present, told.vars["docker_data_root"]):
             if finding.get("broken"):
-                told.problem(finding["code"], finding["message"] + ", but its settings name another folder", "correct data-root in " + service.path)
+                told.problem(
+                    finding["code"],
+                    finding["message"] + ", but its settings name another folder",
+                    "correct data-root in " + service.path,
+                )
             else:
                 told.remark(finding["code"], finding["message"], "the next restart of the engine applies them")
     return {"changed": False, "description": told.fields}
@@ -149,16 +203,24 @@ def adopt(module: Any) -> Dict[str, Any]:
     present, is_new = service.present(), not os.path.exists(module.params["marker"])
     if present is None:
         raise Problem("%s is no valid JSON: correct the file" % service.path)
-    found = dict({} if is_new else known, invocation=state.get("InvocationID", ""), program=program_stamp(module.get_bin_path("dockerd")))
+    found = dict(
+        {} if is_new else known,
+        invocation=state.get("InvocationID", ""),
+        program=program_stamp(module.get_bin_path("dockerd")),
+    )
     found["kept_keys"] = joined(found.get("kept_keys", []), variables.secret_keys(present))
-    found["kept_paths"] = joined(found.get("kept_paths", []), [path for path in module.params["absent"] if os.path.exists(path)])
+    found["kept_paths"] = joined(
+        found.get("kept_paths", []), [path for path in module.params["absent"] if os.path.exists(path)]
+    )
     if is_new:
         found["units"] = in_use.unit_states(module)
     if found != known:
         write_note(FOUND, found, durable=True)
     if is_new:
         service.found = found
-        Record(SERVICE).remember(digest_of(service.kept_files(module.params["absent"]) + service.settings_files(present), [], {}), state)
+        Record(SERVICE).remember(
+            digest_of(service.kept_files(module.params["absent"]) + service.settings_files(present), [], {}), state
+        )
         os.makedirs(os.path.dirname(module.params["marker"]), 0o755, exist_ok=True)
         with open(module.params["marker"] + ".new", "w", encoding="ascii") as marker:
             marker.write(module.params["marker_text"])

@@ -50,14 +50,20 @@ GENERATED = re.compile(r"[0-9a-f]{64}$|.*\.[0-9a-z]{25}$")
 
 def from_engine(engine: Any) -> Tuple[Dict[str, str], List[str]]:
     """Returns the names of the containers by id, and the names of the local volumes."""
-    containers = {one["Id"]: (one.get("Names") or [one["Id"]])[0] for one in engine.get("/containers/json", {"all": "true"}) if not is_probe(one)}
+    containers = {
+        one["Id"]: (one.get("Names") or [one["Id"]])[0]
+        for one in engine.get("/containers/json", {"all": "true"})
+        if not is_probe(one)
+    }
     volumes = (engine.get("/volumes") or {}).get("Volumes") or []
     return containers, [one["Name"] for one in volumes if one.get("Driver") == "local" and not is_guard(one)]
 
 
 def is_guard(volume: Dict[str, Any]) -> bool:
     """The role swarm places these volumes, which cannot be mounted and hold no data."""
-    return bool(GUARD_LABELS & set(volume.get("Labels") or {})) and (volume.get("Options") or {}).get("device", "").startswith("/proc/")
+    return bool(GUARD_LABELS & set(volume.get("Labels") or {})) and (volume.get("Options") or {}).get(
+        "device", ""
+    ).startswith("/proc/")
 
 
 def chosen_names_first(names: List[str]) -> List[str]:
@@ -76,18 +82,32 @@ def contents(engine: Any, root: str, adopted: bool = False, wipe: bool = False) 
         kept_containers, kept_volumes = set(by_id), set(all_volumes)
     elif before.last.get("adopted"):
         kept_containers, kept_volumes = set(), set()
-    containers = [name.lstrip("/") for container_id, name in by_id.items() if not kept_containers & {container_id, name.lstrip("/")}]
+    containers = [
+        name.lstrip("/")
+        for container_id, name in by_id.items()
+        if not kept_containers & {container_id, name.lstrip("/")}
+    ]
     volumes = [name for name in all_volumes if name not in kept_volumes]
-    return {"v": 1, "containers": chosen_names_first(containers), "container_count": len(containers),
-            "volumes": chosen_names_first(volumes), "volume_count": len(volumes)}
+    return {
+        "v": 1,
+        "containers": chosen_names_first(containers),
+        "container_count": len(containers),
+        "volumes": chosen_names_first(volumes),
+        "volume_count": len(volumes),
+    }
 
 
 def main() -> None:
     flag = {"type": "bool", "default": False}
-    module = AnsibleModule(argument_spec={"socket": {"type": "path", "default": "/var/run/docker.sock"}, "adopted": flag, "wipe": flag},
-                           supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={"socket": {"type": "path", "default": "/var/run/docker.sock"}, "adopted": flag, "wipe": flag},
+        supports_check_mode=True,
+    )
     engine = Engine(module.params["socket"], timeout=8)
-    module.exit_json(changed=False, contents=contents(engine, dockerd.configured_root(), module.params["adopted"], module.params["wipe"]))
+    module.exit_json(
+        changed=False,
+        contents=contents(engine, dockerd.configured_root(), module.params["adopted"], module.params["wipe"]),
+    )
 
 
 if __name__ == "__main__":

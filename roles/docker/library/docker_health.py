@@ -28,7 +28,8 @@ module: docker_health
 short_description: Examine what containers need on a node
 options:
   operation:
-    description: C(check) judges a node before the work, C(verify) examines its engine, and C(repair) restores forwarding, bridges and firewall rules.
+    description: C(check) judges a node before the work, C(verify) examines its engine, and C(repair) restores
+      forwarding, bridges and firewall rules.
     type: str
     required: true
     choices: [check, verify, repair]
@@ -37,17 +38,20 @@ options:
   log_options: {description: The wanted limits of logs (verify)., type: dict, default: {}}
   marker: {description: A file which shows that clusterctl has set up the engine (check)., type: path, default: ""}
   node: {description: The fact C(clusterctl_node)., type: dict, default: {}}
-  drifted: {description: Whether the engine has yet to be restarted with the wanted settings (verify)., type: bool, default: false}
+  drifted: {description: Whether the engine has yet to be restarted with the wanted settings (verify)., type: bool,
+    default: false}
   min_free_mb: {description: Less free space is a warning (verify)., type: int, default: 0}
   start_probe: {description: Whether to start a container (verify)., type: bool, default: false}
-  more_follows: {description: "The job goes on with this node, so the container may still be there at the end (verify).", type: bool, default: false}
+  more_follows: {description: "The job goes on with this node, so the container may still be there at the end
+    (verify).", type: bool, default: false}
   wait: {description: Seconds to wait for the engine., type: int, default: 0}
 author: [clusterctl]
 """
 
 RETURN = r"""
 problems: {description: entries for clusterctl_problems, type: list, elements: dict, returned: by check}
-findings: {description: "warnings, and with C(broken) what makes the engine unhealthy", type: list, elements: dict, returned: by check and verify}
+findings: {description: "warnings, and with C(broken) what makes the engine unhealthy", type: list, elements: dict,
+  returned: by check and verify}
 version: {description: the engine's version, type: str, returned: by verify}
 driver: {description: the engine's storage driver, type: str, returned: by verify}
 """
@@ -63,15 +67,38 @@ def carrying_interfaces(node: Dict[str, Any]) -> Dict[str, str]:
 def check(module: Any) -> Dict[str, Any]:
     given = module.params
     is_new = not os.path.exists(given["marker"])
-    found = planned_findings(dict(read_note(settings_path(unit_flags())), **given["options"]), carrying_interfaces(given["node"])) if is_new else []
-    refused = [{"service": "docker", "code": one["code"], "message": one["message"], "hint": one["hint"]} for one in found if one.get("refused")]
-    return {"problems": DataDisk(UNIT, given["data_root"]).problems("docker", is_new) + refused,
-            "findings": [dict(one, service="docker", verified=True) for one in found if not one.get("refused")]}
+    found = (
+        planned_findings(
+            dict(read_note(settings_path(unit_flags())), **given["options"]), carrying_interfaces(given["node"])
+        )
+        if is_new
+        else []
+    )
+    refused = [
+        {"service": "docker", "code": one["code"], "message": one["message"], "hint": one["hint"]}
+        for one in found
+        if one.get("refused")
+    ]
+    return {
+        "problems": DataDisk(UNIT, given["data_root"]).problems("docker", is_new) + refused,
+        "findings": [dict(one, service="docker", verified=True) for one in found if not one.get("refused")],
+    }
 
 
 def invalid_file_findings(module: Any) -> List[Dict[str, Any]]:
     obstacle = start_obstacle(module)
-    return [{"code": "engine_settings_invalid", "fault": True, "message": obstacle, "hint": "clusterctl node update rewrites it"}] if obstacle else []
+    return (
+        [
+            {
+                "code": "engine_settings_invalid",
+                "fault": True,
+                "message": obstacle,
+                "hint": "clusterctl node update rewrites it",
+            }
+        ]
+        if obstacle
+        else []
+    )
 
 
 def verify(module: Any) -> Dict[str, Any]:
@@ -80,16 +107,25 @@ def verify(module: Any) -> Dict[str, Any]:
         info = engine.info(given["wait"])
     except EngineError as error:
         message, cause = engine_trouble(module) or (str(error), "stopped")
-        return {"findings": disk_findings({"DockerRootDir": given["data_root"]}, given["min_free_mb"]) + [{"code": cause, "broken": True, "message": message}]}
+        return {
+            "findings": disk_findings({"DockerRootDir": given["data_root"]}, given["min_free_mb"])
+            + [{"code": cause, "broken": True, "message": message}]
+        }
     networks = engine.get("/networks")
     found = disk_findings(info, given["min_free_mb"]) + Forwarding(module, settings).findings(networks)
     if lacks_containerd(module):
         found.append({"code": "stopped", "broken": True, "message": CONTAINERD + " is not running"})
     if not info.get("Driver"):
         found.append({"code": "storage_driver", "broken": True, "message": "the engine has no storage driver"})
-    found += invalid_file_findings(module) if given["drifted"] else settings_findings(info, settings, given["data_root"])
+    found += (
+        invalid_file_findings(module) if given["drifted"] else settings_findings(info, settings, given["data_root"])
+    )
     unit = running_unit(module, UNIT)
-    found += unit.findings() + proxy_findings(unit, settings, given["options"], {} if given["drifted"] else info) + log_findings(unit, given["log_options"])
+    found += (
+        unit.findings()
+        + proxy_findings(unit, settings, given["options"], {} if given["drifted"] else info)
+        + log_findings(unit, given["log_options"])
+    )
     if given["start_probe"] and not module.check_mode and not any(finding.get("broken") for finding in found):
         found += start_findings(engine, not given["more_follows"])
     found += blocker_findings(module, carrying_interfaces(given["node"]).values())
@@ -111,10 +147,17 @@ def repair(module: Any) -> Dict[str, Any]:
 
 OPERATIONS = {"check": check, "verify": verify, "repair": repair}
 ARGUMENTS = {
-    "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)}, "data_root": {"type": "path", "required": True},
-    "options": {"type": "dict", "default": {}}, "marker": {"type": "path", "default": ""}, "node": {"type": "dict", "default": {}},
-    "drifted": {"type": "bool", "default": False}, "min_free_mb": {"type": "int", "default": 0}, "start_probe": {"type": "bool", "default": False},
-    "wait": {"type": "int", "default": 0}, "log_options": {"type": "dict", "default": {}}, "more_follows": {"type": "bool", "default": False},
+    "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)},
+    "data_root": {"type": "path", "required": True},
+    "options": {"type": "dict", "default": {}},
+    "marker": {"type": "path", "default": ""},
+    "node": {"type": "dict", "default": {}},
+    "drifted": {"type": "bool", "default": False},
+    "min_free_mb": {"type": "int", "default": 0},
+    "start_probe": {"type": "bool", "default": False},
+    "wait": {"type": "int", "default": 0},
+    "log_options": {"type": "dict", "default": {}},
+    "more_follows": {"type": "bool", "default": False},
 }
 
 

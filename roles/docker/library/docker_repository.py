@@ -5,16 +5,20 @@ DOCUMENTATION = r"""
 module: docker_repository
 short_description: A repository, or a folder of packages, for apt or dnf
 description:
-  - Either O(url), or O(files) that the action C(clusterctl_send) brings from the control host. These become a repository of the node's own.
+  - Either O(url), or O(files) that the action C(clusterctl_send) brings from the control host. These become a
+    repository of the node's own.
   - After a change the package manager reads its lists anew.
 options:
   family: {type: str, required: true, choices: [Debian, RedHat], description: Family of the operating system.}
   url: {type: str, default: "", description: Address of the repository.}
-  suite: {type: str, default: "", description: "Suite of an apt repository. Empty is the code name of the node's release."}
+  suite: {type: str, default: "", description: "Suite of an apt repository. Empty is the code name of the node's
+    release."}
   components: {type: list, elements: str, default: [], description: Components of an apt repository.}
   key: {type: str, default: "", description: The public key that signs the repository (armored).}
-  files: {type: list, elements: dict, default: [], description: "Packages that are wanted, each with C(name) and C(size)."}
-  copies: {type: dict, default: {}, description: "Paths of packages on the node, by name. They are moved into the node's own repository."}
+  files: {type: list, elements: dict, default: [], description: "Packages that are wanted, each with C(name) and
+    C(size)."}
+  copies: {type: dict, default: {}, description: "Paths of packages on the node, by name. They are moved into the node's
+    own repository."}
   folder: {type: path, default: /var/lib/clusterctl-node/docker-packages, description: "The node's own repository."}
   root: {type: path, default: /, description: Where the configuration of the package manager is.}
 author: [clusterctl]
@@ -49,7 +53,10 @@ from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 
 KEYS = {"Debian": "etc/apt/keyrings/clusterctl-docker.asc", "RedHat": "etc/pki/rpm-gpg/clusterctl-docker.asc"}
-SOURCES = {"Debian": "etc/apt/sources.list.d/clusterctl-docker.list", "RedHat": "etc/yum.repos.d/clusterctl-docker.repo"}
+SOURCES = {
+    "Debian": "etc/apt/sources.list.d/clusterctl-docker.list",
+    "RedHat": "etc/yum.repos.d/clusterctl-docker.repo",
+}
 STAMP = "var/lib/apt/periodic/clusterctl-update"  # the time at which the role base last fetched the lists
 
 
@@ -75,14 +82,26 @@ def source_of(params: Dict[str, Any]) -> str:
 
 
 def has_own_entry(params: Dict[str, Any]) -> bool:
-    """Returns whether the node's own sources name the repository. apt stops working if a second entry names another key for it."""
-    if params["family"] != "Debian" or not params["url"] or os.path.exists(os.path.join(params["root"], SOURCES["Debian"])):
+    """Returns whether the node's own sources name the repository. apt stops working if a second entry names another key
+    for it.
+    """
+    if (
+        params["family"] != "Debian"
+        or not params["url"]
+        or os.path.exists(os.path.join(params["root"], SOURCES["Debian"]))
+    ):
         return False
     wanted = {params["url"].rstrip("/"), (params["suite"] or code_name(params["root"])).rstrip("/")}
-    for pattern, separator in (("sources.list", r"\n"), ("sources.list.d/*.list", r"\n"), ("sources.list.d/*.sources", r"\n\s*\n")):
+    for pattern, separator in (
+        ("sources.list", r"\n"),
+        ("sources.list.d/*.list", r"\n"),
+        ("sources.list.d/*.sources", r"\n\s*\n"),
+    ):
         for path in glob.glob(os.path.join(params["root"], "etc/apt", pattern)):
             for entry in re.split(separator, re.sub(r"#.*", "", read_text(path))):
-                if wanted | {"deb"} <= {word.rstrip("/") for word in entry.split()} and not re.search(r"^Enabled:\s*no", entry, re.I | re.M):
+                if wanted | {"deb"} <= {word.rstrip("/") for word in entry.split()} and not re.search(
+                    r"^Enabled:\s*no", entry, re.I | re.M
+                ):
                     return True
     return False
 
@@ -92,17 +111,29 @@ def entry_of(module: Any, folder: str, name: str) -> str:
     path = os.path.join(folder, name)
     code, out, error = module.run_command(["dpkg-deb", "--field", path])
     if code != 0:
-        raise Problem("%s is no package: %s" % (name, error.strip().splitlines()[-1] if error.strip() else "dpkg-deb does not read it"))
+        raise Problem(
+            "%s is no package: %s"
+            % (name, error.strip().splitlines()[-1] if error.strip() else "dpkg-deb does not read it")
+        )
     digest = hashlib.sha256()
     with open(path, "rb") as handle:
         for part in iter(lambda: handle.read(1 << 20), b""):
             digest.update(part)
-    return "%s\nFilename: ./%s\nSize: %d\nSHA256: %s\n" % (out.strip("\n"), name, os.path.getsize(path), digest.hexdigest())
+    return "%s\nFilename: ./%s\nSize: %d\nSHA256: %s\n" % (
+        out.strip("\n"),
+        name,
+        os.path.getsize(path),
+        digest.hexdigest(),
+    )
 
 
 def lacking(folder: str, files: List[Dict[str, Any]]) -> List[str]:
-    return [one["name"] for one in files
-            if not os.path.isfile(os.path.join(folder, one["name"])) or os.path.getsize(os.path.join(folder, one["name"])) != one["size"]]
+    return [
+        one["name"]
+        for one in files
+        if not os.path.isfile(os.path.join(folder, one["name"]))
+        or os.path.getsize(os.path.join(folder, one["name"])) != one["size"]
+    ]
 
 
 def take(module: Any, folder: str) -> None:
@@ -127,7 +158,10 @@ def converge(module: Any, files: Any) -> List[str]:
     """Names of packages that are missing."""
     params = module.params
     if params["files"] and params["family"] == "RedHat":
-        raise Problem("docker_packages_dir works on Debian and Ubuntu only: make the folder a repository (createrepo_c) and set docker_repository to it")
+        raise Problem(
+            "docker_packages_dir works on Debian and Ubuntu only: make the folder a repository (createrepo_c) and set"
+            " docker_repository to it"
+        )
     if has_own_entry(params):
         return []
     missing = lacking(params["folder"], params["files"])
@@ -139,11 +173,15 @@ def converge(module: Any, files: Any) -> List[str]:
             take(module, params["folder"])
     plain = {"mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False}
     if params["key"]:
-        files.file(dict(plain, path=os.path.join(params["root"], KEYS[params["family"]]), content=params["key"].strip() + "\n"))
+        files.file(
+            dict(plain, path=os.path.join(params["root"], KEYS[params["family"]]), content=params["key"].strip() + "\n")
+        )
     files.file(dict(plain, path=os.path.join(params["root"], SOURCES[params["family"]]), content=source_of(params)))
     if files.changes:
         files.absent(os.path.join(params["root"], STAMP))
-        if not module.check_mode:  # The role base fetches lists that are older than a source, even if apt itself fetched them.
+        if (
+            not module.check_mode
+        ):  # The role base fetches lists that are older than a source, even if apt itself fetched them.
             os.utime(os.path.join(params["root"], SOURCES[params["family"]]))
     return []
 
@@ -152,11 +190,19 @@ def main() -> None:
     text = {"type": "str", "default": ""}
     module = AnsibleModule(
         argument_spec={
-            "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]}, "url": {"type": "str", "default": "", "no_log": True}, "suite": text,
-            "components": {"type": "list", "elements": "str", "default": []}, "key": {"type": "str", "default": "", "no_log": False},
-            "files": {"type": "list", "elements": "dict", "default": [],
-                      "options": {"name": {"type": "str", "required": True}, "size": {"type": "int", "required": True}}},
-            "copies": {"type": "dict", "default": {}}, "folder": {"type": "path", "default": "/var/lib/clusterctl-node/docker-packages"},
+            "family": {"type": "str", "required": True, "choices": ["Debian", "RedHat"]},
+            "url": {"type": "str", "default": "", "no_log": True},
+            "suite": text,
+            "components": {"type": "list", "elements": "str", "default": []},
+            "key": {"type": "str", "default": "", "no_log": False},
+            "files": {
+                "type": "list",
+                "elements": "dict",
+                "default": [],
+                "options": {"name": {"type": "str", "required": True}, "size": {"type": "int", "required": True}},
+            },
+            "copies": {"type": "dict", "default": {}},
+            "folder": {"type": "path", "default": "/var/lib/clusterctl-node/docker-packages"},
             "root": {"type": "path", "default": "/"},
         },
         supports_check_mode=True,

@@ -6,8 +6,10 @@ module: docker_setup
 short_description: Check, apply or take back the settings of the Docker engine
 description:
   - O(op=check) returns C(problems) and C(notes) about the wanted settings, and changes nothing.
-  - O(op=converge) writes daemon.json and O(files), and starts O(units) as M(clusterctl_unit) does. It returns the wanted C(settings).
-  - O(op=release) returns an emptied engine to the state in which the operator had it. C(sweep) tells whether its bridges and rules may go.
+  - O(op=converge) writes daemon.json and O(files), and starts O(units) as M(clusterctl_unit) does. It returns the
+    wanted C(settings).
+  - O(op=release) returns an emptied engine to the state in which the operator had it. C(sweep) tells whether its
+    bridges and rules may go.
 options:
   op: {type: str, default: converge, choices: [check, converge, release], description: The step.}
   data_root: {type: path, required: true, description: The data folder.}

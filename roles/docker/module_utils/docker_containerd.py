@@ -20,7 +20,11 @@ def is_outside_its_slice(module: Any) -> bool:
     """systemd moves a unit only after all its processes have ended, and each container has one in containerd's unit."""
     shown = module.run_command(["systemctl", "show", "-p", "Slice,ControlGroup", "--", CONTAINERD])[1]
     state = dict(line.split("=", 1) for line in shown.splitlines() if "=" in line)
-    return bool(state.get("ControlGroup")) and not state["ControlGroup"].endswith("/%s/%s" % (state.get("Slice"), CONTAINERD)) and serves_engine()
+    return (
+        bool(state.get("ControlGroup"))
+        and not state["ControlGroup"].endswith("/%s/%s" % (state.get("Slice"), CONTAINERD))
+        and serves_engine()
+    )
 
 
 def replaced_process(module: Any) -> str:
@@ -37,7 +41,11 @@ def major_version(module: Any, program: str) -> int:
 
 def is_too_old(module: Any, process: str) -> bool:
     """A running containerd 1 cannot start a container with the shim that containerd 2 has installed."""
-    return 0 < major_version(module, process + "/exe") < major_version(module, read_text(process + "/cmdline").partition("\0")[0])
+    return (
+        0
+        < major_version(module, process + "/exe")
+        < major_version(module, read_text(process + "/cmdline").partition("\0")[0])
+    )
 
 
 class UnitsWithContainerd(Units):

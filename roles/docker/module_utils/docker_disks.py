@@ -13,7 +13,18 @@ SYSTEM_MB = 256
 def system_findings() -> List[Dict[str, Any]]:
     """A node whose data has a disk of its own still needs some room in / for logs and updates."""
     tight = free_mb("/")[0] < SYSTEM_MB
-    return [{"code": "disk_space", "message": "less than %d MB are free in /" % SYSTEM_MB, "hint": "free some space there", "remedy": "none"}] if tight else []
+    return (
+        [
+            {
+                "code": "disk_space",
+                "message": "less than %d MB are free in /" % SYSTEM_MB,
+                "hint": "free some space there",
+                "remedy": "none",
+            }
+        ]
+        if tight
+        else []
+    )
 
 
 def disk_findings(info: Dict[str, Any], min_free_mb: int) -> List[Dict[str, Any]]:

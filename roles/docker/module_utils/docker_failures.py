@@ -11,8 +11,14 @@ from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.docker_found import SERVICE
 
 CONTAINERD, CONTAINERD_SOCKET = "containerd.service", "/run/containerd/containerd.sock"
-SIGNS = (("data_lost", r"raft log corrupted|tocommit\(\d+\) is out of range"), ("bad_identity", r"[Ee]rror (starting|creating) cluster component"))
-SUBJECTS = {"data_lost": "the swarm's raft log is lost or damaged: ", "bad_identity": "a file in the folder swarm is damaged: "}
+SIGNS = (
+    ("data_lost", r"raft log corrupted|tocommit\(\d+\) is out of range"),
+    ("bad_identity", r"[Ee]rror (starting|creating) cluster component"),
+)
+SUBJECTS = {
+    "data_lost": "the swarm's raft log is lost or damaged: ",
+    "bad_identity": "a file in the folder swarm is damaged: ",
+}
 
 
 def is_about_tasks(failure: Failure) -> bool:

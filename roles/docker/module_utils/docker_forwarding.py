@@ -1,4 +1,6 @@
-"""Examines and repairs what the kernel needs to carry the traffic of containers: forwarding, and the engine's bridges and firewall rules."""
+"""Examines and repairs what the kernel needs to carry the traffic of containers: forwarding, and the engine's bridges
+and firewall rules.
+"""
 
 import glob
 import os
@@ -16,26 +18,50 @@ SWITCH = "/proc/sys/net/ipv4/ip_forward"
 LINKS = "/sys/class/net"
 # Files are applied in the order of their names, and the last value wins.
 OVERRIDE = "/etc/sysctl.d/zz-clusterctl-forwarding.conf"
-SYSCTL_FILES = ("/etc/sysctl.conf", "/etc/sysctl.d/*.conf", "/run/sysctl.d/*.conf", "/usr/local/lib/sysctl.d/*.conf", "/usr/lib/sysctl.d/*.conf")
+SYSCTL_FILES = (
+    "/etc/sysctl.conf",
+    "/etc/sysctl.d/*.conf",
+    "/run/sysctl.d/*.conf",
+    "/usr/local/lib/sysctl.d/*.conf",
+    "/usr/lib/sysctl.d/*.conf",
+)
 TURNS_OFF = re.compile(r"^\s*-?net[./]ipv4[./](ip_forward|conf[./]all[./]forwarding)\s*=\s*0\s*$", re.M)
 # Each row holds a table, a chain, and a rule that the engine puts there for its default bridge.
-RULES = (("filter", "FORWARD", r"-j DOCKER(-FORWARD)?$"), ("nat", "PREROUTING", r"-j DOCKER$"), ("nat", "POSTROUTING", r"-o {bridge} .*-j (MASQUERADE|SNAT)"))
+RULES = (
+    ("filter", "FORWARD", r"-j DOCKER(-FORWARD)?$"),
+    ("nat", "PREROUTING", r"-j DOCKER$"),
+    ("nat", "POSTROUTING", r"-o {bridge} .*-j (MASQUERADE|SNAT)"),
+)
 
 
 def broken_bridges(networks: List[Dict[str, Any]]) -> Dict[str, str]:
     """Returns "gone" or "down" for each of the engine's two own bridges that carries no traffic."""
     usual = {"bridge": "docker0", "docker_gwbridge": "docker_gwbridge"}
-    names = [(network.get("Options") or {}).get("com.docker.network.bridge.name", usual[network["Name"]])
-             for network in networks if network["Name"] in usual and network.get("Driver") == "bridge"]
+    names = [
+        (network.get("Options") or {}).get("com.docker.network.bridge.name", usual[network["Name"]])
+        for network in networks
+        if network["Name"] in usual and network.get("Driver") == "bridge"
+    ]
     flags = {name: read_text("%s/%s/flags" % (LINKS, name)).strip() for name in names}
-    return {name: "down" if text else "gone" for name, text in flags.items() if not int(text or "0", 16) & 1}  # The lowest bit is IFF_UP.
+    return {
+        name: "down" if text else "gone" for name, text in flags.items() if not int(text or "0", 16) & 1
+    }  # The lowest bit is IFF_UP.
 
 
 def later_files() -> List[Dict[str, Any]]:
-    """Names the files that turn forwarding off after the role's own. Of files with the same name, only the first counts."""
+    """Names the files that turn forwarding off after the role's own.
+
+    Of files with the same name, only the first counts.
+    """
     files = {os.path.basename(path): path for pattern in reversed(SYSCTL_FILES[1:]) for path in glob.glob(pattern)}
-    return [dict(overridden("net.ipv4.ip_forward", path), hint="take it out of %s, or the next reload of these files cuts the containers off" % path)
-            for name, path in sorted(files.items()) if name > os.path.basename(OVERRIDE) and TURNS_OFF.search(read_text(path))]
+    return [
+        dict(
+            overridden("net.ipv4.ip_forward", path),
+            hint="take it out of %s, or the next reload of these files cuts the containers off" % path,
+        )
+        for name, path in sorted(files.items())
+        if name > os.path.basename(OVERRIDE) and TURNS_OFF.search(read_text(path))
+    ]
 
 
 class Forwarding:
@@ -66,17 +92,37 @@ class Forwarding:
     def findings(self, networks: List[Dict[str, Any]]) -> List[Dict[str, Any]]:
         found: List[Dict[str, Any]] = []
         if read_text(SWITCH).strip() == "0":
-            found.append({"code": "forwarding", "broken": not self.is_turned_off("ip-forward"), "hint": "take ip-forward out of the engine's settings",
-                          "message": "forwarding is off (net.ipv4.ip_forward=0), so containers cannot reach other machines"})
+            found.append(
+                {
+                    "code": "forwarding",
+                    "broken": not self.is_turned_off("ip-forward"),
+                    "hint": "take ip-forward out of the engine's settings",
+                    "message": "forwarding is off (net.ipv4.ip_forward=0), so containers cannot reach other machines",
+                }
+            )
         contested = later_files()
         if contested and not self.is_turned_off("ip-forward"):
             found += contested
         missing = self.missing_rules(networks)
         if missing:
-            found.append({"code": "firewall_rules", "broken": True,
-                          "message": "the engine's firewall rules are missing from %s, as after a reload of the firewall" % ", ".join(missing)})
-        return found + [{"code": "bridge", "broken": True, "message": "the engine's bridge %s is %s, so its containers have no network" % entry}
-                        for entry in sorted(broken_bridges(networks).items())]
+            found.append(
+                {
+                    "code": "firewall_rules",
+                    "broken": True,
+                    "message": (
+                        "the engine's firewall rules are missing from %s, as after a reload of the firewall"
+                        % ", ".join(missing)
+                    ),
+                }
+            )
+        return found + [
+            {
+                "code": "bridge",
+                "broken": True,
+                "message": "the engine's bridge %s is %s, so its containers have no network" % entry,
+            }
+            for entry in sorted(broken_bridges(networks).items())
+        ]
 
     def repair(self, networks: List[Dict[str, Any]]) -> List[str]:
         files = Files(self.module, lambda: None)
@@ -84,8 +130,17 @@ class Forwarding:
         contested = any(TURNS_OFF.search(read_text(path)) for pattern in SYSCTL_FILES for path in glob.glob(pattern))
         if (is_off or contested) and not self.is_turned_off("ip-forward"):
             if contested:
-                files.file({"path": OVERRIDE, "content": "# Written by clusterctl: containers need forwarding.\nnet.ipv4.ip_forward = 1\n", "mode": "0644",
-                            "owner": "root", "group": "root", "in_place": False, "restart": False})
+                files.file(
+                    {
+                        "path": OVERRIDE,
+                        "content": "# Written by clusterctl: containers need forwarding.\nnet.ipv4.ip_forward = 1\n",
+                        "mode": "0644",
+                        "owner": "root",
+                        "group": "root",
+                        "in_place": False,
+                        "restart": False,
+                    }
+                )
             if is_off:
                 files.changes.append("turned on forwarding")
             if is_off and not self.module.check_mode:
@@ -108,7 +163,9 @@ class Forwarding:
         if deleted:
             raise restart_refusal(deleted)
         containers = Containers()
-        self.module.run_command(["systemctl", "reset-failed", "docker.service"])  # This also resets its limit of starts.
+        self.module.run_command(
+            ["systemctl", "reset-failed", "docker.service"]
+        )  # This also resets its limit of starts.
         code, _out, error = self.module.run_command(["systemctl", "restart", "docker.service"])
         if code != 0:
             raise Problem("docker.service did not start again: %s" % error.strip())

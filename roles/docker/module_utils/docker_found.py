@@ -1,4 +1,5 @@
-"""The note of how an adopted engine was found. The role tolerates what it lists, so that an update has no reason to restart the engine.
+"""The note of how an adopted engine was found. The role tolerates what it lists, so that an update has no reason to
+restart the engine.
 
 {"units": {name: {active, enabled}}, "invocation", "program", "kept_keys": [key of daemon.json], "kept_paths": [path]}
 """
@@ -26,5 +27,8 @@ def program_stamp(path: str) -> str:
 def as_found(units: List[Dict[str, Any]], found: Dict[str, Any]) -> List[Dict[str, Any]]:
     """Leaves out a socket that the operator did not use, and asks only for the enabling that the operator had."""
     states = found.get("units") or {}
-    return [unit if states.get(unit["name"], {}).get("enabled", True) else dict(unit, enabled=None)
-            for unit in units if unit["name"] == SERVICE or states.get(unit["name"], {}).get("active", True)]
+    return [
+        unit if states.get(unit["name"], {}).get("enabled", True) else dict(unit, enabled=None)
+        for unit in units
+        if unit["name"] == SERVICE or states.get(unit["name"], {}).get("active", True)
+    ]

@@ -11,8 +11,14 @@ from ansible.module_utils.look_engine import UNIT, answering_engine
 from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Fault, Node, fact
 
 UNITS = (UNIT, "docker.socket")
-FILES = (DAEMON_JSON, "/etc/default/docker", "/etc/systemd/system/docker.service", "/etc/systemd/system/docker.service.d/*.conf",
-         "/etc/sysctl.d/zz-clusterctl-forwarding.conf", "/var/lib/clusterctl-node/services/docker")
+FILES = (
+    DAEMON_JSON,
+    "/etc/default/docker",
+    "/etc/systemd/system/docker.service",
+    "/etc/systemd/system/docker.service.d/*.conf",
+    "/etc/sysctl.d/zz-clusterctl-forwarding.conf",
+    "/var/lib/clusterctl-node/services/docker",
+)
 DEFAULTS = {"docker_min_free_mb": 2048}
 
 
@@ -56,5 +62,12 @@ def look(node: Node) -> Fact:
     disks = disk_findings(info or {"DockerRootDir": configured_root()}, node.variables(DEFAULTS)["docker_min_free_mb"])
     broken = [finding for finding in disks if finding.get("broken")]
     if broken:
-        found = fact("; ".join(filter(None, [finding["message"] for finding in broken] + [found["message"]])), broken[0]["code"])
-    return dict(found, version=info.get("ServerVersion"), covers=DISK_WARNINGS, warnings=[finding for finding in disks if finding not in broken])
+        found = fact(
+            "; ".join(filter(None, [finding["message"] for finding in broken] + [found["message"]])), broken[0]["code"]
+        )
+    return dict(
+        found,
+        version=info.get("ServerVersion"),
+        covers=DISK_WARNINGS,
+        warnings=[finding for finding in disks if finding not in broken],
+    )

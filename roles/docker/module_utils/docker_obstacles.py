@@ -1,4 +1,7 @@
-"""Removes what keeps the engine from starting. Nothing is deleted that the swarm could not give back. Each function returns its changes."""
+"""Removes what keeps the engine from starting.
+
+Nothing is deleted that the swarm could not give back. Each function returns its changes.
+"""
 
 import contextlib
 import json
@@ -80,7 +83,10 @@ def own_id(folder: SwarmFolder) -> str:
 
 def other_managers_have_majority(folder: SwarmFolder) -> bool:
     try:
-        addresses = {one.get("node_id"): one["addr"].rpartition(":") for one in json.loads(read_text(os.path.join(folder.path, "state.json")))}
+        addresses = {
+            one.get("node_id"): one["addr"].rpartition(":")
+            for one in json.loads(read_text(os.path.join(folder.path, "state.json")))
+        }
     except (ValueError, KeyError, TypeError, AttributeError):
         return False
     others = [address for node_id, address in addresses.items() if node_id != own_id(folder)]
@@ -96,28 +102,41 @@ def follows_a_leader() -> bool:
 
 
 def require_first_heartbeat(module: Any) -> None:
-    """A manager without its raft log reports that it is ready, and ends when the leader first reaches it. That raises Problem."""
+    """A manager without its raft log reports that it is ready, and ends when the leader first reaches it.
+
+    That raises Problem.
+    """
     folder = SwarmFolder(dockerd.configured_root())
-    if own_id(folder) not in [manager["id"] for manager in folder.managers()] or not other_managers_have_majority(folder):
+    if own_id(folder) not in [manager["id"] for manager in folder.managers()] or not other_managers_have_majority(
+        folder
+    ):
         return
     started, end = show(module, SERVICE)[0].get("InvocationID"), time.monotonic() + LEADER_WAIT
     while True:
         follows, now = follows_a_leader(), show(module, SERVICE)[0]
         if now.get("ActiveState") != "active" or now.get("InvocationID") != started:
-            raise Problem("%s has ended just after its start: %s" % (SERVICE, why_it_failed(module, SERVICE, time.time() - 2 * LEADER_WAIT)))
+            raise Problem(
+                "%s has ended just after its start: %s"
+                % (SERVICE, why_it_failed(module, SERVICE, time.time() - 2 * LEADER_WAIT))
+            )
         if follows or time.monotonic() > end:
             return
         time.sleep(0.2)
 
 
 def get_past_swarm_files(module: Any) -> List[str]:
-    """This is for an engine that has just failed to start. If it then starts outside the swarm, the role swarm lets the node join anew."""
+    """This is for an engine that has just failed to start.
+
+    If it then starts outside the swarm, the role swarm lets the node join anew.
+    """
     module.run_command(["journalctl", "--sync"])
     failure, folder = last_failure(module, SERVICE), SwarmFolder(dockerd.configured_root())
     if failure and is_about_tasks(failure):
         return remove_tasks_file(folder)
     if not failure or cause_of(failure, SIGNS) not in dict(SIGNS) or not other_managers_have_majority(folder):
         return []
-    module.run_command(["systemctl", "stop", "docker.socket", SERVICE])  # An engine that keeps restarting writes its start file again.
+    module.run_command(
+        ["systemctl", "stop", "docker.socket", SERVICE]
+    )  # An engine that keeps restarting writes its start file again.
     folder.hide_start_file()
     return ["took the engine out of the swarm, because it fails there: " + failure.reason]

@@ -8,13 +8,21 @@ from ansible.module_utils.docker_flags import flag_settings
 from ansible.module_utils.docker_settings import DEFAULT_LOG_OPTIONS
 
 # Each variable has the field of the engine's /info that shows it.
-PROXIES = {"http_proxy": "HttpProxy", "https_proxy": "HttpsProxy", "no_proxy": "NoProxy", "all_proxy": "", "ftp_proxy": ""}
+PROXIES = {
+    "http_proxy": "HttpProxy",
+    "https_proxy": "HttpsProxy",
+    "no_proxy": "NoProxy",
+    "all_proxy": "",
+    "ftp_proxy": "",
+}
 LOG_VARIABLES = {"max-size": "docker_log_max_size", "max-file": "docker_log_max_files"}
 
 
 def flag_source(unit: Unit, flag: str) -> str:
     """A flag stands in the command, or in a variable of it."""
-    path = next((path for value, path in unit.environment.values() if "--" + flag in value), unit.last_other("ExecStart"))
+    path = next(
+        (path for value, path in unit.environment.values() if "--" + flag in value), unit.last_other("ExecStart")
+    )
     return "the flag --%s in %s" % (flag, path)
 
 
@@ -41,7 +49,9 @@ def proxy_finding(unit: Unit, name: str, wanted: str, settings: Dict[str, Any]) 
     return overridden(what, source or unit.last_other("Environment")) if value != wanted else {}
 
 
-def proxy_findings(unit: Unit, settings: Dict[str, Any], options: Dict[str, Any], info: Dict[str, Any]) -> List[Finding]:
+def proxy_findings(
+    unit: Unit, settings: Dict[str, Any], options: Dict[str, Any], info: Dict[str, Any]
+) -> List[Finding]:
     """`info` is empty while the engine has yet to be restarted. A proxy in docker_daemon_options is meant to win."""
     own, found = environment_of(unit.own), []
     for name, field in PROXIES.items():
@@ -49,12 +59,23 @@ def proxy_findings(unit: Unit, settings: Dict[str, Any], options: Dict[str, Any]
             continue
         wanted = own[name][0]
         differs = field in info and without_login(info[field]) != without_login(wanted)
-        found.append(proxy_finding(unit, name, wanted, settings) or (overridden("%s of env" % name, "") if differs else {}))
+        found.append(
+            proxy_finding(unit, name, wanted, settings) or (overridden("%s of env" % name, "") if differs else {})
+        )
     return list(filter(None, found))
 
 
 def log_findings(unit: Unit, log_options: Dict[str, str]) -> List[Finding]:
-    """With any flag --log-opt the role writes no log options. That is in order only as long as the operator has asked for none."""
+    """With any flag --log-opt the role writes no log options.
+
+    That is in order only as long as the operator has asked for none.
+    """
     flags = flag_settings(start_words()).get("log-opts")
-    return [dict(overridden(LOG_VARIABLES[name], flag_source(unit, "log-opt")), hint="take the flag out, and run clusterctl node update")
-            for name, value in sorted(log_options.items()) if flags and value not in (DEFAULT_LOG_OPTIONS[name], flags.get(name))]
+    return [
+        dict(
+            overridden(LOG_VARIABLES[name], flag_source(unit, "log-opt")),
+            hint="take the flag out, and run clusterctl node update",
+        )
+        for name, value in sorted(log_options.items())
+        if flags and value not in (DEFAULT_LOG_OPTIONS[name], flags.get(name))
+    ]

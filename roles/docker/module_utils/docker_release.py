@@ -1,4 +1,6 @@
-"""Gives an emptied engine back: its settings and units return to what the operator had, and the data that clusterctl's engine made is removed."""
+"""Gives an emptied engine back: its settings and units return to what the operator had, and the data that clusterctl's
+engine made is removed.
+"""
 
 import os
 
@@ -18,11 +20,15 @@ UNITS = ["docker.socket", SERVICE, "containerd.service"]
 
 
 def without_kept_volumes(folder: str, names: List[str]) -> List[str]:
-    """Returns the paths to remove for these entries of a data folder. metadata.db has the labels and options of the volumes that stay."""
+    """Returns the paths to remove for these entries of a data folder. metadata.db has the labels and options of the
+    volumes that stay.
+    """
     present, kept = set(dockerd.entries(folder + "/volumes")), kept_volumes()
     if "volumes" not in names or not present & kept:
         return names
-    return [name for name in names if name != "volumes"] + ["volumes/" + name for name in sorted(present - kept - {"metadata.db"})]
+    return [name for name in names if name != "volumes"] + [
+        "volumes/" + name for name in sorted(present - kept - {"metadata.db"})
+    ]
 
 
 class Release:
@@ -51,15 +57,29 @@ class Release:
         put_off = self.keep_running(containers) if containers else ""
         for name in UNITS if self.before.unit(SERVICE).get("active") else []:
             self.units.stop({"name": name, "state": None, "enabled": self.before.unit(name).get("enabled", False)})
-        if self.params["level"] == "state" and not self.before.commissions:  # With a record, the end of the cleanup writes this file.
+        if (
+            self.params["level"] == "state" and not self.before.commissions
+        ):  # With a record, the end of the cleanup writes this file.
             text = LEFT_TEXT_WITH_DATA if kept_volumes() else LEFT_TEXT
-            self.files.file({"path": LEFT, "content": text, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": False})
+            self.files.file(
+                {
+                    "path": LEFT,
+                    "content": text,
+                    "mode": "0644",
+                    "owner": "root",
+                    "group": "root",
+                    "in_place": False,
+                    "restart": False,
+                }
+            )
         self.files.absent(self.params["marker"])
         return {"sweep": not stays and not self.before.first.get("firewall"), "restart_put_off_for": put_off}
 
     def keep_running(self, containers: Containers) -> str:
         """Returns the names of the containers that a restart would delete. The engine then keeps running as it is."""
-        deleted: str = deleted_by_restart(containers_of_operator()) if self.params["answers"] and self.needs_restart() else ""
+        deleted: str = (
+            deleted_by_restart(containers_of_operator()) if self.params["answers"] and self.needs_restart() else ""
+        )
         restarts = not self.params["answers"] or (self.needs_restart() and not deleted)
         if restarts:
             self.units.systemctl("reset-failed", "docker.socket", SERVICE)
@@ -74,7 +94,9 @@ class Release:
         for name in UNITS:
             had = self.before.unit(name)
             goes_on = name == "containerd.service" and (stays or had.get("active"))
-            self.units.stop({"name": name, "state": None if goes_on else "stopped", "enabled": stays or had.get("enabled", False)})
+            self.units.stop(
+                {"name": name, "state": None if goes_on else "stopped", "enabled": stays or had.get("enabled", False)}
+            )
         if not stays:
             self.files.absent("/run/docker")
 
@@ -95,8 +117,12 @@ class Release:
         return self.files.reload or any(change.endswith(" " + self.path) for change in self.files.changes)
 
     def remove_data(self) -> None:
-        """Only the engine can tell which files belong to images, so without its answer they go too, unless they were there before."""
-        root = dockerd.configured_root()  # docker_data_root may have been changed to a folder that the engine has never used.
+        """Only the engine can tell which files belong to images, so without its answer they go too, unless they were
+        there before.
+        """
+        root = (
+            dockerd.configured_root()
+        )  # docker_data_root may have been changed to a folder that the engine has never used.
         recorded = self.before.engine.get("entries") or {}
         if self.before.keeps_swarm() or (root not in recorded and not dockerd.own_entries(root)):
             return
@@ -114,7 +140,9 @@ class Release:
                 self.files.absent(os.path.join(folder, path))
             if folder != root and everything and "volumes" in paths:
                 self.files.absent(folder)
-        is_ours = root not in (self.before.first.get("folders") or {}) and root == os.path.normpath(self.params["data_root"])
+        is_ours = root not in (self.before.first.get("folders") or {}) and root == os.path.normpath(
+            self.params["data_root"]
+        )
         is_empty = os.path.isdir(root) and not os.listdir(root) and not os.path.ismount(root)
         if everything and is_ours and is_empty and not self.files.check:
             os.rmdir(root)

@@ -1,4 +1,6 @@
-"""Carries the containers that belong to no service over a restart of the engine, which stops, starts or deletes them according to their own settings."""
+"""Carries the containers that belong to no service over a restart of the engine, which stops, starts or deletes them
+according to their own settings.
+"""
 
 import contextlib
 import os
@@ -30,7 +32,9 @@ def standalone_containers() -> Listed:
         listed = Engine().get("/containers/json", {"all": "true"})
     except EngineError:
         return []
-    return [item for item in listed if "com.docker.swarm.task.id" not in (item.get("Labels") or {}) and not is_probe(item)]
+    return [
+        item for item in listed if "com.docker.swarm.task.id" not in (item.get("Labels") or {}) and not is_probe(item)
+    ]
 
 
 def containers_of_operator() -> Listed:
@@ -56,7 +60,10 @@ def deleted_by_restart(containers: Listed) -> str:
 
 
 def restart_refusal(names: str) -> Problem:
-    return Problem("the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first" % names)
+    return Problem(
+        "the engine has to restart, which would delete the containers that were started with --rm (%s): stop them first"
+        % names
+    )
 
 
 def give_state(container: str, state: str) -> str:
@@ -71,9 +78,11 @@ def give_state(container: str, state: str) -> str:
 
 
 def give_states(states: Dict[str, str]) -> None:
-    """An engine that runs out of time while it shuts down leaves tasks behind. containerd drops them when it starts, and running containers go on.
+    """An engine that runs out of time while it shuts down leaves tasks behind. containerd drops them when it starts,
+    and running containers go on.
 
-    The containers take turns, so that none uses up the time of the others. The tries end when they have long made no progress.
+    The containers take turns, so that none uses up the time of the others. The tries end when they have long made no
+    progress.
     """
     left, has_restarted, deadline = dict(states), False, 0.0
     while left:
@@ -81,7 +90,12 @@ def give_states(states: Dict[str, str]) -> None:
         if not deadline or not all(errors.values()):
             deadline = time.monotonic() + RETRY_SECONDS
         if not has_restarted and any(map(BLOCKED.search, errors.values())):
-            subprocess.run(["systemctl", "try-restart", CONTAINERD], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
+            subprocess.run(
+                ["systemctl", "try-restart", CONTAINERD],
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                check=False,
+            )
             has_restarted, deadline = True, time.monotonic() + RETRY_SECONDS
         if time.monotonic() >= deadline:
             return
@@ -90,7 +104,10 @@ def give_states(states: Dict[str, str]) -> None:
 
 
 class Containers:
-    """Notes the containers' states before a possible restart. If the run dies after the restart, the next one restores them."""
+    """Notes the containers' states before a possible restart.
+
+    If the run dies after the restart, the next one restores them.
+    """
 
     def __init__(self, runs: bool = True) -> None:
         self.left_over: Dict[str, str] = read_note(NOTE).get("states", {})
@@ -101,7 +118,9 @@ class Containers:
                 write_note(NOTE, {"states": self.states})
 
     def finish(self, restarted: bool) -> None:
-        """A restart stops containers without a restart policy, starts stopped ones with the policy `always`, and ends every pause."""
+        """A restart stops containers without a restart policy, starts stopped ones with the policy `always`, and ends
+        every pause.
+        """
         give_states(self.states if restarted else self.left_over)
         with contextlib.suppress(FileNotFoundError):
             os.unlink(NOTE)

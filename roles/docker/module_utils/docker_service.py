@@ -1,4 +1,7 @@
-"""Configures and starts the engine. Settings are validated before a running engine is stopped, and the old ones return if it does not start."""
+"""Configures and starts the engine.
+
+Settings are validated before a running engine is stopped, and the old ones return if it does not start.
+"""
 
 import hashlib
 import os
@@ -23,14 +26,30 @@ from ansible.module_utils.clusterctl_systemd import Record, show
 from ansible.module_utils.docker_disks import CONTAINERD_DATA
 from ansible.module_utils.docker_flags import flag_settings
 from ansible.module_utils.docker_found import FOUND, SERVICE, as_found, program_stamp, read_found
-from ansible.module_utils.docker_restart import Containers, containers_of_operator, deleted_by_restart, restart_refusal, running_ones, standalone_containers
+from ansible.module_utils.docker_restart import (
+    Containers,
+    containers_of_operator,
+    deleted_by_restart,
+    restart_refusal,
+    running_ones,
+    standalone_containers,
+)
 
 # Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
 WRITTEN = FOLDER + "/units/daemon.json.json"
 
 
 def whole_file(path: str, content: str, **more: Any) -> Dict[str, Any]:
-    return {"path": path, "content": content, "mode": "0644", "owner": "root", "group": "root", "in_place": False, "restart": True, **more}
+    return {
+        "path": path,
+        "content": content,
+        "mode": "0644",
+        "owner": "root",
+        "group": "root",
+        "in_place": False,
+        "restart": True,
+        **more,
+    }
 
 
 class Service:
@@ -58,14 +77,29 @@ class Service:
             raise Problem("the machine's %s cannot be read: %s" % (self.path, error)) from None
         engine = self.before.first.get("engine") or {}
         in_use = bool(engine.get("running") or (engine.get("swarm") and self.before.unit(SERVICE).get("active")))
-        return settings.Sources(theirs, self.flags, self.params["data_root"], self.params["log_options"], self.options(), in_use,
-                                self.params.get("slice", ""), os.path.exists("/sys/fs/cgroup/cgroup.controllers"))
+        return settings.Sources(
+            theirs,
+            self.flags,
+            self.params["data_root"],
+            self.params["log_options"],
+            self.options(),
+            in_use,
+            self.params.get("slice", ""),
+            os.path.exists("/sys/fs/cgroup/cgroup.controllers"),
+        )
 
     def options(self) -> settings.Settings:
-        """Leaves out the options that a flag sets to the same value. Adds those that an adoption could not put into a variable."""
+        """Leaves out the options that a flag sets to the same value.
+
+        Adds those that an adoption could not put into a variable.
+        """
         flags, present = flag_settings(dockerd.start_words()), self.present() or {}
         kept = {key: present[key] for key in self.found.get("kept_keys", []) if key in present}
-        return {key: value for key, value in dict(kept, **self.params["options"]).items() if key not in flags or flags[key] != value}
+        return {
+            key: value
+            for key, value in dict(kept, **self.params["options"]).items()
+            if key not in flags or flags[key] != value
+        }
 
     def present(self) -> Optional[settings.Settings]:
         try:
@@ -79,7 +113,10 @@ class Service:
         return bool(program and version) and " " + version not in self.module.run_command([program, "--version"])[1]
 
     def is_edited(self) -> bool:
-        """Returns whether daemon.json has been changed since the role wrote it. An earlier release did not note what it wrote."""
+        """Returns whether daemon.json has been changed since the role wrote it.
+
+        An earlier release did not note what it wrote.
+        """
         written = read_note(WRITTEN).get("digest")
         text = read_bytes(self.path)
         return bool(text) and text != self.operators_text() and hashlib.sha256(text).hexdigest() != written
@@ -94,43 +131,80 @@ class Service:
         try:
             given = self.sources()
         except Problem as problem:
-            return {"problems": [settings.finding("daemon_option", str(problem), "correct the file, or remove it")], "notes": []}
+            return {
+                "problems": [settings.finding("daemon_option", str(problem), "correct the file, or remove it")],
+                "notes": [],
+            }
         wanted, present = settings.wanted(given), self.present()
         problems = settings.problems(given, self.params["swarm"]) + self.hiding_problems(present, wanted)
-        rejection = dockerd_trial.rejection(self.module, wanted, self.path) if not problems and wanted != present and not self.gets_other_version() else ""
+        rejection = (
+            dockerd_trial.rejection(self.module, wanted, self.path)
+            if not problems and wanted != present and not self.gets_other_version()
+            else ""
+        )
         if rejection:
-            problems.append(settings.finding("daemon_option", "the engine rejects the settings: " + rejection, "correct docker_daemon_options"))
+            problems.append(
+                settings.finding(
+                    "daemon_option", "the engine rejects the settings: " + rejection, "correct docker_daemon_options"
+                )
+            )
         notes = settings.kept_notes(given) + self.restart_notes(given) if self.is_new else []
         lost = {key: value for key, value in (present or {}).items() if key not in wanted} if self.is_edited() else {}
         if lost:
-            notes.append(settings.lost_note(lost, "an update saves a copy of %s and removes the settings that no variable asks for" % self.path))
+            notes.append(
+                settings.lost_note(
+                    lost, "an update saves a copy of %s and removes the settings that no variable asks for" % self.path
+                )
+            )
         return {"problems": problems, "notes": [dict(note, once=True) for note in notes]}
 
     def hiding_problems(self, present: Optional[settings.Settings], wanted: settings.Settings) -> List[Dict[str, str]]:
-        """The engine sees only the containers and images of the store with which it runs. An unreadable file tells nothing about that store."""
+        """The engine sees only the containers and images of the store with which it runs.
+
+        An unreadable file tells nothing about that store.
+        """
         if present is None or wanted == present or not self.params["keeps"]:
             return []
         root = dockerd.configured_root()
         drivers = [name for folder in dockerd.work_folders(root) for name in dockerd.entries(folder + "/image")]
         keys, kept = settings.store_changes(present, wanted, drivers), spared("containers")
-        names = sorted(name for key, name in dockerd.contents(root)["containers"].items() if self.is_new or kept & {key, name}) if keys else []
+        names = (
+            sorted(
+                name for key, name in dockerd.contents(root)["containers"].items() if self.is_new or kept & {key, name}
+            )
+            if keys
+            else []
+        )
         if not names:
             return []
-        return [settings.finding("engine_store", "with another %s the engine would no longer see the kept containers (%s) and their images"
-                                 % (" and ".join(keys), ", ".join(names[:10])), "leave that out of docker_daemon_options, or remove those containers first")]
+        return [
+            settings.finding(
+                "engine_store",
+                "with another %s the engine would no longer see the kept containers (%s) and their images"
+                % (" and ".join(keys), ", ".join(names[:10])),
+                "leave that out of docker_daemon_options, or remove those containers first",
+            )
+        ]
 
     def restart_notes(self, given: settings.Sources) -> List[Dict[str, str]]:
         """Says before a commission that the variables will restart an engine with running containers."""
         wanted = settings.wanted(given._replace(in_use=True))
         keys = sorted(key for key in {*wanted, *given.theirs} if wanted.get(key) != given.theirs.get(key))
-        runs = keys and self.module.run_command(["systemctl", "is-active", "--quiet", SERVICE])[0] == 0  # Its socket would start a stopped engine.
+        runs = (
+            keys and self.module.run_command(["systemctl", "is-active", "--quiet", SERVICE])[0] == 0
+        )  # Its socket would start a stopped engine.
         running = running_ones(standalone_containers()) if runs else []
         if not running:
             return []
         deleted = deleted_by_restart(running)
-        message = "the commission restarts the engine to set %s, which interrupts its running containers (%d)" % (", ".join(keys), len(running))
+        message = "the commission restarts the engine to set %s, which interrupts its running containers (%d)" % (
+            ", ".join(keys),
+            len(running),
+        )
         message += "; it fails instead while containers run with --rm (%s)" % deleted if deleted else ""
-        return [settings.finding("engine_restart", message, "to avoid the restart, leave out the variables that set this")]
+        return [
+            settings.finding("engine_restart", message, "to avoid the restart, leave out the variables that set this")
+        ]
 
     def settings_files(self, wanted: settings.Settings) -> List[Dict[str, Any]]:
         """A file that says the same in other words stays as it is, and so does the mode of the operator's file."""
@@ -145,8 +219,11 @@ class Service:
 
     def kept_files(self, absent: List[str]) -> List[Dict[str, Any]]:
         """Returns the drop-in that an adoption has found and that no variable describes."""
-        return [whole_file(path, read_text(path), mode="0600") for path in self.found.get("kept_paths", [])
-                if path in absent and path.endswith(".conf") and os.path.exists(path)]
+        return [
+            whole_file(path, read_text(path), mode="0600")
+            for path in self.found.get("kept_paths", [])
+            if path in absent and path.endswith(".conf") and os.path.exists(path)
+        ]
 
     def wanted_units(self) -> List[Dict[str, Any]]:
         """A program that was replaced before the adoption is no reason for a restart."""
@@ -159,15 +236,29 @@ class Service:
     def parts(self, wanted: settings.Settings, check: bool) -> Parts:
         files = self.params["files"] + self.kept_files(self.params["absent"]) + self.settings_files(wanted)
         absent = [path for path in self.params["absent"] if path not in self.found.get("kept_paths", [])]
-        return Parts(self.module, {"files": files, "absent": absent, "units": self.wanted_units(),
-                                   "directories": [], "blocks": [], "inputs": {}, "settle": 1.0}, check)
+        return Parts(
+            self.module,
+            {
+                "files": files,
+                "absent": absent,
+                "units": self.wanted_units(),
+                "directories": [],
+                "blocks": [],
+                "inputs": {},
+                "settle": 1.0,
+            },
+            check,
+        )
 
     def hand_over_to_variables(self) -> None:
         """Once a variable describes what the adoption has kept, unsetting that variable removes it."""
         if not self.found:
             return
-        left = dict(self.found, kept_keys=[key for key in self.found["kept_keys"] if key not in self.params["options"]],
-                    kept_paths=[path for path in self.found["kept_paths"] if path in self.params["absent"]])
+        left = dict(
+            self.found,
+            kept_keys=[key for key in self.found["kept_keys"] if key not in self.params["options"]],
+            kept_paths=[path for path in self.found["kept_paths"] if path in self.params["absent"]],
+        )
         if left != self.found:
             write_note(FOUND, left)
 
@@ -184,7 +275,9 @@ class Service:
             parts.units.forget(SERVICE)
         if self.module.check_mode:
             parts.converge()
-            disk_changes = [change for unit, folder in folders.items() for change in compare_disk(self.module, unit, folder)]
+            disk_changes = [
+                change for unit, folder in folders.items() for change in compare_disk(self.module, unit, folder)
+            ]
         else:
             if runs:
                 self.changes += obstacles.continue_engine(parts.units.show(SERVICE).get("MainPID", "0"))
@@ -198,15 +291,31 @@ class Service:
             self.hand_over_to_variables()
         self.changes += parts.changes
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}
-        return {"settings": wanted, "restarted": parts.units.restarted, "started": parts.units.started, "disk_changes": disk_changes,
-                "units": {name: {"active": now.get("ActiveState"), "enabled": now.get("UnitFileState"), "sub": now.get("SubState")}
-                          for name, now in states.items()}}
+        return {
+            "settings": wanted,
+            "restarted": parts.units.restarted,
+            "started": parts.units.started,
+            "disk_changes": disk_changes,
+            "units": {
+                name: {
+                    "active": now.get("ActiveState"),
+                    "enabled": now.get("UnitFileState"),
+                    "sub": now.get("SubState"),
+                }
+                for name, now in states.items()
+            },
+        }
 
     def start(self, parts: Parts, wanted: settings.Settings, runs: bool, with_containerd: bool) -> Parts:
-        """Applies the parts, and returns those with which the engine has started. Only an engine that clusterctl has set up is repaired."""
+        """Applies the parts, and returns those with which the engine has started.
+
+        Only an engine that clusterctl has set up is repaired.
+        """
         is_ours = os.path.exists(self.params["marker"])
         if is_ours:
-            self.changes += obstacles.start_containerd(self.module) + ([] if runs else obstacles.remove_stale_pid_file())
+            self.changes += obstacles.start_containerd(self.module) + (
+                [] if runs else obstacles.remove_stale_pid_file()
+            )
         is_in_doubt = is_ours and (not runs or last_failure(self.module, SERVICE))
         try:
             self.apply(parts, runs, with_containerd)
@@ -230,7 +339,8 @@ class Service:
             if self.is_edited():
                 self.changes.append(self.save_edits(parts.files))
         elif runs and self.before.unit(SERVICE).get("active") and not os.path.exists(self.params["marker"]):
-            # The operator's engine runs with these settings already. Files that still have to be written remove this record again.
+            # The operator's engine runs with these settings already. Files that still have to be written remove this
+            # record again.
             Record(SERVICE).remember(digest_of(parts.wanted["files"], [], {}), dict(parts.units.show(SERVICE)))
 
     def restart_without_damaged_tasks(self) -> None:
@@ -250,7 +360,9 @@ class Service:
             raise restart_refusal(names)
 
     def apply(self, parts: Parts, runs: bool, with_containerd: bool = False) -> None:
-        paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [path for path in self.params["absent"] if path.endswith(".conf")]
+        paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [
+            path for path in self.params["absent"] if path.endswith(".conf")
+        ]
         old = {path: (Files.read(path), attributes_of(path) if os.path.isfile(path) else {}) for path in paths}
         containers = Containers(runs)
         if with_containerd:
@@ -280,7 +392,11 @@ class Service:
         if parts.units.systemctl("restart", SERVICE)[0] != 0:
             return "the engine does not start with its previous settings either"
         # With this record, the engine needs no further restart once the variables are back at their old values.
-        files = [dict(item, content=read_text(item["path"])) for item in parts.wanted["files"] if os.path.exists(item["path"])]
+        files = [
+            dict(item, content=read_text(item["path"]))
+            for item in parts.wanted["files"]
+            if os.path.exists(item["path"])
+        ]
         parts.units.remember(SERVICE, digest_of(files, [], {}))
         containers.finish(True)
         return "the engine runs with its previous settings again"

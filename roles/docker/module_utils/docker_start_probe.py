@@ -40,8 +40,16 @@ def start(engine: Any, image: str, awaits_removal: bool) -> None:
         if time.time() - left["Created"] > LEFT_OVER_SECONDS:
             remove(engine, left["Id"])
     name = "clusterctl-probe-" + os.urandom(6).hex()
-    body = {"Image": image, "Entrypoint": [INIT], "Cmd": ["--version"], "User": "65534:65534", "WorkingDir": "/", "Labels": {PROBE_LABEL: "true"},
-            "Healthcheck": {"Test": ["NONE"]}, "HostConfig": {"Init": True, "AutoRemove": True, "CapDrop": ["ALL"]}}
+    body = {
+        "Image": image,
+        "Entrypoint": [INIT],
+        "Cmd": ["--version"],
+        "User": "65534:65534",
+        "WorkingDir": "/",
+        "Labels": {PROBE_LABEL: "true"},
+        "Healthcheck": {"Test": ["NONE"]},
+        "HostConfig": {"Init": True, "AutoRemove": True, "CapDrop": ["ALL"]},
+    }
     has_started = False
     try:
         engine.post("/containers/create", body, {"name": name})
@@ -58,7 +66,8 @@ def start_findings(engine: Any, awaits_removal: bool = True) -> List[Dict[str, A
         if image:
             start(engine, image, awaits_removal)
     except EngineError as error:
-        # A policy forbids the probe, the image has just been removed, or the engine has no init program: that says nothing about other containers.
+        # A policy forbids the probe, the image has just been removed, or the engine has no init program: that says
+        # nothing about other containers.
         if error.status not in (403, 404) and "docker-init" not in str(error):
             return [{"code": "container_start", "broken": True, "message": "a container does not start: %s" % error}]
     return []

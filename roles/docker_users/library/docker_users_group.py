@@ -5,7 +5,8 @@ DOCUMENTATION = r"""
 module: docker_users_group
 short_description: Put accounts into the group docker, and take out those that it has added before
 description:
-  - It makes no account, and leaves the members alone that somebody else has added. In check mode it only lists the changes.
+  - It makes no account, and leaves the members alone that somebody else has added. In check mode it only lists the
+    changes.
 options:
   users: {description: The accounts that belong into the group., type: list, elements: str, required: true}
 author: [clusterctl]
@@ -81,19 +82,33 @@ def warnings_about(wanted: List[str]) -> List[Dict[str, str]]:
     missing = [user for user in wanted if not has_account(user)]
     if not missing:
         return []
-    return [{"code": "unknown_user", "message": "docker_users names accounts that this node lacks: " + ", ".join(missing),
-             "hint": "create them there and run clusterctl node update, or correct the variable"}]
+    return [
+        {
+            "code": "unknown_user",
+            "message": "docker_users names accounts that this node lacks: " + ", ".join(missing),
+            "hint": "create them there and run clusterctl node update, or correct the variable",
+        }
+    ]
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"users": {"type": "list", "elements": "str", "required": True}}, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={"users": {"type": "list", "elements": "str", "required": True}}, supports_check_mode=True
+    )
     wanted = sorted({user.strip() for user in module.params["users"]} - {""})
     changes: List[str] = []
     try:
         converge(module, wanted, changes)
     except (Problem, OSError) as error:
         module.fail_json(msg=in_words(error), changes=changes)
-    fact = {"v": 1, "version": "", "healthy": True, "message": "", "changes": changes, "warnings": warnings_about(wanted)}
+    fact = {
+        "v": 1,
+        "version": "",
+        "healthy": True,
+        "message": "",
+        "changes": changes,
+        "warnings": warnings_about(wanted),
+    }
     module.exit_json(changed=bool(changes), changes=changes, fact=fact)
 
 

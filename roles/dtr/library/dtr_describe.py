@@ -33,8 +33,16 @@ def registry_address(module: Any, replica: Replica) -> str:
     """Only an administrator may read the registry's settings, but its certificate names the address too."""
     own, port = module.params["address"], replica.https_port or PORTS["dtr_https_port"]
     shown = Web(own, port, own, None).certificate()
-    text = module.run_command([*X509, "-noout", "-text"], data=shown)[1] if shown and module.get_bin_path("openssl") else ""
-    names = [name for name in re.findall(r"(?:DNS|IP Address):([\w.-]+)(?![^,\s])", text) if "." in name and not name.startswith("127.")]
+    text = (
+        module.run_command([*X509, "-noout", "-text"], data=shown)[1]
+        if shown and module.get_bin_path("openssl")
+        else ""
+    )
+    names = [
+        name
+        for name in re.findall(r"(?:DNS|IP Address):([\w.-]+)(?![^,\s])", text)
+        if "." in name and not name.startswith("127.")
+    ]
     return str((names + [own])[0] if port == PORTS["dtr_https_port"] else with_port((names + [own])[0], port))
 
 
@@ -43,16 +51,32 @@ def describe(module: Any, engine: Any) -> Dict[str, Any]:
     for replica in on_this_node(engine, "")[:1]:
         if unsupported(replica.version):
             told.fields["versions"]["dtr"] = replica.version
-            told.remark("dtr_version", "DTR %s runs here, which clusterctl cannot manage, and is left alone" % replica.version)
+            told.remark(
+                "dtr_version", "DTR %s runs here, which clusterctl cannot manage, and is left alone" % replica.version
+            )
             continue
         told.found(replica.version)
         told.fields["capabilities"] = ["dtr-replica"]
-        told.vars.update(unusual({"dtr_https_port": replica.https_port or None, "dtr_http_port": replica.http_port or None}, PORTS))
-        told.cluster_vars.update(storage_of(engine, replica), dtr_version=replica.version,
-                                 registry_address=read_note(NOTE).get("address") or registry_address(module, replica))
+        told.vars.update(
+            unusual({"dtr_https_port": replica.https_port or None, "dtr_http_port": replica.http_port or None}, PORTS)
+        )
+        told.cluster_vars.update(
+            storage_of(engine, replica),
+            dtr_version=replica.version,
+            registry_address=read_note(NOTE).get("address") or registry_address(module, replica),
+        )
         if "dtr_storage" not in told.cluster_vars:
-            told.need("dtr_storage", "the images are in the replica's own volume or in an object store, and a further replica has to know which")
-        told.need("dtr_certificate_file", "DTR is only watched until it is set, together with dtr_key_file, registry_ca_file and ucp_admin_password")
+            told.need(
+                "dtr_storage",
+                (
+                    "the images are in the replica's own volume or in an object store, and a further replica has to"
+                    " know which"
+                ),
+            )
+        told.need(
+            "dtr_certificate_file",
+            "DTR is only watched until it is set, together with dtr_key_file, registry_ca_file and ucp_admin_password",
+        )
     return dict(told.fields)
 
 

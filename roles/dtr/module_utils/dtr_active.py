@@ -1,4 +1,6 @@
-"""Swarm attaches a replica's containers to their overlay network with a task, so they start only while their node is active."""
+"""Swarm attaches a replica's containers to their overlay network with a task, so they start only while their node is
+active.
+"""
 
 import contextlib
 import time
@@ -15,12 +17,18 @@ def write_availability(node: Any, node_id: str, wanted: str) -> str:
     entry = node.ucp.call("GET", "/nodes/" + node_id)
     before = str(entry["Spec"]["Availability"])
     if before != wanted:
-        node.ucp.call("POST", "/nodes/%s/update?version=%d" % (node_id, entry["Version"]["Index"]), dict(entry["Spec"], Availability=wanted))
+        node.ucp.call(
+            "POST",
+            "/nodes/%s/update?version=%d" % (node_id, entry["Version"]["Index"]),
+            dict(entry["Spec"], Availability=wanted),
+        )
     return before
 
 
 def set_availability(node: Any, node_id: str, wanted: str) -> str:
-    """Swarm changes a node when it attaches it to a network, and then refuses a write that is based on an earlier read."""
+    """Swarm changes a node when it attaches it to a network, and then refuses a write that is based on an
+    earlier read.
+    """
     for _ in range(TRIES - 1):
         try:
             return write_availability(node, node_id, wanted)

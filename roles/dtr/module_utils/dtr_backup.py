@@ -1,4 +1,7 @@
-"""The vendor's backup of the registry. It holds settings, keys and metadata, but no images, and the registry keeps running."""
+"""The vendor's backup of the registry.
+
+It holds settings, keys and metadata, but no images, and the registry keeps running.
+"""
 
 import os
 import shutil
@@ -21,9 +24,14 @@ def backup(node: Any) -> Dict[str, Any]:
     mine, path = here[0], os.path.join(FOLDER, "dtr.tar")
     trouble = mine.container_problem() or node.web(mine).trouble()
     if trouble:
-        raise Problem("the registry cannot be backed up on %s: %s. Repair this replica, or take the backup on another one" % (node.name, trouble))
+        raise Problem(
+            "the registry cannot be backed up on %s: %s. Repair this replica, or take the backup on another one"
+            % (node.name, trouble)
+        )
     storage = place_of(node.engine, mine)
-    fatal = save_archive(lambda: node.run_tool("backup", ["--existing-replica-id", mine.id], mine.version, save=path), path)
+    fatal = save_archive(
+        lambda: node.run_tool("backup", ["--existing-replica-id", mine.id], mine.version, save=path), path
+    )
     if fatal:
         raise Problem("the backup of the registry failed: %s" % fatal)
     answer: Dict[str, Any] = described("dtr", mine.version, path)

@@ -10,7 +10,9 @@ from ansible.module_utils.dtr_settings import KEY
 
 
 def prepare(node: Any) -> Dict[str, Any]:
-    """A certificate request when a new one is needed: the registry is not there yet, or shows one that is not good enough any more."""
+    """A certificate request when a new one is needed: the registry is not there yet, or shows one that is not good
+    enough any more.
+    """
     node.follow()
     needed = not node.s["own_certificate"] and is_needed(node)
     if needed and node.dry:

@@ -8,7 +8,15 @@ from ansible.module_utils.dtr_keep import keep
 from ansible.module_utils.dtr_node import RESTORE
 from ansible.module_utils.dtr_registry import NETWORK, Replica
 from ansible.module_utils.dtr_remove import take_out
-from ansible.module_utils.dtr_settings import forget_key, port_words, prepare_volume, put_object_store, secrets_of, settings_words, storage_words
+from ansible.module_utils.dtr_settings import (
+    forget_key,
+    port_words,
+    prepare_volume,
+    put_object_store,
+    secrets_of,
+    settings_words,
+    storage_words,
+)
 from ansible.module_utils.dtr_storage import SHARE, prepare_share, storage_mount
 
 
@@ -61,9 +69,10 @@ def own_replica(node: Any) -> Optional[Replica]:
     if not here:
         return None
     if len(here) > 1:
-        raise Problem("%s carries parts of several replicas (%s): decommission the node, which deletes these replicas and its other containers and "
-                      "volumes, and commission it again"
-                      % (node.name, ", ".join(one.id for one in here)))
+        raise Problem(
+            "%s carries parts of several replicas (%s): decommission the node, which deletes these replicas and its"
+            " other containers and volumes, and commission it again" % (node.name, ", ".join(one.id for one in here))
+        )
     if not node.note.get("began"):
         return here[0]
     # Only what never was in use may go: a replica that once worked is repaired or reported, not removed.
@@ -80,10 +89,18 @@ def install(node: Any) -> None:
     refuse_second_registry(node)
     secrets = secrets_of(node)
     if not secrets:
-        raise Problem("the registry went while its node was looked at, and there is no certificate for a new one: repeat the run")
+        raise Problem(
+            "the registry went while its node was looked at, and there is no certificate for a new one: repeat the run"
+        )
     prepare_volume(node)
     node.remember(began="install", order=node.s["order"], address=node.s["registry"])
-    words = ["--ucp-node", node.name] + port_words(node.s) + settings_words(node.s) + storage_words(node.s) + list(node.s["options"])
+    words = (
+        ["--ucp-node", node.name]
+        + port_words(node.s)
+        + settings_words(node.s)
+        + storage_words(node.s)
+        + list(node.s["options"])
+    )
     finish(node, node.tool("install", words, node.s["version"], secrets), "the installation of DTR")
     node.changes.append("installed the registry")
 
@@ -93,20 +110,31 @@ def refuse_second_registry(node: Any) -> None:
     if not node.s["may_install"]:
         raise Problem("there is no registry that this replica could join: commission a dtr-controller first")
     if node.s["recorded"] and not node.note.get("began"):
-        raise Problem("replica %s, which this node carried, is gone, and there is no other: restore the registry by %s, or decommission the node and "
-                      "commission it again for an empty one, which deletes the node's containers and volumes" % (node.s["recorded"], RESTORE))
-    away = [entry["Description"]["Hostname"] for entry in node.ucp.nodes() if (entry.get("Status") or {}).get("State") != "ready"]
+        raise Problem(
+            "replica %s, which this node carried, is gone, and there is no other: restore the registry by %s, or"
+            " decommission the node and commission it again for an empty one, which deletes the node's containers and"
+            " volumes" % (node.s["recorded"], RESTORE)
+        )
+    away = [
+        entry["Description"]["Hostname"]
+        for entry in node.ucp.nodes()
+        if (entry.get("Status") or {}).get("State") != "ready"
+    ]
     if away and any(network.get("Name") == NETWORK for network in node.ucp.call("GET", "/networks")):
-        raise Problem("the registry's network is there and none of its replicas, and UCP does not reach %s: bring it back, or, if it carried no registry, "
-                      "remove the network %s" % (", ".join(sorted(away)), NETWORK))
+        raise Problem(
+            "the registry's network is there and none of its replicas, and UCP does not reach %s: bring it back, or, if"
+            " it carried no registry, remove the network %s" % (", ".join(sorted(away)), NETWORK)
+        )
 
 
 def join(node: Any, others: List[Replica]) -> None:
     """A further replica, through any healthy one."""
     through = node.healthy(others)
     if through.version != node.s["version"]:
-        raise Problem("the registry runs %s, and a replica of version %s cannot join it: set dtr_version to %s, or upgrade the registry first"
-                      % (through.version, node.s["version"], through.version))
+        raise Problem(
+            "the registry runs %s, and a replica of version %s cannot join it: set dtr_version to %s, or upgrade the"
+            " registry first" % (through.version, node.s["version"], through.version)
+        )
     prepare_volume(node)
     if storage_mount(through).get("Name") == SHARE:
         prepare_share(node)

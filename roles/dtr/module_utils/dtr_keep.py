@@ -27,11 +27,17 @@ def keep(node: Any, mine: Replica) -> None:
         node.changes.append("reconfigured the registry: %s" % ", ".join(reasons))
     wrong = "" if node.dry else node.comes_up(mine)
     if wrong:
-        raise Problem("replica %s of the registry: %s; `docker ps -a --filter name=%s` on %s shows its containers" % (mine.id, wrong, mine.id, node.name))
+        raise Problem(
+            "replica %s of the registry: %s; `docker ps -a --filter name=%s` on %s shows its containers"
+            % (mine.id, wrong, mine.id, node.name)
+        )
 
 
 def upgrade(node: Any) -> None:
-    """One command upgrades all replicas, and the database last. It is repeated until it ends well: each replica may have the version before."""
+    """One command upgrades all replicas, and the database last.
+
+    It is repeated until it ends well: each replica may have the version before.
+    """
     wanted, everywhere = node.s["version"], node.replicas()
     behind = [replica for replica in everywhere if replica.version != wanted]
     if not behind and node.note.get("upgrading") != wanted:
@@ -42,7 +48,11 @@ def upgrade(node: Any) -> None:
             raise Problem("%s: %s" % (forbidden, advice))
     if not node.dry:
         run_upgrade(node, everywhere, wanted)
-    node.changes.append("upgraded the registry from %s to %s" % (behind[0].version, wanted) if behind else "ended the upgrade to %s" % wanted)
+    node.changes.append(
+        "upgraded the registry from %s to %s" % (behind[0].version, wanted)
+        if behind
+        else "ended the upgrade to %s" % wanted
+    )
 
 
 def run_upgrade(node: Any, everywhere: List[Replica], wanted: str) -> None:
@@ -51,8 +61,15 @@ def run_upgrade(node: Any, everywhere: List[Replica], wanted: str) -> None:
     fatal = node.tool("upgrade", ["--existing-replica-id", node.healthy(everywhere).id], wanted)
     now = {replica.node: replica.version for replica in node.replicas()}
     if fatal or set(now.values()) != {wanted}:
-        raise Problem("the upgrade to %s stopped: %s. Versions now: %s. Mend the cause and repeat the upgrade, which goes on from there"
-                      % (wanted, fatal or "not every replica has the version", ", ".join("%s %s" % item for item in sorted(now.items()))))
+        raise Problem(
+            "the upgrade to %s stopped: %s. Versions now: %s. Mend the cause and repeat the upgrade, which goes on from"
+            " there"
+            % (
+                wanted,
+                fatal or "not every replica has the version",
+                ", ".join("%s %s" % item for item in sorted(now.items())),
+            )
+        )
     node.remember(upgrading="")
 
 

@@ -1,4 +1,6 @@
-"""The node that a module run is about, with everything it talks to: its engine, UCP, the other replicas, and the vendor's tool."""
+"""The node that a module run is about, with everything it talks to: its engine, UCP, the other replicas, and the
+vendor's tool.
+"""
 
 import base64
 import json
@@ -60,8 +62,8 @@ class Node:
 
     @property
     def note(self) -> Dict[str, Any]:
-        """What the role left on the node: `began` names a command that was not seen to its end, `order` the job that installed
-        the registry, `address` the registry's address that the replica was configured with."""
+        """What the role left on the node: `began` names a command that was not seen to its end, `order` the job that
+        installed the registry, `address` the registry's address that the replica was configured with."""
         return read_note(self.note_file)
 
     def remember(self, **values: str) -> None:
@@ -80,7 +82,10 @@ class Node:
 
     @property
     def ucp(self) -> Any:
-        """The first healthy controller. The cluster's own address comes first: the registry keeps the one it is installed with."""
+        """The first healthy controller.
+
+        The cluster's own address comes first: the registry keeps the one it is installed with.
+        """
         if self._ucp is None:
             self._ucp = self._find_ucp()
         return self._ucp
@@ -90,7 +95,14 @@ class Node:
             raise Problem("no manager told the authority of UCP: bring one back, or install UCP first")
         wrong = []
         for address in self.s["controllers"]:
-            candidate = Ucp(address, self.s["ucp_port"], self.s["ucp_username"], self.s["ucp_password"], self.s["ucp_authority"], session=self.session)
+            candidate = Ucp(
+                address,
+                self.s["ucp_port"],
+                self.s["ucp_username"],
+                self.s["ucp_password"],
+                self.s["ucp_authority"],
+                session=self.session,
+            )
             state = candidate.ping()
             if state["healthy"]:
                 return candidate
@@ -138,21 +150,42 @@ class Node:
         outcome = self.run_tool(step, words, version, secrets)
         return str(outcome["fatal"] or "") if outcome["code"] else ""
 
-    def run_tool(self, step: str, words: Sequence[str], version: str, secrets: Optional[Dict[str, str]] = None, **files: str) -> Dict[str, Any]:
-        """Works like `tool`, and returns the whole answer of Vendor.run. `files` are its arguments `save` and `feed`."""
-        return dict(self.vendor(step).run(self.image(version), [step, "--ucp-url", self.ucp.url] + list(words), env=dict(self.access(), **(secrets or {})),
-                                          wait=self.s["wait"], pull=self.s["pull"], login=self.login(), **files))
+    def run_tool(
+        self, step: str, words: Sequence[str], version: str, secrets: Optional[Dict[str, str]] = None, **files: str
+    ) -> Dict[str, Any]:
+        """Works like `tool`, and returns the whole answer of Vendor.run.
+
+        `files` are its arguments `save` and `feed`.
+        """
+        return dict(
+            self.vendor(step).run(
+                self.image(version),
+                [step, "--ucp-url", self.ucp.url] + list(words),
+                env=dict(self.access(), **(secrets or {})),
+                wait=self.s["wait"],
+                pull=self.s["pull"],
+                login=self.login(),
+                **files
+            )
+        )
 
     def access(self) -> Dict[str, str]:
         """The tool's variables for UCP."""
-        return {"UCP_USERNAME": self.s["ucp_username"], "UCP_PASSWORD": self.s["ucp_password"], "UCP_CA": self.s["ucp_authority"]}
+        return {
+            "UCP_USERNAME": self.s["ucp_username"],
+            "UCP_PASSWORD": self.s["ucp_password"],
+            "UCP_CA": self.s["ucp_authority"],
+        }
 
     def login(self) -> Optional[Tuple[str, str]]:
         """The account at the registry that the images come from."""
         return (self.s["image_username"], self.s["image_password"]) if self.s["image_username"] else None
 
     def fetch_images(self) -> Dict[str, Any]:
-        """Brings the images of the wanted version from the mirror in dtr_image. What it lacks, the tool still tries to pull from the vendor."""
+        """Brings the images of the wanted version from the mirror in dtr_image.
+
+        What it lacks, the tool still tries to pull from the vendor.
+        """
         version = self.s["version"]
         mirror = Mirror(self.engine, self.vendor("images"), self.image(version), default_image(version), self.changes)
         if not mirror.is_used(self.s["pull"]) or any(replica.version == version for replica in self.here()):
@@ -178,7 +211,10 @@ class Node:
                 raise Problem("the running command of DTR's tool cannot be followed: %s" % error) from None
 
     def follow_second_half(self) -> None:
-        """The tool makes a container on a node for the second half of its work. It goes on when the tool has been killed, and holds secrets."""
+        """The tool makes a container on a node for the second half of its work.
+
+        It goes on when the tool has been killed, and holds secrets.
+        """
         status = self.engine.get(PHASE2 + "/json")["State"]["Status"]
         if self.dry:
             self.changes.append("cleared the container dtr-phase2 of an earlier command")

@@ -13,7 +13,10 @@ FRIENDS = ("vxlan.calico",)
 
 
 def left_over_links(module: Any, port: int) -> List[str]:
-    """VXLAN links on the port in the machine's own name space. An engine moves its links out of there at once, unless it is killed."""
+    """VXLAN links on the port in the machine's own name space.
+
+    An engine moves its links out of there at once, unless it is killed.
+    """
     code, out, _error = module.run_command(["ip", "-j", "-d", "link", "show", "type", "vxlan"])
     try:
         links = json.loads(out or "[]") if code == 0 else []
@@ -39,7 +42,7 @@ def owners(port: int, proc: str = "/proc") -> List[Tuple[int, str]]:
     for path in glob.glob(proc + "/[0-9]*/fd/*") if sockets else []:
         try:
             if os.readlink(path) in sockets:
-                number = path[len(proc):].split("/")[1]
+                number = path[len(proc) :].split("/")[1]
                 found.add((int(number), str(read_text("%s/%s/comm" % (proc, number))).strip()))
         except OSError:
             continue  # the process has ended

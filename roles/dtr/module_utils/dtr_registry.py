@@ -10,7 +10,20 @@ NETWORK = "dtr-ol"
 NAME = re.compile(r"^/(?:([^/]+)/)?(dtr-[a-z-]+)-([0-9a-f]{12})$")
 VERSION = "com.docker.dtr.version"
 # Each replica has them in every version since 2.4.
-PARTS = frozenset("dtr-" + part for part in ("api", "garant", "jobrunner", "nginx", "notary-server", "notary-signer", "registry", "rethinkdb", "scanningstore"))
+PARTS = frozenset(
+    "dtr-" + part
+    for part in (
+        "api",
+        "garant",
+        "jobrunner",
+        "nginx",
+        "notary-server",
+        "notary-signer",
+        "registry",
+        "rethinkdb",
+        "scanningstore",
+    )
+)
 # DTR 2.6 listens on 80 and 443 in its container. A version without root would use the usual higher ports.
 INNER_PORTS = {80: "http_port", 443: "https_port", 8080: "http_port", 8443: "https_port"}
 FILTERS = {"name": ["dtr-"]}
@@ -45,10 +58,17 @@ class Replica:
         if self.missing:
             return "replica %s has no container %s" % (self.id, ", ".join(self.missing))
         stopped = sorted(part for part, container in self.parts.items() if container.get("State") != "running")
-        return "%s of replica %s: not running; `clusterctl node update %s` starts them" % (", ".join(stopped), self.id, self.node) if stopped else ""
+        return (
+            "%s of replica %s: not running; `clusterctl node update %s` starts them"
+            % (", ".join(stopped), self.id, self.node)
+            if stopped
+            else ""
+        )
 
 
-def replicas_of(containers: Iterable[Dict[str, Any]], node: str = "", addresses: Optional[Dict[str, str]] = None) -> List[Replica]:
+def replicas_of(
+    containers: Iterable[Dict[str, Any]], node: str = "", addresses: Optional[Dict[str, str]] = None
+) -> List[Replica]:
     """The replicas that these containers make up. `node` is where those of an engine run."""
     found: Dict[str, Replica] = {}
     for container in containers:
@@ -56,7 +76,9 @@ def replicas_of(containers: Iterable[Dict[str, Any]], node: str = "", addresses:
             match = NAME.match(name)
             if match:
                 place = match.group(1) or node
-                replica = found.setdefault(match.group(3), Replica(match.group(3), place, (addresses or {}).get(place, "")))
+                replica = found.setdefault(
+                    match.group(3), Replica(match.group(3), place, (addresses or {}).get(place, ""))
+                )
                 replica.add(match.group(2), container)
                 break
     return [found[number] for number in sorted(found)]

@@ -11,7 +11,9 @@ from ansible.module_utils.dtr_settings import forget_key
 
 
 def take_out(node: Any, ids: Sequence[str]) -> None:
-    """The others are told first: a replica that is only destroyed stays in their count, and with it the majority it needs."""
+    """The others are told first: a replica that is only destroyed stays in their count, and with it the majority it
+    needs.
+    """
     everywhere = node.replicas()
     others = [replica for replica in everywhere if replica.id not in ids]
     if others:
@@ -30,11 +32,16 @@ def take_out(node: Any, ids: Sequence[str]) -> None:
 def remove(node: Any, through: Replica, ids: Sequence[str], members: Dict[str, str]) -> None:
     """The vendor's tool wants all that stay to be healthy, which keeps the majority."""
     places = {replica.id: replica.node for replica in node.replicas()}
-    unhealthy = ["%s on %s (%s)" % (one, places.get(one, "a node that UCP does not reach"), state)
-                 for one, state in sorted(members.items()) if one not in ids and state != "OK"]
+    unhealthy = [
+        "%s on %s (%s)" % (one, places.get(one, "a node that UCP does not reach"), state)
+        for one, state in sorted(members.items())
+        if one not in ids and state != "OK"
+    ]
     if unhealthy:
-        raise Problem("replica %s cannot leave the registry while others are not healthy: %s. Repair or remove these first"
-                      % (", ".join(ids), "; ".join(unhealthy)))
+        raise Problem(
+            "replica %s cannot leave the registry while others are not healthy: %s. Repair or remove these first"
+            % (", ".join(ids), "; ".join(unhealthy))
+        )
     fatal = node.tool("remove", ["--existing-replica-id", through.id, "--replica-ids", ",".join(ids)], through.version)
     if fatal:
         raise Problem("replica %s could not be removed from the registry: %s" % (", ".join(ids), fatal))
@@ -42,15 +49,24 @@ def remove(node: Any, through: Replica, ids: Sequence[str], members: Dict[str, s
 
 
 def leave(node: Any) -> Dict[str, Any]:
-    """The door cleanup. `lost` is a replica that went with the engine of this machine: another one has to take it out."""
+    """The door cleanup.
+
+    `lost` is a replica that went with the engine of this machine: another one has to take it out.
+    """
     remove_backup(node)
     node.follow()
     here = [replica.id for replica in node.here()]
-    kept = [replica for replica in here if any(is_part(name, [replica]) for name in spared("containers") | spared("volumes"))]
+    kept = [
+        replica
+        for replica in here
+        if any(is_part(name, [replica]) for name in spared("containers") | spared("volumes"))
+    ]
     if kept:
         forget_key(node)
         node.forget_note()
-        return {"kept": "replica %s was there before the commission, so its containers and volumes stay" % ", ".join(kept)}
+        return {
+            "kept": "replica %s was there before the commission, so its containers and volumes stay" % ", ".join(kept)
+        }
     # What was copied with the disk of another node goes from this machine alone.
     ids = [replica for replica in here if replica not in node.s["others"]]
     recorded = node.s["recorded"]
@@ -93,12 +109,17 @@ def has_ucp(node: Any) -> bool:
 
 
 def refuse_the_end(node: Any, ids: List[str]) -> None:
-    """The last replica takes the registry with it. What the same job has installed may go, and so may all when the cluster ends."""
+    """The last replica takes the registry with it.
+
+    What the same job has installed may go, and so may all when the cluster ends.
+    """
     own_work = node.note.get("order") and node.note["order"] == node.s["order"]
     if node.s["remove_last"] or own_work or not node.s["managers"]:
         return
-    raise Problem("%s carries the last replica of the registry (%s), and all images would be lost with it: set dtr_remove_last=true if that is meant"
-                  % (node.name, ", ".join(ids)))
+    raise Problem(
+        "%s carries the last replica of the registry (%s), and all images would be lost with it: set"
+        " dtr_remove_last=true if that is meant" % (node.name, ", ".join(ids))
+    )
 
 
 def remove_network(node: Any) -> None:
@@ -136,7 +157,9 @@ def forget(node: Any) -> Dict[str, Any]:
     lost = node.module.params["members"]
     everywhere = node.replicas()
     ids = {str(entry["id"]) for entry in lost if entry.get("id")}
-    ids |= {replica.id for replica in everywhere if replica.node in [entry["name"] for entry in lost if not entry.get("id")]}
+    ids |= {
+        replica.id for replica in everywhere if replica.node in [entry["name"] for entry in lost if not entry.get("id")]
+    }
     if ids and any(replica.id not in ids for replica in everywhere):
         take_out(node, sorted(ids))
     return {}

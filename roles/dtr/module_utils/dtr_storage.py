@@ -16,17 +16,30 @@ NEEDS_FLAG_FROM = (2, 6, 0)
 
 
 def storage_mount(replica: Replica) -> Dict[str, Any]:
-    return next((one for one in replica.parts.get("dtr-registry", {}).get("Mounts") or [] if one.get("Destination") == "/storage"), {})
+    return next(
+        (
+            one
+            for one in replica.parts.get("dtr-registry", {}).get("Mounts") or []
+            if one.get("Destination") == "/storage"
+        ),
+        {},
+    )
 
 
 def storage_of(engine: Any, replica: Replica) -> Dict[str, Any]:
-    """Returns the variables for the volume that holds the images. An object store looks like the replica's own volume."""
+    """Returns the variables for the volume that holds the images.
+
+    An object store looks like the replica's own volume.
+    """
     mount = storage_mount(replica)
     name = mount.get("Name") or mount.get("Source") or ""
     options = (engine.get("/volumes/" + segment(name)).get("Options") or {}) if mount.get("Name") else {}
     server = re.search(r"\baddr=([^,]+)", options.get("o", ""))
     if server and options.get("type", "").startswith("nfs"):
-        return {"dtr_storage": "nfs", "dtr_nfs_url": "nfs://%s%s" % (server.group(1), options.get("device", "").lstrip(":"))}
+        return {
+            "dtr_storage": "nfs",
+            "dtr_nfs_url": "nfs://%s%s" % (server.group(1), options.get("device", "").lstrip(":")),
+        }
     return {"dtr_storage": "filesystem", "dtr_volume": name} if name and not name.endswith(replica.id) else {}
 
 
@@ -41,7 +54,10 @@ def wanted_place(settings: Dict[str, Any]) -> str:
 
 
 def restore_words(node: Any, version: str) -> List[str]:
-    """Makes the volume that these flags name. The tool takes the storage only from its flags, and an object store from the backup."""
+    """Makes the volume that these flags name.
+
+    The tool takes the storage only from its flags, and an object store from the backup.
+    """
     if node.s["storage"] == "nfs" and not ERASES_TAGS_FROM <= known(version) < ERASES_TAGS_BELOW:
         return ["--nfs-storage-url", node.s["nfs_url"]]
     if node.s["storage"] == "nfs":
@@ -56,6 +72,14 @@ def prepare_share(node: Any) -> None:
     """Each replica needs this volume, or its engine would make an empty local one of that name."""
     url = urlsplit(node.s["nfs_url"])
     try:
-        node.engine.post("/volumes/create", {"Name": SHARE, "DriverOpts": {"type": "nfs", "o": "addr=%s,rw,sync" % url.hostname, "device": ":" + url.path}})
+        node.engine.post(
+            "/volumes/create",
+            {
+                "Name": SHARE,
+                "DriverOpts": {"type": "nfs", "o": "addr=%s,rw,sync" % url.hostname, "device": ":" + url.path},
+            },
+        )
     except EngineError as error:
-        raise Problem("the engine does not make the volume %s for the share %s: %s" % (SHARE, node.s["nfs_url"], error)) from None
+        raise Problem(
+            "the engine does not make the volume %s for the share %s: %s" % (SHARE, node.s["nfs_url"], error)
+        ) from None

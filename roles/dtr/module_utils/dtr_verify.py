@@ -15,7 +15,9 @@ PAUSE = 2  # Each look may cost the administrator a login.
 def verify(node: Any) -> Dict[str, Any]:
     """The door verify. Changes nothing."""
     fact: Dict[str, Any] = {"v": 1, "version": "", "healthy": False, "message": "", "endpoint": node.s["registry"]}
-    wrong = wrong_in_the_end(lambda: examine(node, fact), node.s["verify_wait"], lambda: still_starting(node, fact), PAUSE)
+    wrong = wrong_in_the_end(
+        lambda: examine(node, fact), node.s["verify_wait"], lambda: still_starting(node, fact), PAUSE
+    )
     if not wrong and node.s["version"] not in ("", fact["version"]):
         fact["warnings"] = [other_version("dtr", fact["version"], node.s["version"])]
     fact["healthy"], fact["message"] = not wrong, wrong
@@ -23,13 +25,20 @@ def verify(node: Any) -> Dict[str, Any]:
 
 
 def still_starting(node: Any, fact: Dict[str, Any]) -> float:
-    """Returns the seconds that the replica may still need after a reboot, a restart of the engine or an upgrade; 0 if waiting cannot help."""
+    """Returns the seconds that the replica may still need after a reboot, a restart of the engine or an upgrade; 0 if
+    waiting cannot help.
+    """
     try:
         mine = (node.here() or [None])[0]
     except Problem:
         return 0
     # A certificate's end is known only once everything else is in order.
-    if not mine or mine.missing or any(container.get("State") == "exited" for container in mine.parts.values()) or "certificate_ends" in fact:
+    if (
+        not mine
+        or mine.missing
+        or any(container.get("State") == "exited" for container in mine.parts.values())
+        or "certificate_ends" in fact
+    ):
         return 0
     return float(time_to_start(mine.parts.values(), node.s["start_wait"]))
 
@@ -57,7 +66,10 @@ def examine(node: Any, fact: Dict[str, Any]) -> str:
     left = web.seconds_left()
     fact["certificate_ends"] = "" if left is None else as_fact(time.time() + left)
     if left is not None and left < node.s["certificate_min_days"] * 86400:
-        return "the certificate of the registry expires in %d days: `clusterctl node update %s` renews it" % (left // 86400, node.name)
+        return "the certificate of the registry expires in %d days: `clusterctl node update %s` renews it" % (
+            left // 86400,
+            node.name,
+        )
     return ""
 
 
@@ -72,6 +84,14 @@ def members_of(node: Any, mine: Replica, health: Dict[str, str]) -> List[Dict[st
     found = []
     for number in sorted(health):
         replica = known.get(number)
-        found.append({"id": number, "name": replica.node if replica else "", "addr": replica.address if replica else "", "role": "member",
-                      "reachable": health[number] == "OK", "leader": False})
+        found.append(
+            {
+                "id": number,
+                "name": replica.node if replica else "",
+                "addr": replica.address if replica else "",
+                "role": "member",
+                "reachable": health[number] == "OK",
+                "leader": False,
+            }
+        )
     return found

@@ -35,7 +35,9 @@ def unsupported(text: str) -> str:
     if version is None:
         return "dtr_version is %r" % text if text else "dtr_version is not set"
     if not OLDEST <= version < TOO_NEW:
-        return "DTR %s cannot be installed: this role knows the versions from %d.%d on, and MSR 2" % ((text,) + OLDEST[:2])
+        return "DTR %s cannot be installed: this role knows the versions from %d.%d on, and MSR 2" % (
+            (text,) + OLDEST[:2]
+        )
     return ""
 
 

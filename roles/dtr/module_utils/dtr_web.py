@@ -43,7 +43,15 @@ class Web:
     With None as `authority` any certificate will do, which is only for questions without a secret.
     """
 
-    def __init__(self, address: str, port: int, name: str, authority: Optional[str], account: Tuple[str, str] = ("", ""), timeout: float = 10) -> None:
+    def __init__(
+        self,
+        address: str,
+        port: int,
+        name: str,
+        authority: Optional[str],
+        account: Tuple[str, str] = ("", ""),
+        timeout: float = 10,
+    ) -> None:
         self.address, self.port, self.name, self.authority = address, port, name, authority
         self.account, self.timeout = account, timeout
 
@@ -60,7 +68,10 @@ class Web:
         try:
             connection.connect()
         except (ssl.SSLError, ssl.CertificateError) as error:
-            raise Problem("%s shows a certificate that clients do not trust: %s" % (self.place, getattr(error, "verify_message", "") or error)) from None
+            raise Problem(
+                "%s shows a certificate that clients do not trust: %s"
+                % (self.place, getattr(error, "verify_message", "") or error)
+            ) from None
         except OSError as error:
             raise Problem("%s does not answer: %s" % (self.place, error.strerror or error)) from None
         return connection
@@ -101,8 +112,10 @@ class Web:
         patient = Web(self.address, self.port, self.name, self.authority, self.account, timeout=60)
         status, answer = patient.ask("/api/v0/meta/cluster_status", log_in=True)
         if status == 401:
-            raise Problem("%s refuses the administrator %s: the registry asks UCP, which does not answer it or does not know this password"
-                          % (self.place, self.account[0]))
+            raise Problem(
+                "%s refuses the administrator %s: the registry asks UCP, which does not answer it or does not know this"
+                " password" % (self.place, self.account[0])
+            )
         found = answer.get("replica_health") if isinstance(answer, dict) else None
         if status != 200 or not isinstance(found, dict):
             raise Problem("%s does not tell the members of the registry: HTTP status %d" % (self.place, status))

@@ -15,7 +15,11 @@ def etcd_release_of(archive: str, version: Any, checksums: Mapping[Any, Any]) ->
     if not archive:
         return {}
     checksum = {str(key): str(value) for key, value in checksums.items()}.get(str(version), "")
-    return {"path": archive.replace("{version}", str(version)), "version": str(version), "checksum": checksum.strip().lower().replace("sha256:", "", 1)}
+    return {
+        "path": archive.replace("{version}", str(version)),
+        "version": str(version),
+        "checksum": checksum.strip().lower().replace("sha256:", "", 1),
+    }
 
 
 def checksum_of(path: str) -> str:
@@ -33,21 +37,46 @@ def etcd_archive_problems(release: Mapping[str, str], machine: str) -> List[Dict
     path, version = release["path"], release["version"]
     found = []
     if not re.fullmatch(r"\d+\.\d+\.\d+(-(alpha|beta|rc)\.\d+)?", version):
-        found.append(("etcd_archive needs the whole version of its release, but etcd_version is %s" % (version or "not set"),
-                      "set etcd_version like 3.5.21, without a v"))
+        found.append(
+            (
+                "etcd_archive needs the whole version of its release, but etcd_version is %s" % (version or "not set"),
+                "set etcd_version like 3.5.21, without a v",
+            )
+        )
     elif not os.path.isfile(path) or not os.access(path, os.R_OK):
-        found.append(("the control host has no readable file " + path,
-                      "download etcd %s from github.com/etcd-io/etcd/releases to that path, or correct etcd_archive" % version))
+        found.append(
+            (
+                "the control host has no readable file " + path,
+                "download etcd %s from github.com/etcd-io/etcd/releases to that path, or correct etcd_archive"
+                % version,
+            )
+        )
     elif not release["checksum"]:
-        found.append(("etcd_checksums has no SHA-256 for version " + version,
-                      'add {"%s": "…"} to etcd_checksums, with the value from the file SHA256SUMS of that release' % version))
+        found.append(
+            (
+                "etcd_checksums has no SHA-256 for version " + version,
+                'add {"%s": "…"} to etcd_checksums, with the value'
+                " from the file SHA256SUMS of that release" % version,
+            )
+        )
     elif checksum_of(path) != release["checksum"]:
-        found.append(("%s does not have the SHA-256 that etcd_checksums gives for %s" % (path, version),
-                      "download the archive again, or correct etcd_checksums; {version} in etcd_archive stands for the version"))
+        found.append(
+            (
+                "%s does not have the SHA-256 that etcd_checksums gives for %s" % (path, version),
+                (
+                    "download the archive again, or correct etcd_checksums; {version} in etcd_archive stands for the"
+                    " version"
+                ),
+            )
+        )
     named = re.search(r"linux-(%s)" % "|".join(ARCHITECTURES), os.path.basename(path))
     if named and machine and ARCHITECTURES[named.group(1)] != machine:
-        found.append(("%s is for %s, but the node is %s" % (path, named.group(1), machine),
-                      "set etcd_archive and etcd_checksums of this node to the archive for its architecture"))
+        found.append(
+            (
+                "%s is for %s, but the node is %s" % (path, named.group(1), machine),
+                "set etcd_archive and etcd_checksums of this node to the archive for its architecture",
+            )
+        )
     return [{"service": "etcd", "code": "etcd_archive", "message": message, "hint": hint} for message, hint in found]
 
 

@@ -1,4 +1,6 @@
-"""Compares the authorities that a member trusts with those on the control host, which module_utils/etcd_authorities.py describes."""
+"""Compares the authorities that a member trusts with those on the control host, which module_utils/etcd_authorities.py
+describes.
+"""
 
 import json
 import pathlib
@@ -45,12 +47,21 @@ def etcd_with_authority(fact: Mapping[str, Any], trusted: str, directory: str) -
     folder = pathlib.Path(directory)
     note, newest = note_in(folder), newest_of(trusted)
     if newest and note.get("phase"):
-        warning = {"code": "authority_unfinished", "message": "the rotation of its certificate authority is unfinished", "hint": ROTATE + " finishes it"}
+        warning = {
+            "code": "authority_unfinished",
+            "message": "the rotation of its certificate authority is unfinished",
+            "hint": ROTATE + " finishes it",
+        }
     elif newest and newest not in note.get("former", []) and not can_sign(folder, trusted):
         ends = (fact.get("certificate_ends") or "")[:10]
-        warning = {"code": "authority_lost", "hint": ROTATE + " makes a new authority",
-                   "message": "this controller has no key of its certificate authority, so it can neither add a manager nor renew the certificate"
-                              + (", which is valid until " + ends if ends else "")}
+        warning = {
+            "code": "authority_lost",
+            "hint": ROTATE + " makes a new authority",
+            "message": (
+                "this controller has no key of its certificate authority, so it can neither add a manager nor renew the"
+                " certificate" + (", which is valid until " + ends if ends else "")
+            ),
+        }
     else:
         return dict(fact)
     return dict(fact, warnings=[*fact.get("warnings", []), warning])
@@ -60,8 +71,14 @@ def etcd_authority_problems(trusted: str, directory: str) -> List[Dict[str, str]
     """Returns why no member can be added to the cluster of a peer that trusts these authorities."""
     if not newest_of(trusted) or can_sign(pathlib.Path(directory), trusted):
         return []
-    return [{"service": "etcd", "code": "etcd_authority", "hint": "run %s first" % ROTATE,
-             "message": "this controller has no key of etcd's certificate authority, so it cannot add a member"}]
+    return [
+        {
+            "service": "etcd",
+            "code": "etcd_authority",
+            "hint": "run %s first" % ROTATE,
+            "message": "this controller has no key of etcd's certificate authority, so it cannot add a member",
+        }
+    ]
 
 
 class FilterModule:

@@ -11,8 +11,8 @@ def release_of(variables: Mapping[str, Any]) -> str:
 def etcd_founding_plan(hostvars: Mapping[str, Any], host: str) -> Dict[str, Any]:
     """Returns {id, token, members}, which is the same on all managers, or {} if they have to take turns.
 
-    Every manager must have answered in this run. Data may be discarded only if all of it comes from one unfinished founding and no member serves.
-    Another attempt keeps that founding's id, so that it can be interrupted as well.
+    Every manager must have answered in this run. Data may be discarded only if all of it comes from one unfinished
+    founding and no member serves. Another attempt keeps that founding's id, so that it can be interrupted as well.
     """
     names = hostvars[host]["clusterctl_managers"]
     managers = {name: hostvars[name] for name in names if name in hostvars}
@@ -25,7 +25,11 @@ def etcd_founding_plan(hostvars: Mapping[str, Any], host: str) -> Dict[str, Any]
     if not unfinished and len(set(map(release_of, managers.values()))) > 1:
         return {}  # The oldest release has to be first: a cluster that formed without it would refuse it.
     token = answers[names[0]]["nonce"]
-    return {"id": unfinished.pop() if unfinished else token, "token": token, "members": {name: answer["peer_url"] for name, answer in answers.items()}}
+    return {
+        "id": unfinished.pop() if unfinished else token,
+        "token": token,
+        "members": {name: answer["peer_url"] for name, answer in answers.items()},
+    }
 
 
 class FilterModule:

@@ -6,11 +6,14 @@ module: etcd_programs
 short_description: Install etcd from a release archive
 description:
   - The action C(clusterctl_send) brings the archive, and only to a node that lacks this release.
-  - The present programs stay until the archive's checksum is right and its etcd has reported the wanted version on this node.
+  - The present programs stay until the archive's checksum is right and its etcd has reported the wanted version on this
+    node.
   - No member is restarted.
 options:
-  release: {type: dict, required: true, description: "The archive's C(path) on the control host, its C(version) and its C(checksum) (SHA-256)."}
-  files: {type: list, elements: dict, default: [], description: "The archive's C(name) and C(size), if the control host has it."}
+  release: {type: dict, required: true, description: "The archive's C(path) on the control host, its C(version) and its
+    C(checksum) (SHA-256)."}
+  files: {type: list, elements: dict, default: [], description: "The archive's C(name) and C(size), if the control host
+    has it."}
   copies: {type: dict, default: {}, description: The path of the archive on the node by its name.}
 author: [clusterctl]
 """
@@ -49,12 +52,17 @@ def check_sum(path: str, release: Dict[str, str]) -> None:
         for piece in iter(lambda: handle.read(PIECE), b""):
             digest.update(piece)
     if digest.hexdigest() != release["checksum"]:
-        raise Problem("%s has the SHA-256 %s, but etcd_checksums has %s for %s"
-                      % (release["path"], digest.hexdigest(), release["checksum"] or "none", release["version"]))
+        raise Problem(
+            "%s has the SHA-256 %s, but etcd_checksums has %s for %s"
+            % (release["path"], digest.hexdigest(), release["checksum"] or "none", release["version"])
+        )
 
 
 def unpack(path: str, shown: str) -> List[str]:
-    """Writes the programs beside their places and returns their names. No path in the archive decides where a file goes."""
+    """Writes the programs beside their places and returns their names.
+
+    No path in the archive decides where a file goes.
+    """
     found = []
     try:
         with tarfile.open(path) as archive:
@@ -70,24 +78,39 @@ def unpack(path: str, shown: str) -> List[str]:
                     os.fsync(target.fileno())
                 found.append(name)
     except (tarfile.TarError, EOFError, zlib.error) as error:
-        raise Problem("%s is not a readable tar archive: set etcd_archive to etcd-vX.Y.Z-linux-ARCH.tar.gz" % shown) from error
+        raise Problem(
+            "%s is not a readable tar archive: set etcd_archive to etcd-vX.Y.Z-linux-ARCH.tar.gz" % shown
+        ) from error
     lacking = [name for name in own.REQUIRED if name not in found]
     if lacking:
-        raise Problem("%s has no program %s: set etcd_archive to etcd-vX.Y.Z-linux-ARCH.tar.gz" % (shown, " or ".join(lacking)))
+        raise Problem(
+            "%s has no program %s: set etcd_archive to etcd-vX.Y.Z-linux-ARCH.tar.gz" % (shown, " or ".join(lacking))
+        )
     return found
 
 
 def check_version(release: Dict[str, str]) -> None:
     try:
-        done = subprocess.run([staged("etcd"), "--version"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        done = subprocess.run(
+            [staged("etcd"), "--version"],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            check=False,
+        )
         said = done.stdout.decode("utf-8", "replace")
     except OSError as error:
         said = error.strerror or str(error)
     version = re.search(r"^etcd Version: (\S+)", said, re.M)
     if not version:
-        raise Problem("the etcd in %s does not run on this %s machine: %s" % (release["path"], os.uname().machine, " ".join(said.split())[:200]))
+        raise Problem(
+            "the etcd in %s does not run on this %s machine: %s"
+            % (release["path"], os.uname().machine, " ".join(said.split())[:200])
+        )
     if version.group(1) != release["version"]:
-        raise Problem("%s holds etcd %s, but etcd_version is %s" % (release["path"], version.group(1), release["version"]))
+        raise Problem(
+            "%s holds etcd %s, but etcd_version is %s" % (release["path"], version.group(1), release["version"])
+        )
 
 
 def install(path: str, release: Dict[str, str]) -> None:
@@ -115,7 +138,10 @@ def converge(params: Dict[str, Any], check_mode: bool) -> Dict[str, List[str]]:
     if own.has_release(release):
         return {"missing": [], "changes": [] if check_mode else own.set_in_use(True)}
     if not params["files"]:
-        raise Problem("the control host has no file %s: put etcd's release archive there, or correct etcd_archive" % release["path"])
+        raise Problem(
+            "the control host has no file %s: put etcd's release archive there, or correct etcd_archive"
+            % release["path"]
+        )
     name = params["files"][0]["name"]
     if name not in params["copies"]:
         return {"missing": [name], "changes": []}
@@ -125,8 +151,11 @@ def converge(params: Dict[str, Any], check_mode: bool) -> Dict[str, List[str]]:
 
 def main() -> None:
     module = AnsibleModule(
-        argument_spec={"release": {"type": "dict", "required": True}, "files": {"type": "list", "elements": "dict", "default": []},
-                       "copies": {"type": "dict", "default": {}}},
+        argument_spec={
+            "release": {"type": "dict", "required": True},
+            "files": {"type": "list", "elements": "dict", "default": []},
+            "copies": {"type": "dict", "default": {}},
+        },
         supports_check_mode=True,
     )
     try:

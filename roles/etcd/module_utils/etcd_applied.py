@@ -26,16 +26,25 @@ def wanted_address(node: Any) -> str:
 
 
 def use_applied_settings(node: Any) -> List[str]:
-    """Puts the data folder, port and address of the member's file into `node`. Returns the changes that an update would make for them."""
+    """Puts the data folder, port and address of the member's file into `node`.
+
+    Returns the changes that an update would make for them.
+    """
     folder, url = applied_places(node.s["config"])
     if not folder or not url:
         return []
     address, port = host_of(url), port_of(url)
-    applied: Dict[str, Any] = {name: value for name, value in (("data_dir", folder), ("client_port", port)) if node.s[name] != value}
+    applied: Dict[str, Any] = {
+        name: value for name, value in (("data_dir", folder), ("client_port", port)) if node.s[name] != value
+    }
     # A member whose address the machine has lost is broken, and verify says so.
-    if address != wanted_address(node) and any(one["local"] == address for found in interfaces(node.module).values() for one in found):
+    if address != wanted_address(node) and any(
+        one["local"] == address for found in interfaces(node.module).values() for one in found
+    ):
         applied.update(address=address, explicit=True)
     if "client_port" in applied:
-        node.peers = node.peers + [dict(peer, port=port) for peer in node.peers]  # The others may have been updated or not.
+        node.peers = node.peers + [
+            dict(peer, port=port) for peer in node.peers
+        ]  # The others may have been updated or not.
     node.s.update(applied)
     return ["wrote " + node.s["config"]] if applied else []

@@ -2,10 +2,12 @@
 
 The directory holds the present authority, during a rotation the new one in next/, and the note authorities.json:
 
-  phase   is set only during a rotation. trust: the members learn the new authority. issue: all have learnt it, so it signs.
+  phase   is set only during a rotation. trust: the members learn the new authority. issue: all have learnt it, so it
+          signs.
           drop: all have its certificates, so they may forget the others.
   signs   says whether the present authority can sign in the phase trust: its key is here, and all members trust it.
-  old     lists the other authorities that the members trust. They stay trusted in and after the phase drop only with `keep`.
+  old     lists the other authorities that the members trust. They stay trusted in and after the phase drop only with
+          `keep`.
   former  lists all that the members have ever trusted, so that a machine that returns with one of them is recognised.
   order   is the clusterctl_order of the last finished rotation.
 """
@@ -49,13 +51,23 @@ class Authorities:
         self.note_file = os.path.join(self.params["directory"], NOTE)
         stored = read_note(self.note_file)
         if not stored and os.path.exists(self.note_file):
-            raise Problem("%s is damaged, and it says which authorities the members of etcd trust: restore it from a backup" % self.note_file)
-        self.note: Dict[str, Any] = dict({"v": 1, "phase": "", "signs": False, "keep": False, "old": [], "former": [], "order": ""}, **stored)
+            raise Problem(
+                "%s is damaged, and it says which authorities the members of etcd trust: restore it from a backup"
+                % self.note_file
+            )
+        self.note: Dict[str, Any] = dict(
+            {"v": 1, "phase": "", "signs": False, "keep": False, "old": [], "former": [], "order": ""}, **stored
+        )
         if self.note["phase"] and not is_complete(self.next):
-            raise Problem("%s lacks the new authority of an unfinished rotation: restore it from a backup" % os.path.dirname(self.next.key))
+            raise Problem(
+                "%s lacks the new authority of an unfinished rotation: restore it from a backup"
+                % os.path.dirname(self.next.key)
+            )
 
     def authority(self, subfolder: str = "", **params: Any) -> Any:
-        return Authority(self.module, subfolder, **dict({"common_name": COMMON_NAME, "revocable": True, "has_data": False}, **params))
+        return Authority(
+            self.module, subfolder, **dict({"common_name": COMMON_NAME, "revocable": True, "has_data": False}, **params)
+        )
 
     def save(self, **values: Any) -> bool:
         """Returns whether the note has changed."""
@@ -87,10 +99,16 @@ class Authorities:
         theirs = certificates_in(self.params["authority"])
         is_foreign, signer = bool(theirs) and theirs[0] not in self.known(), self.signer()
         if self.params["is_member"] and theirs and (is_foreign or not signer):
-            return self.leave_as_it_is(self.params["authority"] if is_foreign or not self.note["phase"] else self.trusted())
+            return self.leave_as_it_is(
+                self.params["authority"] if is_foreign or not self.note["phase"] else self.trusted()
+            )
         if is_foreign and self.params["has_data"]:
-            raise Problem("%s holds data of a cluster with another certificate authority than %s: give back that cluster's directory"
-                          " (clusterctl_pki_dir), or clean the node first" % (self.params["name"], self.present.certificate), "etcd_cluster_id")
+            raise Problem(
+                "%s holds data of a cluster with another certificate authority than %s: give back that cluster's"
+                " directory (clusterctl_pki_dir), or clean the node first"
+                % (self.params["name"], self.present.certificate),
+                "etcd_cluster_id",
+            )
         # Without a signer this is a new cluster, because the door check adds no member to one that would refuse it.
         signer = signer or self.newest()
         result: Dict[str, Any] = signer.preview() if self.module.check_mode else signer.issue()
@@ -100,8 +118,16 @@ class Authorities:
         """A member keeps its certificate, because the others would accept none that can be signed here."""
         flaw = self.flaw_of_certificate()
         if flaw:
-            raise Problem("the etcd certificate of %s %s, and this controller has no key of its authority" % (self.params["name"], flaw))
-        return {"certificate": self.params["certificate"], "authority": authorities, "revoked": self.params["revoked"] or self.empty_list(), "changed": False}
+            raise Problem(
+                "the etcd certificate of %s %s, and this controller has no key of its authority"
+                % (self.params["name"], flaw)
+            )
+        return {
+            "certificate": self.params["certificate"],
+            "authority": authorities,
+            "revoked": self.params["revoked"] or self.empty_list(),
+            "changed": False,
+        }
 
     def flaw_of_certificate(self) -> str:
         public, error = self.present.attempt("x509", "-noout", "-pubkey", data=self.params["certificate"] or "none")
@@ -111,7 +137,11 @@ class Authorities:
             return "does not match its key"
         with tempfile.TemporaryDirectory() as scratch:
             names = self.present.names_in(write(os.path.join(scratch, "member.crt"), self.params["certificate"]))
-        return "" if "IP:%s" % as_address(self.params["address"]) in names else "is not valid for %s" % self.params["address"]
+        return (
+            ""
+            if "IP:%s" % as_address(self.params["address"]) in names
+            else "is not valid for %s" % self.params["address"]
+        )
 
     def empty_list(self) -> str:
         """etcd lets nobody in without a list of revoked certificates, but it does not check who has signed the list."""
@@ -121,7 +151,9 @@ class Authorities:
             return str(Certificates(once).revoked())
 
     def revoke(self) -> Dict[str, Any]:
-        """The result's `authority` names all known ones, because the list is only for members that trust one of them."""
+        """The result's `authority` names all known ones, because the list is only for members that trust one of
+        them.
+        """
         if not is_complete(self.newest()):
             return {"authority": "", "revoked": "", "changed": False}
         return dict(self.newest().issue(), authority="".join(self.known()))

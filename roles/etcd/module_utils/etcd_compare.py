@@ -14,14 +14,19 @@ from ansible.module_utils.etcd_without_package import add_unit
 
 
 def compare_programs(node: Any) -> bool:
-    """Returns whether the member would get other programs. Members of other roles only follow the choice of the role etcd."""
+    """Returns whether the member would get other programs.
+
+    Members of other roles only follow the choice of the role etcd.
+    """
     release = node.module.params["release"]
     if node.s["own_unit"] or not (release or in_use()):
         return False
     if release and in_use() and has_release(release):
         add_unit(node)
         return False
-    node.changes.append("installed etcd %s from its archive" % release["version"] if release else "installed etcd from its package")
+    node.changes.append(
+        "installed etcd %s from its archive" % release["version"] if release else "installed etcd from its package"
+    )
     return True
 
 
@@ -43,6 +48,12 @@ def compare(node: Any) -> Dict[str, Any]:
         node.changes.append("set mode or owner of %s" % node.s["key"])
     for name in ("ca", "crt", "revoked"):
         write(node, name, read_bytes(node.s[name]))  # This compares only mode and owner.
-    return {"changed": False, "address": node.address, "has_data": node.has_data(), "csr": node.run(*request_command(node))[1],
-            "certificate": read_text(node.s["crt"]), "authority": read_text(node.s["ca"]),
-            "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode()}
+    return {
+        "changed": False,
+        "address": node.address,
+        "has_data": node.has_data(),
+        "csr": node.run(*request_command(node))[1],
+        "certificate": read_text(node.s["crt"]),
+        "authority": read_text(node.s["ca"]),
+        "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode(),
+    }

@@ -1,7 +1,7 @@
 """Finds the members whose data has raised the alarm CORRUPT, and ends the alarm without them.
 
-The alarm stops all writes on all members. The member that it names proves nothing: some versions of etcd name none, and a damaged
-leader names a sound follower. So the members' hashes of their keys decide.
+The alarm stops all writes on all members. The member that it names proves nothing: some versions of etcd name none, and
+a damaged leader names a sound follower. So the members' hashes of their keys decide.
 """
 
 from typing import Any, Dict, List, NamedTuple, Tuple
@@ -26,7 +26,10 @@ def is_corrupt(status: Item) -> bool:
 
 
 def look_at_sound_peers(node: Any) -> Tuple[List[View], List[Item], List[str]]:
-    """As look_at_peers(), but a member with the alarm is not usable. It still serves reads, so etcdctl 3.4 calls it healthy."""
+    """As look_at_peers(), but a member with the alarm is not usable.
+
+    It still serves reads, so etcdctl 3.4 calls it healthy.
+    """
     views, others, errors = look_at_peers(node)
     alarmed = [dict(view.status, reason="has the alarm CORRUPT") for view in views if is_corrupt(view.status)]
     return [view for view in views if not is_corrupt(view.status)], others + alarmed, errors
@@ -34,7 +37,9 @@ def look_at_sound_peers(node: Any) -> Tuple[List[View], List[Item], List[str]]:
 
 def compared(client: Any, endpoint: str, seconds: int) -> Comparison:
     voters = [one for one in client.members(endpoint) if not one["learner"]]
-    hashes = in_parallel(lambda one: client.hash_of_keys(one["client_urls"][0], seconds) if one["client_urls"] else None, voters)
+    hashes = in_parallel(
+        lambda one: client.hash_of_keys(one["client_urls"][0], seconds) if one["client_urls"] else None, voters
+    )
     usual = [found for found in hashes if found and 2 * hashes.count(found) > len(voters)]
     out = Comparison([], [], [])
     for one, found in zip(voters, hashes):
@@ -52,15 +57,24 @@ def corruption_problem(node: Any, mine: Item, members: List[Item]) -> Tuple[str,
         return ALARM + NO_MAJORITY, "corrupt_disputed"
     if found.sound and found.differing:
         blamed = [one["id"] for one in found.differing]
-        reason = "the data of %s differs from the majority's" % ", ".join(sorted(one["name"] for one in found.differing))
+        reason = "the data of %s differs from the majority's" % ", ".join(
+            sorted(one["name"] for one in found.differing)
+        )
     else:  # The update of any member compares them again, with more time.
-        blamed = [number for number, kind in node.client.alarms(node.endpoint) if kind == "CORRUPT" and hexadecimal(number) in answering]
-        reason = "it names " + (", ".join(sorted(answering[hexadecimal(number)] for number in blamed)) or "no member that answers")
+        blamed = [
+            number
+            for number, kind in node.client.alarms(node.endpoint)
+            if kind == "CORRUPT" and hexadecimal(number) in answering
+        ]
+        reason = "it names " + (
+            ", ".join(sorted(answering[hexadecimal(number)] for number in blamed)) or "no member that answers"
+        )
     return ALARM + reason, "corrupt" if mine["member"] in (blamed or [mine["leader"]]) else "corrupt_peer"
 
 
 def end_corruption(node: Any, endpoint: str) -> bool:
-    """Removes all members but the majority with the same data, and ends the alarm. Each of them joins anew in its converge.
+    """Removes all members but the majority with the same data, and ends the alarm. Each of them joins anew in its
+    converge.
 
     Returns False if this member has to start before anything can be decided.
     """
@@ -68,14 +82,19 @@ def end_corruption(node: Any, endpoint: str) -> bool:
     if not found.sound:
         if "error" in node.client.status(node.endpoint):
             return False
-        raise Problem("%s%s, so no member is replaced: start the missing members, or restore a backup" % (ALARM, NO_MAJORITY))
+        raise Problem(
+            "%s%s, so no member is replaced: start the missing members, or restore a backup" % (ALARM, NO_MAJORITY)
+        )
     through = next(one["client_urls"][0] for one in found.sound if node.peer_url not in one["peer_urls"])
     for one in found.differing + found.unknown:
         if node.peer_url in one["peer_urls"]:
             stop(node)  # A leader hands over when it stops.
         remove_through(node, through, one["id"])
         node.changes.append("removed the member %s, which has not shown the majority's data" % one["name"])
-    wrong = still_wrong(lambda: node.client.call(through, ["alarm", "disarm"], prints_text=True)[1] or node.client.healthy(through), node.s["wait"])
+    wrong = still_wrong(
+        lambda: node.client.call(through, ["alarm", "disarm"], prints_text=True)[1] or node.client.healthy(through),
+        node.s["wait"],
+    )
     if wrong:
         raise Problem("the alarm CORRUPT does not end: " + wrong)
     node.changes.append("ended the alarm CORRUPT")

@@ -4,8 +4,14 @@ from typing import Any, Optional, Tuple
 
 from ansible.module_utils.clusterctl_failures import cause_of, last_failure
 
-SIGNS = (("data_lost", r"invalid database|checksum error|bolt\.\(|freepages|crc mismatch|\bwal(pb)?: |\bsnap: |raft log corrupted|\bproto: |"
-                       r"recover(ing)? (v3 )?backend from snapshot|snapshot file doesn't exist|has already been bootstrapped"),)
+SIGNS = (
+    (
+        "data_lost",
+        r"invalid database|checksum error|bolt\.\(|freepages|crc mismatch|\bwal(pb)?: |\bsnap: |raft log"
+        r" corrupted|\bproto: |"
+        r"recover(ing)? (v3 )?backend from snapshot|snapshot file doesn't exist|has already been bootstrapped",
+    ),
+)
 
 
 def member_trouble(module: Any, unit: str) -> Optional[Tuple[str, str]]:

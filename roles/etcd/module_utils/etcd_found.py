@@ -19,7 +19,12 @@ def found(node: Any) -> Dict[str, Any]:
     if node.remove_data():
         node.changes.append("removed the data of an unfinished founding")
     node.founding.write(founding)
-    write_files(node, cluster=",".join("%s=%s" % member for member in founding["members"].items()), state="new", token=founding["token"])
+    write_files(
+        node,
+        cluster=",".join("%s=%s" % member for member in founding["members"].items()),
+        state="new",
+        token=founding["token"],
+    )
     ensure_enabled(node)
     start(node)
     return {}
@@ -56,7 +61,9 @@ def withdraw(node: Any) -> None:
 
 def remove_silent(node: Any, failed: Dict[str, str]) -> None:
     """Removes the entries of failed founders, given as {peer URL: name}, whose members do not answer."""
-    entries = [entry for entry in node.client.members(node.endpoint) if entry["peer_urls"][0] in failed] if failed else []
+    entries = (
+        [entry for entry in node.client.members(node.endpoint) if entry["peer_urls"][0] in failed] if failed else []
+    )
     for entry, status in zip(entries, node.client.of_members(entries)):
         if "error" in status:
             remove_entry(node, node.endpoint, entry, failed[entry["peer_urls"][0]])

@@ -1,4 +1,7 @@
-"""The note that a member's data comes from a founding that has not been seen to succeed. Only such data is ever discarded for a new cluster."""
+"""The note that a member's data comes from a founding that has not been seen to succeed.
+
+Only such data is ever discarded for a new cluster.
+"""
 
 import os
 

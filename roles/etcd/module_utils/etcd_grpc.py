@@ -1,6 +1,7 @@
 """Asks members what verify asks them, but without etcdctl, whose start costs more than a whole quick look.
 
-Only gRPC tells a member's status in all versions of etcd. One call with a small answer needs very little of HTTP/2 (RFC 9113).
+Only gRPC tells a member's status in all versions of etcd. One call with a small answer needs very little of HTTP/2 (RFC
+9113).
 """
 
 import contextlib
@@ -32,10 +33,21 @@ def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
 
 
 def request(method: str, message: bytes, secure: bool) -> bytes:
-    headers = ((":method", "POST"), (":scheme", "https" if secure else "http"), (":path", "/etcdserverpb." + method), (":authority", "etcd"),
-               ("content-type", "application/grpc"), ("te", "trailers"))
+    headers = (
+        (":method", "POST"),
+        (":scheme", "https" if secure else "http"),
+        (":path", "/etcdserverpb." + method),
+        (":authority", "etcd"),
+        ("content-type", "application/grpc"),
+        ("te", "trailers"),
+    )
     block = b"".join(b"\0" + b"".join(bytes([len(text)]) + text.encode() for text in header) for header in headers)
-    return PREFACE + frame(SETTINGS, 0, 0) + frame(HEADERS, END_HEADERS, 1, block) + frame(DATA, END_STREAM, 1, struct.pack("!BI", 0, len(message)) + message)
+    return (
+        PREFACE
+        + frame(SETTINGS, 0, 0)
+        + frame(HEADERS, END_HEADERS, 1, block)
+        + frame(DATA, END_STREAM, 1, struct.pack("!BI", 0, len(message)) + message)
+    )
 
 
 def receive(channel: socket.socket, count: int) -> bytes:
@@ -86,7 +98,10 @@ def texts(fields: List[Tuple[int, Any]], number: int) -> List[str]:
 
 
 class GrpcClient(Client):
-    """Serves one examination of the member at `own`. It only reads, so unlike `etcdctl alarm list` it adds nothing to the members' logs."""
+    """Serves one examination of the member at `own`.
+
+    It only reads, so unlike `etcdctl alarm list` it adds nothing to the members' logs.
+    """
 
     def __init__(self, settings: Dict[str, Any], own: str, left: Callable[[float], float]) -> None:
         super().__init__(settings)
@@ -125,8 +140,15 @@ class GrpcClient(Client):
             try:
                 fields = self.ask(endpoint, "Maintenance/Status")
                 value, header = dict(fields), protobuf(dict(fields).get(1, b""))
-                found = {"member": header[2], "cluster": header[1], "leader": value.get(4, 0), "learner": bool(value.get(10)),
-                         "version": "".join(texts(fields, 2)), "errors": texts(fields, 8), "size": value.get(3, 0)}
+                found = {
+                    "member": header[2],
+                    "cluster": header[1],
+                    "leader": value.get(4, 0),
+                    "learner": bool(value.get(10)),
+                    "version": "".join(texts(fields, 2)),
+                    "errors": texts(fields, 8),
+                    "size": value.get(3, 0),
+                }
             except Problem as problem:
                 found = {"error": str(problem)}
             except KeyError:
@@ -135,7 +157,10 @@ class GrpcClient(Client):
         return self.statuses[endpoint]
 
     def healthy(self, endpoint: str) -> str:
-        """A read that is refused has still gone through the majority. The other members prove themselves in their own looks."""
+        """A read that is refused has still gone through the majority.
+
+        The other members prove themselves in their own looks.
+        """
         if not self.status(endpoint).get("leader"):
             return "the member has no leader"
         try:
@@ -160,12 +185,22 @@ class GrpcClient(Client):
         entries = [protobuf_fields(value) for key, value in self.ask(endpoint, "Cluster/MemberList") if key == 2]
         if not entries:
             raise Problem("%s refuses to list the members" % endpoint)
-        return [{"id": dict(one)[1], "name": "".join(texts(one, 2)), "peer_urls": texts(one, 3), "client_urls": texts(one, 4),
-                 "learner": bool(dict(one).get(5))} for one in entries]
+        return [
+            {
+                "id": dict(one)[1],
+                "name": "".join(texts(one, 2)),
+                "peer_urls": texts(one, 3),
+                "client_urls": texts(one, 4),
+                "learner": bool(dict(one).get(5)),
+            }
+            for one in entries
+        ]
 
 
 class VerifyClient(Client):
-    """Reads the lists of members and the status of other members without etcdctl, which still does all else and explains each failure."""
+    """Reads the lists of members and the status of other members without etcdctl, which still does all else and
+    explains each failure.
+    """
 
     def __init__(self, settings: Dict[str, Any], own: Callable[[], str]) -> None:
         super().__init__(settings)

@@ -16,22 +16,40 @@ from ansible.module_utils.look_node import DISK_WARNINGS, Fact, Node, fact, is_a
 from ansible.module_utils.look_progress import is_slow, note_answer
 
 UNITS = ("etcd.service",)
-FILES = tuple("/etc/etcd/" + name for name in ("etcd.yml", "etcdctl.env", "ca.crt", "member.crt", "member.key", "revoked.crl")) + (
-    "/etc/systemd/system/etcd.service", "/etc/systemd/system/etcd.service.d/*.conf", "/usr/local/libexec/clusterctl-etcd/*")
-DEFAULTS = {"etcd_address": "", "etcd_client_port": 2379, "etcd_data_dir": "/var/lib/etcd/clusterctl", "etcd_cert_min_days": 30, "etcd_min_free_mb": 1024}
+FILES = tuple(
+    "/etc/etcd/" + name for name in ("etcd.yml", "etcdctl.env", "ca.crt", "member.crt", "member.key", "revoked.crl")
+) + (
+    "/etc/systemd/system/etcd.service",
+    "/etc/systemd/system/etcd.service.d/*.conf",
+    "/usr/local/libexec/clusterctl-etcd/*",
+)
+DEFAULTS = {
+    "etcd_address": "",
+    "etcd_client_port": 2379,
+    "etcd_data_dir": "/var/lib/etcd/clusterctl",
+    "etcd_cert_min_days": 30,
+    "etcd_min_free_mb": 1024,
+}
 PLACE = {"unit": UNITS[0], "own_unit": False, "secure": True, "config_dir": "/etc/etcd"}
 PATIENCE = 10  # An election takes up to 5 s.
 PEER_PATIENCE = 30  # By then, the own look of a silent member has said whether it is only slow.
 
 
 class Member:
-    """Stands in for the Node of etcd_node.py. The folder and port in `settings` count only if the member's file names none."""
+    """Stands in for the Node of etcd_node.py.
+
+    The folder and port in `settings` count only if the member's file names none.
+    """
 
     def __init__(self, node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]]) -> None:
         self.node, self.module = node, self
-        self.s = with_paths(dict(settings, name=node.request.get("name"), verify_wait=0, retry_delay=0, command_timeout=2))
+        self.s = with_paths(
+            dict(settings, name=node.request.get("name"), verify_wait=0, retry_delay=0, command_timeout=2)
+        )
         folder, endpoint = applied_places(self.s["config"])
-        self.endpoint = endpoint or self.link(node.variables(DEFAULTS)["etcd_address"] or node.request.get("address", ""), self.s["client_port"])
+        self.endpoint = endpoint or self.link(
+            node.variables(DEFAULTS)["etcd_address"] or node.request.get("address", ""), self.s["client_port"]
+        )
         self.s.update(data_dir=folder or self.s["data_dir"], client_port=port_of(self.endpoint))
         self.peers = [{"name": peer.get("name"), "address": peer.get("addr")} for peer in peers]
         self.client = GrpcClient(self.s, self.endpoint, node.left)
@@ -69,8 +87,12 @@ def member_fact(node: Node, settings: Dict[str, Any], peers: List[Dict[str, str]
     if not member.client.timed_out:
         note_answer(node, member.s["unit"])
     elif not found["healthy"] and found.get("cause") in (None, "stopped") and is_slow(node, member.s["unit"]):
-        patience = 0 if "error" in member.client.status(member.endpoint) else PATIENCE  # An election holds up only reads.
-        return dict(found, cause="slow", message="%s runs, but does not answer in time" % member.s["unit"], patience=patience)
+        patience = (
+            0 if "error" in member.client.status(member.endpoint) else PATIENCE
+        )  # An election holds up only reads.
+        return dict(
+            found, cause="slow", message="%s runs, but does not answer in time" % member.s["unit"], patience=patience
+        )
     if found["healthy"] and member.client.peer_is_late:
         return dict(found, patience=PEER_PATIENCE)
     if found.get("cause") == "not_member":  # Its id and its members are those of another cluster.

@@ -1,7 +1,7 @@
 """Knows the programs that came from etcd's release archive.
 
-They have a folder of their own outside PATH, so they never replace or hide the operator's. A note in it says whether they are in use. All
-members on the node follow that note, including the one of volplugin's store.
+They have a folder of their own outside PATH, so they never replace or hide the operator's. A note in it says whether
+they are in use. All members on the node follow that note, including the one of volplugin's store.
 """
 
 import os
@@ -42,11 +42,18 @@ def current_version() -> str:
 def has_release(release: Dict[str, str]) -> bool:
     """Returns whether all programs of this {version, checksum} are on the node."""
     note = read_note(note_path())
-    return bool(release) and all(note.get(key) == release[key] for key in ("version", "checksum")) and note.get("sizes") == sizes()
+    return (
+        bool(release)
+        and all(note.get(key) == release[key] for key in ("version", "checksum"))
+        and note.get("sizes") == sizes()
+    )
 
 
 def set_in_use(wanted: bool, **changed: Any) -> List[str]:
-    """Returns the changes. Unused programs stay on the disk, because a member that has not been converged yet may still start them."""
+    """Returns the changes.
+
+    Unused programs stay on the disk, because a member that has not been converged yet may still start them.
+    """
     if in_use() == wanted and not changed:
         return []
     write_note(note_path(), dict(read_note(note_path()), in_use=wanted, **changed), durable=True)

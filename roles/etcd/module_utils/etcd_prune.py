@@ -11,7 +11,8 @@ from ansible.module_utils.etcd_quota import NEARLY_FULL, applied_quota, has_no_s
 
 Item = Dict[str, Any]
 
-# A compaction makes watchers that lag behind start anew, and a member does not answer while it is defragmented. So both need a reason.
+# A compaction makes watchers that lag behind start anew, and a member does not answer while it is defragmented. So both
+# need a reason.
 COMPACT_FROM, DEFRAGMENT_FROM = 0.5, 0.1  # shares of the quota: in use, and free within the file
 ROOMY = 0.95
 SECONDS = 300
@@ -39,11 +40,15 @@ def shrink(node: Any, status: Item, compacts: bool) -> None:
         run_etcdctl(node, "compaction", "--physical", str(status["revision"]))
     room, needed = free_mb(node.s["data_dir"])[0], own_status(node)["used"] >> 20
     if room < needed + 64:
-        raise Problem("a defragmentation copies the %d MB that are in use, and its disk has only %d MB free" % (needed, room))
+        raise Problem(
+            "a defragmentation copies the %d MB that are in use, and its disk has only %d MB free" % (needed, room)
+        )
     before_restart(node)  # A leader hands over, or all members would wait for it.
     run_etcdctl(node, "defrag")
     node.changes.append("defragmented the member")
-    wrong = still_wrong(lambda: "" if node.client.status(node.endpoint).get("leader") else "it has no leader", node.s["wait"], 1)
+    wrong = still_wrong(
+        lambda: "" if node.client.status(node.endpoint).get("leader") else "it has no leader", node.s["wait"], 1
+    )
     if wrong:
         raise Problem("the member is not back after its defragmentation: " + wrong)
 
@@ -56,10 +61,27 @@ def prune(node: Any) -> Item:
     due = compacts or before["size"] - before["used"] >= quota * DEFRAGMENT_FROM
     members = all_members(node)
     # The members that are left must keep the majority, unless the alarm has stopped all writes anyway.
-    if due and not has_no_space(before) and len(members) > 2 and sum("error" not in one for one in members) - 1 <= len(members) // 2:
-        return {"notices": [notice("etcd", "not_pruned", "etcd is not defragmented, because it would lose its majority meanwhile", "bring its members back")]}
+    if (
+        due
+        and not has_no_space(before)
+        and len(members) > 2
+        and sum("error" not in one for one in members) - 1 <= len(members) // 2
+    ):
+        return {
+            "notices": [
+                notice(
+                    "etcd",
+                    "not_pruned",
+                    "etcd is not defragmented, because it would lose its majority meanwhile",
+                    "bring its members back",
+                )
+            ]
+        }
     if preview:
-        work = "would %sdefragment its database of %s" % ("drop its history and " if compacts else "", megabytes(before["size"]))
+        work = "would %sdefragment its database of %s" % (
+            "drop its history and " if compacts else "",
+            megabytes(before["size"]),
+        )
         return {"notices": [notice("etcd", "would_free", "etcd " + (work if due else "has nothing to delete"))]}
     if due and before["leader"] == before["member"] and node.module.params["followers_only"]:
         return {"notices": [], "leads": True}
@@ -67,10 +89,18 @@ def prune(node: Any) -> Item:
     if due:
         shrink(node, before, compacts)
         after = own_status(node)["size"]
-        notices.append(notice("etcd", "freed", "etcd has shrunk from %s to %s" % (megabytes(before["size"]), megabytes(after))))
+        notices.append(
+            notice("etcd", "freed", "etcd has shrunk from %s to %s" % (megabytes(before["size"]), megabytes(after)))
+        )
         if after >= quota * NEARLY_FULL:
-            notices.append(notice("etcd", "not_pruned", "the keys themselves nearly fill the quota of etcd",
-                                  "delete keys, or raise etcd_quota_bytes and update the managers; then prune again"))
+            notices.append(
+                notice(
+                    "etcd",
+                    "not_pruned",
+                    "the keys themselves nearly fill the quota of etcd",
+                    "delete keys, or raise etcd_quota_bytes and update the managers; then prune again",
+                )
+            )
     if has_no_space(before) and all(one.get("size", 0) < quota * ROOMY for one in all_members(node)):
         end_alarm(node)
     return {"notices": notices}

@@ -22,5 +22,10 @@ def has_no_space(status: Dict[str, Any]) -> bool:
 def quota_findings(status: Dict[str, Any], quota: int) -> List[Dict[str, Any]]:
     if status.get("size", 0) < quota * NEARLY_FULL:
         return []
-    return [{"code": "quota_low", "message": "its database takes more than %d%% of the quota of %d MiB" % (NEARLY_FULL * 100, quota >> 20),
-             "hint": "run clusterctl node prune --services etcd"}]
+    return [
+        {
+            "code": "quota_low",
+            "message": "its database takes more than %d%% of the quota of %d MiB" % (NEARLY_FULL * 100, quota >> 20),
+            "hint": "run clusterctl node prune --services etcd",
+        }
+    ]

@@ -26,7 +26,11 @@ def voters_of(client: Any, endpoint: str) -> List[Dict[str, str]]:
         members = client.members(endpoint)
     except Problem:
         return []
-    return [{"id": hexadecimal(one["id"]), "addr": host_of(one["peer_urls"][0])} for one in members if one["peer_urls"] and not one["learner"]]
+    return [
+        {"id": hexadecimal(one["id"]), "addr": host_of(one["peer_urls"][0])}
+        for one in members
+        if one["peer_urls"] and not one["learner"]
+    ]
 
 
 def assess(node: Any) -> Dict[str, Any]:
@@ -35,22 +39,43 @@ def assess(node: Any) -> Dict[str, Any]:
     status = client.status(node.loopback)
     answers = "error" not in status
     voters = voters_of(client, node.loopback) if answers else []
-    standing = dict(position(os.path.join(node.member_folder, "wal")), voters=voters, leader=answers and not client.healthy(node.loopback),
-                    state="running" if answers or node.runs() else "stopped",
-                    running=accepting([one["addr"] for one in voters] + node.module.params["addresses"], node.s["peer_port"]))
+    standing = dict(
+        position(os.path.join(node.member_folder, "wal")),
+        voters=voters,
+        leader=answers and not client.healthy(node.loopback),
+        state="running" if answers or node.runs() else "stopped",
+        running=accepting([one["addr"] for one in voters] + node.module.params["addresses"], node.s["peer_port"]),
+    )
     if status.get("learner"):
         standing.update(problem="its member is only a learner", hint="recover from another manager")
     return {"standing": standing, "changed": False}
 
 
 def force_new_cluster(node: Any, unit: str) -> None:
-    """Runs etcd once with force-new-cluster. Its unit and settings exist only below /run, so no later start can force a cluster again."""
+    """Runs etcd once with force-new-cluster.
+
+    Its unit and settings exist only below /run, so no later start can force a cluster again.
+    """
     settings = "/run/%s.yml" % unit
     with open(settings, "w", encoding="utf-8") as file:
         file.write(read_text(node.s["config"]).rstrip("\n") + "\nforce-new-cluster: true\n")
     try:
-        node.must("systemd-run", "--quiet", "--collect", "--unit", unit, "--uid", node.s["user"], "--property", "UMask=0077",
-                  "--property", "Conflicts=" + node.s["unit"], etcd_path(node), "--config-file", settings)
+        node.must(
+            "systemd-run",
+            "--quiet",
+            "--collect",
+            "--unit",
+            unit,
+            "--uid",
+            node.s["user"],
+            "--property",
+            "UMask=0077",
+            "--property",
+            "Conflicts=" + node.s["unit"],
+            etcd_path(node),
+            "--config-file",
+            settings,
+        )
         node.changes.append("forced a new cluster")
         wrong = still_wrong(lambda: quick_client(node).healthy(node.loopback), node.s["wait"], 0.2)
     finally:
@@ -58,7 +83,9 @@ def force_new_cluster(node: Any, unit: str) -> None:
         with contextlib.suppress(OSError):
             os.unlink(settings)
     if wrong:
-        raise Problem("etcd did not come up alone within %d s (%s): see `journalctl -u %s`" % (node.s["wait"], wrong, unit))
+        raise Problem(
+            "etcd did not come up alone within %d s (%s): see `journalctl -u %s`" % (node.s["wait"], wrong, unit)
+        )
 
 
 def recover(node: Any) -> Dict[str, Any]:

@@ -15,7 +15,9 @@ from ansible.module_utils.etcd_names import port_of
 def ask_version(settings: Dict[str, Any], endpoint: str) -> Any:
     context = ssl.create_default_context(cafile=settings["ca"])
     context.load_cert_chain(settings["crt"], settings["key"])
-    connection = http.client.HTTPSConnection(host_of(endpoint), port_of(endpoint), timeout=settings["command_timeout"], context=context)
+    connection = http.client.HTTPSConnection(
+        host_of(endpoint), port_of(endpoint), timeout=settings["command_timeout"], context=context
+    )
     try:
         connection.request("GET", "/version")
         return json.loads(connection.getresponse().read().decode("utf-8", "replace"))
@@ -24,7 +26,9 @@ def ask_version(settings: Dict[str, Any], endpoint: str) -> Any:
 
 
 def hangs_up(settings: Dict[str, Any], endpoint: str) -> bool:
-    """Returns whether the member closes the connection on seeing this node's certificate, as it does with a revoked one."""
+    """Returns whether the member closes the connection on seeing this node's certificate, as it does with a revoked
+    one.
+    """
     try:
         ask_version(settings, endpoint)
     except (ConnectionResetError, BrokenPipeError, ssl.SSLEOFError, ssl.SSLZeroReturnError):
@@ -47,7 +51,9 @@ def cluster_version(settings: Dict[str, Any], endpoint: str) -> str:
 def releases(node: Any) -> Dict[str, Any]:
     """{"cluster": version, "members": {name: version}} through the member on this node; {} when there is none."""
     version = cluster_version(node.s, node.loopback)
-    client = GrpcClient(node.s, node.loopback, lambda _usual: node.s["command_timeout"])  # Each start of etcdctl would cost more than all these calls.
+    client = GrpcClient(
+        node.s, node.loopback, lambda _usual: node.s["command_timeout"]
+    )  # Each start of etcdctl would cost more than all these calls.
     if not version or not client.status(node.loopback).get("leader"):  # Without one, the member list may never come.
         return {}
     try:
@@ -55,4 +61,7 @@ def releases(node: Any) -> Dict[str, Any]:
     except Problem:
         return {}
     answers = client.of_members(members)
-    return {"cluster": version, "members": dict((m["name"], a["version"]) for m, a in zip(members, answers) if a.get("version"))}
+    return {
+        "cluster": version,
+        "members": dict((m["name"], a["version"]) for m, a in zip(members, answers) if a.get("version")),
+    }

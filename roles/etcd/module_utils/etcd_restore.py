@@ -27,17 +27,35 @@ def minor(version: str) -> List[int]:
 def refuse_older(node: Any, saved: str) -> None:
     own = node.must(own_program("etcd") or "etcd", "--version").partition("\n")[0].rpartition(" ")[2]
     if minor(own) < minor(saved):
-        raise Problem("the backup comes from etcd %s, which %s cannot read: set etcd_version, or etcd_archive" % (saved, own))
+        raise Problem(
+            "the backup comes from etcd %s, which %s cannot read: set etcd_version, or etcd_archive" % (saved, own)
+        )
 
 
 def restore_command(node: Any, snapshot: str, folder: str) -> List[str]:
-    """etcdutl came with 3.5, and etcdctl lost this command with 3.6. Only a snapshot that a member has sent ends in a digest."""
+    """etcdutl came with 3.5, and etcdctl lost this command with 3.6. Only a snapshot that a member has sent ends in a
+    digest.
+    """
     own = own_program("etcdctl")
     tool = own_program("etcdutl") if own else node.module.get_bin_path("etcdutl")
-    command = [tool if tool and os.path.exists(tool) else own or "etcdctl", "snapshot", "restore", snapshot, "--data-dir", folder, "--name", node.s["name"],
-               "--initial-cluster", "%s=%s" % (node.s["name"], node.peer_url), "--initial-advertise-peer-urls", node.peer_url,
-               "--initial-cluster-token", "restored-" + os.urandom(8).hex()]
-    # Clients that watch keys would otherwise wait for revisions that they have seen already, and miss the changes up to there.
+    command = [
+        tool if tool and os.path.exists(tool) else own or "etcdctl",
+        "snapshot",
+        "restore",
+        snapshot,
+        "--data-dir",
+        folder,
+        "--name",
+        node.s["name"],
+        "--initial-cluster",
+        "%s=%s" % (node.s["name"], node.peer_url),
+        "--initial-advertise-peer-urls",
+        node.peer_url,
+        "--initial-cluster-token",
+        "restored-" + os.urandom(8).hex(),
+    ]
+    # Clients that watch keys would otherwise wait for revisions that they have seen already, and miss the changes up to
+    # there.
     if "--bump-revision" in node.module.run_command(command[:3] + ["--help"], environ_update={"ETCDCTL_API": "3"})[1]:
         command += ["--bump-revision", str(REVISION_BUMP), "--mark-compacted"]
     return command + ([] if os.path.getsize(snapshot) % PAGE == hashlib.sha256().digest_size else ["--skip-hash-check"])
@@ -47,7 +65,9 @@ def put_in_place(node: Any, snapshot: Dict[str, str]) -> None:
     work = os.path.join(os.path.dirname(node.member_folder), "clusterctl-restore")
     shutil.rmtree(work, ignore_errors=True)
     try:
-        code, out, error = node.module.run_command(restore_command(node, snapshot["path"], work), environ_update={"ETCDCTL_API": "3"})
+        code, out, error = node.module.run_command(
+            restore_command(node, snapshot["path"], work), environ_update={"ETCDCTL_API": "3"}
+        )
         if code != 0:
             raise Problem("the snapshot of etcd cannot be restored: %s" % node.client.reason(None, error or out))
         write_note(os.path.join(work, "member", NOTE), {"sha256": snapshot["sha256"]}, durable=True)

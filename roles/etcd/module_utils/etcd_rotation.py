@@ -1,4 +1,7 @@
-"""Moves the control host's authorities of etcd through a rotation. Each step may be repeated, and the note is written last."""
+"""Moves the control host's authorities of etcd through a rotation.
+
+Each step may be repeated, and the note is written last.
+"""
 
 import glob
 import hashlib
@@ -43,7 +46,10 @@ def create(state: Any) -> None:
     folder = os.path.dirname(state.next.key)
     shutil.rmtree(folder, ignore_errors=True)  # Without a phase in the note, nobody has seen what is in there.
     os.mkdir(folder, 0o700)
-    state.authority(directory=folder, common_name="%s %s %s" % (COMMON_NAME, time.strftime("%Y-%m-%d", time.gmtime()), os.urandom(4).hex())).make()
+    state.authority(
+        directory=folder,
+        common_name="%s %s %s" % (COMMON_NAME, time.strftime("%Y-%m-%d", time.gmtime()), os.urandom(4).hex()),
+    ).make()
     sync_paths(folder)
 
 
@@ -75,7 +81,12 @@ def begin(state: Any) -> Dict[str, Any]:
 
 
 def tell_trusted(state: Any) -> Dict[str, Any]:
-    return {"authority": state.trusted(), "newest": text_of(state.newest()), "revoked": Certificates(state.newest()).revoked(), "changed": False}
+    return {
+        "authority": state.trusted(),
+        "newest": text_of(state.newest()),
+        "revoked": Certificates(state.newest()).revoked(),
+        "changed": False,
+    }
 
 
 def sign_anew(state: Any) -> Dict[str, Any]:
@@ -101,7 +112,10 @@ def put_aside(state: Any) -> None:
 
 
 def delete_unneeded_keys(state: Any) -> None:
-    """An authority stays if the members still trust it. So does one that they never trusted, which may be another cluster's."""
+    """An authority stays if the members still trust it.
+
+    So does one that they never trusted, which may be another cluster's.
+    """
     shutil.rmtree(os.path.dirname(state.next.key), ignore_errors=True)
     for path in glob.glob(os.path.join(glob.escape(state.params["directory"]), ASIDE, "*", "ca.crt")):
         if read_text(path) in state.note["former"] and read_text(path) not in state.note["old"]:
@@ -113,13 +127,22 @@ def finish(state: Any) -> Dict[str, Any]:
     changed = bool(note["phase"])
     if changed:
         require_all(members)
-        behind = [member["name"] for member in members if note["phase"] != "drop" or member["authority"] != state.trusted() or not member["loaded"]]
+        behind = [
+            member["name"]
+            for member in members
+            if note["phase"] != "drop" or member["authority"] != state.trusted() or not member["loaded"]
+        ]
         if behind:
             raise Problem("the rotation has not reached these members of etcd: %s" % ", ".join(behind))
         put_aside(state)
         copy_durably(state.next.key, state.present.key)
         copy_durably(state.next.certificate, state.present.certificate)
-        state.save(phase="", signs=False, order=state.params["order"], old=note["old"] if note["keep"] else [],
-                   former=list(dict.fromkeys(note["former"] + note["old"])))
+        state.save(
+            phase="",
+            signs=False,
+            order=state.params["order"],
+            old=note["old"] if note["keep"] else [],
+            former=list(dict.fromkeys(note["former"] + note["old"])),
+        )
     delete_unneeded_keys(state)
     return {"changed": changed}

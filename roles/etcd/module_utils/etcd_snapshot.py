@@ -21,7 +21,14 @@ SNAPSHOT_SECONDS = 900
 def stream_snapshot(node: Any, path: str) -> None:
     """A member gives a snapshot of its own database, with or without a majority."""
     tls = ["--cacert=" + node.s["ca"], "--cert=" + node.s["crt"], "--key=" + node.s["key"]] if node.s["secure"] else []
-    command = [own_program("etcdctl") or "etcdctl", "snapshot", "save", path, "--endpoints=" + node.loopback, "--command-timeout=%ds" % SNAPSHOT_SECONDS]
+    command = [
+        own_program("etcdctl") or "etcdctl",
+        "snapshot",
+        "save",
+        path,
+        "--endpoints=" + node.loopback,
+        "--command-timeout=%ds" % SNAPSHOT_SECONDS,
+    ]
     code, out, error = node.module.run_command(command + tls, environ_update={"ETCDCTL_API": "3"})
     if code != 0:
         discard(path + ".part")

@@ -1,6 +1,7 @@
 """A member's part in a rotation of the authority. It first tries each change against all running members.
 
-etcd reads its certificate, its key and the revoked certificates at each connection, but the trusted authorities only when it starts.
+etcd reads its certificate, its key and the revoked certificates at each connection, but the trusted authorities only
+when it starts.
 """
 
 import base64
@@ -37,7 +38,10 @@ def name_of(member: Dict[str, Any]) -> str:
 
 
 def require_answers(node: Any, failure: str, **files: str) -> None:
-    """Asks all members with other `files` than this node uses. `failure` has a place for the names of those that do not answer."""
+    """Asks all members with other `files` than this node uses.
+
+    `failure` has a place for the names of those that do not answer.
+    """
     client = Client(dict(node.s, **files))
 
     def silent() -> str:
@@ -54,12 +58,16 @@ def require_certificates_from(node: Any, authorities: str, words: str) -> None:
     with tempfile.NamedTemporaryFile("w") as file:
         file.write(authorities)
         file.flush()
-        require_answers(node, "these members of etcd do not answer, or have no certificate from " + words + ": %s", ca=file.name)
+        require_answers(
+            node, "these members of etcd do not answer, or have no certificate from " + words + ": %s", ca=file.name
+        )
 
 
 def distrust(node: Any) -> Dict[str, Any]:
     """The list of another authority would make the certificates valid again that the member's own has revoked."""
-    if node.managed() and set(certificates_in(read_text(node.s["ca"]))[:1]) & set(certificates_in(node.module.params["authority"])):
+    if node.managed() and set(certificates_in(read_text(node.s["ca"]))[:1]) & set(
+        certificates_in(node.module.params["authority"])
+    ):
         write_revoked(node)
     return {}
 
@@ -68,9 +76,17 @@ def show_trust(node: Any) -> Dict[str, Any]:
     find_member(node)
     status = wait_healthy(node, node.s["verify_wait"])
     listed = {hexadecimal(member["id"]): name_of(member) for member in node.client.members(node.endpoint)}
-    return {"trust": {"name": node.s["name"], "id": hexadecimal(status["member"]), "listed": listed, "loaded": not outdated(node),
-                      "certificate": read_text(node.s["crt"]), "authority": read_text(node.s["ca"]),
-                      "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode()}}
+    return {
+        "trust": {
+            "name": node.s["name"],
+            "id": hexadecimal(status["member"]),
+            "listed": listed,
+            "loaded": not outdated(node),
+            "certificate": read_text(node.s["crt"]),
+            "authority": read_text(node.s["ca"]),
+            "revoked": base64.b64encode(read_bytes(node.s["revoked"])).decode(),
+        }
+    }
 
 
 def trust(node: Any) -> Dict[str, Any]:
@@ -97,13 +113,21 @@ def request_anew(node: Any) -> Dict[str, Any]:
     find_member(node)
     key = node.must("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256")
     node.files.replace(staged(node, "key"), key.encode(), 0o600, node.s["user"], node.s["user"])
-    return {"address": node.address, "csr": node.must("openssl", "req", "-new", "-key", staged(node, "key"), "-subj", "/CN=" + node.s["name"])}
+    return {
+        "address": node.address,
+        "csr": node.must("openssl", "req", "-new", "-key", staged(node, "key"), "-subj", "/CN=" + node.s["name"]),
+    }
 
 
 def try_certificate(node: Any) -> Dict[str, Any]:
     find_member(node)
     node.files.replace(staged(node, "crt"), node.module.params["certificate"].encode(), 0o644, "root", "root")
-    require_answers(node, "these members of etcd do not answer, or do not trust the new authority yet: %s", crt=staged(node, "crt"), key=staged(node, "key"))
+    require_answers(
+        node,
+        "these members of etcd do not answer, or do not trust the new authority yet: %s",
+        crt=staged(node, "crt"),
+        key=staged(node, "key"),
+    )
     return {}
 
 

@@ -1,7 +1,8 @@
-"""Finds out how far a raft log goes and which members run, without asking any member. Swarm keeps its log in etcd's format too.
+"""Finds out how far a raft log goes and which members run, without asking any member. Swarm keeps its log in etcd's
+format too.
 
-A segment is a row of frames, followed by zeros. A frame is a length of eight bytes, a record and padding. Each record has a type, data, and a
-checksum that continues the one before.
+A segment is a row of frames, followed by zeros. A frame is a length of eight bytes, a record and padding. Each record
+has a type, data, and a checksum that continues the one before.
 """
 
 import glob
@@ -52,7 +53,10 @@ def last_entry(path: str) -> Dict[int, Any]:
 
 
 def position(folder: str) -> Dict[str, int]:
-    """Returns `has_data`, and the term and index of the last entry. Swarm encrypts only what an entry says, and not these numbers."""
+    """Returns `has_data`, and the term and index of the last entry.
+
+    Swarm encrypts only what an entry says, and not these numbers.
+    """
     logs = sorted(glob.glob(os.path.join(glob.escape(folder), "*.wal")))
     for path in reversed(logs):
         try:
@@ -65,6 +69,7 @@ def position(folder: str) -> Dict[str, int]:
 
 def accepting(addresses: List[str], port: int) -> List[str]:
     """Returns the addresses at which something listens on the port. All are tried at once."""
+
     def accepts(address: str) -> bool:
         try:
             socket.create_connection((address, port), CONNECT_SECONDS).close()

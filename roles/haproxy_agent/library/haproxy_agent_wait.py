@@ -5,7 +5,8 @@ DOCUMENTATION = r"""
 module: haproxy_agent_wait
 short_description: Wait until the load balancers leave a node out, or use it again
 description:
-  - It changes nothing and never fails. A load balancer that does not answer sends nothing, and a connection that outlasts the wait holds up no work.
+  - It changes nothing and never fails. A load balancer that does not answer sends nothing, and a connection that
+    outlasts the wait holds up no work.
 options:
   name: {description: The node's name in the statistics., type: str, required: true}
   in_service: {description: Whether the node takes requests., type: bool, required: true}
@@ -48,9 +49,16 @@ def await_balancers(given: Dict[str, Any]) -> List[str]:
 
 def main() -> None:
     number = {"type": "int", "required": True}
-    module = AnsibleModule(supports_check_mode=True, argument_spec={
-        "name": {"type": "str", "required": True}, "in_service": {"type": "bool", "required": True},
-        "balancers": {"type": "list", "elements": "str", "required": True}, "port": number, "wait": number})
+    module = AnsibleModule(
+        supports_check_mode=True,
+        argument_spec={
+            "name": {"type": "str", "required": True},
+            "in_service": {"type": "bool", "required": True},
+            "balancers": {"type": "list", "elements": "str", "required": True},
+            "port": number,
+            "wait": number,
+        },
+    )
     module.exit_json(changed=False, behind=await_balancers(module.params))
 
 

@@ -16,7 +16,9 @@ def is_place(address: str) -> bool:
     return found is not None and 1 <= int(found.group(1) or 443) <= 65535
 
 
-def registry_problems(settings: Dict[str, str], ca_file: str = "", has_password: bool = False, provider: str = "dtr") -> List[Dict[str, str]]:
+def registry_problems(
+    settings: Dict[str, str], ca_file: str = "", has_password: bool = False, provider: str = "dtr"
+) -> List[Dict[str, str]]:
     """Entries for `clusterctl_problems`."""
     found = []
 
@@ -24,15 +26,28 @@ def registry_problems(settings: Dict[str, str], ca_file: str = "", has_password:
         found.append({"service": "registry", "code": code, "message": message, "hint": hint})
 
     if provider not in PROVIDERS:
-        problem("registry_provider", "registry_provider %r is not known" % provider, "one of: %s" % ", ".join(PROVIDERS))
+        problem(
+            "registry_provider", "registry_provider %r is not known" % provider, "one of: %s" % ", ".join(PROVIDERS)
+        )
     address, authority = settings["address"], settings["authority"]
     if address and not is_place(address):
-        problem("registry_address", "registry_address %r is no address of a registry" % address, "write it like registry.example.com:5000, without https://")
+        problem(
+            "registry_address",
+            "registry_address %r is no address of a registry" % address,
+            "write it like registry.example.com:5000, without https://",
+        )
     if ca_file and "-----BEGIN CERTIFICATE-----" not in authority:
-        problem("registry_authority", "registry_ca_file %s %s" % (ca_file, "holds no certificate" if authority else "is not there, or is empty"),
-                "name a file on the control host that holds the authority's certificate (PEM)")
+        problem(
+            "registry_authority",
+            "registry_ca_file %s %s" % (ca_file, "holds no certificate" if authority else "is not there, or is empty"),
+            "name a file on the control host that holds the authority's certificate (PEM)",
+        )
     if bool(settings["username"]) != has_password:
-        problem("registry_credentials", "registry_username and registry_password are only used together", "set both or neither")
+        problem(
+            "registry_credentials",
+            "registry_username and registry_password are only used together",
+            "set both or neither",
+        )
     return found
 
 

@@ -25,7 +25,10 @@ def main() -> None:
     if note.get("authority"):
         told.need("registry_ca_file", "this node keeps the registry's authority, but a new machine needs the file")
     if note.get("login"):
-        told.need("registry_password", "this node keeps its login at the registry, but a new machine needs this and registry_username")
+        told.need(
+            "registry_password",
+            "this node keeps its login at the registry, but a new machine needs this and registry_username",
+        )
     module.exit_json(changed=False, description=told.fields)
 
 

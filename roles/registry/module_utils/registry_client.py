@@ -19,7 +19,9 @@ NOTE = "/var/lib/clusterctl-node/services/registry.json"
 class Client:
     """What one node knows of one registry. The note says for which address files were written, and which."""
 
-    def __init__(self, module: Any, only_look: bool = False, authorities: str = AUTHORITIES, note: str = NOTE, home: str = "") -> None:
+    def __init__(
+        self, module: Any, only_look: bool = False, authorities: str = AUTHORITIES, note: str = NOTE, home: str = ""
+    ) -> None:
         self.files = Files(module, lambda: None)
         self.files.check = self.files.check or only_look
         self.authorities, self.note = authorities, note
@@ -31,7 +33,10 @@ class Client:
         return self.files.changes
 
     def converge(self, settings: Dict[str, str], password: str) -> None:
-        """Brings the files in line with the settings. The note is written first: what a broken-off run leaves is known."""
+        """Brings the files in line with the settings.
+
+        The note is written first: what a broken-off run leaves is known.
+        """
         address = settings["address"]
         wanted = {"address": address, "authority": bool(settings["authority"]), "login": bool(settings["username"])}
         before = read_note(self.note)
@@ -59,18 +64,28 @@ class Client:
             self.write_login(address, settings["username"], password)
 
     def kept_parts(self, settings: Dict[str, str], password: str) -> List[str]:
-        """An adopted node keeps its authority and its login until the operator gives others. An authority that the controller made is none."""
+        """An adopted node keeps its authority and its login until the operator gives others.
+
+        An authority that the controller made is none.
+        """
         if not self.files.before.adoption():
             return []
         has_authority = os.path.exists(os.path.join(self.authorities, settings["address"], "ca.crt"))
-        return (["authority"] if has_authority and not settings.get("given_authority") else []) + ([] if password else ["login"])
+        return (["authority"] if has_authority and not settings.get("given_authority") else []) + (
+            [] if password else ["login"]
+        )
 
     def was_set_up_for(self, settings: Dict[str, str]) -> bool:
-        """Returns whether the engine should be able to reach this registry without an update. Call it after `converge`."""
+        """Returns whether the engine should be able to reach this registry without an update.
+
+        Call it after `converge`.
+        """
         before = read_note(self.note)
         if not before and self.files.before.adoption():
             return False  # The operator may never have meant this node to use the registry.
-        applied = before.get("address") == settings["address"] and (before.get("authority") or not settings["authority"])
+        applied = before.get("address") == settings["address"] and (
+            before.get("authority") or not settings["authority"]
+        )
         return bool(settings["address"] and (applied or not self.changes))
 
     def remove(self) -> None:
@@ -84,8 +99,18 @@ class Client:
 
     def write(self, path: str, content: str, mode: str) -> None:
         """Writes a file of root."""
-        self.files.file({"path": path, "content": content, "mode": mode, "owner": "root", "group": "root", "in_place": False, "restart": False,
-                         "shared": path == self.config})
+        self.files.file(
+            {
+                "path": path,
+                "content": content,
+                "mode": mode,
+                "owner": "root",
+                "group": "root",
+                "in_place": False,
+                "restart": False,
+                "shared": path == self.config,
+            }
+        )
 
     def remove_authority(self, address: str) -> None:
         """The folder stays while there is something of somebody else in it."""
@@ -109,18 +134,25 @@ class Client:
         """Adds the login, or replaces it."""
         config = self.read_config()
         if config.get("credsStore"):
-            raise Problem("%s leaves passwords to the program docker-credential-%s: remove credsStore there, or leave registry_username empty and "
-                          "log in by hand" % (self.config, config["credsStore"]))
+            raise Problem(
+                "%s leaves passwords to the program docker-credential-%s: remove credsStore there, or leave"
+                " registry_username empty and log in by hand" % (self.config, config["credsStore"])
+            )
         login = base64.b64encode(("%s:%s" % (username, password)).encode("utf-8")).decode("ascii")
         if config.get("auths", {}).get(address) == {"auth": login} and os.stat(self.config).st_mode & 0o077 == 0:
             return
         config.setdefault("auths", {})[address] = {"auth": login}
         if not os.path.isdir(os.path.dirname(self.config)):
-            self.files.directory({"path": os.path.dirname(self.config), "mode": "0700", "owner": "root", "group": "root"})
+            self.files.directory(
+                {"path": os.path.dirname(self.config), "mode": "0700", "owner": "root", "group": "root"}
+            )
         self.write(self.config, json.dumps(config, indent="\t") + "\n", "0600")
 
     def remove_login(self, address: str) -> None:
-        """Removes the login, and the file if nothing else is in it. A login that the operator had for the same address returns."""
+        """Removes the login, and the file if nothing else is in it.
+
+        A login that the operator had for the same address returns.
+        """
         saved = self.files.before.originals().get(self.config)
         if saved and self.files.before.is_back(self.config, saved):
             return

@@ -1,4 +1,5 @@
-"""The quick look at a registry's client. It does not ask the registry, because the engine would log each such question."""
+"""The quick look at a registry's client. It does not ask the registry, because the engine would log each such question.
+"""
 
 import os
 import pwd
@@ -17,14 +18,18 @@ DEFAULTS = {"registry_provider": "dtr", "registry_address": "", "scheduler_provi
 def files(_node: Node) -> List[str]:
     note = read_note(NOTE)
     return (["/etc/docker/certs.d/%s/ca.crt" % note.get("address")] if note.get("authority") else []) + (
-        [os.path.join(pwd.getpwuid(0).pw_dir, ".docker", "config.json")] if note.get("login") else [])
+        [os.path.join(pwd.getpwuid(0).pw_dir, ".docker", "config.json")] if note.get("login") else []
+    )
 
 
 def look(node: Node) -> Fact:
     given = node.variables(DEFAULTS)
     address = "" if given["registry_provider"] == "none" else given["registry_address"]
     # Verify tolerates silence if the registry is the cluster's own.
-    is_own = given["registry_provider"] == "distribution" or (given["registry_provider"], given["scheduler_provider"]) == ("dtr", "ucp-swarm")
+    is_own = given["registry_provider"] == "distribution" or (
+        given["registry_provider"],
+        given["scheduler_provider"],
+    ) == ("dtr", "ucp-swarm")
     try:
         if address and not is_own and read_note(NOTE).get("address") == address:
             answering_engine(node)

@@ -1,4 +1,6 @@
-"""Asks the engine whether it gets on with a registry: only the engine knows what it trusts and through which proxy it goes."""
+"""Asks the engine whether it gets on with a registry: only the engine knows what it trusts and through which proxy it
+goes.
+"""
 
 import re
 import time
@@ -9,7 +11,9 @@ from ansible.module_utils.clusterctl_engine import EngineError
 
 UNTRUSTED = re.compile(r"x509:|certificate|server gave HTTP response to HTTPS client")
 # Answers of a registry that works: it has no such image, or wants a login first.
-THERE = re.compile(r"manifest unknown|name unknown|unauthorized|denied|authentication required|no basic auth credentials")
+THERE = re.compile(
+    r"manifest unknown|name unknown|unauthorized|denied|authentication required|no basic auth credentials"
+)
 REFUSED = re.compile(r"unauthorized|incorrect username or password|denied", re.I)
 REFUSES_LOGIN = " refuses the login of "
 PAUSE = 2
@@ -49,10 +53,21 @@ def what_is_wrong(engine: Any, settings: Dict[str, str], password: str, may_be_m
 
 
 def verdict(wrong: str, may_be_behind: bool) -> Dict[str, Any]:
-    """Returns the part of the verify fact that says what is wrong. An update brings a new password to one node after the other."""
+    """Returns the part of the verify fact that says what is wrong.
+
+    An update brings a new password to one node after the other.
+    """
     if may_be_behind and REFUSES_LOGIN in wrong:
         hint = "if the password is new, update the replicas too; clusterctl node verify then clears this"
-        return {"healthy": True, "message": "", "warnings": [{"code": "registry_access", "message": wrong, "hint": hint}]}
+        return {
+            "healthy": True,
+            "message": "",
+            "warnings": [{"code": "registry_access", "message": wrong, "hint": hint}],
+        }
     if wrong:
-        return {"healthy": False, "message": wrong, "cause": "stopped" if wrong.startswith("the engine does not answer") else "registry_access"}
+        return {
+            "healthy": False,
+            "message": wrong,
+            "cause": "stopped" if wrong.startswith("the engine does not answer") else "registry_access",
+        }
     return {"healthy": True, "message": ""}

@@ -15,7 +15,8 @@ author: [clusterctl]
 """
 
 RETURN = r"""
-strangers: {description: "their MAC addresses, or the interface of this machine that has the address for another purpose", type: list, returned: always}
+strangers: {description: "their MAC addresses, or the interface of this machine that has the address for another
+  purpose", type: list, returned: always}
 """
 
 import contextlib
@@ -45,7 +46,9 @@ def strangers(params: Dict[str, Any], have: Links) -> List[str]:
         return []
     here = [(name, length) for name in have for local, length in have[name] if local == address]
     if here:  # Ours is a host address, on a node that has our settings.
-        return ["this machine's " + name for name, length in here if length != 32 or not os.path.exists(params["settings"])]
+        return [
+            "this machine's " + name for name, length in here if length != 32 or not os.path.exists(params["settings"])
+        ]
     holders = ask(interface, [address], SECONDS, only_arp=True)[0][address]
     if not holders:
         return []
@@ -55,8 +58,15 @@ def strangers(params: Dict[str, Any], have: Links) -> List[str]:
 
 def main() -> None:
     text = {"type": "str", "required": True}
-    module = AnsibleModule(argument_spec={"address": text, "interface": text, "nodes": {"type": "list", "elements": "str", "required": True},
-                                          "settings": {"type": "path", "required": True}}, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={
+            "address": text,
+            "interface": text,
+            "nodes": {"type": "list", "elements": "str", "required": True},
+            "settings": {"type": "path", "required": True},
+        },
+        supports_check_mode=True,
+    )
     try:
         module.exit_json(changed=False, strangers=strangers(module.params, links(module)))
     except (Problem, OSError) as error:

@@ -7,10 +7,13 @@ short_description: Write the slices and restart the services that run elsewhere
 description:
   - In check mode it only lists the changes.
 options:
-  files: {description: "The slices and the drop-ins, each with C(path) and C(content).", type: list, elements: dict, default: []}
-  newer_files: {description: "Those that 1.0.0 did not write, in the same form.", type: list, elements: dict, default: []}
+  files: {description: "The slices and the drop-ins, each with C(path) and C(content).", type: list, elements: dict,
+    default: []}
+  newer_files: {description: "Those that 1.0.0 did not write, in the same form.", type: list, elements: dict, default:
+    []}
   absent: {description: The files that the node no longer needs., type: list, elements: str, default: []}
-  unasked: {description: A node that has the slices gets none of O(newer_files) unless it has all of them., type: bool, default: false}
+  unasked: {description: A node that has the slices gets none of O(newer_files) unless it has all of them., type: bool,
+    default: false}
 author: [clusterctl]
 """
 
@@ -42,7 +45,9 @@ def has_containers() -> bool:
 def misses_wrapper(module: Any) -> bool:
     """Tells whether containerd runs without the folder of our runc in its PATH, although its unit has it."""
     unit = running_unit(module, CONTAINERD)
-    wanted, running = (values.get("PATH", ("", ""))[0] for values in (unit.environment, unit.running or unit.environment))
+    wanted, running = (
+        values.get("PATH", ("", ""))[0] for values in (unit.environment, unit.running or unit.environment)
+    )
     return wanted.startswith(WRAPPER_HOME) and running != wanted
 
 
@@ -59,13 +64,17 @@ def converge(module: Any, service: Service) -> None:
     for path in module.params["absent"]:
         service.files.absent(path)
     names = [os.path.relpath(item["path"], SYSTEMD) for item in files]
-    elsewhere = misplaced(module, [name[:-len(DROP_IN)] for name in names if name.endswith(DROP_IN)])
-    if not service.files.reload:  # Otherwise `run` reloads. An earlier run may have broken off after it wrote new limits.
+    elsewhere = misplaced(module, [name[: -len(DROP_IN)] for name in names if name.endswith(DROP_IN)])
+    if (
+        not service.files.reload
+    ):  # Otherwise `run` reloads. An earlier run may have broken off after it wrote new limits.
         service.reload_systemd()
     for name in ("workloads.slice", "datacenter.slice"):
         if name in names:
             service.run(name, outdated=False)
-    if CONTAINERD in elsewhere and has_containers():  # They hold it in its cgroup. The role docker moves it when the engine restarts.
+    if (
+        CONTAINERD in elsewhere and has_containers()
+    ):  # They hold it in its cgroup. The role docker moves it when the engine restarts.
         elsewhere.remove(CONTAINERD)
     if CONTAINERD not in elsewhere and misses_wrapper(module):
         elsewhere.insert(0, CONTAINERD)
@@ -74,8 +83,12 @@ def converge(module: Any, service: Service) -> None:
 
 
 def main() -> None:
-    options = {"files": FILES_ARGUMENT, "newer_files": FILES_ARGUMENT, "absent": {"type": "list", "elements": "str", "default": []},
-               "unasked": {"type": "bool", "default": False}}
+    options = {
+        "files": FILES_ARGUMENT,
+        "newer_files": FILES_ARGUMENT,
+        "absent": {"type": "list", "elements": "str", "default": []},
+        "unasked": {"type": "bool", "default": False},
+    }
     module = AnsibleModule(argument_spec=options, supports_check_mode=True)
     service = Service(module)
     try:

@@ -42,19 +42,36 @@ def unprotected(engine: Engine) -> List[str]:
 def unit_findings(units: List[str]) -> List[Dict[str, str]]:
     if not units:
         return []
-    return [{"code": "unprotected_services", "message": "services run outside clusterctl.slice: " + ", ".join(units), "hint": "run clusterctl node reboot"}]
+    return [
+        {
+            "code": "unprotected_services",
+            "message": "services run outside clusterctl.slice: " + ", ".join(units),
+            "hint": "run clusterctl node reboot",
+        }
+    ]
 
 
 def container_findings(names: List[str]) -> List[Dict[str, str]]:
     if not names:
         return []
     listed = names[0] + (" and %d more" % (len(names) - 1) if names[1:] else "")
-    return [{"code": "unprotected_containers", "message": "containers of UCP or DTR share the memory limit of the users' containers: " + listed,
-             "hint": "run clusterctl node update; if this stays, remove any PATH from the drop-ins of containerd and run clusterctl node reboot"}]
+    return [
+        {
+            "code": "unprotected_containers",
+            "message": "containers of UCP or DTR share the memory limit of the users' containers: " + listed,
+            "hint": (
+                "run clusterctl node update; if this stays, remove any PATH from the drop-ins of containerd and run"
+                " clusterctl node reboot"
+            ),
+        }
+    ]
 
 
 def main() -> None:
-    options = {"units": {"type": "list", "elements": "str", "required": True}, "containers": {"type": "bool", "default": False}}
+    options = {
+        "units": {"type": "list", "elements": "str", "required": True},
+        "containers": {"type": "bool", "default": False},
+    }
     module = AnsibleModule(argument_spec=options, supports_check_mode=True)
     found = unit_findings(misplaced(module, module.params["units"]))
     with contextlib.suppress(EngineError):

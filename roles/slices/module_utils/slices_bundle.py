@@ -2,8 +2,9 @@
 
     edit_bundle ARGUMENTS-OF-RUNC
 
-The vendor's tools create these containers and have no option for their cgroup, and a running container cannot change it. So this program edits
-config.json in the container's OCI bundle. The role installs this file on the node, so it imports only the standard library.
+The vendor's tools create these containers and have no option for their cgroup, and a running container cannot change
+it. So this program edits config.json in the container's OCI bundle. The role installs this file on the node, so it
+imports only the standard library.
 """
 
 import json
@@ -27,7 +28,10 @@ def read(path: str) -> Spec:
 
 
 def image_of(spec: Spec, container: str) -> str:
-    """The spec does not name the image. Its mount of /etc/hosts or the like shows where the engine keeps its records of containers."""
+    """The spec does not name the image.
+
+    Its mount of /etc/hosts or the like shows where the engine keeps its records of containers.
+    """
     for mount in spec.get("mounts") or []:
         found = re.fullmatch(r"(.*/containers)/[0-9a-f]{64}/(?:hostname|hosts|resolv\.conf)", mount.get("source", ""))
         if found:
@@ -48,7 +52,8 @@ def may_lower_oom_score() -> bool:
 def edit_bundle(arguments: List[str]) -> None:
     path, container = os.path.join(arguments[arguments.index("--bundle") + 1], "config.json"), arguments[-1]
     spec = read(path)
-    # The first form is that of the cgroup driver systemd, and the second that of cgroupfs. A container with another parent keeps it.
+    # The first form is that of the cgroup driver systemd, and the second that of cgroupfs. A container with another
+    # parent keeps it.
     place = spec["linux"].get("cgroupsPath", "")
     if not place.startswith((USERS + ":", "/" + USERS + "/")) or not IMAGE.match(image_of(spec, container)):
         return

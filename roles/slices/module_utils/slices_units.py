@@ -6,5 +6,7 @@ from typing import Any, List
 
 
 def misplaced(module: Any, units: List[str]) -> List[str]:
-    places = module.run_command(["systemctl", "show", "--property=ControlGroup", "--value", "--"] + units, check_rc=True)[1]
+    places = module.run_command(
+        ["systemctl", "show", "--property=ControlGroup", "--value", "--"] + units, check_rc=True
+    )[1]
     return [os.path.basename(place) for place in places.splitlines() if place and "/clusterctl.slice/" not in place]

@@ -17,15 +17,22 @@ class ActionModule(DirectAction):
     """Many tasks use this module, and Ansible's packing would cost more than its work."""
 
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
-        """A module can report nothing while it runs. So `vacate` returns when what is left has changed, and is called again."""
+        """A module can report nothing while it runs.
+
+        So `vacate` returns when what is left has changed, and is called again.
+        """
         call = calls[0]
         if call.arguments.get("op") != "vacate" or self._task.no_log or internals.missing():
             return super().call_on_node(calls, variables)
         began = time.monotonic()
         left: Dict[str, Any] = {}
         while True:
-            arguments = dict(call.arguments, reported=left, waited=int(call.arguments.get("waited", 0)) + int(time.monotonic() - began))
-            result, = super().call_on_node([call._replace(arguments=arguments)], variables)
+            arguments = dict(
+                call.arguments,
+                reported=left,
+                waited=int(call.arguments.get("waited", 0)) + int(time.monotonic() - began),
+            )
+            (result,) = super().call_on_node([call._replace(arguments=arguments)], variables)
             if "left" not in result:
                 return [result]
             left = result["left"]

@@ -1,7 +1,7 @@
 """Runs a step of the module of the same name to its end, and reports its progress.
 
-It never fails, because a move has to be brought to an end whichever node is lost. Instead, `problem` says what went wrong, or is empty.
-The step is left out if the argument `unless` has the problem of an earlier one.
+It never fails, because a move has to be brought to an end whichever node is lost. Instead, `problem` says what went
+wrong, or is empty. The step is left out if the argument `unless` has the problem of an earlier one.
 """
 
 import os
@@ -31,7 +31,9 @@ class ActionModule(DirectAction):
         host, earlier = self._task.delegate_to or variables["inventory_hostname"], arguments.pop("unless", "")
         if earlier or (arguments.get("op") in COPYING_STEPS and not arguments["move"]["places"]):
             return [{"changed": False, "problem": earlier}]
-        if self._task.delegate_to and host not in variables["groups"]["all"]:  # Ansible would make up a host of that name.
+        if (
+            self._task.delegate_to and host not in variables["groups"]["all"]
+        ):  # Ansible would make up a host of that name.
             return [{"changed": False, "problem": "%s is not among the nodes of this job" % host}]
         if arguments.get("op") in ("prepare", "offer"):
             arguments["program"] = packed("swarm.copying.node_program")
@@ -40,13 +42,17 @@ class ActionModule(DirectAction):
         except AnsibleError as error:
             reason = " does not answer" if isinstance(error, AnsibleConnectionFailure) else ": %s" % error
             return [{"changed": False, "problem": host + reason, "msg": str(error)}]
-        return [dict(result, failed=False, problem="%s: %s" % (host, result.get("msg")) if result.get("failed") else "")]
+        return [
+            dict(result, failed=False, problem="%s: %s" % (host, result.get("msg")) if result.get("failed") else "")
+        ]
 
     def until_done(self, call: Call, variables: Dict[str, Any]) -> Dict[str, Any]:
         report = None if internals.missing() else Report(variables["inventory_hostname"])
         began, said = time.monotonic(), ("", 0.0)
         while True:
-            result, = super().call_on_node([call._replace(arguments=dict(call.arguments, waited=int(time.monotonic() - began)))], variables)
+            (result,) = super().call_on_node(
+                [call._replace(arguments=dict(call.arguments, waited=int(time.monotonic() - began)))], variables
+            )
             if "line" not in result:
                 return result
             if report and report.cancelled():

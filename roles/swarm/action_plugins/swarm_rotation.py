@@ -1,4 +1,7 @@
-"""Runs the module of the same name. An unlock key that it returns goes into `key_file` on the control host, and into no result."""
+"""Runs the module of the same name.
+
+An unlock key that it returns goes into `key_file` on the control host, and into no result.
+"""
 
 import os
 import sys
@@ -28,11 +31,16 @@ class ActionModule(DirectAction):
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         arguments = dict(calls[0].arguments)
         path = arguments.pop("key_file", "")
-        result, = super().call_on_node([calls[0]._replace(arguments=arguments)], variables)
+        (result,) = super().call_on_node([calls[0]._replace(arguments=arguments)], variables)
         key = result.pop("key", "")
         try:
             if key:
                 hand_over(path, key)
         except OSError as error:
-            return [{"failed": True, "msg": "the unlock key cannot be written to %s on the controller: %s" % (path, error.strerror)}]
+            return [
+                {
+                    "failed": True,
+                    "msg": "the unlock key cannot be written to %s on the controller: %s" % (path, error.strerror),
+                }
+            ]
         return [result]

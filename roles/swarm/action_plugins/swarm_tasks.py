@@ -21,7 +21,7 @@ class ActionModule(DirectAction):
         arguments = dict(call.arguments, reported={})
         changes: List[str] = []
         while True:
-            result, = super().call_on_node([call._replace(arguments=arguments)], variables)
+            (result,) = super().call_on_node([call._replace(arguments=arguments)], variables)
             changes += result.get("changes") or []
             if "left" not in result or Report("").cancelled():
                 return [dict(result, changes=changes, changed=bool(changes))]

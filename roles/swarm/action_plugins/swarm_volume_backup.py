@@ -1,4 +1,7 @@
-"""Runs a step of the module of the same name, or one of the steps that use restic on the control host. Those need the argument `store`."""
+"""Runs a step of the module of the same name, or one of the steps that use restic on the control host.
+
+Those need the argument `store`.
+"""
 
 import os
 import shlex
@@ -38,7 +41,11 @@ class Progress:
     def __call__(self, line: str) -> None:
         if self.report and self.report.cancelled():
             raise Failure("the job was cancelled", "cancelled")
-        if self.report and line and time.monotonic() >= self.said + (REPEAT_SECONDS if line == self.line else REPORT_SECONDS):
+        if (
+            self.report
+            and line
+            and time.monotonic() >= self.said + (REPEAT_SECONDS if line == self.line else REPORT_SECONDS)
+        ):
             self.line, self.said = line, time.monotonic()
             self.report.waiting([line], 0)
 
@@ -48,10 +55,12 @@ class ActionModule(DirectAction):
 
     def step_on_node(self, call: Call, variables: Dict[str, Any]) -> Item:
         try:
-            result, = super().call_on_node([call], variables)
+            (result,) = super().call_on_node([call], variables)
         except AnsibleError as error:
             is_silent = isinstance(error, AnsibleConnectionFailure)
-            raise Failure("the connection broke" if is_silent else str(error), "no_answer" if is_silent else "") from error
+            raise Failure(
+                "the connection broke" if is_silent else str(error), "no_answer" if is_silent else ""
+            ) from error
         if result.get("failed"):
             raise Failure(str(result.get("msg")), str(result.get("code", "")))
         return result
@@ -59,19 +68,33 @@ class ActionModule(DirectAction):
     def command(self, words: List[str]) -> List[Any]:
         """Ansible builds the command line, so the login, sudo and the node's gate are those of any module."""
         if not ssh.needs_no_password(self._connection):
-            raise Failure("the login needs a password; backups of volumes need a key and sudo without one", "cannot_copy")
+            raise Failure(
+                "the login needs a password; backups of volumes need a key and sudo without one", "cannot_copy"
+            )
         with ssh.only_recording(self._connection) as commands:
-            self._low_level_execute_command("%s %s" % (self._compute_environment_string(), shlex.join(words)), in_data=b"\n")
+            self._low_level_execute_command(
+                "%s %s" % (self._compute_environment_string(), shlex.join(words)), in_data=b"\n"
+            )
         return commands[0]
 
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         call, arguments = calls[0], calls[0].arguments
         if arguments.get("op") not in STEPS:
             return list(super().call_on_node(calls, variables))
-        node = Node(str(self._task.delegate_to or variables["inventory_hostname"]),
-                    lambda op, **more: self.step_on_node(call._replace(arguments=dict(more, op=op)), variables), self.command)
+        node = Node(
+            str(self._task.delegate_to or variables["inventory_hostname"]),
+            lambda op, **more: self.step_on_node(call._replace(arguments=dict(more, op=op)), variables),
+            self.command,
+        )
         try:
-            return [{"changed": False, **STEPS[arguments["op"]](Store(str(arguments["store"]), Progress(variables["inventory_hostname"])), node, arguments)}]
+            return [
+                {
+                    "changed": False,
+                    **STEPS[arguments["op"]](
+                        Store(str(arguments["store"]), Progress(variables["inventory_hostname"])), node, arguments
+                    ),
+                }
+            ]
         except Failure as failure:
             return [{"failed": True, "msg": str(failure), "code": failure.code}]
         except OSError as error:

@@ -6,9 +6,16 @@ KEPT = ("volumes", "binds", "shares", "containers", "changed", "truncated", "hol
 
 
 def swarm_volumes(hostvars: Dict[str, Any], hosts: List[str], results: List[str]) -> Dict[str, Any]:
-    """Returns what these hosts have said about their volumes, by member id. A later one of the named results replaces an earlier one."""
+    """Returns what these hosts have said about their volumes, by member id.
+
+    A later one of the named results replaces an earlier one.
+    """
     answers = (hostvars[host].get(result) or {} for host in hosts for result in results)
-    return {one["node_id"]: {key: one["storage"][key] for key in KEPT if key in one["storage"]} for one in answers if one.get("node_id")}
+    return {
+        one["node_id"]: {key: one["storage"][key] for key in KEPT if key in one["storage"]}
+        for one in answers
+        if one.get("node_id")
+    }
 
 
 def swarm_guard_notices(hostvars: Dict[str, Any], hosts: List[str]) -> List[Dict[str, Any]]:
@@ -22,4 +29,8 @@ def swarm_guard_mode(value: Union[str, bool]) -> str:
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"swarm_volumes": swarm_volumes, "swarm_guard_notices": swarm_guard_notices, "swarm_guard_mode": swarm_guard_mode}
+        return {
+            "swarm_volumes": swarm_volumes,
+            "swarm_guard_notices": swarm_guard_notices,
+            "swarm_guard_mode": swarm_guard_mode,
+        }

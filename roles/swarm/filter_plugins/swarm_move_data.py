@@ -15,21 +15,44 @@ def advice_on(code: str, move: JsonObject, host: str) -> str:
     if code != "has_content":
         return ""
     command = "clusterctl workload pin %s --to %s" % (move["services"][0]["name"], host)
-    return "; do not remove it, because it may be the true copy: %s runs the service on it, and deletes neither copy" % command
+    return (
+        "; do not remove it, because it may be the true copy: %s runs the service on it, and deletes neither copy"
+        % command
+    )
 
 
 def swarm_chosen_move(measured: JsonObject, examined: List[JsonObject], title: str) -> JsonObject:
-    """Returns the move to the best target, or a `refusal`. A node that needs no new constraint comes first, and then the one with most space."""
+    """Returns the move to the best target, or a `refusal`.
+
+    A node that needs no new constraint comes first, and then the one with most space.
+    """
     able = [one for one in examined if not one["problem"]]
     if measured["problem"] or not able:
-        reasons = ["from " + measured["problem"]] if measured["problem"] else [
-            "to " + one["problem"] + advice_on(one.get("code", ""), measured["move"], one["swarm_candidate"]["host"]) for one in examined[:3]]
+        reasons = (
+            ["from " + measured["problem"]]
+            if measured["problem"]
+            else [
+                "to "
+                + one["problem"]
+                + advice_on(one.get("code", ""), measured["move"], one["swarm_candidate"]["host"])
+                for one in examined[:3]
+            ]
+        )
         return {"refusal": "%s cannot be moved %s" % (title, "; ".join(reasons))}
     best = min(able, key=lambda one: (any(one["swarm_candidate"]["pins"].values()), -one["left"]))
-    target, move = best["swarm_candidate"], {key: value for key, value in measured["move"].items() if key != "candidates"}
-    move.update(target={"id": target["id"], "name": target["host"]}, services=[dict(one, pins=target["pins"][one["id"]]) for one in move["services"]])
+    target, move = best["swarm_candidate"], {
+        key: value for key, value in measured["move"].items() if key != "candidates"
+    }
+    move.update(
+        target={"id": target["id"], "name": target["host"]},
+        services=[dict(one, pins=target["pins"][one["id"]]) for one in move["services"]],
+    )
     move.update({key: target[key] for key in ("labels", "labels_stay") if target.get(key)})
-    lacking = [dict(result["lacks"], host=move[side]["name"]) for side, result in (("source", measured), ("target", best)) if result["lacks"]]
+    lacking = [
+        dict(result["lacks"], host=move[side]["name"])
+        for side, result in (("source", measured), ("target", best))
+        if result["lacks"]
+    ]
     return {"move": move, "lacking": lacking if move["places"] else []}
 
 
@@ -45,7 +68,11 @@ def refused(text: str) -> JsonObject:
 
 
 def unknown(what: str, why: str) -> JsonObject:
-    return {"code": "preview_failed", "message": "it is not known whether %s: %s" % (what, why), "hint": "the job checks this before it stops a service"}
+    return {
+        "code": "preview_failed",
+        "message": "it is not known whether %s: %s" % (what, why),
+        "hint": "the job checks this before it stops a service",
+    }
 
 
 def findings_of_move(measured: JsonObject, examined: List[JsonObject], source: str) -> List[JsonObject]:
@@ -53,18 +80,36 @@ def findings_of_move(measured: JsonObject, examined: List[JsonObject], source: s
     if "refusal" in measured:
         return [refused("%s cannot be moved from %s: %s" % (title, source, measured["refusal"]))]
     move = measured["move"]
-    answers = {one["swarm_target"]: one for one in examined if one["swarm_target"] in [target["host"] for target in move["candidates"]]}
+    answers = {
+        one["swarm_target"]: one
+        for one in examined
+        if one["swarm_target"] in [target["host"] for target in move["candidates"]]
+    }
     refusals = {host: one["refusals"][title] for host, one in answers.items() if title in one.get("refusals", {})}
     if answers and len(refusals) == len(answers):
-        reasons = ["to %s: %s%s" % (host, one["refusal"], advice_on(one["code"], move, host)) for host, one in refusals.items()]
+        reasons = [
+            "to %s: %s%s" % (host, one["refusal"], advice_on(one["code"], move, host)) for host, one in refusals.items()
+        ]
         return [refused("%s cannot be moved %s" % (title, "; ".join(reasons)))]
-    message = "The move of %s copies %s from %s" % (title, "the " + measured["data"] if move["places"] else "no data", source)
+    message = "The move of %s copies %s from %s" % (
+        title,
+        "the " + measured["data"] if move["places"] else "no data",
+        source,
+    )
     return [{"code": "would_move", "message": message, "hint": ""}] + [
-        unknown("%s can take the data of %s" % (host, title), one["problem"]) for host, one in answers.items() if one["problem"]]
+        unknown("%s can take the data of %s" % (host, title), one["problem"])
+        for host, one in answers.items()
+        if one["problem"]
+    ]
 
 
-def swarm_move_findings(plan: JsonObject, measured: JsonObject, examined: List[JsonObject], source: str) -> List[JsonObject]:
-    """Returns what a plan says about the moves from one node. The arguments are the results of the tasks in predict_moves.yml."""
+def swarm_move_findings(
+    plan: JsonObject, measured: JsonObject, examined: List[JsonObject], source: str
+) -> List[JsonObject]:
+    """Returns what a plan says about the moves from one node.
+
+    The arguments are the results of the tasks in predict_moves.yml.
+    """
     doubt = plan["problem"] or plan.get("unknown") or measured.get("problem")
     if doubt:
         return [unknown("the data of %s can move" % source, doubt)]
@@ -74,7 +119,9 @@ def swarm_move_findings(plan: JsonObject, measured: JsonObject, examined: List[J
 
 
 def swarm_move_verdict(comparisons: List[JsonObject]) -> str:
-    """Returns the last phase of a move whose services have not started, or "" if the target has not said whether they have written."""
+    """Returns the last phase of a move whose services have not started, or "" if the target has not said whether they
+    have written.
+    """
     if any(one.get("written") for one in comparisons):
         return "done"
     return "undone" if all("written" in one for one in comparisons) else ""
@@ -88,11 +135,21 @@ def swarm_move_failure(started: JsonObject, move: JsonObject, reasons: List[str]
     phase = started.get("move", {}).get("phase")
     where = "the next move from that node finds out which copy counts"
     if phase:
-        where = "its data is still on " + move["source"]["name"] if phase == "undone" else "its data is now on " + move["target"]["name"]
+        where = (
+            "its data is still on " + move["source"]["name"]
+            if phase == "undone"
+            else "its data is now on " + move["target"]["name"]
+        )
     return "the move of %s has failed, and %s: %s" % (move["title"], where, reason)
 
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"swarm_with_moves": swarm_with_moves, "swarm_chosen_move": swarm_chosen_move, "swarm_move_verdict": swarm_move_verdict,
-                "swarm_move_failure": swarm_move_failure, "swarm_few_targets": swarm_few_targets, "swarm_move_findings": swarm_move_findings}
+        return {
+            "swarm_with_moves": swarm_with_moves,
+            "swarm_chosen_move": swarm_chosen_move,
+            "swarm_move_verdict": swarm_move_verdict,
+            "swarm_move_failure": swarm_move_failure,
+            "swarm_few_targets": swarm_few_targets,
+            "swarm_move_findings": swarm_move_findings,
+        }

@@ -6,13 +6,21 @@ JsonObject = Dict[str, Any]
 
 
 def swarm_hosts_by_id(hostvars: JsonObject, hosts: List[str], result: str) -> Dict[str, str]:
-    return {hostvars[host][result]["node_id"]: host for host in hosts if (hostvars[host].get(result) or {}).get("node_id")}
+    return {
+        hostvars[host][result]["node_id"]: host for host in hosts if (hostvars[host].get(result) or {}).get("node_id")
+    }
 
 
 def swarm_backup_preview(hostvars: JsonObject, hosts: List[str], choice: JsonObject) -> List[JsonObject]:
     sizes = [notice for host in hosts for notice in (hostvars[host].get("swarm_previewed") or {}).get("notices") or []]
-    problems = [dict(problem, message="%s cannot be backed up: %s" % (name, problem["message"])) for name, problem in sorted(choice["problems"].items())]
-    omissions = [{"code": "left_out", "message": "%s has data that is left out: %s" % pair, "hint": ""} for pair in sorted(choice["left_out"].items())]
+    problems = [
+        dict(problem, message="%s cannot be backed up: %s" % (name, problem["message"]))
+        for name, problem in sorted(choice["problems"].items())
+    ]
+    omissions = [
+        {"code": "left_out", "message": "%s has data that is left out: %s" % pair, "hint": ""}
+        for pair in sorted(choice["left_out"].items())
+    ]
     return sorted(sizes, key=lambda one: str(one["message"])) + omissions + problems
 
 

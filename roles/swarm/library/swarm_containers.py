@@ -1,21 +1,27 @@
 #!/usr/bin/python
-"""The part of a drain that runs on the node itself: it stops single tasks, and looks after containers that belong to no service."""
+"""The part of a drain that runs on the node itself: it stops single tasks, and looks after containers that belong to no
+service.
+"""
 
 DOCUMENTATION = r"""
 module: swarm_containers
 short_description: Stop tasks of a swarm on their node, and keep track of its other containers
 description:
-  - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends there.
+  - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends
+    there.
   - C(tune_ipvs) lets the clients that enter at this node reach another task after such a stop on any node.
   - C(list) returns the running containers that belong to no service.
-  - C(resume) starts those of O(containers) that a restart has stopped, if that is safe, and names the others that do not run.
+  - C(resume) starts those of O(containers) that a restart has stopped, if that is safe, and names the others that do
+    not run.
   - C(compare) waits until those that worked before work again.
   - C(note) and C(resume_noted) do the same across a shutdown, and keep the list on the node.
 options:
-  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, compare, note, resume_noted]}
+  op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, compare, note,
+    resume_noted]}
   tasks: {description: "The tasks, as C({id, name, balanced}).", type: list, elements: dict, default: []}
   containers: {description: The result of C(list)., type: list, elements: dict, default: []}
-  attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default: false}
+  attended: {description: An operator has worked on the node and may have stopped containers., type: bool, default:
+    false}
   awaited: {description: The step C(compare) follows., type: bool, default: false}
   host: {description: The name of this node (compare)., type: str, default: ""}
   wait: {description: Seconds that a container may take to work (compare)., type: int, default: 90}
@@ -24,9 +30,11 @@ author: [clusterctl]
 """
 
 RETURN = r"""
-containers: {description: "the containers, as C({id, name, works, fleeting, seen})", type: list, elements: dict, returned: by list}
+containers: {description: "the containers, as C({id, name, works, fleeting, seen})", type: list, elements: dict,
+  returned: by list}
 findings: {description: warnings about containers that do not run, type: list, elements: dict, returned: by resume}
-not_back: {description: findings about containers that do not work again, type: list, elements: dict, returned: by compare}
+not_back: {description: findings about containers that do not work again, type: list, elements: dict, returned: by
+  compare}
 downtimes: {description: the times in which containers did not run, type: list, elements: dict, returned: by compare}
 missing: {description: the containers that do not work again, type: list, elements: dict, returned: by compare}
 """
@@ -62,18 +70,32 @@ NOTE = "/var/lib/clusterctl-node/containers.json"
 def in_network_of(module: Any, pid: int, *arguments: str) -> bool:
     if not module.get_bin_path("nsenter") or not module.get_bin_path("iptables"):
         return False
-    return bool(module.run_command(["nsenter", "-t", str(pid), "-n", module.get_bin_path("iptables"), "-w", *arguments])[0] == 0)
+    return bool(
+        module.run_command(["nsenter", "-t", str(pid), "-n", module.get_bin_path("iptables"), "-w", *arguments])[0] == 0
+    )
 
 
 def has_inbound_connections(pid: int) -> bool:
-    """Reads the kernel's table of the process's network, whose second, third and fourth columns are the two addresses and the state."""
-    rows = [line.split() for name in ("tcp", "tcp6") for line in read_text("/proc/%d/net/%s" % (pid, name)).splitlines()[1:]]
+    """Reads the kernel's table of the process's network, whose second, third and fourth columns are the two addresses
+    and the state.
+    """
+    rows = [
+        line.split() for name in ("tcp", "tcp6") for line in read_text("/proc/%d/net/%s" % (pid, name)).splitlines()[1:]
+    ]
     listening = {row[1].partition(":")[2] for row in rows if row[3] == LISTENING}
-    return any(row[3] in OPEN and row[1].partition(":")[2] in listening and row[1].partition(":")[0] != row[2].partition(":")[0] for row in rows)
+    return any(
+        row[3] in OPEN
+        and row[1].partition(":")[2] in listening
+        and row[1].partition(":")[0] != row[2].partition(":")[0]
+        for row in rows
+    )
 
 
 def stop_task(module: Any, engine: Engine, task: JsonObject) -> List[str]:
-    """Swarm sends connections to a container until it has ended. They get no answer here, so their clients repeat them and reach another task."""
+    """Swarm sends connections to a container until it has ended.
+
+    They get no answer here, so their clients repeat them and reach another task.
+    """
     listed = engine.get("/containers/json", {"filters": '{"label": ["%s=%s"]}' % (TASK_LABEL, task["id"])})
     for container in (engine.get("/containers/%s/json" % one["Id"]) for one in listed):
         pid = container["State"]["Pid"]
@@ -82,7 +104,9 @@ def stop_task(module: Any, engine: Engine, task: JsonObject) -> List[str]:
         try:
             if held:
                 leave_routing_mesh(engine, container)
-            engine.post("/containers/%s/stop" % container["Id"], timeout=(at(container, "Config.StopTimeout") or 10) + 60)
+            engine.post(
+                "/containers/%s/stop" % container["Id"], timeout=(at(container, "Config.StopTimeout") or 10) + 60
+            )
         except EngineError:
             if held:
                 in_network_of(module, pid, "-D", *HOLD)
@@ -104,14 +128,18 @@ def leave_routing_mesh(engine: Engine, container: JsonObject) -> None:
 
 
 def stop(module: Any, engine: Engine) -> JsonObject:
-    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # A container that takes no connections has to be stopped, even if the controller is gone.
+    signal.signal(
+        signal.SIGHUP, signal.SIG_IGN
+    )  # A container that takes no connections has to be stopped, even if the controller is gone.
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         changes: List[str] = sum(pool.map(lambda task: stop_task(module, engine, task), module.params["tasks"]), [])
     return {"changed": bool(changes), "changes": changes}
 
 
 def tune_ipvs(module: Any, _engine: Engine) -> JsonObject:
-    """The engine would load the module only for the first service that needs it, and the setting does not exist before."""
+    """The engine would load the module only for the first service that needs it, and the setting does not exist
+    before.
+    """
     sandboxes = sandboxes_of(show(module, "docker.service")[0].get("MainPID"))
     if sandboxes and module.get_bin_path("modprobe"):
         module.run_command([module.get_bin_path("modprobe"), "ip_vs"])
@@ -147,17 +175,27 @@ def resume_noted(module: Any, engine: Engine) -> JsonObject:
 
 
 def main() -> None:
-    steps = {"stop": stop, "tune_ipvs": tune_ipvs, "list": list_containers, "resume": resume, "compare": compare, "note": note, "resume_noted": resume_noted}
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(steps)},
-        "tasks": {"type": "list", "elements": "dict", "default": []},
-        "containers": {"type": "list", "elements": "dict", "default": []},
-        "attended": {"type": "bool", "default": False},
-        "awaited": {"type": "bool", "default": False},
-        "host": {"type": "str", "default": ""},
-        "wait": {"type": "int", "default": 90},
-        "socket": {"type": "path", "default": "/var/run/docker.sock"},
-    })
+    steps = {
+        "stop": stop,
+        "tune_ipvs": tune_ipvs,
+        "list": list_containers,
+        "resume": resume,
+        "compare": compare,
+        "note": note,
+        "resume_noted": resume_noted,
+    }
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(steps)},
+            "tasks": {"type": "list", "elements": "dict", "default": []},
+            "containers": {"type": "list", "elements": "dict", "default": []},
+            "attended": {"type": "bool", "default": False},
+            "awaited": {"type": "bool", "default": False},
+            "host": {"type": "str", "default": ""},
+            "wait": {"type": "int", "default": 90},
+            "socket": {"type": "path", "default": "/var/run/docker.sock"},
+        }
+    )
     try:
         module.exit_json(**{"changed": False, **steps[module.params["op"]](module, Engine(module.params["socket"]))})
     except (EngineError, OSError) as error:

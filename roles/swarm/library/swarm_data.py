@@ -5,7 +5,8 @@ DOCUMENTATION = r"""
 module: swarm_data
 short_description: Save or restore the data of a swarm
 description:
-  - C(save) copies the data of this manager into an archive on the node, and returns its C(path) and a C(report) without secrets.
+  - C(save) copies the data of this manager into an archive on the node, and returns its C(path) and a C(report) without
+    secrets.
   - C(restore) starts a swarm of one manager from O(archive), and removes that file. It returns warnings as C(notices).
   - C(redirect) sends a worker's calls to its old managers to O(address) for a while.
   - C(roll) runs on a restored manager and returns C(manager), which C(reconnect) needs on the worker O(node_id).
@@ -17,18 +18,23 @@ options:
   unlock_key: {type: str, default: "", description: The key of a swarm with autolock.}
   archive: {type: str, default: "", description: The path of the archive on the node (restore).}
   sha256: {type: str, default: "", description: "Its digest, by which a second run knows the restored swarm (restore)."}
-  force: {type: bool, default: false, description: "An older engine, or a manager at an address that only the backup names, is accepted (restore)."}
-  begun: {type: list, elements: str, default: [], description: Names of other new managers that are in a swarm (restore).}
+  force: {type: bool, default: false, description: "An older engine, or a manager at an address that only the backup
+    names, is accepted (restore)."}
+  begun: {type: list, elements: str, default: [], description: Names of other new managers that are in a swarm
+    (restore).}
   address: {type: str, default: "", description: "The address of the first new manager, or of the worker (roll)."}
-  data_address: {type: str, default: "", description: "Its address for the traffic between containers, if that is another one (restore)."}
+  data_address: {type: str, default: "", description: "Its address for the traffic between containers, if that is
+    another one (restore)."}
   port: {type: int, default: 2377, description: The port of the managers.}
   gossip_port: {type: int, default: 7946, description: The port for traffic between engines.}
   managers: {type: list, elements: str, default: [], description: The addresses of all new managers.}
   members: {type: list, elements: dict, default: [], description: "The lost managers, as C({name, addr, ids})."}
   shunned: {type: list, elements: str, default: [], description: Ids of members that must not be redirected.}
-  name: {type: str, default: "", description: "This node's name in the inventory (restore), or the worker's host name (roll)."}
+  name: {type: str, default: "", description: "This node's name in the inventory (restore), or the worker's host name
+    (roll)."}
   saved_by: {type: str, default: "", description: The name of the node that was saved (restore).}
-  leave_data: {description: The services that may start without their data (restore)., type: list, elements: str, default: []}
+  leave_data: {description: The services that may start without their data (restore)., type: list, elements: str,
+    default: []}
   new_managers: {type: list, elements: str, default: [], description: The names of all new managers (restore).}
   faults: {type: list, elements: dict, default: [], description: The faults of engines that lose data (restore).}
   node_id: {type: str, default: "", description: The worker's id (roll).}
@@ -54,23 +60,43 @@ from ansible.module_utils.swarm.recovery.save import Saver
 def main() -> None:
     text, flag = {"type": "str", "default": ""}, {"type": "bool", "default": False}
     texts = {"type": "list", "elements": "str", "default": []}
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": ["save", "restore", "redirect", "roll", "reconnect"]},
-        "wait": {"type": "int", "default": 0},
-        "cold": flag, "force": flag, "unlock_key": dict(text, no_log=True),
-        "archive": text, "sha256": text, "address": text, "data_address": text, "node_id": text, "recorded": text, "name": text, "saved_by": text,
-        "port": {"type": "int", "default": 2377},
-        "gossip_port": {"type": "int", "default": 7946},
-        "begun": texts, "managers": texts, "shunned": texts, "new_managers": texts, "leave_data": texts,
-        "members": {"type": "list", "elements": "dict", "default": []},
-        "faults": {"type": "list", "elements": "dict", "default": []},
-        "manager": {"type": "dict", "default": {}},
-        "records": {"type": "dict", "default": {}},
-        "socket": {"type": "path", "default": "/var/run/docker.sock"},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": ["save", "restore", "redirect", "roll", "reconnect"]},
+            "wait": {"type": "int", "default": 0},
+            "cold": flag,
+            "force": flag,
+            "unlock_key": dict(text, no_log=True),
+            "archive": text,
+            "sha256": text,
+            "address": text,
+            "data_address": text,
+            "node_id": text,
+            "recorded": text,
+            "name": text,
+            "saved_by": text,
+            "port": {"type": "int", "default": 2377},
+            "gossip_port": {"type": "int", "default": 7946},
+            "begun": texts,
+            "managers": texts,
+            "shunned": texts,
+            "new_managers": texts,
+            "leave_data": texts,
+            "members": {"type": "list", "elements": "dict", "default": []},
+            "faults": {"type": "list", "elements": "dict", "default": []},
+            "manager": {"type": "dict", "default": {}},
+            "records": {"type": "dict", "default": {}},
+            "socket": {"type": "path", "default": "/var/run/docker.sock"},
+        }
+    )
     reconnector = partial(Reconnector, redirects=Redirects(module))
     steps: Dict[str, Callable[[Engine, Dict[str, Any]], Union[Saver, Restorer, Reconnector]]] = {
-        "save": Saver, "restore": Restorer, "redirect": reconnector, "roll": reconnector, "reconnect": reconnector}
+        "save": Saver,
+        "restore": Restorer,
+        "redirect": reconnector,
+        "roll": reconnector,
+        "reconnect": reconnector,
+    }
     step = steps[module.params["op"]](Engine(module.params["socket"]), module.params)
     try:
         answer = getattr(step, module.params["op"])()

@@ -5,22 +5,27 @@ DOCUMENTATION = r"""
 module: swarm_guards
 short_description: Keep services from starting without their volumes
 description:
-  - On a node, C(survey) describes its volumes, C(carry_out) follows an O(order), C(release) removes the containers that keep its volumes in use, and
+  - On a node, C(survey) describes its volumes, C(carry_out) follows an O(order), C(release) removes the containers that
+    keep its volumes in use, and
     C(lift_all) its guards too.
-  - On a manager, C(ask) says whether any guard is C(needed), C(plan) renews the map of volumes and returns C(orders) by member id, C(lead) leads
+  - On a manager, C(ask) says whether any guard is C(needed), C(plan) renews the map of volumes and returns C(orders) by
+    member id, C(lead) leads
     tasks to their data, and C(end) removes the map.
   - On a manager, C(choose) notes which copy of O(service) counts and returns C(homes), and C(pin) then pins it there.
-  - Before that, C(find_given_up) on a manager returns the renamed O(copies) of the chosen node, and C(take_back) gives them their names back there.
+  - Before that, C(find_given_up) on a manager returns the renamed O(copies) of the chosen node, and C(take_back) gives
+    them their names back there.
 options:
   op:
     description: The step.
     type: str
     required: true
     choices: [survey, carry_out, take_back, release, lift_all, ask, plan, lead, end, find_given_up, choose, pin]
-  mode: {description: "Guards stand always (C(on)), for a C(job), only while a service waits (C(off)), or as the map says.", type: str, default: keep}
+  mode: {description: "Guards stand always (C(on)), for a C(job), only while a service waits (C(off)), or as the map
+    says.", type: str, default: keep}
   lead: {description: The step may pause nodes., type: bool, default: true}
   storage: {description: "What the nodes have said about their volumes, by member id.", type: dict, default: {}}
-  managed: {description: The member ids of the fleet's nodes. The default is those of the map., type: list, elements: str, default: []}
+  managed: {description: The member ids of the fleet's nodes. The default is those of the map., type: list, elements:
+    str, default: []}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   order: {description: This node's entry of C(orders)., type: dict, default: {}}
   host: {description: This node's name in the inventory., type: str, default: ""}
@@ -46,13 +51,37 @@ from ansible.module_utils.swarm.data.holders import release_holders
 from ansible.module_utils.swarm.data.node_guards import carry_out, lift_all, take_back
 from ansible.module_utils.swarm.data.pin import Pin
 
-ON_A_MANAGER: Dict[str, Any] = {"ask": Guarding, "plan": Guarding, "lead": Guarding, "end": Guarding, "find_given_up": Pin, "choose": Pin, "pin": Pin}
-TEXT, NAMES, MAP = {"type": "str", "default": ""}, {"type": "list", "elements": "str", "default": []}, {"type": "dict", "default": {}}
+ON_A_MANAGER: Dict[str, Any] = {
+    "ask": Guarding,
+    "plan": Guarding,
+    "lead": Guarding,
+    "end": Guarding,
+    "find_given_up": Pin,
+    "choose": Pin,
+    "pin": Pin,
+}
+TEXT, NAMES, MAP = (
+    {"type": "str", "default": ""},
+    {"type": "list", "elements": "str", "default": []},
+    {"type": "dict", "default": {}},
+)
 ARGUMENTS = {
-    "op": {"type": "str", "required": True, "choices": ["survey", "carry_out", "take_back", "release", "lift_all", *ON_A_MANAGER]},
+    "op": {
+        "type": "str",
+        "required": True,
+        "choices": ["survey", "carry_out", "take_back", "release", "lift_all", *ON_A_MANAGER],
+    },
     "mode": {"type": "str", "default": "keep", "choices": ["on", "job", "off", "keep"]},
-    "lead": {"type": "bool", "default": True}, "empty": {"type": "bool", "default": False},
-    "storage": MAP, "order": MAP, "homes": MAP, "copies": MAP, "managed": NAMES, "leave_data": NAMES, "host": TEXT, "service": TEXT,
+    "lead": {"type": "bool", "default": True},
+    "empty": {"type": "bool", "default": False},
+    "storage": MAP,
+    "order": MAP,
+    "homes": MAP,
+    "copies": MAP,
+    "managed": NAMES,
+    "leave_data": NAMES,
+    "host": TEXT,
+    "service": TEXT,
     "to": {"type": "list", "elements": "dict", "default": []},
     "wait": {"type": "int", "default": 90},
 }
@@ -72,7 +101,11 @@ def answer(module: Any) -> Dict[str, Any]:
     if params["op"] == "take_back":
         found = take_back(engine, params["copies"], params["host"])
     else:
-        found = {"storage": survey(engine), "changes": []} if params["op"] == "survey" else carry_out(engine, params["order"], params["host"])
+        found = (
+            {"storage": survey(engine), "changes": []}
+            if params["op"] == "survey"
+            else carry_out(engine, params["order"], params["host"])
+        )
     return dict(found, node_id=at(engine.info(), "Swarm.NodeID") or "")
 
 

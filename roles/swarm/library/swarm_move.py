@@ -5,11 +5,15 @@ DOCUMENTATION = r"""
 module: swarm_move
 short_description: Take one step in the move of services and their data
 description:
-  - On a manager, C(unsettled) lists the moves that broke off, and C(plan) the new ones. C(begin), C(stop), C(commit), C(start), C(halt) and C(end)
-    lead the services. C(hand_over) gives a replacement the labels that were held back, and C(keep_for_successor) keeps those of a dead member.
-  - On the source, C(measure) describes the data, C(offer) lets the target read it, and C(close_source) ends that and renames the old copy.
+  - On a manager, C(unsettled) lists the moves that broke off, and C(plan) the new ones. C(begin), C(stop), C(commit),
+    C(start), C(halt) and C(end)
+    lead the services. C(hand_over) gives a replacement the labels that were held back, and C(keep_for_successor) keeps
+      those of a dead member.
+  - On the source, C(measure) describes the data, C(offer) lets the target read it, and C(close_source) ends that and
+    renames the old copy.
     C(survey) lists its volumes and mounts, and C(keep) makes the cleanup keep O(volumes).
-  - On the target, C(examine) checks the space and the names, C(prepare) makes a key, C(copy) and C(copy_rest) fetch the data, C(compare) tells whether
+  - On the target, C(examine) checks the space and the names, C(prepare) makes a key, C(copy) and C(copy_rest) fetch the
+    data, C(compare) tells whether
     anything has written to the copy, and C(close_target) removes what is left.
   - For a plan, C(preview_source) and C(preview_target) make the checks of C(measure) and C(examine) for all O(moves).
   - A step that returns a C(line) of progress has not ended. The action calls it again.
@@ -19,7 +23,8 @@ options:
   moves: {description: The moves of a preview., type: list, elements: dict, default: []}
   members: {description: "The sources, as C({name, addr, ids}).", type: list, elements: dict, default: []}
   to: {description: The possible targets., type: list, elements: dict, default: []}
-  services: {description: The services to move. Without them the source leaves for good., type: list, elements: str, default: []}
+  services: {description: The services to move. Without them the source leaves for good., type: list, elements: str,
+    default: []}
   storage: {description: What each node has said about its mounts., type: dict, default: {}}
   volumes: {description: The volumes of the source with the service of each., type: dict, default: {}}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
@@ -31,7 +36,8 @@ options:
   successor: {description: "The machine that replaces a dead member, as C({name, given}).", type: dict, default: {}}
   public: {description: The public key from C(prepare)., type: str, default: ""}
   login: {description: The result of C(offer)., type: dict, default: {}}
-  verdict: {description: The phase that a committed move gets if its services have not started., type: str, default: "", choices: ["", done, undone]}
+  verdict: {description: The phase that a committed move gets if its services have not started., type: str, default: "",
+    choices: ["", done, undone]}
   problems: {description: Why the C(source) and the C(target) have not tidied up., type: dict, default: {}}
   add: {description: The volumes that an earlier run has kept stay too., type: bool, default: false}
   wait: {description: Seconds that a service may take to stop or start., type: int, default: 600}

@@ -11,7 +11,8 @@ author: [clusterctl]
 """
 
 RETURN = r"""
-fault: {description: "empty, or C({message, cause?}), or C({unread}) with the reason why nothing is known", type: dict, returned: always}
+fault: {description: "empty, or C({message, cause?}), or C({unread}) with the reason why nothing is known", type: dict,
+  returned: always}
 snapshot_bytes: {description: "the size of the newest snapshot, or 0", type: int, returned: always}
 """
 
@@ -22,14 +23,23 @@ from ansible.module_utils.swarm.raft.own_data import OwnData
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"wait": {"type": "int", "default": 0}, "socket": {"type": "path", "default": "/var/run/docker.sock"}},
-                           supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={
+            "wait": {"type": "int", "default": 0},
+            "socket": {"type": "path", "default": "/var/run/docker.sock"},
+        },
+        supports_check_mode=True,
+    )
     engine = Engine(module.params["socket"])
     try:
         folder = SwarmFolder(engine.info()["DockerRootDir"])
     except EngineError as error:
         module.exit_json(changed=False, fault={"unread": str(error)}, snapshot_bytes=0)
-    module.exit_json(changed=False, fault=OwnData(engine, folder).fault(module.params["wait"]), snapshot_bytes=folder.snapshot_bytes())
+    module.exit_json(
+        changed=False,
+        fault=OwnData(engine, folder).fault(module.params["wait"]),
+        snapshot_bytes=folder.snapshot_bytes(),
+    )
 
 
 if __name__ == "__main__":

@@ -18,12 +18,15 @@ module: swarm_recovery
 short_description: One step of the recovery of a swarm from a surviving manager
 description:
   - On a manager, C(assess) reports its data and whether it has a majority, and changes nothing.
-  - On the survivor, C(force) makes it the only manager unless it has a majority. C(reconnect) waits until the other nodes have found it.
+  - On the survivor, C(force) makes it the only manager unless it has a majority. C(reconnect) waits until the other
+    nodes have found it.
   - On another node, C(redirect) sends connections for dead managers to the survivor, and C(end_redirect) ends that.
 options:
   op: {type: str, required: true, choices: [assess, force, reconnect, redirect, end_redirect], description: The step.}
-  address: {type: str, default: "", description: The survivor's address. On a manager it only counts if the engine has stored none.}
-  addresses: {type: list, elements: str, default: [], description: The addresses of all managers (assess), or of those that live (redirect).}
+  address: {type: str, default: "", description: The survivor's address. On a manager it only counts if the engine has
+    stored none.}
+  addresses: {type: list, elements: str, default: [], description: The addresses of all managers (assess), or of those
+    that live (redirect).}
   port: {type: int, default: 2377, description: The port of the managers.}
   gossip_port: {type: int, default: 7946, description: The port for traffic between engines.}
   unlock_key: {type: str, default: "", description: The key of a swarm with autolock.}
@@ -63,40 +66,65 @@ def is_cut_off(engine: Any) -> bool:
     if sum(member(node)["state"] == "ready" for node in engine.get("/nodes")) < 2:
         return False
     overlays = [network["Id"] for network in engine.get("/networks") if network.get("Driver") == "overlay"]
-    return bool(overlays) and not any(len(engine.get("/networks/" + network).get("Peers") or []) > 1 for network in overlays)
+    return bool(overlays) and not any(
+        len(engine.get("/networks/" + network).get("Peers") or []) > 1 for network in overlays
+    )
 
 
 def reconnect(survivor: Any) -> Dict[str, Any]:
     engine = survivor.engine
 
     def absent(*states: str) -> str:
-        return ", ".join(sorted(one["name"] for one in map(member, engine.get("/nodes")) if one["state"] in states)[:20])
+        return ", ".join(
+            sorted(one["name"] for one in map(member, engine.get("/nodes")) if one["state"] in states)[:20]
+        )
 
     still_wrong(lambda: absent("unknown"), FIND_SECONDS + 10)
     notices = []
     if still_wrong(lambda: "cut off" if is_cut_off(engine) else "", 2 * FIND_SECONDS + 10, 1):
-        notices.append({"code": "overlay_apart", "message": "no other node has been seen on the overlay networks of the survivor",
-                        "hint": "if its tasks cannot reach those on other nodes, `clusterctl node reboot WORKER` for one worker connects them"})
+        notices.append(
+            {
+                "code": "overlay_apart",
+                "message": "no other node has been seen on the overlay networks of the survivor",
+                "hint": (
+                    "if its tasks cannot reach those on other nodes, `clusterctl node reboot WORKER` for one worker"
+                    " connects them"
+                ),
+            }
+        )
     missing = absent("unknown", "down", "disconnected")
     if missing:
-        notices.append({"code": "nodes_absent", "message": "these nodes have not found the survivor, so their tasks are replaced: " + missing,
-                        "hint": "`clusterctl node update` brings back those that run"})
+        notices.append(
+            {
+                "code": "nodes_absent",
+                "message": "these nodes have not found the survivor, so their tasks are replaced: " + missing,
+                "hint": "`clusterctl node update` brings back those that run",
+            }
+        )
     return {"notices": [dict(notice, service="swarm") for notice in notices]}
 
 
-STEPS = {"assess": Survivor.assess, "force": Survivor.force, "reconnect": reconnect, "redirect": redirect, "end_redirect": end_redirect}
+STEPS = {
+    "assess": Survivor.assess,
+    "force": Survivor.force,
+    "reconnect": reconnect,
+    "redirect": redirect,
+    "end_redirect": end_redirect,
+}
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={
-        "op": {"type": "str", "required": True, "choices": list(STEPS)},
-        "address": {"type": "str", "default": ""},
-        "addresses": {"type": "list", "elements": "str", "default": []},
-        "port": {"type": "int", "default": 2377},
-        "gossip_port": {"type": "int", "default": 7946},
-        "unlock_key": {"type": "str", "default": "", "no_log": True},
-        "wait": {"type": "int", "default": 90},
-    })
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": list(STEPS)},
+            "address": {"type": "str", "default": ""},
+            "addresses": {"type": "list", "elements": "str", "default": []},
+            "port": {"type": "int", "default": 2377},
+            "gossip_port": {"type": "int", "default": 7946},
+            "unlock_key": {"type": "str", "default": "", "no_log": True},
+            "wait": {"type": "int", "default": 90},
+        }
+    )
     survivor = Survivor(module, Engine(), SwarmFolder(configured_root()), module.params)
     try:
         answer = STEPS[module.params["op"]](survivor)

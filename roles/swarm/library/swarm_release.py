@@ -25,18 +25,33 @@ from ansible.module_utils.swarm.data.move_record import recorded_moves
 
 def unfinished_work(engine: Any, members: Optional[List[str]]) -> List[str]:
     def concerns(record: Any) -> bool:
-        return bool(record) and (members is None or any(json.dumps(member) in json.dumps(record) for member in members if member))
+        return bool(record) and (
+            members is None or any(json.dumps(member) in json.dumps(record) for member in members if member)
+        )
 
-    found = ["a move of data (config clusterctl-move-%s)" % move["id"] for move in recorded_moves(engine) if concerns(move)]
-    found += ["a temporary change of the service " + one["Spec"]["Name"] for one in engine.get("/services", timeout=60) if concerns(record_of(one["Spec"]))]
-    found += ["the label %s of %s" % (label, at(node, "Description.Hostname")) for node in engine.get("/nodes", timeout=20) if concerns(node["ID"])
-              for label in labels_of(node) if label == PAUSED_LABEL or label.startswith(DATA_LABEL)]
+    found = [
+        "a move of data (config clusterctl-move-%s)" % move["id"] for move in recorded_moves(engine) if concerns(move)
+    ]
+    found += [
+        "a temporary change of the service " + one["Spec"]["Name"]
+        for one in engine.get("/services", timeout=60)
+        if concerns(record_of(one["Spec"]))
+    ]
+    found += [
+        "the label %s of %s" % (label, at(node, "Description.Hostname"))
+        for node in engine.get("/nodes", timeout=20)
+        if concerns(node["ID"])
+        for label in labels_of(node)
+        if label == PAUSED_LABEL or label.startswith(DATA_LABEL)
+    ]
     return found
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"members": {"type": "list", "elements": "str"}, "forced": {"type": "bool", "default": False}},
-                           supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={"members": {"type": "list", "elements": "str"}, "forced": {"type": "bool", "default": False}},
+        supports_check_mode=True,
+    )
     try:
         found = unfinished_work(Engine(), module.params["members"])
         message = "clusterctl has unfinished work in the swarm: " + listing(found) if found else ""
@@ -44,7 +59,14 @@ def main() -> None:
         message = "the swarm cannot be asked for unfinished work: " + in_words(error)
     if message and not module.params["forced"]:
         module.fail_json(msg=message)
-    module.exit_json(changed=False, notices=[{"service": "swarm", "code": "work_unfinished", "message": message, "hint": "", "once": True}] if message else [])
+    module.exit_json(
+        changed=False,
+        notices=(
+            [{"service": "swarm", "code": "work_unfinished", "message": message, "hint": "", "once": True}]
+            if message
+            else []
+        ),
+    )
 
 
 if __name__ == "__main__":

@@ -7,8 +7,10 @@ short_description: Stop all tasks of a swarm where they run, and start them agai
 description:
   - C(await_leader) waits until this manager is part of a majority.
   - C(examine) changes nothing, and fails if the swarm would come back locked or a task might start without its data.
-  - C(stop) drains all O(members) without moving a task. A service with data on its nodes gets a temporary constraint to them.
-  - C(start) gives all O(members) their availability at the same time, waits for the tasks, and removes those constraints.
+  - C(stop) drains all O(members) without moving a task. A service with data on its nodes gets a temporary constraint to
+    them.
+  - C(start) gives all O(members) their availability at the same time, waits for the tasks, and removes those
+    constraints.
 options:
   op: {description: The step., type: str, required: true, choices: [await_leader, examine, stop, start]}
   members: {description: "All nodes, as C({name, addr, ids, availability}).", type: list, elements: dict, default: []}
@@ -16,7 +18,8 @@ options:
   unfit: {description: The names of the members that stay drained (start)., type: list, elements: str, default: []}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   unlock_key: {description: The key that the start will use., type: str, default: ""}
-  deadline: {description: Seconds that the tasks may take to stop; -1 for their grace period and a minute., type: int, default: -1}
+  deadline: {description: Seconds that the tasks may take to stop; -1 for their grace period and a minute., type: int,
+    default: -1}
   wait: {description: Seconds to wait for a leader and for nodes to register., type: int, default: 90}
   socket: {description: The engine's socket., type: path, default: /var/run/docker.sock}
 author: [clusterctl]
@@ -24,7 +27,8 @@ author: [clusterctl]
 
 RETURN = r"""
 findings: {description: warnings for the job, type: list, elements: dict, returned: except by await_leader}
-waits_for_data: {description: a service has kept its constraint because its nodes are not back, type: bool, returned: by start}
+waits_for_data: {description: a service has kept its constraint because its nodes are not back, type: bool, returned: by
+  start}
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -24,11 +24,20 @@ from ansible.module_utils.swarm.looks.stock import address_findings, needed_imag
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"op": {"type": "str", "required": True, "choices": ["images", "addresses"]},
-                                          "socket": {"type": "path", "default": "/var/run/docker.sock"}}, supports_check_mode=True)
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": ["images", "addresses"]},
+            "socket": {"type": "path", "default": "/var/run/docker.sock"},
+        },
+        supports_check_mode=True,
+    )
     engine = Engine(module.params["socket"])
     try:
-        answer: Dict[str, Any] = {"images": needed_images(engine)} if module.params["op"] == "images" else {"findings": address_findings(engine)}
+        answer: Dict[str, Any] = (
+            {"images": needed_images(engine)}
+            if module.params["op"] == "images"
+            else {"findings": address_findings(engine)}
+        )
     except EngineError as error:
         module.fail_json(msg=in_words(error))
     module.exit_json(changed=False, **answer)

@@ -6,18 +6,21 @@ module: swarm_storage
 short_description: Describe and check the mounts of a node's containers
 description:
   - C(read) changes nothing. C(before_drain) also remembers the mount points, and C(remember) does only that.
-  - C(survey) and C(before_drain) add the images and paths that other nodes may lack, as C(needs). C(read) says which of O(needs) this one C(lacks).
+  - C(survey) and C(before_drain) add the images and paths that other nodes may lack, as C(needs). C(read) says which of
+    O(needs) this one C(lacks).
   - C(check) returns a C(problem) if one of those mount points is missing, and C(storage) if the engine answers.
 options:
   op: {description: The step., type: str, required: true, choices: [read, survey, before_drain, remember, check]}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
-  hold: {description: Containers keep the volumes and rare images of the node's tasks in use., type: bool, default: false}
+  hold: {description: Containers keep the volumes and rare images of the node's tasks in use., type: bool, default:
+    false}
   needs: {description: What the tasks of other nodes need., type: list, elements: str, default: []}
 author: [clusterctl]
 """
 
 RETURN = r"""
-storage: {description: the answer of read_storage in module_utils, type: dict, returned: "by read, survey and before_drain"}
+storage: {description: the answer of read_storage in module_utils, type: dict, returned: "by read, survey and
+  before_drain"}
 node_id: {description: the id of this member, type: str, returned: with C(storage)}
 problem: {description: "why the node must take no tasks, or empty", type: str, returned: by check}
 """
@@ -70,10 +73,14 @@ def answer(module: Any, step: str) -> Dict[str, Any]:
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec={"op": {"type": "str", "required": True, "choices": ["read", "survey", "before_drain", "remember", "check"]},
-                                          "needs": {"type": "list", "elements": "str", "default": []},
-                                          "hold": {"type": "bool", "default": False},
-                                          "leave_data": {"type": "list", "elements": "str", "default": []}})
+    module = AnsibleModule(
+        argument_spec={
+            "op": {"type": "str", "required": True, "choices": ["read", "survey", "before_drain", "remember", "check"]},
+            "needs": {"type": "list", "elements": "str", "default": []},
+            "hold": {"type": "bool", "default": False},
+            "leave_data": {"type": "list", "elements": "str", "default": []},
+        }
+    )
     try:
         module.exit_json(changed=False, **answer(module, module.params["op"]))
     except (EngineError, OSError) as error:

@@ -6,16 +6,21 @@ module: swarm_volume_backup
 short_description: Take one step in a backup or a restore of volumes
 description:
   - On a manager, C(choose) returns the groups of volumes to save.
-  - On a node with volumes, C(preview) measures its O(groups), C(programs) says which packages it lacks, and C(begin_backup) prepares the copy of one.
-  - On the target of a restore, C(examine) refuses or accepts the O(backup), C(begin_restore) prepares its arrival, C(publish) gives it new names, and
+  - On a node with volumes, C(preview) measures its O(groups), C(programs) says which packages it lacks, and
+    C(begin_backup) prepares the copy of one.
+  - On the target of a restore, C(examine) refuses or accepts the O(backup), C(begin_restore) prepares its arrival,
+    C(publish) gives it new names, and
     C(install) gives it to the services. On both nodes, C(end_work) deletes the temporary copies.
-  - On a manager, C(plan) and C(close_node) say which services get the restored data, C(note_home) moves its guards, and C(start) pins those services.
-  - The action of the same name adds the steps that use restic on the control host. They are C(open), C(save) and C(close), and C(find) and C(fetch).
+  - On a manager, C(plan) and C(close_node) say which services get the restored data, C(note_home) moves its guards, and
+    C(start) pins those services.
+  - The action of the same name adds the steps that use restic on the control host. They are C(open), C(save) and
+    C(close), and C(find) and C(fetch).
 options:
   op: {description: The step., type: str, required: true}
   storage: {description: "What the nodes have said about their volumes, by member id.", type: dict, default: {}}
   hosts: {description: "The nodes' names in the inventory, by member id.", type: dict, default: {}}
-  services: {description: The only services to back up; or those that use the restored data., type: list, elements: str, default: []}
+  services: {description: The only services to back up; or those that use the restored data., type: list, elements: str,
+    default: []}
   groups: {description: From the result of C(choose)., type: list, elements: dict, default: []}
   max_pause: {description: Seconds for which containers may be paused., type: int, default: 10}
   work: {description: The result of C(begin_backup) or C(begin_restore)., type: str, default: ""}
@@ -23,7 +28,8 @@ options:
   service: {description: The service to restore., type: str, default: ""}
   to: {description: "The node to restore it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
   host: {description: This node's name in the inventory., type: str, default: ""}
-  leave_data: {description: The services that may start without the data that the backup lacks., type: list, elements: str, default: []}
+  leave_data: {description: The services that may start without the data that the backup lacks., type: list, elements:
+    str, default: []}
   orders: {description: The result of C(close_node)., type: dict, default: {}}
   stopped: {description: The result of C(install)., type: list, elements: str, default: []}
   wait: {description: Seconds that a service may take to stop or start., type: int, default: 600}

@@ -28,7 +28,11 @@ Seen = Dict[str, Any]
 def status(engine: LookEngine) -> Seen:
     """A manager that still lists itself is what it was, so the usual look spares it the costly /info."""
     seen: Seen = Swarm(engine, {}).status_now()
-    if seen["state"] == "active" and not seen["message"] and any(member["id"] == seen["node_id"] for member in seen["members"]):
+    if (
+        seen["state"] == "active"
+        and not seen["message"]
+        and any(member["id"] == seen["node_id"] for member in seen["members"])
+    ):
         return seen
     engine.fresh_info()
     return dict(Swarm(engine, {}).status_now())
@@ -54,7 +58,12 @@ def probed_voters(node: Node, own_id: str, remotes: List[Dict[str, str]]) -> Lis
 def without_leader(voters: List[Dict[str, Any]], said: str, **fields: Any) -> Fact:
     """`said` is the engine's error. If most managers answer, they are probably holding an election."""
     if lacks_majority(voters):
-        return fact("no majority: %d of %d managers answer" % (sum(one["reachable"] for one in voters), len(voters)), "no_majority", members=voters, **fields)
+        return fact(
+            "no majority: %d of %d managers answer" % (sum(one["reachable"] for one in voters), len(voters)),
+            "no_majority",
+            members=voters,
+            **fields
+        )
     if "leader" in said:
         return fact("the swarm has no leader", "no_majority", PATIENCE, members=voters, **fields)
     return fact("the manager does not list the nodes", "stopped", PATIENCE, members=voters, **fields)
@@ -71,7 +80,9 @@ def silent_manager(voters: List[Dict[str, Any]], own_id: str, is_slow: bool) -> 
 def is_elsewhere(node: Node, seen: Seen, remotes: List[Dict[str, str]]) -> bool:
     """Returns whether the node is in another swarm than the cluster's managers."""
     peers = [peer for peer in node.peers("swarm") if peer.get("id")]
-    managers = {one["id"] for one in seen["members"] if one["voter"]} or {one["NodeID"] for one in remotes if one.get("NodeID")}
+    managers = {one["id"] for one in seen["members"] if one["voter"]} or {
+        one["NodeID"] for one in remotes if one.get("NodeID")
+    }
     if not peers or not managers or managers & {peer["id"] for peer in peers}:
         return False
     if not seen["control"] or recorded_id(node) not in ("", seen["node_id"]):
@@ -82,7 +93,11 @@ def is_elsewhere(node: Node, seen: Seen, remotes: List[Dict[str, str]]) -> bool:
 
 def registered(member: Dict[str, Any]) -> Dict[str, Any]:
     """A new leader calls all nodes unknown until they have registered again, and marks those that do not as down."""
-    return dict(member, state="ready", reachable=not member["voter"] or "still_votes" in member) if member["state"] == "unknown" else member
+    return (
+        dict(member, state="ready", reachable=not member["voter"] or "still_votes" in member)
+        if member["state"] == "unknown"
+        else member
+    )
 
 
 def judged(node: Node, seen: Seen) -> Fact:
@@ -103,7 +118,10 @@ def with_snapshot(node: Node, engine: LookEngine, found: Fact) -> Fact:
     if not found.get("members") or not folder.newest_snapshot():
         node.memory.pop("snapshot fault", None)
         return found
-    from ansible.module_utils.swarm.looks.snapshot_watch import watched_fault  # Workers do without it, and its import takes time.
+    from ansible.module_utils.swarm.looks.snapshot_watch import (
+        watched_fault,
+    )  # Workers do without it, and its import takes time.
+
     return dict(with_own_data(found, watched_fault(node, engine, folder), folder.snapshot_bytes()))
 
 
@@ -119,7 +137,12 @@ def look(node: Node) -> Fact:
         return silent_manager(probed_voters(node, own_id, []), own_id, fault.cause == "slow")
     remotes = (engine.info().get("Swarm") or {}).get("RemoteManagers") or []
     if seen["state"] == "active" and is_elsewhere(node, seen, remotes):
-        return fact("the node is in another swarm than the cluster's managers", "not_member", inactive=True, version=seen["version"])
+        return fact(
+            "the node is in another swarm than the cluster's managers",
+            "not_member",
+            inactive=True,
+            version=seen["version"],
+        )
     waits = not seen["members"] and (seen["control"] or is_manager and seen["state"] == "pending")
     if waits or lacks_majority([registered(member) for member in seen["members"] if member["voter"]]):
         voters = probed_voters(node, seen["node_id"], remotes if waits else [])
@@ -133,7 +156,10 @@ def overlay(node: Node) -> Dict[str, Any]:
 
 
 def task_starts(node: Node) -> Dict[str, str]:
-    """Returns when the containers of tasks started, as far as the engine tells it quickly. The swarm renews its own times for each new leader."""
+    """Returns when the containers of tasks started, as far as the engine tells it quickly.
+
+    The swarm renews its own times for each new leader.
+    """
     known, found, until = node.memory.get("task starts", {}), {}, time.monotonic() + STARTS_SECONDS
     with contextlib.suppress(Fault, EngineError):
         engine = LookEngine(node, STARTS_SECONDS)
@@ -142,7 +168,9 @@ def task_starts(node: Node) -> Dict[str, str]:
             if task in known:
                 found[task] = known[task]
             elif task and time.monotonic() < until:
-                found[task] = re.sub(r"\.\d+", "", engine.get("/containers/%s/json" % container["Id"])["State"]["StartedAt"])
+                found[task] = re.sub(
+                    r"\.\d+", "", engine.get("/containers/%s/json" % container["Id"])["State"]["StartedAt"]
+                )
     node.memory["task starts"] = found
     return found
 
@@ -156,7 +184,10 @@ def storage(node: Node) -> Optional[Dict[str, Any]]:
 
 
 def workloads(node: Node) -> Optional[Dict[str, Any]]:
-    from ansible.module_utils.swarm.looks.data_watch import DataWatch  # Most looks do without it, and its import takes time.
+    from ansible.module_utils.swarm.looks.data_watch import (
+        DataWatch,
+    )  # Most looks do without it, and its import takes time.
+
     try:
         engine = LookEngine(node, 9)
         if not (engine.info().get("Swarm") or {}).get("ControlAvailable"):
@@ -165,4 +196,6 @@ def workloads(node: Node) -> Optional[Dict[str, Any]]:
     except (Fault, EngineError):
         return None
     watch = node.remembered("data", None, DataWatch)
-    return dict(watch.added_to(workloads_of(swarm), swarm, node.memory.get("members", {}), node.left(4) / 2, node.request))
+    return dict(
+        watch.added_to(workloads_of(swarm), swarm, node.memory.get("members", {}), node.left(4) / 2, node.request)
+    )

@@ -9,25 +9,34 @@ LAUNCHERS = {"ucarp": "vip", "keepalived": "vip-keepalived"}
 USUAL_PYTHON = "/usr/bin/python3"
 
 
-def ucarp_provider_problems(hostvars: Mapping[str, Any], host: str, managers: List[str], wanted: str) -> List[Dict[str, str]]:
+def ucarp_provider_problems(
+    hostvars: Mapping[str, Any], host: str, managers: List[str], wanted: str
+) -> List[Dict[str, str]]:
     """Returns at most one problem: the host's provider is unknown, or another manager has the other one."""
+
     def problem(message: str, hint: str) -> List[Dict[str, str]]:
         return [{"service": "ucarp", "code": "ucarp_provider", "message": message, "hint": hint}]
 
     if wanted not in LAUNCHERS:
-        return problem("vip_provider %s cannot hold the address" % ascii(str(wanted)[:40]), "set it to " + " or ".join(LAUNCHERS))
+        return problem(
+            "vip_provider %s cannot hold the address" % ascii(str(wanted)[:40]), "set it to " + " or ".join(LAUNCHERS)
+        )
     for name in managers:
         other = (hostvars[name].get("vip_provider") or "ucarp") if name != host and name in hostvars else wanted
         if other != wanted and str(other) in LAUNCHERS:
-            return problem("vip_provider is %s on %s and %s on %s, so both would hold the address" % (wanted, host, other, name),
-                           "set it once for all managers, with clusterctl global set")
+            return problem(
+                "vip_provider is %s on %s and %s on %s, so both would hold the address" % (wanted, host, other, name),
+                "set it once for all managers, with clusterctl global set",
+            )
     return []
 
 
 def ucarp_unit_file(item: Mapping[str, str], provider: str, python: str, has_usual_python: bool) -> Dict[str, str]:
-    """Makes a unit start the provider's launcher with the Python that Ansible has found, since a minimal RHEL 8 has no /usr/bin/python3.
+    """Makes a unit start the provider's launcher with the Python that Ansible has found, since a minimal RHEL 8 has no
+    /usr/bin/python3.
 
-    Earlier releases started `vip` by its first line. Their text stays wherever it works, because a new one would restart ucarp.
+    Earlier releases started `vip` by its first line. Their text stays wherever it works, because a new one would
+    restart ucarp.
     """
     plain = item["content"]
     if provider == "ucarp" and python in (USUAL_PYTHON, ""):

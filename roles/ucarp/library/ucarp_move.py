@@ -6,22 +6,30 @@ module: ucarp_move
 short_description: Move the cluster's virtual address on purpose
 description:
   - It works with the settings that the node was set up with.
-  - C(look) returns C(view), which says whether the node holds the address or could, and which ports it answers. It changes nothing.
-  - C(step_aside) gives the node the lowest priority. A holder that has to hand over first changes nothing, and returns C(must_give).
+  - C(look) returns C(view), which says whether the node holds the address or could, and which ports it answers. It
+    changes nothing.
+  - C(step_aside) gives the node the lowest priority. A holder that has to hand over first changes nothing, and returns
+    C(must_give).
   - C(take_part) ends that.
   - C(mark) sets O(standing) and O(answered), and never takes the address from a holder.
-  - C(receive) prepares the successor, C(give) moves the address from its holder, and C(end) undoes what C(receive) has added to the firewall.
-  - Both sides return in C(lacks) why they cannot keep connections. C(give) returns in C(cut) how many were still open at the end.
+  - C(receive) prepares the successor, C(give) moves the address from its holder, and C(end) undoes what C(receive) has
+    added to the firewall.
+  - Both sides return in C(lacks) why they cannot keep connections. C(give) returns in C(cut) how many were still open
+    at the end.
 options:
   operation: {type: str, required: true, choices: [look, step_aside, take_part, mark, receive, give, end]}
-  standing: {type: str, default: usual, choices: [usual, drained, aside], description: The node's standing after C(mark) or C(give).}
+  standing: {type: str, default: usual, choices: [usual, drained, aside], description: The node's standing after C(mark)
+    or C(give).}
   answered: {type: dict, default: {}, description: The ports that the node keeps a note of after C(mark) or C(give).}
   alone: {type: bool, default: false, description: There is no other node that could hold the address.}
-  ports: {type: list, elements: int, default: [], description: "C(look) waits for those that a task here publishes. C(receive) passes them to O(former)."}
+  ports: {type: list, elements: int, default: [], description: "C(look) waits for those that a task here publishes.
+    C(receive) passes them to O(former)."}
   due_ports: {type: list, elements: int, default: [], description: C(look) waits for these in any case.}
-  cluster_ports: {type: list, elements: int, default: [], description: "The new holder must answer these. Their clients reconnect, so nobody waits for them."}
+  cluster_ports: {type: list, elements: int, default: [], description: "The new holder must answer these. Their clients
+    reconnect, so nobody waits for them."}
   former: {type: str, default: "", description: The holder's own address.}
-  successors: {type: list, elements: str, default: [], description: "The addresses of the nodes that C(give) asks to take over, in this order."}
+  successors: {type: list, elements: str, default: [], description: "The addresses of the nodes that C(give) asks to
+    take over, in this order."}
   connections_wait: {type: int, default: 0, description: Seconds that open connections get to end.}
   wait: {type: int, default: 0, description: Seconds to wait for the ports or for the new holder.}
   listen: {type: float, default: 1.5, description: Seconds to wait for answers on the network.}
@@ -48,7 +56,15 @@ from ansible.module_utils.ucarp_ports import WEB_PORTS, accepts, answering, cont
 from ansible.module_utils.ucarp_providers import CONFIG, applied, applied_provider
 from ansible.module_utils.ucarp_sockets import Connection, open_connections
 from ansible.module_utils.ucarp_standing import ANSWERED_FILE, ASIDE, DRAINED, USUAL
-from ansible.module_utils.ucarp_standing import has_lowest_priority, holds, is_demoted, main_pid, restart, standing, write_standing
+from ansible.module_utils.ucarp_standing import (
+    has_lowest_priority,
+    holds,
+    is_demoted,
+    main_pid,
+    restart,
+    standing,
+    write_standing,
+)
 from ansible.module_utils.ucarp_verify import UNITS, address_problem
 
 Result = Dict[str, Any]
@@ -101,11 +117,22 @@ class Manager:
             still_wrong(lambda: due - answering(address, vip, published & due), self.params["wait"])
         in_use = {one.port for one in self.connections()} if holds() else set()
         answers, pid = answering(address, vip, published), main_pid(self.module)
-        return {"view": {
-            "vip": vip, "address": address, "holds": holds(), "standing": standing(), "skew": int(self.config["skew"]), "lowest": has_lowest_priority(pid),
-            "healthy": not applied_provider("").why_not_taking_part(pid) and not is_demoted(), "services": services,
-            "answers": sorted(answers), "offers": sorted(answers & (published | WEB_PORTS | in_use)), "tasks": sorted(tasks),
-            "answered": read_note(ANSWERED_FILE)}}
+        return {
+            "view": {
+                "vip": vip,
+                "address": address,
+                "holds": holds(),
+                "standing": standing(),
+                "skew": int(self.config["skew"]),
+                "lowest": has_lowest_priority(pid),
+                "healthy": not applied_provider("").why_not_taking_part(pid) and not is_demoted(),
+                "services": services,
+                "answers": sorted(answers),
+                "offers": sorted(answers & (published | WEB_PORTS | in_use)),
+                "tasks": sorted(tasks),
+                "answered": read_note(ANSWERED_FILE),
+            }
+        }
 
     def step_aside(self) -> Result:
         if self.params["alone"]:
@@ -121,7 +148,10 @@ class Manager:
     def take_part(self) -> Result:
         self.stand(USUAL)
         settings = dict(self.config, listen=self.params["listen"])
-        wrong = still_wrong(lambda: address_problem(self.module, settings, show_all(self.module, list(UNITS))[0], {}), self.params["wait"])
+        wrong = still_wrong(
+            lambda: address_problem(self.module, settings, show_all(self.module, list(UNITS))[0], {}),
+            self.params["wait"],
+        )
         if wrong:
             raise Problem(wrong)
         return {}
@@ -136,10 +166,14 @@ class Manager:
 
     def receive(self) -> Result:
         end_changes(self.module)
-        lacks = self.keep_connections(forwarding(self.config["vip"], self.interface(), self.params["former"], self.params["ports"]))
+        lacks = self.keep_connections(
+            forwarding(self.config["vip"], self.interface(), self.params["former"], self.params["ports"])
+        )
         if standing() == DRAINED or has_lowest_priority(main_pid(self.module)):
             self.stand(USUAL)
-            still_wrong(lambda: applied_provider("").why_not_taking_part(main_pid(self.module)), self.params["wait"], 0.2)
+            still_wrong(
+                lambda: applied_provider("").why_not_taking_part(main_pid(self.module)), self.params["wait"], 0.2
+            )
             time.sleep(START_SECONDS)
         return {"lacks": lacks}
 
@@ -211,7 +245,9 @@ class Manager:
         wrong = still_wrong(look, self.params["wait"])
         if wrong:
             self.stand(DRAINED if before == DRAINED else USUAL)
-            raise Problem("the address %s was not handed over within %d s: %s" % (self.config["vip"], self.params["wait"], wrong))
+            raise Problem(
+                "the address %s was not handed over within %d s: %s" % (self.config["vip"], self.params["wait"], wrong)
+            )
 
     def not_moved(self) -> str:
         vip = self.config["vip"]
@@ -227,12 +263,26 @@ class Manager:
 
 def main() -> None:
     ports = {"type": "list", "elements": "int", "default": []}
-    module = AnsibleModule(argument_spec={
-        "operation": {"type": "str", "required": True, "choices": ["look", "step_aside", "take_part", "mark", "receive", "give", "end"]},
-        "standing": {"type": "str", "default": USUAL, "choices": [USUAL, DRAINED, ASIDE]}, "answered": {"type": "dict", "default": {}},
-        "alone": {"type": "bool", "default": False}, "ports": ports, "due_ports": ports, "cluster_ports": ports, "former": {"type": "str", "default": ""},
-        "successors": {"type": "list", "elements": "str", "default": []}, "connections_wait": {"type": "int", "default": 0},
-        "wait": {"type": "int", "default": 0}, "listen": {"type": "float", "default": 1.5}})
+    module = AnsibleModule(
+        argument_spec={
+            "operation": {
+                "type": "str",
+                "required": True,
+                "choices": ["look", "step_aside", "take_part", "mark", "receive", "give", "end"],
+            },
+            "standing": {"type": "str", "default": USUAL, "choices": [USUAL, DRAINED, ASIDE]},
+            "answered": {"type": "dict", "default": {}},
+            "alone": {"type": "bool", "default": False},
+            "ports": ports,
+            "due_ports": ports,
+            "cluster_ports": ports,
+            "former": {"type": "str", "default": ""},
+            "successors": {"type": "list", "elements": "str", "default": []},
+            "connections_wait": {"type": "int", "default": 0},
+            "wait": {"type": "int", "default": 0},
+            "listen": {"type": "float", "default": 1.5},
+        }
+    )
     manager = Manager(module)
     try:
         result = getattr(manager, module.params["operation"])()

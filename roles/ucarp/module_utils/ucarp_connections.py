@@ -1,7 +1,8 @@
 """Lets open connections end on the former holder of the virtual address.
 
-The new holder passes it the packets of connections that it does not know. The former one goes on accepting them, but answers no ARP request.
-Each side's changes belong to a transient unit, which undoes them when it is stopped or its time is over.
+The new holder passes it the packets of connections that it does not know. The former one goes on accepting them, but
+answers no ARP request. Each side's changes belong to a transient unit, which undoes them when it is stopped or its time
+is over.
 """
 
 from typing import Any, List, Tuple
@@ -22,6 +23,7 @@ def end_changes(module: Any) -> None:
 
 def change_for(module: Any, seconds: int, changes: List[Change]) -> None:
     """Makes all changes, or raises a Problem and leaves none."""
+
     def path(program: str) -> str:
         found = module.get_bin_path(program)
         if not found:
@@ -40,13 +42,24 @@ def change_for(module: Any, seconds: int, changes: List[Change]) -> None:
 def forwarding(vip: str, interface: str, former: str, ports: List[int]) -> List[Change]:
     """The former holder also gets the new connections to `ports`, which only it answers."""
     matches = ["! --syn -m conntrack --ctstate NEW,INVALID"]
-    matches += ["-m multiport --dports " + ",".join(map(str, ports[start:start + MOST_PORTS])) for start in range(0, len(ports), MOST_PORTS)]
-    rules = ["PREROUTING -i %s -d %s -p tcp %s -j %s" % (interface, vip, match, target) for match in matches for target in ("DROP", "TEE --gateway " + former)]
+    matches += [
+        "-m multiport --dports " + ",".join(map(str, ports[start : start + MOST_PORTS]))
+        for start in range(0, len(ports), MOST_PORTS)
+    ]
+    rules = [
+        "PREROUTING -i %s -d %s -p tcp %s -j %s" % (interface, vip, match, target)
+        for match in matches
+        for target in ("DROP", "TEE --gateway " + former)
+    ]
     return [("iptables", "-w -t mangle -I " + rule, "-w -t mangle -D " + rule) for rule in rules]
 
 
 def accepting(vip: str, interface: str) -> List[Change]:
-    """A local route is no address on an interface. So the watchdog leaves it alone, and no check counts a second holder."""
+    """A local route is no address on an interface.
+
+    So the watchdog leaves it alone, and no check counts a second holder.
+    """
+
     def value(name: str, where: str) -> int:
         return int(read_text("/proc/sys/net/ipv4/conf/%s/%s" % (where, name)).strip() or 0)
 
@@ -55,7 +68,9 @@ def accepting(vip: str, interface: str) -> List[Change]:
         return "sysctl", start + str(wanted), start + str(value(name, interface))
 
     changes = [setting("arp_announce", BEST_OWN_SENDER)]
-    if not value("arp_ignore", interface) and not value("arp_ignore", "all"):  # The operator's value is at least as strict.
+    if not value("arp_ignore", interface) and not value(
+        "arp_ignore", "all"
+    ):  # The operator's value is at least as strict.
         changes.append(setting("arp_ignore", ONLY_OWN_ADDRESSES))
     route = "local %s/32 dev lo table local metric 1" % vip
     return changes + [("ip", "route add " + route, "route delete " + route)]

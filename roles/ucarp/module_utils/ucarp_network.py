@@ -60,8 +60,11 @@ def place(params: Dict[str, Any], have: Links) -> str:
     name, wanted = params["interface"], params["address"]
     if name:
         if not INTERFACE.match(name) or not [a for a in have.get(name, []) if a[0] != params["vip"]]:
-            raise Finding("ucarp_interface", "interface %s (control_interface) does not exist or has no address" % name,
-                          "set control_interface to one of: %s" % ", ".join(n for n in sorted(have) if n != "lo" and have[n]))
+            raise Finding(
+                "ucarp_interface",
+                "interface %s (control_interface) does not exist or has no address" % name,
+                "set control_interface to one of: %s" % ", ".join(n for n in sorted(have) if n != "lo" and have[n]),
+            )
         return name
     addresses = [wanted]
     if not as_ipv4(wanted):
@@ -72,13 +75,15 @@ def place(params: Dict[str, Any], have: Links) -> str:
     for name in have:
         if name != "lo" and any(a[0] in addresses for a in have[name]):
             return name
-    raise Finding("ucarp_interface", "no interface carries %s" % (wanted or "the node's address"), "set control_interface")
+    raise Finding(
+        "ucarp_interface", "no interface carries %s" % (wanted or "the node's address"), "set control_interface"
+    )
 
 
 def advert_in(frame: bytes) -> Optional[Advert]:
     if frame[12:14] != IP or len(frame) < 42 or frame[23] != ADVERT_PROTOCOL:
         return None
-    body = frame[14 + (frame[14] & 15) * 4:14 + int.from_bytes(frame[16:18], "big")]
+    body = frame[14 + (frame[14] & 15) * 4 : 14 + int.from_bytes(frame[16:18], "big")]
     if len(body) < 8 or body[0] not in VERSIONS:
         return None
     source, version, count = socket.inet_ntoa(frame[26:30]), VERSIONS[body[0]], body[3]
@@ -86,13 +91,19 @@ def advert_in(frame: bytes) -> Optional[Advert]:
     if (version, count, len(body)) == (2, 7, CARP_LENGTH):
         return Advert(source, "ucarp", version, body[1], ())
     starts = range(8, min(8 + 4 * count, len(body) - 3), 4)
-    return Advert(source, "keepalived", version, body[1], tuple(socket.inet_ntoa(body[start:start + 4]) for start in starts))
+    return Advert(
+        source, "keepalived", version, body[1], tuple(socket.inet_ntoa(body[start : start + 4]) for start in starts)
+    )
 
 
-def ask(interface: str, addresses: List[str], seconds: float, only_arp: bool = False) -> Tuple[Dict[str, Set[str]], Set[Advert]]:
-    """Returns the MACs of other machines that answer for each address, and the adverts that were heard meanwhile, also this machine's.
+def ask(
+    interface: str, addresses: List[str], seconds: float, only_arp: bool = False
+) -> Tuple[Dict[str, Set[str]], Set[Advert]]:
+    """Returns the MACs of other machines that answer for each address, and the adverts that were heard meanwhile, also
+    this machine's.
 
-    With `only_arp` it hears no adverts, but the other traffic of a busy node neither costs time nor crowds out the answers.
+    With `only_arp` it hears no adverts, but the other traffic of a busy node neither costs time nor crowds out the
+    answers.
     """
     protocol = int.from_bytes(ARP, "big") if only_arp else ALL_PROTOCOLS
     answers: Dict[str, Set[str]] = {address: set() for address in addresses}
@@ -101,7 +112,11 @@ def ask(interface: str, addresses: List[str], seconds: float, only_arp: bool = F
         raw.bind((interface, protocol))
         if not only_arp:
             # A network card drops the frames of a group that nobody has joined. The membership ends with the socket.
-            raw.setsockopt(SOL_PACKET, PACKET_ADD_MEMBERSHIP, struct.pack("iHH8s", socket.if_nametoindex(interface), 0, 6, ADVERT_GROUP))
+            raw.setsockopt(
+                SOL_PACKET,
+                PACKET_ADD_MEMBERSHIP,
+                struct.pack("iHH8s", socket.if_nametoindex(interface), 0, 6, ADVERT_GROUP),
+            )
         mac, began, sent = raw.getsockname()[4], time.monotonic(), 0
         while True:
             passed = time.monotonic() - began
@@ -111,7 +126,15 @@ def ask(interface: str, addresses: List[str], seconds: float, only_arp: bool = F
                 sent += 1
                 for address in addresses:
                     # The sender's address is 0.0.0.0, so the question changes nobody's ARP cache.
-                    raw.send(b"\xff" * 6 + mac + ARP + struct.pack("!HHBBH", 1, 0x0800, 6, 4, 1) + mac + b"\0" * 10 + socket.inet_aton(address))
+                    raw.send(
+                        b"\xff" * 6
+                        + mac
+                        + ARP
+                        + struct.pack("!HHBBH", 1, 0x0800, 6, 4, 1)
+                        + mac
+                        + b"\0" * 10
+                        + socket.inet_aton(address)
+                    )
             if not select.select([raw], [], [], min(0.1, seconds - passed))[0]:
                 continue
             frame = raw.recv(2048)

@@ -24,9 +24,20 @@ def published_by(service: Dict[str, Any]) -> List[Published]:
     spec = service["Spec"]
     if "Global" not in spec["Mode"] and not spec["Mode"].get("Replicated", {}).get("Replicas"):
         return []
-    placement = zlib.crc32(json.dumps(sorted((spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or [])).encode())
-    return [{"port": one["PublishedPort"], "name": spec["Name"], "id": service["ID"], "mesh": one.get("PublishMode") != "host", "placement": placement}
-            for one in (service.get("Endpoint") or {}).get("Ports") or [] if one.get("Protocol") == "tcp" and one.get("PublishedPort")]
+    placement = zlib.crc32(
+        json.dumps(sorted((spec["TaskTemplate"].get("Placement") or {}).get("Constraints") or [])).encode()
+    )
+    return [
+        {
+            "port": one["PublishedPort"],
+            "name": spec["Name"],
+            "id": service["ID"],
+            "mesh": one.get("PublishMode") != "host",
+            "placement": placement,
+        }
+        for one in (service.get("Endpoint") or {}).get("Ports") or []
+        if one.get("Protocol") == "tcp" and one.get("PublishedPort")
+    ]
 
 
 def service_ports(engine: Engine) -> Optional[List[Published]]:
@@ -42,7 +53,11 @@ def container_ports(engine: Engine) -> Set[int]:
         published = [one for container in engine.get("/containers/json") for one in container.get("Ports") or []]
     except EngineError:
         return set()
-    return {one["PublicPort"] for one in published if one["Type"] == "tcp" and 0 < one.get("PublicPort", 0) < FIRST_RANDOM_PORT}
+    return {
+        one["PublicPort"]
+        for one in published
+        if one["Type"] == "tcp" and 0 < one.get("PublicPort", 0) < FIRST_RANDOM_PORT
+    }
 
 
 def task_ports(engine: Engine, services: List[Published]) -> Set[int]:
@@ -64,8 +79,12 @@ def accepts(address: str, port: int) -> bool:
 
 
 def answering(address: str, vip: str, published: Set[int]) -> Set[int]:
-    """The engine listens at a published port even if nothing is behind it, so these are tried at the node's own address."""
+    """The engine listens at a published port even if nothing is behind it, so these are tried at the node's own
+    address.
+    """
     tried = sorted(published)[:MOST_PORTS]
     with ThreadPoolExecutor(50) as pool:
-        accepted = {port for port, is_open in zip(tried, pool.map(lambda port: accepts(address, port), tried)) if is_open}
+        accepted = {
+            port for port, is_open in zip(tried, pool.map(lambda port: accepts(address, port), tried)) if is_open
+        }
     return accepted | listening(vip) | (listening(ANY) - published)

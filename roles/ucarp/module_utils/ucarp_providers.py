@@ -30,8 +30,12 @@ class Ucarp:
     @staticmethod
     def pids() -> List[int]:
         """Returns the processes that our launcher has started. The operator's have other files."""
-        return [pid for pid, words in processes()
-                if os.path.basename(words[0]) == "ucarp" and any(word.startswith("--passfile=/etc/clusterctl-ucarp/") for word in words)]
+        return [
+            pid
+            for pid, words in processes()
+            if os.path.basename(words[0]) == "ucarp"
+            and any(word.startswith("--passfile=/etc/clusterctl-ucarp/") for word in words)
+        ]
 
     @staticmethod
     def why_not_taking_part(pid: str) -> str:
@@ -85,13 +89,20 @@ def in_use(module: Any) -> Dict[str, Any]:
     """Returns the applied settings, unless a cleanup has stopped and disabled the unit."""
     config = applied()
     state = show(module, UNIT)[0] if config else {}
-    return config if state.get("UnitFileState") == "enabled" or state.get("ActiveState") in ("active", "activating") else {}
+    return (
+        config
+        if state.get("UnitFileState") == "enabled" or state.get("ActiveState") in ("active", "activating")
+        else {}
+    )
 
 
 def mixed_providers(running: str, wanted: str) -> Finding:
-    return Finding("ucarp_provider", "the cluster runs %s, and with %s beside it two managers would hold the address" % (running, wanted),
-                   "set vip_provider back to %s, or run clusterctl node update --service ucarp first with vip_provider=external and then with %s; "
-                   "nobody holds the address in between" % (running, wanted))
+    return Finding(
+        "ucarp_provider",
+        "the cluster runs %s, and with %s beside it two managers would hold the address" % (running, wanted),
+        "set vip_provider back to %s, or run clusterctl node update --service ucarp first with vip_provider=external"
+        " and then with %s; nobody holds the address in between" % (running, wanted),
+    )
 
 
 def refuse_other_provider(module: Any) -> None:
@@ -102,9 +113,13 @@ def refuse_other_provider(module: Any) -> None:
 
 
 def disable_package_unit(module: Any) -> List[str]:
-    """Debian enables it with the package, and at the next boot it would run any keepalived.conf that was left on the machine."""
+    """Debian enables it with the package, and at the next boot it would run any keepalived.conf that was left on the
+    machine.
+    """
     state = show(module, PACKAGE_UNIT)[0]
-    if (state.get("UnitFileState"), state.get("ActiveState")) != ("enabled", "inactive") or os.path.lexists("/etc/systemd/system/" + PACKAGE_UNIT):
+    if (state.get("UnitFileState"), state.get("ActiveState")) != ("enabled", "inactive") or os.path.lexists(
+        "/etc/systemd/system/" + PACKAGE_UNIT
+    ):
         return []
     module.run_command(["systemctl", "disable", "--quiet", "--", PACKAGE_UNIT], check_rc=True)
     return ["disabled " + PACKAGE_UNIT]

@@ -28,7 +28,7 @@ class Connection(NamedTuple):
 def end_in(text: str) -> End:
     """An IPv6 socket may serve IPv4 too. Any other IPv6 address becomes ""."""
     words, port = text.split(":")
-    packed = b"".join(struct.pack("=I", int(words[start:start + 8], 16)) for start in range(0, len(words), 8))
+    packed = b"".join(struct.pack("=I", int(words[start : start + 8], 16)) for start in range(0, len(words), 8))
     is_ipv4 = packed[:-4] in (b"", bytes(10) + b"\xff\xff") or not any(packed)
     return socket.inet_ntoa(packed[-4:]) if is_ipv4 else "", int(port, 16)
 
@@ -48,7 +48,7 @@ def attributes(data: bytes) -> Dict[int, bytes]:
     found = {}
     while len(data) >= 4:
         length, kind = struct.unpack_from("=HH", data)
-        found[kind & 0x3fff], data = data[4:length], data[max(4, (length + 3) & ~3):]
+        found[kind & 0x3FFF], data = data[4:length], data[max(4, (length + 3) & ~3) :]
     return found
 
 
@@ -64,7 +64,7 @@ def tracked() -> Iterator[bytes]:
                 if kind in LAST_MESSAGES:
                     return
                 yield data[20:length]
-                data = data[(length + 3) & ~3:]
+                data = data[(length + 3) & ~3 :]
 
 
 def translated(address: str) -> Iterator[Connection]:
@@ -74,12 +74,21 @@ def translated(address: str) -> Iterator[Connection]:
         state = attributes(attributes(entry.get(CTA_PROTOINFO, b"")).get(1, b"")).get(1, b"\0")[0]
         ends = attributes(entry[CTA_TUPLE_ORIG])
         addresses, ports = attributes(ends[1]), attributes(ends[2])
-        if state in TRACKED_OPEN_STATES and addresses[2] == packed and int.from_bytes(entry[CTA_STATUS], "big") & IPS_DST_NAT:
-            yield Connection(socket.inet_ntoa(addresses[1]), int.from_bytes(ports[2], "big"), int.from_bytes(ports[3], "big"))
+        if (
+            state in TRACKED_OPEN_STATES
+            and addresses[2] == packed
+            and int.from_bytes(entry[CTA_STATUS], "big") & IPS_DST_NAT
+        ):
+            yield Connection(
+                socket.inet_ntoa(addresses[1]), int.from_bytes(ports[2], "big"), int.from_bytes(ports[3], "big")
+            )
 
 
 def open_connections(address: str) -> Set[Connection]:
     served = listening(ANY, address)
-    own = {Connection(remote[0], remote[1], local[1]) for local, remote, state in sockets()
-           if local[0] == address and local[1] in served and state in OPEN_STATES}
+    own = {
+        Connection(remote[0], remote[1], local[1])
+        for local, remote, state in sockets()
+        if local[0] == address and local[1] in served and state in OPEN_STATES
+    }
     return own.union(translated(address))

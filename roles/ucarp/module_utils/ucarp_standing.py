@@ -1,4 +1,7 @@
-"""Whether a manager competes for the virtual address, or stands back with the lowest priority. That lasts across reboots."""
+"""Whether a manager competes for the virtual address, or stands back with the lowest priority.
+
+That lasts across reboots.
+"""
 
 import os
 

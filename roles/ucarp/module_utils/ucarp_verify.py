@@ -14,13 +14,20 @@ Fact = Dict[str, Any]
 
 
 def package_version(module: Any, package: str) -> str:
-    query = ["dpkg-query", "-W", "-f", "${Version}"] if module.get_bin_path("dpkg-query") else ["rpm", "-q", "--qf", "%{VERSION}"]
+    query = (
+        ["dpkg-query", "-W", "-f", "${Version}"]
+        if module.get_bin_path("dpkg-query")
+        else ["rpm", "-q", "--qf", "%{VERSION}"]
+    )
     code, out, _error = module.run_command(query + [package])
     return re.sub(r"^\d+:|[+-].*$", "", out.strip()) if code == 0 else ""
 
 
 def address_problem(module: Any, settings: Dict[str, Any], states: Dict[str, Dict[str, str]], fact: Fact) -> str:
-    """Returns what is wrong, or "", and sets `role` and `cause` of the fact. `states` are systemd's properties of the units."""
+    """Returns what is wrong, or "", and sets `role` and `cause` of the fact.
+
+    `states` are systemd's properties of the units.
+    """
     fact.pop("role", None)
     fact.pop("cause", None)
     have = links(module)
@@ -64,7 +71,11 @@ def misplaced(vip: str, provider: str, have: Any) -> str:
         return "this node is the holder, but the address is on %s" % (", ".join(where) or "none of its interfaces")
     if not held and where:
         return "this node is not the holder, but the address is on %s" % ", ".join(where)
-    return "the address was added with a subnet route" if any(a[0] == vip and a[1] != 32 for name in where for a in have[name]) else ""
+    return (
+        "the address was added with a subnet route"
+        if any(a[0] == vip and a[1] != 32 for name in where for a in have[name])
+        else ""
+    )
 
 
 def answer_problem(interface: str, vip: str, seconds: float, fact: Fact) -> str:

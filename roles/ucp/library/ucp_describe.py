@@ -25,7 +25,14 @@ PORTS = (("ucp_controller_port", "ucp-controller", 8080, 443), ("ucp_swarm_port"
 
 
 def published(container: Dict[str, Any], inner: int) -> Any:
-    return next((port["PublicPort"] for port in container.get("Ports") or [] if port.get("PrivatePort") == inner and port.get("PublicPort")), None)
+    return next(
+        (
+            port["PublicPort"]
+            for port in container.get("Ports") or []
+            if port.get("PrivatePort") == inner and port.get("PublicPort")
+        ),
+        None,
+    )
 
 
 def describe(found: Dict[str, Dict[str, Any]]) -> Dict[str, Any]:
@@ -39,11 +46,23 @@ def describe(found: Dict[str, Dict[str, Any]]) -> Dict[str, Any]:
         told.found(version)
     if told.fields["found"] and "ucp-controller" in found:
         image = re.sub(r"-(agent|proxy):[^/]*$", "", found["ucp-proxy"].get("Image", ""))
-        told.cluster_vars.update(unusual({name: published(found.get(owner, {}), inner) for name, owner, inner, _default in PORTS},
-                                         {name: default for name, _owner, _inner, default in PORTS}), scheduler_provider="ucp-swarm", ucp_version=version)
+        told.cluster_vars.update(
+            unusual(
+                {name: published(found.get(owner, {}), inner) for name, owner, inner, _default in PORTS},
+                {name: default for name, _owner, _inner, default in PORTS},
+            ),
+            scheduler_provider="ucp-swarm",
+            ucp_version=version,
+        )
         if image.endswith("/ucp") and image_of(version, image) != image_of(version):
             told.cluster_vars["ucp_image"] = image
-        told.need("ucp_admin_password", "without it UCP is judged only by its containers and its health page, and can be neither upgraded nor backed up")
+        told.need(
+            "ucp_admin_password",
+            (
+                "without it UCP is judged only by its containers and its health page, and can be neither upgraded nor"
+                " backed up"
+            ),
+        )
     return dict(told.fields)
 
 

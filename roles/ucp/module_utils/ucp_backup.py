@@ -1,7 +1,8 @@
 """The vendor's backup, for the door backup and before an upgrade, where its tool wants a recent one.
 
 Before 3.2 the tool stops UCP on this manager for a moment.
-The archive has no passphrase, because the tool takes one only on its command line. It holds the keys that lie on this manager anyway.
+The archive has no passphrase, because the tool takes one only on its command line. It holds the keys that lie on this
+manager anyway.
 """
 
 import contextlib
@@ -31,7 +32,11 @@ def path_of(text: str) -> str:
 
 def own_files(folder: str, pattern: str) -> List[str]:
     """Returns the files whose names this role gives. An operator may have put others beside them."""
-    return [os.path.join(folder, name) for name in (os.listdir(folder) if os.path.isdir(folder) else []) if re.fullmatch(pattern, name)]
+    return [
+        os.path.join(folder, name)
+        for name in (os.listdir(folder) if os.path.isdir(folder) else [])
+        if re.fullmatch(pattern, name)
+    ]
 
 
 def words_for(node: Node, image: str, version: Version) -> List[str]:
@@ -45,12 +50,19 @@ def words_for(node: Node, image: str, version: Version) -> List[str]:
 def upgrade_has_begun(node: Node, text: str) -> bool:
     """Returns whether this node or UCP's agents already have the version `text`."""
     return node.version() == text or any(
-        str(((one["Spec"].get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "")).partition("@")[0].endswith(":" + text)
-        for one in node.ask("/services") if one["Spec"]["Name"].startswith(AGENTS))
+        str(((one["Spec"].get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", ""))
+        .partition("@")[0]
+        .endswith(":" + text)
+        for one in node.ask("/services")
+        if one["Spec"]["Name"].startswith(AGENTS)
+    )
 
 
 def take(node: Node, text: str) -> str:
-    """Writes the archive with the tool of the running version, under a temporary name. Returns why that failed, or ""."""
+    """Writes the archive with the tool of the running version, under a temporary name.
+
+    Returns why that failed, or "".
+    """
     path, image = path_of(text) + ".new", image_of(text, node.s["image"])
     words = words_for(node, image, parsed(text) or (0, 0, 0))
     return str(save_archive(lambda: node.tool("ucp-backup", image, words, save=path), path))
@@ -64,7 +76,10 @@ def keep(text: str) -> None:
 
 
 def backup(node: Node) -> Dict[str, Any]:
-    """The door backup. The archive stays on the node only before an upgrade; otherwise `temporary` tells the door to remove it."""
+    """The door backup.
+
+    The archive stays on the node only before an upgrade; otherwise `temporary` tells the door to remove it.
+    """
     text = node.version() if node.s["role"] == "manager" else ""
     if not text:
         raise Problem("this node is no manager of UCP: take the backup on one that is")
@@ -76,21 +91,30 @@ def backup(node: Node) -> Dict[str, Any]:
         raise Problem("the backup of UCP failed: %s" % fatal)
     if stays:
         keep(text)
-    return dict(described("ucp", text, path_of(text) + ("" if stays else ".new")), temporary=not stays,
-                stopped=not can(parsed(text) or (0, 0, 0), "live-backup"))
+    return dict(
+        described("ucp", text, path_of(text) + ("" if stays else ".new")),
+        temporary=not stays,
+        stopped=not can(parsed(text) or (0, 0, 0), "live-backup"),
+    )
 
 
 def back_up_before_upgrade(node: Node) -> None:
     """Does nothing if the door backup has just saved this version in the same job."""
     text = node.version()
-    if any(one.get("version") == text and time.time() - one.get("taken", 0) < RECENT for one in node.module.params["backups"]):
+    if any(
+        one.get("version") == text and time.time() - one.get("taken", 0) < RECENT
+        for one in node.module.params["backups"]
+    ):
         return
     node.changes.append("backed UCP %s up to %s" % (text, path_of(text)))
     if node.module.check_mode:
         return
     fatal = take(node, text)
     if fatal:
-        raise Problem("UCP was not upgraded, because its backup failed: %s. Mend that, or take a backup yourself and set ucp_backup to false" % fatal)
+        raise Problem(
+            "UCP was not upgraded, because its backup failed: %s. Mend that, or take a backup yourself and set"
+            " ucp_backup to false" % fatal
+        )
     keep(text)
     wait_until_fine(node)
 

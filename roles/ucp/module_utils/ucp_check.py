@@ -10,7 +10,16 @@ from ansible.module_utils.clusterctl_network import listening
 from ansible.module_utils.clusterctl_steps import Version, parsed
 from ansible.module_utils.ucp_backup import path_of
 from ansible.module_utils.ucp_node import Node
-from ansible.module_utils.ucp_risks import Risk, cgroup, engine, planned_engine, present_risks, ranges, running_engine, support
+from ansible.module_utils.ucp_risks import (
+    Risk,
+    cgroup,
+    engine,
+    planned_engine,
+    present_risks,
+    ranges,
+    running_engine,
+    support,
+)
 from ansible.module_utils.ucp_versions import MINIMUMS, ABILITIES, image_of, ports_of, upgrade_problem, version_problem
 
 Finding = Tuple[str, str, str]  # code, message, hint
@@ -36,8 +45,14 @@ def check(node: Node) -> Dict[str, Any]:
     found = steps(node, here, version)
     refused, warnings = weigh(node, here, version)
     if not found and here not in ("", node.s["version"]) and node.module.params["leads"] and node.s["backup"]:
-        warnings.append(entry("ucp_backup", "an upgrade first backs UCP up to %s on a manager" % path_of(here),
-                              "copy that file to a safe place; it holds the cluster's keys, and a decommission deletes it", once=True))
+        warnings.append(
+            entry(
+                "ucp_backup",
+                "an upgrade first backs UCP up to %s on a manager" % path_of(here),
+                "copy that file to a safe place; it holds the cluster's keys, and a decommission deletes it",
+                once=True,
+            )
+        )
     found += refused
     if not here:
         found += ports(node, version) + minimums(node, version) + availability(node)
@@ -47,10 +62,18 @@ def check(node: Node) -> Dict[str, Any]:
 
 
 def weigh(node: Node, here: str, version: Version) -> Tuple[List[Finding], List[Dict[str, Any]]]:
-    """Sorts the risks into problems and warnings. What a node or its cluster lives with already is a warning, so that it blocks no repair."""
+    """Sorts the risks into problems and warnings.
+
+    What a node or its cluster lives with already is a warning, so that it blocks no repair.
+    """
     params = node.module.params
     established = bool(here or params["commissioned"])
-    risks: List[Risk] = cgroup(node, version) + ranges(node, version, established) + engine(planned_engine(node), version) + support(node)
+    risks: List[Risk] = (
+        cgroup(node, version)
+        + ranges(node, version, established)
+        + engine(planned_engine(node), version)
+        + support(node)
+    )
     lived_with = {risk.code for risk in risks} if established else set(params["cluster_risks"])
     # Another engine or another UCP is a change, and it must not lead into trouble.
     if here and not engine(running_engine(node), parsed(here) or version):
@@ -74,8 +97,14 @@ def steps(node: Node, here: str, version: Version) -> List[Finding]:
     if message:
         return [("ucp_step", message, hint)]
     if not here:
-        return [("ucp_version_differs", "the cluster runs UCP %s, and ucp_version is %s: a new node gets the version of the cluster" % (
-            running, node.s["version"]), "set ucp_version to %s, or upgrade UCP first" % running)]
+        return [
+            (
+                "ucp_version_differs",
+                "the cluster runs UCP %s, and ucp_version is %s: a new node gets the version of the cluster"
+                % (running, node.s["version"]),
+                "set ucp_version to %s, or upgrade UCP first" % running,
+            )
+        ]
     return []
 
 
@@ -83,8 +112,13 @@ def availability(node: Node) -> List[Finding]:
     """UCP comes as a task of a global service, which swarm starts only on an active node."""
     if node.s["availability"] == "active" or node.module.params["commissioned"]:
         return []
-    return [("ucp_not_active", "the node has the availability %s, but UCP can only set up an active node" % node.s["availability"],
-             "commission it as active; to keep work off managers, use UCP's own setting (Admin Settings > Scheduler)")]
+    return [
+        (
+            "ucp_not_active",
+            "the node has the availability %s, but UCP can only set up an active node" % node.s["availability"],
+            "commission it as active; to keep work off managers, use UCP's own setting (Admin Settings > Scheduler)",
+        )
+    ]
 
 
 def ports(node: Node, version: Version) -> List[Finding]:
@@ -92,8 +126,13 @@ def ports(node: Node, version: Version) -> List[Finding]:
     taken = [port for port in ports_of(version, node.s["role"], node.s) if port in open_now]
     if not taken:
         return []
-    return [("ucp_port", "something else listens on port %s" % ", ".join(map(str, taken)),
-             "stop it; ucp_controller_port moves 443, ucp_swarm_port moves 2376")]
+    return [
+        (
+            "ucp_port",
+            "something else listens on port %s" % ", ".join(map(str, taken)),
+            "stop it; ucp_controller_port moves 443, ucp_swarm_port moves 2376",
+        )
+    ]
 
 
 def minimums(node: Node, version: Version) -> List[Finding]:
@@ -103,8 +142,14 @@ def minimums(node: Node, version: Version) -> List[Finding]:
     has = memory_mb() or memory
     if has >= memory * 0.9 and (os.cpu_count() or processors) >= processors:
         return []
-    return [("ucp_minimums", "UCP wants %d MB of memory and %d processors, this machine has %d and %d" % (memory, processors, has, os.cpu_count() or 0),
-             "take a bigger machine, or set ucp_force_minimums to install UCP all the same")]
+    return [
+        (
+            "ucp_minimums",
+            "UCP wants %d MB of memory and %d processors, this machine has %d and %d"
+            % (memory, processors, has, os.cpu_count() or 0),
+            "take a bigger machine, or set ucp_force_minimums to install UCP all the same",
+        )
+    ]
 
 
 def image(node: Node) -> List[Finding]:
@@ -112,8 +157,14 @@ def image(node: Node) -> List[Finding]:
     name = image_of(node.s["version"], node.s["image"])
     if node.s["pull"] != "never" or node.module.params["archives"] or has_image(node.engine, name):
         return []
-    return [("ucp_image", "%s is not on the node, ucp_pull is never, and image_archives has no archive of UCP %s" % (name, node.s["version"]),
-             "put the vendor's archive (ucp_images_%s.tar.gz) there, or set ucp_pull to missing" % node.s["version"])]
+    return [
+        (
+            "ucp_image",
+            "%s is not on the node, ucp_pull is never, and image_archives has no archive of UCP %s"
+            % (name, node.s["version"]),
+            "put the vendor's archive (ucp_images_%s.tar.gz) there, or set ucp_pull to missing" % node.s["version"],
+        )
+    ]
 
 
 def files(node: Node) -> List[Finding]:
@@ -122,9 +173,23 @@ def files(node: Node) -> List[Finding]:
     params = node.module.params
     if node.s["role"] == "manager" and not node.s["password"] and (params["password_file"] or not node.lacks_login()):
         path = params["password_file"]
-        found.append(("ucp_password", "%s cannot be read on the control host, or is empty" % path if path else "there is no password for UCP's administrator",
-                      "put the password into the file that ucp_admin_password_file names, or set ucp_admin_password"))
+        found.append(
+            (
+                "ucp_password",
+                (
+                    "%s cannot be read on the control host, or is empty" % path
+                    if path
+                    else "there is no password for UCP's administrator"
+                ),
+                "put the password into the file that ucp_admin_password_file names, or set ucp_admin_password",
+            )
+        )
     if params["license_file"] and not node.s["license"]:
-        found.append(("ucp_license", "%s cannot be read on the control host, or is empty" % params["license_file"],
-                      "set ucp_license_file to the path of the licence on the control host"))
+        found.append(
+            (
+                "ucp_license",
+                "%s cannot be read on the control host, or is empty" % params["license_file"],
+                "set ucp_license_file to the path of the licence on the control host",
+            )
+        )
     return found

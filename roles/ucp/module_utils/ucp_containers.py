@@ -15,7 +15,10 @@ OWN_AUTHORITY = re.compile(rb"(UCP|MKE) Client Root CA")
 
 
 def by_name(ask: Callable[[str, Dict[str, str]], Any], prefix: str = "ucp-") -> Dict[str, Dict[str, Any]]:
-    """Returns the containers whose names begin with the prefix, also those that do not run. `ask` sends a question to the engine."""
+    """Returns the containers whose names begin with the prefix, also those that do not run.
+
+    `ask` sends a question to the engine.
+    """
     listed = ask("/containers/json", {"all": "true", "filters": json.dumps({"name": [prefix]})}) or []
     named = ((str(container["Names"][0]).lstrip("/"), container) for container in listed if container.get("Names"))
     return {name: container for name, container in named if name.startswith(prefix)}
@@ -32,9 +35,18 @@ def agent_runs(found: Dict[str, Dict[str, Any]]) -> bool:
 
 
 def operators_certificate(found: Dict[str, Dict[str, Any]]) -> str:
-    """Returns the file of the controller's certificate if the operator has to renew it, or "". UCP renews those that it has signed."""
+    """Returns the file of the controller's certificate if the operator has to renew it, or "". UCP renews those that it
+    has signed.
+    """
     mounts = (found.get("ucp-controller") or {}).get("Mounts") or []
-    path = next((mount["Source"] + "/cert.pem" for mount in mounts if mount.get("Name") == SERVER_CERTIFICATES and mount.get("Source")), "")
+    path = next(
+        (
+            mount["Source"] + "/cert.pem"
+            for mount in mounts
+            if mount.get("Name") == SERVER_CERTIFICATES and mount.get("Source")
+        ),
+        "",
+    )
     first = re.search(r"-----BEGIN CERTIFICATE-----(.*?)-----END", read_text(path), re.S)
     try:
         return path if first and not OWN_AUTHORITY.search(base64.b64decode(first.group(1))) else ""

@@ -62,7 +62,10 @@ def start_stopped(node: Node) -> None:
 
 
 def name_controller(node: Node) -> None:
-    """UCP puts the names in this label of a manager into the certificate of its controller. Names that somebody else has set stay."""
+    """UCP puts the names in this label of a manager into the certificate of its controller.
+
+    Names that somebody else has set stay.
+    """
     own = node.member()["NodeID"]
     labels = node.ask("/nodes/%s" % own)["Spec"].get("Labels") or {}
     there = [name for name in labels.get(NAMES_LABEL, "").split(",") if name]
@@ -76,12 +79,25 @@ def install(node: Node) -> None:
     if not node.vendor("ucp-install").pending():
         refuse_takeover(node)
         # The role swarm may have chosen its pool only after the check.
-        collision = "" if "ucp_address_range" in node.s["accept_risks"] else pool_collision(node.s, version, node.member())
+        collision = (
+            "" if "ucp_address_range" in node.s["accept_risks"] else pool_collision(node.s, version, node.member())
+        )
         if collision:
             raise Problem("%s: %s" % (collision, advice("pod")))
         remove_leftovers(node)
-    words = ["install", "--host-address", node.member()["NodeAddr"], "--pull", node.fetch_images(text), "--controller-port", str(node.s["controller_port"]),
-             "--swarm-port", str(node.s["swarm_port"]), "--swarm-grpc-port", str(node.s["grpc_port"])] + range_words(node.s, version)
+    words = [
+        "install",
+        "--host-address",
+        node.member()["NodeAddr"],
+        "--pull",
+        node.fetch_images(text),
+        "--controller-port",
+        str(node.s["controller_port"]),
+        "--swarm-port",
+        str(node.s["swarm_port"]),
+        "--swarm-grpc-port",
+        str(node.s["grpc_port"]),
+    ] + range_words(node.s, version)
     for name in node.s["names"]:
         words += ["--san", name]
     if node.s["force_minimums"] and can(version, "force-minimums"):
@@ -91,7 +107,13 @@ def install(node: Node) -> None:
     node.changes.append("installed UCP %s" % text)
     if node.module.check_mode:
         return
-    answer = node.tool("ucp-install", image_of(text, node.s["image"]), words + node.s["install_options"], env=node.administrator(), files=files)
+    answer = node.tool(
+        "ucp-install",
+        image_of(text, node.s["image"]),
+        words + node.s["install_options"],
+        env=node.administrator(),
+        files=files,
+    )
     if answer["code"] != 0:
         raise Problem("UCP %s cannot be installed: %s" % (text, node.failure(answer)))
 
@@ -106,12 +128,16 @@ def volumes_of_ucp(node: Node) -> List[str]:
 def refuse_takeover(node: Node) -> None:
     kept = sorted((set(node.containers()) & spared("containers")) | (set(volumes_of_ucp(node)) & spared("volumes")))
     if kept:
-        raise Problem("an installation of UCP would take over containers or volumes that were there before the commission (%s): remove them "
-                      "if their data is not needed" % ", ".join(kept))
+        raise Problem(
+            "an installation of UCP would take over containers or volumes that were there before the commission (%s):"
+            " remove them if their data is not needed" % ", ".join(kept)
+        )
 
 
 def remove_leftovers(node: Node) -> None:
-    """Containers and volumes of an installation that broke off before the cluster knew of it: the next one would stumble over them."""
+    """Containers and volumes of an installation that broke off before the cluster knew of it: the next one would
+    stumble over them.
+    """
     volumes = [name for name in volumes_of_ucp(node) if name not in spared("volumes")]
     steps = [("container", names) for names in in_order(node)] + [("volume", volumes)]
     if not any(names for _kind, names in steps):
@@ -123,8 +149,14 @@ def remove_leftovers(node: Node) -> None:
 
 
 def in_order(node: Node) -> List[List[str]]:
-    """The containers that go together: first the one that would make those of Kubernetes again, then these, then all others."""
+    """The containers that go together: first the one that would make those of Kubernetes again, then these, then all
+    others.
+    """
     kept = spared("containers")
     own = sorted(set(node.containers()) - kept)
     # A Kubernetes on a machine without UCP is somebody else's.
-    return [[name for name in own if name == KUBELET], sorted(set(node.containers("k8s_")) - kept) if own else [], [name for name in own if name != KUBELET]]
+    return [
+        [name for name in own if name == KUBELET],
+        sorted(set(node.containers("k8s_")) - kept) if own else [],
+        [name for name in own if name != KUBELET],
+    ]

@@ -26,7 +26,8 @@ AGENT_COMES = 20  # seconds in which the agent for workers takes the place of th
 
 
 def leave(node: Node) -> Dict[str, Any]:
-    """Ends commands that are still under way. With `last`, UCP is taken off all nodes, else the node stops being a controller.
+    """Ends commands that are still under way. With `last`, UCP is taken off all nodes, else the node stops being a
+    controller.
 
     A failure to uninstall matters only when the swarm is to stay: else the node leaves next, and its engine is emptied.
     """
@@ -37,7 +38,13 @@ def leave(node: Node) -> Dict[str, Any]:
     if not node.module.params["last"]:
         waits = not node.module.check_mode and not node.module.params["swarm_stays"]
         alone = time.time() + min(AGENT_COMES, node.s["leave_wait"])
-        return {"message": still_wrong(lambda: controller_left(node, time.time() >= alone), node.s["leave_wait"], PAUSE) if waits else ""}
+        return {
+            "message": (
+                still_wrong(lambda: controller_left(node, time.time() >= alone), node.s["leave_wait"], PAUSE)
+                if waits
+                else ""
+            )
+        }
     if not node.info().get("ControlAvailable") or not (node.vendor("ucp-uninstall").pending() or node.agents()):
         return {"message": ""}
     message = uninstall(node)
@@ -45,12 +52,24 @@ def leave(node: Node) -> Dict[str, Any]:
         raise Problem(message)
     if not node.module.params["swarm_stays"] or node.module.check_mode or drop_authorities(node):
         return {"message": message}
-    return {"message": "", "notes": [{"service": "ucp", "code": "swarm_without_ca", "hint": "install UCP again, or make a new swarm",
-                                      "message": "no node can join the swarm any more, because only UCP had the key of its CA"}]}
+    return {
+        "message": "",
+        "notes": [
+            {
+                "service": "ucp",
+                "code": "swarm_without_ca",
+                "hint": "install UCP again, or make a new swarm",
+                "message": "no node can join the swarm any more, because only UCP had the key of its CA",
+            }
+        ],
+    }
 
 
 def drop_authorities(node: Node) -> bool:
-    """UCP makes each manager an external CA, and while the swarm lists one it signs nothing itself. Returns False if it lacks the key for that."""
+    """UCP makes each manager an external CA, and while the swarm lists one it signs nothing itself.
+
+    Returns False if it lacks the key for that.
+    """
     settings = (node.ask("/swarm").get("Spec") or {}).get("CAConfig") or {}
     listed = settings.get("ExternalCAs") or []
     others = [one for one in listed if urlsplit(one["URL"]).port != AUTHORITY_PORT]
@@ -67,10 +86,11 @@ def drop_authorities(node: Node) -> bool:
 
 
 def controller_left(node: Node, alone: bool) -> str:
-    """A manager was made a worker. UCP takes its databases out of those of the other controllers before it removes the controller here.
+    """A manager was made a worker. UCP takes its databases out of those of the other controllers before it removes the
+    controller here.
 
-    A node that has left the swarm has nobody who would do that, and neither has one without an agent. `alone`: no agent will come any more.
-    Nor has a machine that returns after a restore, because it is still a manager of its old swarm.
+    A node that has left the swarm has nobody who would do that, and neither has one without an agent. `alone`: no agent
+    will come any more. Nor has a machine that returns after a restore, because it is still a manager of its old swarm.
     """
     swarm = node.info()
     if swarm.get("LocalNodeState") != "active" or (alone and swarm.get("ControlAvailable")):
@@ -95,7 +115,9 @@ def uninstall(node: Node, purge: bool = True) -> str:
         # Without this option, the tool would empty /etc/cni, which then belongs to the operator.
         words += [word for word in node.s["install_options"] if word.partition("=")[0] == "--unmanaged-cni"]
         words += ["--purge-config"] if purge and can(version, "purge-config") else []
-        answer = node.tool("ucp-uninstall", image, words, mounts=["/var/log:/var/log"] if can(version, "uninstall-logs") else [])
+        answer = node.tool(
+            "ucp-uninstall", image, words, mounts=["/var/log:/var/log"] if can(version, "uninstall-logs") else []
+        )
     except Problem as problem:
         return "UCP cannot be uninstalled: %s" % problem
     return "UCP cannot be uninstalled: %s" % answer["fatal"] if answer["code"] != 0 else ""
@@ -110,19 +132,33 @@ def clean(node: Node) -> Dict[str, Any]:
 
 
 def remains(node: Node) -> Dict[str, Any]:
-    """Removes backups and logs, and names what only a reboot removes. The undo of a failed commission keeps the log of that failure."""
+    """Removes backups and logs, and names what only a reboot removes.
+
+    The undo of a failed commission keeps the log of that failure.
+    """
     remove_backups(node)
     if not node.module.params["undo"]:
         remove_own_files(node, clusterctl_vendor_log.LOGS, r"(ucp|dtr)-[a-z-]+\.log")
     found = network_of_pods(node) if node.info() and node.version() else []
     if not found:
         return {"notes": []}
-    return {"notes": [{"service": "ucp", "code": "reboot_due", "message": "UCP's Kubernetes leaves %s behind" % " and ".join(found),
-                          "hint": "reboot the machine before you use it for anything else"}]}
+    return {
+        "notes": [
+            {
+                "service": "ucp",
+                "code": "reboot_due",
+                "message": "UCP's Kubernetes leaves %s behind" % " and ".join(found),
+                "hint": "reboot the machine before you use it for anything else",
+            }
+        ]
+    }
 
 
 def network_of_pods(node: Node) -> List[str]:
-    """The vendor's uninstaller leaves these, too. The module ipip makes tunl0 for anybody, so that link proves nothing."""
+    """The vendor's uninstaller leaves these, too.
+
+    The module ipip makes tunl0 for anybody, so that link proves nothing.
+    """
     program = node.module.get_bin_path("iptables-save", opt_dirs=["/usr/sbin", "/sbin"])
     chains = re.findall(r"(?m)^:(?:cali-|KUBE-)", node.module.run_command([program])[1]) if program else []
     links = [name for name in os.listdir(LINKS) if CALICO_LINK.fullmatch(name) and name != "tunl0"]

@@ -28,7 +28,9 @@ class Node:
         self.engine = Engine()
         self.swarm = Manager(self.engine, {"wait": self.s["answer_wait"]}, module.check_mode)
         self.changes: List[str] = self.swarm.changes
-        self.setup_failure = ""  # Each new attempt of the agent removes the container that says why the last one failed.
+        self.setup_failure = (  # Each new attempt of the agent removes the container that says why the last one failed.
+            ""
+        )
         self.mirror_failure = ""
         self.session = Session()
 
@@ -57,21 +59,36 @@ class Node:
     # ---- containers ---------------------------------------------------------------------------
 
     def containers(self, prefix: str = "ucp-") -> Dict[str, Dict[str, Any]]:
-        """{name: container} of everything that UCP has on this node, also what does not run. What its Kubernetes makes begins with k8s_."""
+        """{name: container} of everything that UCP has on this node, also what does not run.
+
+        What its Kubernetes makes begins with k8s_.
+        """
         return dict(by_name(self.ask, prefix))
 
     def stopped(self) -> List[str]:
         """Parts of UCP that somebody has stopped.
 
-        Tasks of services, which have a point in their names, are the swarm's business. A container without a restart policy is meant to end.
+        Tasks of services, which have a point in their names, are the swarm's business. A container without a restart
+        policy is meant to end.
         """
-        ended = {name: one for name, one in self.containers().items() if one.get("State") == "exited" and name != RECONCILE and "." not in name}
-        ours = [name for name, one in ended.items() if VERSION_LABEL in (one.get("Labels") or {}) or name not in spared("containers")]
+        ended = {
+            name: one
+            for name, one in self.containers().items()
+            if one.get("State") == "exited" and name != RECONCILE and "." not in name
+        }
+        ours = [
+            name
+            for name, one in ended.items()
+            if VERSION_LABEL in (one.get("Labels") or {}) or name not in spared("containers")
+        ]
         return sorted(filter(self.restarts, ours))
 
     def restarts(self, name: str) -> bool:
         try:
-            return self.engine.get("/containers/%s/json" % name)["HostConfig"]["RestartPolicy"]["Name"] in ("always", "unless-stopped")
+            return self.engine.get("/containers/%s/json" % name)["HostConfig"]["RestartPolicy"]["Name"] in (
+                "always",
+                "unless-stopped",
+            )
         except EngineError:
             return False  # UCP's agent has just replaced it.
 
@@ -80,13 +97,19 @@ class Node:
         return bool(self.s["availability"] != "active" and self.info() and not agent_runs(self.containers()))
 
     def time_to_start(self) -> float:
-        """Returns the seconds that UCP may still need after a reboot, a restart of the engine or an upgrade; 0 if waiting cannot help."""
+        """Returns the seconds that UCP may still need after a reboot, a restart of the engine or an upgrade; 0 if
+        waiting cannot help.
+        """
         try:
             found = self.containers()
             reconciles = (found.get(RECONCILE) or {}).get("State") == "running"
             if self.setup_failure or self.is_refused() or (not reconciles and self.stopped()):
                 return 0
-            return float(time_to_start([one for name, one in found.items() if name in CONTAINERS["manager"] + (RECONCILE,)], self.s["wait"]))
+            return float(
+                time_to_start(
+                    [one for name, one in found.items() if name in CONTAINERS["manager"] + (RECONCILE,)], self.s["wait"]
+                )
+            )
         except Problem:
             return 0
 
@@ -115,15 +138,22 @@ class Node:
         if agent_runs(found):
             return "UCP's agent has not made %s yet" % " and ".join(missing)
         if self.s["availability"] != "active":
-            return "UCP's agent does not run here, because the node has the availability %s: activate it" % self.s["availability"]
-        return "UCP's agent does not run here" + (": " + self.mirror_failure if self.mirror_failure else self.missing_image())
+            return (
+                "UCP's agent does not run here, because the node has the availability %s: activate it"
+                % self.s["availability"]
+            )
+        return "UCP's agent does not run here" + (
+            ": " + self.mirror_failure if self.mirror_failure else self.missing_image()
+        )
 
     def note_setup(self, found: Dict[str, Dict[str, Any]]) -> None:
         """Remembers why the agent's last attempt to set up this node has failed."""
         last = found.get(RECONCILE) or {}
         if last.get("State") == "exited" and "(0)" not in last.get("Status", ""):
             _code, out, error = self.module.run_command(["docker", "logs", "--tail", "20", RECONCILE])
-            self.setup_failure = "UCP cannot set up this node: %s" % (complaint(out + error, ()) or "`docker logs %s` says why" % RECONCILE)
+            self.setup_failure = "UCP cannot set up this node: %s" % (
+                complaint(out + error, ()) or "`docker logs %s` says why" % RECONCILE
+            )
         elif last.get("State") == "exited":
             self.setup_failure = ""
 
@@ -148,8 +178,15 @@ class Node:
 
     def controller(self, address: str = "", authority: Optional[str] = None) -> Ucp:
         """A controller; without an address the one on this node, asked at the address that others use."""
-        return Ucp(address or str(self.member()["NodeAddr"]), self.s["controller_port"], self.s["username"], self.s["password"], authority,
-                   self.s["answer_wait"], self.session)
+        return Ucp(
+            address or str(self.member()["NodeAddr"]),
+            self.s["controller_port"],
+            self.s["username"],
+            self.s["password"],
+            authority,
+            self.s["answer_wait"],
+            self.session,
+        )
 
     def lacks_login(self) -> bool:
         """Returns whether the node was adopted and the operator has not set the administrator's password yet."""
@@ -179,21 +216,42 @@ class Node:
         registry = {"REGISTRY_USERNAME": self.s["registry_username"], "REGISTRY_PASSWORD": self.s["registry_password"]}
         env = {key: value for key, value in dict(registry, **more.pop("env", {})).items() if value}
         mounts = [ENGINE] + list(more.pop("mounts", []))
-        return self.vendor(step).run(image, words, env, mounts, self.s["tool_wait"], name="ucp", pull=self.s["pull"],
-                                     login=(self.s["registry_username"], self.s["registry_password"]), **more)
+        return self.vendor(step).run(
+            image,
+            words,
+            env,
+            mounts,
+            self.s["tool_wait"],
+            name="ucp",
+            pull=self.s["pull"],
+            login=(self.s["registry_username"], self.s["registry_password"]),
+            **more
+        )
 
     def fetch_images(self, text: str) -> str:
-        """Brings the images of a version from the mirror in ucp_image, if there is one. Returns what the tool is then given as --pull."""
-        mirror = Mirror(self.engine, self.vendor("ucp-images"), image_of(text, self.s["image"]), image_of(text), self.changes)
+        """Brings the images of a version from the mirror in ucp_image, if there is one.
+
+        Returns what the tool is then given as --pull.
+        """
+        mirror = Mirror(
+            self.engine, self.vendor("ucp-images"), image_of(text, self.s["image"]), image_of(text), self.changes
+        )
         if self.module.check_mode or not mirror.is_used(self.s["pull"]):
             return str(self.s["pull"])
-        listing = ["images", "--list"] + [word for word in self.s["install_options"] if word.partition("=")[0] == "--swarm-only"]
-        self.mirror_failure = mirror.fetch(listing, self.s["pull"], (self.s["registry_username"], self.s["registry_password"]), self.s["tool_wait"])
+        listing = ["images", "--list"] + [
+            word for word in self.s["install_options"] if word.partition("=")[0] == "--swarm-only"
+        ]
+        self.mirror_failure = mirror.fetch(
+            listing, self.s["pull"], (self.s["registry_username"], self.s["registry_password"]), self.s["tool_wait"]
+        )
         # A mirror may hold only the tool, on a site that also reaches the vendor's registry.
         return str(self.s["pull"]) if self.mirror_failure else "never"
 
     def failure(self, answer: Dict[str, Any]) -> str:
-        """Returns why a command of the tool has failed. The tool only points to the agent's log, which the undo of a commission deletes."""
+        """Returns why a command of the tool has failed.
+
+        The tool only points to the agent's log, which the undo of a commission deletes.
+        """
         if self.info():
             self.note_setup(self.containers())
         return "; ".join(filter(None, [self.mirror_failure, self.setup_failure, answer["fatal"]]))
@@ -207,7 +265,9 @@ class Node:
         if version and can(version, "cluster-id"):
             return str(self.ask("/swarm")["ID"])
         answer = self.tool("ucp-id", image, ["id"])
-        lines = [line.strip() for line in answer["output"].splitlines() if line.count(":") == 11 and " " not in line.strip()]
+        lines = [
+            line.strip() for line in answer["output"].splitlines() if line.count(":") == 11 and " " not in line.strip()
+        ]
         if answer["code"] != 0 or not lines:
             raise Problem("UCP does not tell its id: %s" % (answer["fatal"] or "no id among what it said"))
         return lines[-1]
@@ -216,5 +276,7 @@ class Node:
         """The version that the operator wants, as text and as numbers. The door `check` has looked at it before."""
         version = parsed(self.s["version"])
         if version is None:
-            raise Problem('ucp_version is %r: set it to a whole version in quotes, for example "3.8.11"' % self.s["version"])
+            raise Problem(
+                'ucp_version is %r: set it to a whole version in quotes, for example "3.8.11"' % self.s["version"]
+            )
         return self.s["version"], version

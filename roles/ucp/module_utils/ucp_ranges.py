@@ -10,14 +10,21 @@ from ansible.module_utils.clusterctl_steps import Version
 from ansible.module_utils.ucp_versions import can, has_kubernetes
 
 # {kind: (option of the tool, the vendor's default, a range that is usually free)}
-RANGES = {"pod": ("--pod-cidr", "192.168.0.0/16", "100.64.0.0/16"), "service": ("--service-cluster-ip-range", "10.96.0.0/16", "100.65.0.0/16")}
+RANGES = {
+    "pod": ("--pod-cidr", "192.168.0.0/16", "100.64.0.0/16"),
+    "service": ("--service-cluster-ip-range", "10.96.0.0/16", "100.65.0.0/16"),
+}
 DEFAULT_POOL = "10.0.0.0/8"
 CALICO_LINK = re.compile(r"cali.*|tunl0|vxlan(-v6)?\.calico|kube-ipvs0")
 
 
 def from_options(options: List[str], option: str) -> str:
     """Returns the last value that the words give to the option, or ""."""
-    values = [word[len(option) + 1:] or after for word, after in zip(options, options[1:] + [""]) if word.partition("=")[0] == option]
+    values = [
+        word[len(option) + 1 :] or after
+        for word, after in zip(options, options[1:] + [""])
+        if word.partition("=")[0] == option
+    ]
     return values[-1] if values else ""
 
 
@@ -28,8 +35,13 @@ def range_of(settings: Dict[str, Any], kind: str) -> str:
 
 def range_words(settings: Dict[str, Any], version: Version) -> List[str]:
     """Returns the options for the variables. An entry of ucp_install_options wins."""
-    return ["%s=%s" % (option, settings[kind + "_cidr"]) for kind, (option, _default, _free) in RANGES.items()
-            if settings[kind + "_cidr"] and can(version, kind + "-range") and not from_options(settings["install_options"], option)]
+    return [
+        "%s=%s" % (option, settings[kind + "_cidr"])
+        for kind, (option, _default, _free) in RANGES.items()
+        if settings[kind + "_cidr"]
+        and can(version, kind + "-range")
+        and not from_options(settings["install_options"], option)
+    ]
 
 
 def overlaps(one: str, other: str) -> bool:
@@ -40,10 +52,15 @@ def overlaps(one: str, other: str) -> bool:
 
 
 def pool_collision(settings: Dict[str, Any], version: Version, swarm: Dict[str, Any]) -> str:
-    """`swarm` is what the engine says of its swarm. The vendor's own service range lies in the default pool, so only pods count."""
+    """`swarm` is what the engine says of its swarm.
+
+    The vendor's own service range lies in the default pool, so only pods count.
+    """
     pools = (swarm.get("Cluster") or {}).get("DefaultAddrPool") or settings["swarm_pools"] or [DEFAULT_POOL]
     pods = range_of(settings, "pod")
-    found = [pool for pool in pools if overlaps(pods, pool)] if has_kubernetes(version, settings["install_options"]) else []
+    found = (
+        [pool for pool in pools if overlaps(pods, pool)] if has_kubernetes(version, settings["install_options"]) else []
+    )
     return "UCP's pod range %s overlaps swarm's address pool %s" % (pods, found[0]) if found else ""
 
 
@@ -52,8 +69,15 @@ def advice(kind: str) -> str:
 
 
 def collisions(settings: Dict[str, Any], version: Version, runs_here: bool) -> List[Tuple[str, str]]:
-    """Returns (kind, message) for each range that would hide a network of this node. Where UCP runs, Calico has made routes of its own."""
-    routes = [route for route in site_routes() if not CALICO_LINK.fullmatch(route["interface"]) and (route["direct"] or not runs_here)]
+    """Returns (kind, message) for each range that would hide a network of this node.
+
+    Where UCP runs, Calico has made routes of its own.
+    """
+    routes = [
+        route
+        for route in site_routes()
+        if not CALICO_LINK.fullmatch(route["interface"]) and (route["direct"] or not runs_here)
+    ]
     found = []
     for kind in RANGES if has_kubernetes(version, settings["install_options"]) else ():
         wanted = range_of(settings, kind)

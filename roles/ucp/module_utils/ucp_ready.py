@@ -1,4 +1,5 @@
-"""Decides whether UCP works on a node: its containers run, its controller is healthy, and UCP itself lists it as ready."""
+"""Decides whether UCP works on a node: its containers run, its controller is healthy, and UCP itself lists it as ready.
+"""
 
 import time
 
@@ -15,6 +16,7 @@ OWN_CERTIFICATE = "--external-server-cert"
 
 def wait_until_fine(node: Node, version: str = "") -> Dict[str, Any]:
     """A worker cannot ask UCP. The answer says how long a manager should wait for it."""
+
     def look() -> str:
         wrong = str(node.hindrance(version))
         if wrong or node.s["role"] != "manager":
@@ -29,12 +31,18 @@ def wait_until_fine(node: Node, version: str = "") -> Dict[str, Any]:
     wrong = wrong_in_the_end(look, usual, more, PAUSE)
     if wrong:
         raise Problem("UCP is not ready on this node after %d s: %s" % (time.time() - began, wrong))
-    return {"version": node.version(), "node_id": node.info().get("NodeID", ""),
-            "patience": node.s["wait"] if node.changes else max(usual, node.time_to_start())}
+    return {
+        "version": node.version(),
+        "node_id": node.info().get("NodeID", ""),
+        "patience": node.s["wait"] if node.changes else max(usual, node.time_to_start()),
+    }
 
 
 def controller_problem(node: Node) -> str:
-    """What is wrong with the controller on this node. Only the agent renews its certificate, so a drained node may lack names."""
+    """What is wrong with the controller on this node.
+
+    Only the agent renews its certificate, so a drained node may lack names.
+    """
     if node.s["role"] != "manager":
         return ""
     message = str(node.controller().ping()["message"])
@@ -55,7 +63,8 @@ def missing_names(node: Node) -> str:
 
 
 def nodes_of(node: Node) -> List[Dict[str, Any]]:
-    """Returns what a healthy controller thinks of all nodes. `excused` marks a drained or paused node that only waits for its agent.
+    """Returns what a healthy controller thinks of all nodes. `excused` marks a drained or paused node that only waits
+    for its agent.
 
     Without a login, the swarm's own list has to do.
     """
@@ -64,9 +73,19 @@ def nodes_of(node: Node) -> List[Dict[str, Any]]:
         status = one.get("Status") or {}
         message = str(status.get("Message", ""))
         idle = (one.get("Spec") or {}).get("Availability") in ("drain", "pause")
-        found.append({"id": str(one.get("ID", "")), "name": str((one.get("Description") or {}).get("Hostname", "")),
-                      "state": str(status.get("State", "")), "message": message,
-                      "excused": idle and status.get("State") != "ready" and (message.startswith("[Pending]") or "ucp-agent" in message)})
+        found.append(
+            {
+                "id": str(one.get("ID", "")),
+                "name": str((one.get("Description") or {}).get("Hostname", "")),
+                "state": str(status.get("State", "")),
+                "message": message,
+                "excused": (
+                    idle
+                    and status.get("State") != "ready"
+                    and (message.startswith("[Pending]") or "ucp-agent" in message)
+                ),
+            }
+        )
     return found
 
 

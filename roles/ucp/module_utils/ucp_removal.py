@@ -1,4 +1,7 @@
-"""Removes a UCP whose stores are lost, so that the vendor's tool can restore it. Only what UCP itself has made goes, whatever else is named alike."""
+"""Removes a UCP whose stores are lost, so that the vendor's tool can restore it.
+
+Only what UCP itself has made goes, whatever else is named alike.
+"""
 
 import re
 
@@ -13,8 +16,10 @@ from ansible.module_utils.ucp_node import Node
 from ansible.module_utils.ucp_ready import OWN_CERTIFICATE
 
 IMAGE = re.compile(r"(?:docker\.io/)?(?:docker|mirantis)/ucp-")
-VOLUME = re.compile(r"ucp-(auth-(api|store|worker)-(certs|data)|(client|cluster)-root-ca|controller-(client|server)-certs|kv(-certs)?"
-                    r"|metrics-(data|inventory)|node-certs)")
+VOLUME = re.compile(
+    r"ucp-(auth-(api|store|worker)-(certs|data)|(client|cluster)-root-ca|controller-(client|server)-certs|kv(-certs)?"
+    r"|metrics-(data|inventory)|node-certs)"
+)
 
 
 def is_of_ucp(labels: Any, image: str) -> bool:
@@ -22,15 +27,25 @@ def is_of_ucp(labels: Any, image: str) -> bool:
 
 
 def idle_nodes(node: Node) -> List[str]:
-    """Returns the ids of the other drained and paused nodes. They keep their containers, because no agent would make new ones there."""
+    """Returns the ids of the other drained and paused nodes.
+
+    They keep their containers, because no agent would make new ones there.
+    """
     own = node.member()["NodeID"]
     return [one["ID"] for one in node.ask("/nodes") if one["Spec"]["Availability"] != "active" and one["ID"] != own]
 
 
 def remove_from_swarm(node: Node) -> None:
-    """Runs on the manager. The vendor's tool cannot finish unless it reaches all nodes, and it would delete the operator's certificate."""
-    reaches_all = all(one["Status"]["State"] == "ready" and one["Spec"]["Availability"] == "active" for one in node.ask("/nodes"))
-    if node.vendor("ucp-uninstall").pending() or (reaches_all and node.agents() and OWN_CERTIFICATE not in node.s["install_options"]):
+    """Runs on the manager.
+
+    The vendor's tool cannot finish unless it reaches all nodes, and it would delete the operator's certificate.
+    """
+    reaches_all = all(
+        one["Status"]["State"] == "ready" and one["Spec"]["Availability"] == "active" for one in node.ask("/nodes")
+    )
+    if node.vendor("ucp-uninstall").pending() or (
+        reaches_all and node.agents() and OWN_CERTIFICATE not in node.s["install_options"]
+    ):
         uninstall(node, purge=False)  # The next steps remove what a failure leaves.
     for service in node.ask("/services"):
         spec = service["Spec"]
@@ -52,9 +67,14 @@ def remove_from_node(node: Node) -> None:
 
     def left() -> str:
         own = sorted(own_containers(node), key=lambda name: (name == "ucp-proxy", name != KUBELET))
-        # The kubelet would start its pods again. The proxy goes last, so that a second try still knows whose pods they are.
+        # The kubelet would start its pods again. The proxy goes last, so that a second try still knows whose pods they
+        # are.
         containers = own[:-1] + (sorted(node.containers("k8s_")) if own else []) + own[-1:]
-        volumes = [one["Name"] for one in (node.ask("/volumes") or {}).get("Volumes") or [] if VOLUME.fullmatch(one["Name"]) and one["Name"] not in keeps]
+        volumes = [
+            one["Name"]
+            for one in (node.ask("/volumes") or {}).get("Volumes") or []
+            if VOLUME.fullmatch(one["Name"]) and one["Name"] not in keeps
+        ]
         try:
             for name in containers:
                 remove_container(node.engine, name)
@@ -63,7 +83,9 @@ def remove_from_node(node: Node) -> None:
         except EngineError as error:
             return str(error)
         if containers or volumes:
-            node.changes.append("removed %d containers and %d volumes of the former UCP" % (len(containers), len(volumes)))
+            node.changes.append(
+                "removed %d containers and %d volumes of the former UCP" % (len(containers), len(volumes))
+            )
         return ", ".join(own_containers(node))
 
     wrong = still_wrong(left, node.s["leave_wait"])

@@ -1,4 +1,5 @@
-"""Restores UCP on the only manager of a restored or recovered swarm, in two module runs. Between them, the other nodes remove their leftovers.
+"""Restores UCP on the only manager of a restored or recovered swarm, in two module runs. Between them, the other nodes
+remove their leftovers.
 
 A note keeps the progress for the next try. It lies in the swarm's folder, so it goes when the node leaves the swarm.
 """
@@ -33,13 +34,26 @@ def notice(code: str, message: str, hint: str) -> Dict[str, Any]:
 
 
 def uninstall(node: Node) -> Dict[str, Any]:
-    """`due` says whether `reinstall` has work, `removes` whether the other nodes have, and `wants_archive` whether the backup's file is needed."""
+    """`due` says whether `reinstall` has work, `removes` whether the other nodes have, and `wants_archive` whether the
+    backup's file is needed.
+    """
     params, note = node.module.params, read_note(note_path(node))
-    answer: Dict[str, Any] = {"due": False, "removes": False, "wants_archive": False, "version": "", "idle": [], "notes": []}
+    answer: Dict[str, Any] = {
+        "due": False,
+        "removes": False,
+        "wants_archive": False,
+        "version": "",
+        "idle": [],
+        "notes": [],
+    }
     if note.get("state") == DONE and not params["recovers"]:
         return answer
     if note.get("state") not in (REMOVED, RESTORED):
-        note = choose_in_recovery(node, answer["notes"]) if params["recovers"] else {"version": params["saved_version"], "archive": ""}
+        note = (
+            choose_in_recovery(node, answer["notes"])
+            if params["recovers"]
+            else {"version": params["saved_version"], "archive": ""}
+        )
         if not note:
             return answer
     elif note["state"] == REMOVED and not note["archive"] and params["saved_version"]:
@@ -48,7 +62,10 @@ def uninstall(node: Node) -> Dict[str, Any]:
     if note.get("state") == RESTORED or node.vendor("ucp-restore").pending():
         return answer
     if not note["archive"] and not params["saved_version"]:
-        raise Problem("the backup holds no data of UCP, or cannot be opened: `clusterctl cluster backups check` shows what it holds")
+        raise Problem(
+            "the backup holds no data of UCP, or cannot be opened: `clusterctl cluster backups check` shows what it"
+            " holds"
+        )
     write_note(note_path(node), dict(note, state=REMOVED), durable=True)
     node.s["version"] = note["version"]
     remove_from_swarm(node)
@@ -56,7 +73,10 @@ def uninstall(node: Node) -> Dict[str, Any]:
 
 
 def choose_in_recovery(node: Node, notes: List[Dict[str, Any]]) -> Dict[str, str]:
-    """Returns what to restore, or {} to leave UCP alone. The survivor's own data is the newest, but the vendor's tool may not get it without a majority."""
+    """Returns what to restore, or {} to leave UCP alone.
+
+    The survivor's own data is the newest, but the vendor's tool may not get it without a majority.
+    """
     with contextlib.suppress(Problem):
         start_stopped(node)
     if not still_wrong(lambda: node.controller().ping()["message"], node.s["verify_wait"], PAUSE):
@@ -66,11 +86,22 @@ def choose_in_recovery(node: Node, notes: List[Dict[str, Any]]) -> Dict[str, str
     if not fatal:
         return {"version": text, "archive": path_of(text)}
     if saved:
-        notes.append(notice("older_data", "UCP returns to its last backup, because the survivor's data could not be saved: %s" % fatal,
-                            "repeat the later changes of its users and settings"))
+        notes.append(
+            notice(
+                "older_data",
+                "UCP returns to its last backup, because the survivor's data could not be saved: %s" % fatal,
+                "repeat the later changes of its users and settings",
+            )
+        )
         return {"version": saved, "archive": ""}
-    notes.append(notice("left_by_hand", "UCP is not restored, because no backup of it can be read and the survivor's data could not be saved: %s" % fatal,
-                        "copy a backup that holds UCP into cluster-backups/, set its key if it has one, and resume the job"))
+    notes.append(
+        notice(
+            "left_by_hand",
+            "UCP is not restored, because no backup of it can be read and the survivor's data could not be saved: %s"
+            % fatal,
+            "copy a backup that holds UCP into cluster-backups/, set its key if it has one, and resume the job",
+        )
+    )
     return {}
 
 
@@ -124,11 +155,16 @@ def activated(node: Node) -> Iterator[None]:
 def restore_words(node: Node) -> List[str]:
     """The tool takes no id, no login and no --pull."""
     version = parsed(node.s["version"]) or (0, 0, 0)
-    words = (["restore"] if can(version, "restore") else ["install", "--from-backup"]) + ["--host-address", node.member()["NodeAddr"]]
+    words = (["restore"] if can(version, "restore") else ["install", "--from-backup"]) + [
+        "--host-address",
+        node.member()["NodeAddr"],
+    ]
     for name in node.s["names"]:
         words += ["--san", name]
     if can(version, "restore-options"):
-        words += ["--swarm-grpc-port", str(node.s["grpc_port"])] + (["--force-minimums"] if node.s["force_minimums"] else [])
+        words += ["--swarm-grpc-port", str(node.s["grpc_port"])] + (
+            ["--force-minimums"] if node.s["force_minimums"] else []
+        )
     return words
 
 
@@ -154,11 +190,17 @@ def drop_own_address(node: Node) -> None:
     labels = node.ask("/nodes/%s" % member["NodeID"])["Spec"].get("Labels") or {}
     names = labels.get(NAMES_LABEL, "").split(",")
     if member["NodeAddr"] in names:
-        node.swarm.set_spec(member["NodeID"], Labels=dict(labels, **{NAMES_LABEL: ",".join(name for name in names if name != member["NodeAddr"])}))
+        node.swarm.set_spec(
+            member["NodeID"],
+            Labels=dict(labels, **{NAMES_LABEL: ",".join(name for name in names if name != member["NodeAddr"])}),
+        )
 
 
 def renew_certificate(node: Node) -> List[Dict[str, Any]]:
-    """The controller comes back with the certificate of the saved manager. Returns a warning if only the operator can renew it."""
+    """The controller comes back with the certificate of the saved manager.
+
+    Returns a warning if only the operator can renew it.
+    """
     wrong = still_wrong(lambda: node.hindrance() or node.controller().ping()["message"], node.s["wait"], PAUSE)
     if wrong:
         raise Problem("the restored UCP does not start within %d s: %s" % (node.s["wait"], wrong))
@@ -167,8 +209,13 @@ def renew_certificate(node: Node) -> List[Dict[str, Any]]:
     if all(spelled(name) in there for name in wanted):
         return []
     if OWN_CERTIFICATE in node.s["install_options"] or operators_certificate(node.containers()):
-        return [notice("ucp_certificate", "the controller has your certificate from the backup, which names only %s" % ", ".join(there),
-                       "give UCP a new one if clients use the address of this manager")]
+        return [
+            notice(
+                "ucp_certificate",
+                "the controller has your certificate from the backup, which names only %s" % ", ".join(there),
+                "give UCP a new one if clients use the address of this manager",
+            )
+        ]
     node.s["names"] = wanted
     name_controller(node)
     return []
@@ -180,18 +227,33 @@ def await_controller(node: Node) -> None:
     except Problem:
         if not node.is_refused():
             raise
-        raise Problem("UCP is restored, and has the password that %s had at the time of the backup: put that one into ucp_admin_password or "
-                      "ucp_admin_password_file, and resume the job" % node.s["username"]) from None
+        raise Problem(
+            "UCP is restored, and has the password that %s had at the time of the backup: put that one into"
+            " ucp_admin_password or ucp_admin_password_file, and resume the job" % node.s["username"]
+        ) from None
 
 
 def late_nodes(node: Node) -> List[Dict[str, Any]]:
     """The workers are no part of a recovery, so this is its only look at them."""
-    expected = {one["ID"]: one["Description"]["Hostname"] for one in node.ask("/nodes")
-                if one["Status"]["State"] == "ready" and one["Spec"]["Role"] == "worker"}
+    expected = {
+        one["ID"]: one["Description"]["Hostname"]
+        for one in node.ask("/nodes")
+        if one["Status"]["State"] == "ready" and one["Spec"]["Role"] == "worker"
+    }
 
     def late() -> str:
         listed = nodes_of(node)
         return ", ".join(sorted(name for node_id, name in expected.items() if complaint_about(listed, node_id)))
 
     wrong = still_wrong(late, node.s["wait"], PAUSE)
-    return [notice("ucp_not_ready", "the restored UCP is not ready on all workers: %s" % wrong, "run `clusterctl node update` on them")] if wrong else []
+    return (
+        [
+            notice(
+                "ucp_not_ready",
+                "the restored UCP is not ready on all workers: %s" % wrong,
+                "run `clusterctl node update` on them",
+            )
+        ]
+        if wrong
+        else []
+    )

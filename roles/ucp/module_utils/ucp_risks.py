@@ -22,21 +22,40 @@ Risk = NamedTuple("Risk", [("code", str), ("message", str), ("hint", str), ("fat
 
 
 def cgroup(node: Node, version: Version) -> List[Risk]:
-    if not os.path.exists(CGROUP_V2) or not has_kubernetes(version, node.s["install_options"]) or can(version, "cgroup-v2"):
+    if (
+        not os.path.exists(CGROUP_V2)
+        or not has_kubernetes(version, node.s["install_options"])
+        or can(version, "cgroup-v2")
+    ):
         return []
     fatal = version < (3, 3, 0)
-    return [Risk("ucp_cgroup", "this node has cgroup v2, on which the kubelet of UCP %d.%d %s" % (*version[:2], "does not start" if fatal else "may not start"),
-                 "use MKE 3.8 or later, or boot the node with systemd.unified_cgroup_hierarchy=0", fatal)]
+    return [
+        Risk(
+            "ucp_cgroup",
+            "this node has cgroup v2, on which the kubelet of UCP %d.%d %s"
+            % (*version[:2], "does not start" if fatal else "may not start"),
+            "use MKE 3.8 or later, or boot the node with systemd.unified_cgroup_hierarchy=0",
+            fatal,
+        )
+    ]
 
 
 def support(node: Node) -> List[Risk]:
     found = []
     if re.search(r'(?m)^ID="?debian"?$', read_text(OS_RELEASE)):
-        found.append(Risk("ucp_system", "the vendor does not support UCP on Debian", "use Ubuntu or the RHEL family", False))
+        found.append(
+            Risk("ucp_system", "the vendor does not support UCP on Debian", "use Ubuntu or the RHEL family", False)
+        )
     edition = node.module.params["engine"].get("edition", "mcr")
     if edition not in VENDORS_EDITIONS:
-        found.append(Risk("ucp_edition", "the vendor supports UCP only on its own engine, and docker_edition is %s" % edition,
-                          "set docker_edition to mcr and docker_repository to the vendor's repository", False))
+        found.append(
+            Risk(
+                "ucp_edition",
+                "the vendor supports UCP only on its own engine, and docker_edition is %s" % edition,
+                "set docker_edition to mcr and docker_repository to the vendor's repository",
+                False,
+            )
+        )
     return found
 
 
@@ -44,8 +63,15 @@ def ranges(node: Node, version: Version, runs_here: bool) -> List[Risk]:
     fixed = runs_here or node.module.params["cluster"]
     found = collisions(node.s, version, runs_here)
     pool = pool_collision(node.s, version, node.info()) if node.s["role"] == "manager" and not fixed else ""
-    return [Risk("ucp_address_range", message, "the range is fixed at UCP's installation, so move the node to another network" if fixed else advice(kind), True)
-            for kind, message in found + ([("pod", pool)] if pool else [])]
+    return [
+        Risk(
+            "ucp_address_range",
+            message,
+            "the range is fixed at UCP's installation, so move the node to another network" if fixed else advice(kind),
+            True,
+        )
+        for kind, message in found + ([("pod", pool)] if pool else [])
+    ]
 
 
 def running_engine(node: Node) -> str:
@@ -58,7 +84,11 @@ def running_engine(node: Node) -> str:
 def planned_engine(node: Node) -> str:
     """Returns the version that the node will have when its packages are installed, or "" if nobody knows."""
     wanted = node.module.params["engine"]
-    text = version_to_be(node.module, wanted.get("family", ""), wanted["package"], wanted.get("version", ""), update=False) if wanted.get("package") else ""
+    text = (
+        version_to_be(node.module, wanted.get("family", ""), wanted["package"], wanted.get("version", ""), update=False)
+        if wanted.get("package")
+        else ""
+    )
     return str(text or running_engine(node))
 
 
@@ -71,15 +101,29 @@ def engine(text: str, version: Version) -> List[Risk]:
     lowest, highest = tuple((numbers + [0, 0])[:3]), tuple((numbers + [999, 999])[:3])
     names = (text, ".".join(map(str, version)))
     if highest < oldest_engine(version):
-        return [Risk("ucp_engine", "the engine %s is too old for UCP %s, which needs %s" % (*names, engine_name(oldest_engine(version))),
-                     "choose a newer one with docker_edition and docker_version, or an older ucp_version", True)]
+        return [
+            Risk(
+                "ucp_engine",
+                "the engine %s is too old for UCP %s, which needs %s" % (*names, engine_name(oldest_engine(version))),
+                "choose a newer one with docker_edition and docker_version, or an older ucp_version",
+                True,
+            )
+        ]
     if lowest >= NEW_ENGINE and not can(version, "new-engine"):
-        return [Risk("ucp_engine", "the engine %s refuses the old API that UCP %s speaks" % names,
-                     "set docker_version to a version before 29, or use MKE 3.8.11 or later", True)]
+        return [
+            Risk(
+                "ucp_engine",
+                "the engine %s refuses the old API that UCP %s speaks" % names,
+                "set docker_version to a version before 29, or use MKE 3.8.11 or later",
+                True,
+            )
+        ]
     return []
 
 
 def present_risks(node: Node, here: str) -> List[Risk]:
     """Returns the fatal risks with which UCP `here` runs on this node already."""
     version = parsed(here)
-    return cgroup(node, version) + ranges(node, version, True) + engine(running_engine(node), version) if version else []
+    return (
+        cgroup(node, version) + ranges(node, version, True) + engine(running_engine(node), version) if version else []
+    )

@@ -14,7 +14,10 @@ HOLD_LABEL = "com.docker.ucp.upgrade-hold"
 
 
 def upgrade(node: Node) -> Dict[str, Any]:
-    """`leads` is set for the one manager that gives the vendor's command. All others wait until their own version is the wanted one."""
+    """`leads` is set for the one manager that gives the vendor's command.
+
+    All others wait until their own version is the wanted one.
+    """
     text, version = node.wanted()
     if node.module.params["leads"]:
         while node.vendor("ucp-upgrade").pending() or behind(node, text, version):
@@ -30,7 +33,11 @@ def behind(node: Node, text: str, version: Version) -> List[str]:
     installed = node.version()
     if not installed:
         raise Problem("UCP is not on this node, so it cannot be upgraded: commission or update the node first")
-    running = {"this node": installed} if installed != text else others(node, "ucp-controller" if can(version, "hold-workers") else "ucp-proxy")
+    running = (
+        {"this node": installed}
+        if installed != text
+        else others(node, "ucp-controller" if can(version, "hold-workers") else "ucp-proxy")
+    )
     older = {place: found for place, found in running.items() if found != text}
     refuse_wrong_steps(older, version)
     return sorted(older)
@@ -39,7 +46,10 @@ def behind(node: Node, text: str, version: Version) -> List[str]:
 def others(node: Node, container: str) -> Dict[str, str]:
     """{node: version}. An upgrade that stopped half-way may have left some of them behind."""
     wait_until_fine(node)
-    names = [(str(one["Names"][0]).strip("/").rpartition("/"), one) for one in node.healthy_controller().containers({"name": [container]})]
+    names = [
+        (str(one["Names"][0]).strip("/").rpartition("/"), one)
+        for one in node.healthy_controller().containers({"name": [container]})
+    ]
     return {place: version_of(one) for (place, _, name), one in names if name == container}
 
 
@@ -52,9 +62,15 @@ def refuse_wrong_steps(running: Dict[str, str], version: Version) -> None:
 
 
 def prepare(node: Node, text: str) -> None:
-    """Refuses managers without an agent, and takes the backup. An upgrade that has stopped half-way keeps the one from before it."""
-    idle = sorted(str(one["Description"]["Hostname"]) for one in node.ask("/nodes", {"filters": '{"role": ["manager"]}'})
-                  if one["Spec"].get("Availability", "active") != "active")
+    """Refuses managers without an agent, and takes the backup.
+
+    An upgrade that has stopped half-way keeps the one from before it.
+    """
+    idle = sorted(
+        str(one["Description"]["Hostname"])
+        for one in node.ask("/nodes", {"filters": '{"role": ["manager"]}'})
+        if one["Spec"].get("Availability", "active") != "active"
+    )
     if idle:
         raise Problem("UCP cannot upgrade a manager that is drained or paused: activate %s first" % ", ".join(idle))
     if node.s["backup"] and not upgrade_has_begun(node, text):
@@ -71,7 +87,9 @@ def words_for(node: Node, image: str, version: Version) -> List[str]:
 
 
 def run_tool(node: Node, text: str, version: Version) -> bool:
-    """True when the command belonged to an earlier run, which may have wanted another version: then it has to be looked at again."""
+    """True when the command belonged to an earlier run, which may have wanted another version: then it has to be looked
+    at again.
+    """
     node.changes.append("upgraded UCP to %s" % text)
     if node.module.check_mode:
         return False

@@ -13,7 +13,9 @@ from ansible.module_utils.ucp_ready import PAUSE, complaint_about, controller_pr
 
 
 def look(node: Node) -> Dict[str, Any]:
-    """{"node_id", "version", "message", "endpoint", "nodes", "patience", "postponed"}; `nodes` and `certificate_ends` only from a manager."""
+    """{"node_id", "version", "message", "endpoint", "nodes", "patience", "postponed"}; `nodes` and `certificate_ends`
+    only from a manager.
+    """
     seen: Dict[str, Any] = {"node_id": "", "version": "", "endpoint": "", "nodes": [], "postponed": ""}
     seen["message"] = wrong_in_the_end(lambda: examine(node, seen), node.s["verify_wait"], node.time_to_start, PAUSE)
     seen["patience"] = max(node.s["verify_wait"], node.time_to_start())
@@ -43,14 +45,21 @@ def examine(node: Node, seen: Dict[str, Any]) -> str:
 
 
 def ask(node: Node) -> Dict[str, Any]:
-    """Waits on a manager until UCP lists the nodes in `about` as ready, each for its own number of seconds. One login serves them all."""
+    """Waits on a manager until UCP lists the nodes in `about` as ready, each for its own number of seconds.
+
+    One login serves them all.
+    """
     about, began = node.module.params["about"], time.time()
     seen: Dict[str, Any] = {"nodes": [], "asked": list(about)}
 
     def waiting() -> str:
         seen["nodes"] = []  # An old answer must not outlive a controller that fails.
         seen["nodes"] = nodes_of(node)
-        late = [node_id for node_id, seconds in about.items() if complaint_about(seen["nodes"], node_id) and time.time() < began + seconds]
+        late = [
+            node_id
+            for node_id, seconds in about.items()
+            if complaint_about(seen["nodes"], node_id) and time.time() < began + seconds
+        ]
         return "UCP is not ready on %d nodes" % len(late) if late else ""
 
     longest = max(about.values())
@@ -60,7 +69,10 @@ def ask(node: Node) -> Dict[str, Any]:
 
 
 def forget(node: Node) -> Dict[str, Any]:
-    """Members that the swarm has lost disappear from UCP by themselves. The door ends when they have, and the controller is in good order."""
+    """Members that the swarm has lost disappear from UCP by themselves.
+
+    The door ends when they have, and the controller is in good order.
+    """
     lost = [one for member in node.module.params["members"] for one in member.get("ids") or []]
 
     def left() -> str:

@@ -1,4 +1,7 @@
-"""Facts about the versions of UCP, which is called MKE from 3.3 on. Each table names the first version for which a row holds."""
+"""Facts about the versions of UCP, which is called MKE from 3.3 on.
+
+Each table names the first version for which a row holds.
+"""
 
 from typing import Any, Dict, List, Optional, Tuple
 
@@ -11,8 +14,14 @@ NEW_ENGINE = (29, 0, 0)  # It refuses the API versions of older engines.
 
 # (UCP, the oldest engine that it works with)
 ENGINES: List[Tuple[Version, Version]] = [
-    ((2, 0, 0), (1, 12, 1)), ((2, 1, 0), (1, 13, 0)), ((2, 2, 0), (17, 6, 0)), ((3, 0, 0), (17, 6, 2)), ((3, 1, 0), (18, 9, 0)),
-    ((3, 2, 0), (19, 3, 0)), ((3, 3, 0), (19, 3, 8)), ((3, 9, 0), (25, 0, 12)),
+    ((2, 0, 0), (1, 12, 1)),
+    ((2, 1, 0), (1, 13, 0)),
+    ((2, 2, 0), (17, 6, 0)),
+    ((3, 0, 0), (17, 6, 2)),
+    ((3, 1, 0), (18, 9, 0)),
+    ((3, 2, 0), (19, 3, 0)),
+    ((3, 3, 0), (19, 3, 8)),
+    ((3, 9, 0), (25, 0, 12)),
 ]
 # The first patch of a minor version whose images are called mirantis/ucp. Later minor versions have no others.
 MIRANTIS = {(3, 1): 15, (3, 2): 8, (3, 3): 2}
@@ -36,9 +45,14 @@ ABILITIES: Dict[str, Version] = {
 
 # TCP ports beside those of the swarm: (port, the setting that moves it, only on managers, since)
 PORTS: List[Tuple[int, str, bool, Version]] = [
-    (443, "controller_port", True, OLDEST), (2376, "swarm_port", True, OLDEST), (12376, "", False, OLDEST),
-    *[(port, "", True, OLDEST) for port in range(12379, 12387)], (12387, "", True, (2, 1, 0)), (6443, "", True, (3, 0, 0)),
-    (12388, "", True, (3, 0, 0)), *[(port, "", False, (3, 0, 0)) for port in (179, 6444, 9099, 10250, 12378)],
+    (443, "controller_port", True, OLDEST),
+    (2376, "swarm_port", True, OLDEST),
+    (12376, "", False, OLDEST),
+    *[(port, "", True, OLDEST) for port in range(12379, 12387)],
+    (12387, "", True, (2, 1, 0)),
+    (6443, "", True, (3, 0, 0)),
+    (12388, "", True, (3, 0, 0)),
+    *[(port, "", False, (3, 0, 0)) for port in (179, 6444, 9099, 10250, 12378)],
     *[(port, "", True, (3, 8, 0)) for port in (9055, 12389, 12390, 12391, 12392)],
 ]
 
@@ -58,12 +72,17 @@ def has_kubernetes(version: Version, install_options: List[str]) -> bool:
 
 
 def upgrade_problem(installed: Version, wanted: Version) -> Tuple[str, str]:
-    """Returns (the problem, what to do) if one upgrade cannot lead from the installed version to the wanted one, or else ("", "")."""
+    """Returns (the problem, what to do) if one upgrade cannot lead from the installed version to the wanted one, or
+    else ("", "").
+    """
     message, hint = step_problem("UCP", installed, wanted, LAST_MINORS)
     start = OLDEST_START.get(wanted[:2], OLDEST)
     if message or installed >= start:
         return message, hint
-    return "UCP %d.%d can only be reached from %d.%d.%d or newer" % (wanted[:2] + start), "upgrade to %d.%d.%d or a later patch first" % start
+    return (
+        "UCP %d.%d can only be reached from %d.%d.%d or newer" % (wanted[:2] + start),
+        "upgrade to %d.%d.%d or a later patch first" % start,
+    )
 
 
 def oldest_engine(version: Version) -> Version:
@@ -76,7 +95,11 @@ def engine_name(engine: Version) -> str:
 
 
 def ports_of(version: Version, role: str, settings: Dict[str, Any]) -> List[int]:
-    return [int(settings.get(variable) or port) for port, variable, managers, since in PORTS if since <= version and (role == "manager" or not managers)]
+    return [
+        int(settings.get(variable) or port)
+        for port, variable, managers, since in PORTS
+        if since <= version and (role == "manager" or not managers)
+    ]
 
 
 def image_of(text: str, given: str = "") -> str:
@@ -93,7 +116,9 @@ def version_problem(text: str) -> Optional[Tuple[str, str]]:
     """(the problem, what to do) with the wanted version, else None."""
     version = parsed(text)
     if version is None:
-        return "ucp_version is %r" % text if text else "ucp_version is not set", 'set it to a whole version in quotes, for example "3.8.11"'
+        return (
+            "ucp_version is %r" % text if text else "ucp_version is not set"
+        ), 'set it to a whole version in quotes, for example "3.8.11"'
     if not OLDEST <= version < TOO_NEW:
         return "UCP %s is not supported" % text, "set ucp_version to a version of UCP 2, UCP 3 or MKE 3"
     return None

@@ -17,11 +17,16 @@ def volplugin_managers(hostvars: Any, host: str) -> List[Dict[str, str]]:
 
 def volplugin_in_cluster(hostvars: Any, host: str) -> bool:
     """Returns whether the controller has recorded a member of the store on any manager."""
-    return any((hostvars[manager["name"]].get("clusterctl_recorded") or {}).get("volplugin") for manager in volplugin_managers(hostvars, host))
+    return any(
+        (hostvars[manager["name"]].get("clusterctl_recorded") or {}).get("volplugin")
+        for manager in volplugin_managers(hostvars, host)
+    )
 
 
 def volplugin_networks(hostvars: Any, host: str, given: List[str]) -> List[str]:
-    """Networks whose machines may reach the store: those that the operator names, else the one in which the cluster talks."""
+    """Networks whose machines may reach the store: those that the operator names, else the one in which the cluster
+    talks.
+    """
     mine = hostvars[host]
     return list(given) or [str(mine.get("control_subnet") or (mine.get("clusterctl_node") or {}).get("subnet") or "")]
 
@@ -34,14 +39,25 @@ def volplugin_begins(hostvars: Any, host: str, hosts: List[str]) -> bool:
 
 
 def volplugin_holders(hostvars: Any, answers: List[Dict[str, Any]]) -> List[str]:
-    """Managers that hold data of the store. Of one that does not answer the controller knows whether it was a member."""
-    return [answer["volplugin_other"] for answer in answers
-            if answer.get("has_data", bool((hostvars[answer["volplugin_other"]].get("clusterctl_recorded") or {}).get("volplugin")))]
+    """Managers that hold data of the store.
+
+    Of one that does not answer the controller knows whether it was a member.
+    """
+    return [
+        answer["volplugin_other"]
+        for answer in answers
+        if answer.get(
+            "has_data", bool((hostvars[answer["volplugin_other"]].get("clusterctl_recorded") or {}).get("volplugin"))
+        )
+    ]
 
 
 def volplugin_lost(lost: List[Dict[str, Any]]) -> List[Dict[str, str]]:
     """`clusterctl_lost` in the form that etcd_node takes."""
-    return [{"name": m.get("name") or "", "address": m.get("addr") or "", "id": (m.get("ids") or {}).get("volplugin") or ""} for m in lost]
+    return [
+        {"name": m.get("name") or "", "address": m.get("addr") or "", "id": (m.get("ids") or {}).get("volplugin") or ""}
+        for m in lost
+    ]
 
 
 def volplugin_checksum(checksums: Dict[Any, str], version: str) -> str:
@@ -54,6 +70,12 @@ class FilterModule:
     """The filters, as Ansible looks for them."""
 
     def filters(self) -> Dict[str, Any]:
-        return {"volplugin_managers": volplugin_managers, "volplugin_networks": volplugin_networks, "volplugin_begins": volplugin_begins,
-                "volplugin_holders": volplugin_holders, "volplugin_lost": volplugin_lost, "volplugin_checksum": volplugin_checksum,
-                "volplugin_in_cluster": volplugin_in_cluster}
+        return {
+            "volplugin_managers": volplugin_managers,
+            "volplugin_networks": volplugin_networks,
+            "volplugin_begins": volplugin_begins,
+            "volplugin_holders": volplugin_holders,
+            "volplugin_lost": volplugin_lost,
+            "volplugin_checksum": volplugin_checksum,
+            "volplugin_in_cluster": volplugin_in_cluster,
+        }

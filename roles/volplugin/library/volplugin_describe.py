@@ -35,7 +35,11 @@ SETTINGS: Tuple[Tuple[str, str, str, Union[str, int]], ...] = (
 
 def describe(subnet: str) -> Dict[str, Any]:
     told, release = Description("volplugin"), read_note(HOME + "/release.json")
-    if not release.get("version") or not Before().is_in_service() or not any(os.path.exists(SYSTEMD + unit) for unit in (DRIVER, APISERVER)):
+    if (
+        not release.get("version")
+        or not Before().is_in_service()
+        or not any(os.path.exists(SYSTEMD + unit) for unit in (DRIVER, APISERVER))
+    ):
         return dict(told.fields)
     told.found(release["version"])
     told.fields["capabilities"] = ["can-run-user-containers"] if os.path.exists(SYSTEMD + DRIVER) else []
@@ -44,7 +48,9 @@ def describe(subnet: str) -> Dict[str, Any]:
             told.cluster_vars.update(unusual({name: type(default)(value)}, {name: default}))
     networks = re.findall(r" -s (\S+) -j RETURN", read_text(CONFIG + "/rules.v4") + read_text(CONFIG + "/rules.v6"))
     told.vars.update(unusual({"volplugin_networks": networks or None}, {"volplugin_networks": [subnet]}))
-    told.cluster_vars.update(volplugin_version=release["version"], volplugin_checksums={release["version"]: release.get("checksum", "")})
+    told.cluster_vars.update(
+        volplugin_version=release["version"], volplugin_checksums={release["version"]: release.get("checksum", "")}
+    )
     told.need("volplugin_archive", "a new machine needs the archive of volplugin")
     return dict(told.fields)
 

@@ -6,26 +6,34 @@ module: volplugin_node
 short_description: Prepare, run, verify and remove volplugin on a node
 description:
   - C(check) looks for what would be in the way and changes nothing.
-  - C(prepare) brings the user, the programs and the firewall of the store. When the archive is on the control host and this node does not have its
+  - C(prepare) brings the user, the programs and the firewall of the store. When the archive is on the control host and
+    this node does not have its
     release, C(upload) says where the archive is wanted, and nothing else is done.
   - C(run) starts the daemons of this node, and on managers uploads global settings and policies.
   - C(compare) lists in C(changes) what C(prepare) and C(run) would do, and changes nothing.
-  - C(verify) reports volplugin as seen from the node. For each policy it makes, mounts and removes a volume through Docker.
+  - C(verify) reports volplugin as seen from the node. For each policy it makes, mounts and removes a volume through
+    Docker.
   - C(save) writes the records of the store to the file in C(path), and C(restore) adds those of O(archive) to it.
-  - C(resign) stops the supervisor of a manager that is about to leave the store, so that another one takes over at once.
+  - C(resign) stops the supervisor of a manager that is about to leave the store, so that another one takes over at
+    once.
   - C(wipe) removes what the level promises. The member of the store has to be gone before (C(etcd_node)).
 options:
   operation: {type: str, required: true, choices: [check, prepare, run, compare, verify, save, restore, resign, wipe]}
-  settings: {type: dict, required: true, description: Where things are and what they shall be. See the role's vars/main.yml.}
-  member: {type: dict, default: {}, description: What C(etcd_node) reports of the store's member on this node (C(verify)).}
-  store_waits: {type: bool, default: false, description: "The store has no majority before other managers had their turn: they upload the settings (C(run))."}
+  settings: {type: dict, required: true, description: Where things are and what they shall be. See the role's
+    vars/main.yml.}
+  member: {type: dict, default: {}, description: What C(etcd_node) reports of the store's member on this node
+    (C(verify)).}
+  store_waits: {type: bool, default: false, description: "The store has no majority before other managers had their
+    turn: they upload the settings (C(run))."}
   family: {type: str, default: "", description: Family of the operating system (C(check)).}
   package: {type: str, default: "", description: The package that holds etcd (C(check)).}
   etcd_version: {type: str, default: "", description: The version that is wanted of it (C(check)).}
-  etcd_found: {type: str, default: "", description: "The version that it will have, if role etcd has found out already (C(check))."}
+  etcd_found: {type: str, default: "", description: "The version that it will have, if role etcd has found out already
+    (C(check))."}
   newcomer: {type: bool, default: false, description: The node is about to be commissioned (C(check)).}
   existing: {type: str, default: "", description: What the commission does with what the node holds (C(check)).}
-  archive: {type: str, default: "", description: "The file that C(save) has written, which is removed afterwards (C(restore))."}
+  archive: {type: str, default: "", description: "The file that C(save) has written, which is removed afterwards
+    (C(restore))."}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
 """
@@ -55,7 +63,11 @@ from ansible.module_utils.volplugin_wipe import wipe
 
 def prepare(node: Node) -> Dict[str, Any]:
     ready = node.prepare()
-    return {"upload": "" if ready else UPLOAD, "has_store": node.has_store(), "has_data": holds_data(node.s["data_dir"])}
+    return {
+        "upload": "" if ready else UPLOAD,
+        "has_store": node.has_store(),
+        "has_data": holds_data(node.s["data_dir"]),
+    }
 
 
 def run(node: Node) -> Dict[str, Any]:
@@ -87,28 +99,63 @@ def remove(node: Node) -> Dict[str, Any]:
     return {}
 
 
-OPERATIONS = {"check": check, "prepare": prepare, "run": run, "compare": compare, "verify": report, "save": save, "restore": restore,
-              "resign": resign, "wipe": remove}
+OPERATIONS = {
+    "check": check,
+    "prepare": prepare,
+    "run": run,
+    "compare": compare,
+    "verify": report,
+    "save": save,
+    "restore": restore,
+    "resign": resign,
+    "wipe": remove,
+}
 TEXT = {"type": "str", "default": ""}
 SETTINGS = {
-    "name": {"type": "str", "required": True}, "address": TEXT, "managers": {"type": "list", "elements": "dict", "default": []},
-    "store": {"type": "bool", "required": True}, "driver": {"type": "bool", "required": True},
-    "version": TEXT, "archive": TEXT, "archive_found": {"type": "bool", "default": False}, "url": TEXT, "checksum": TEXT,
-    "networks": {"type": "list", "elements": "str", "default": []}, "firewall": TEXT, "data_dir": {"type": "path", "required": True},
-    "etcd_port": {"type": "int", "required": True}, "peer_port": {"type": "int", "required": True}, "api_port": {"type": "int", "required": True},
-    "plugin_name": {"type": "str", "required": True}, "firewall_watch": TEXT,
+    "name": {"type": "str", "required": True},
+    "address": TEXT,
+    "managers": {"type": "list", "elements": "dict", "default": []},
+    "store": {"type": "bool", "required": True},
+    "driver": {"type": "bool", "required": True},
+    "version": TEXT,
+    "archive": TEXT,
+    "archive_found": {"type": "bool", "default": False},
+    "url": TEXT,
+    "checksum": TEXT,
+    "networks": {"type": "list", "elements": "str", "default": []},
+    "firewall": TEXT,
+    "data_dir": {"type": "path", "required": True},
+    "etcd_port": {"type": "int", "required": True},
+    "peer_port": {"type": "int", "required": True},
+    "api_port": {"type": "int", "required": True},
+    "plugin_name": {"type": "str", "required": True},
+    "firewall_watch": TEXT,
     "registry_volume": {"type": "dict", "default": {}},
-    "python": TEXT, "supervise": TEXT, "start_driver": TEXT, "in_cluster": {"type": "bool", "default": False},
-    "global": {"type": "dict", "default": {}}, "policies": {"type": "dict", "default": {}}, "trials": {"type": "dict", "default": {}},
-    "wait": {"type": "int", "default": 60}, "verify_wait": {"type": "int", "default": 10}, "trial_wait": {"type": "int", "default": 30},
-    "download_wait": {"type": "int", "default": 60}, "skips_trials": {"type": "bool", "default": False},
+    "python": TEXT,
+    "supervise": TEXT,
+    "start_driver": TEXT,
+    "in_cluster": {"type": "bool", "default": False},
+    "global": {"type": "dict", "default": {}},
+    "policies": {"type": "dict", "default": {}},
+    "trials": {"type": "dict", "default": {}},
+    "wait": {"type": "int", "default": 60},
+    "verify_wait": {"type": "int", "default": 10},
+    "trial_wait": {"type": "int", "default": 30},
+    "download_wait": {"type": "int", "default": 60},
+    "skips_trials": {"type": "bool", "default": False},
 }
 ARGUMENTS = {
     "operation": {"type": "str", "required": True, "choices": list(OPERATIONS)},
     "settings": {"type": "dict", "required": True, "options": SETTINGS},
-    "member": {"type": "dict", "default": {}}, "archive": TEXT,
+    "member": {"type": "dict", "default": {}},
+    "archive": TEXT,
     "store_waits": {"type": "bool", "default": False},
-    "family": TEXT, "package": TEXT, "etcd_version": TEXT, "etcd_found": TEXT, "existing": TEXT, "newcomer": {"type": "bool", "default": False},
+    "family": TEXT,
+    "package": TEXT,
+    "etcd_version": TEXT,
+    "etcd_found": TEXT,
+    "existing": TEXT,
+    "newcomer": {"type": "bool", "default": False},
     "level": {"type": "str", "default": "state", "choices": ["membership", "state", "packages", "images"]},
 }
 

@@ -1,4 +1,7 @@
-"""Downloads a file on the node. Ansible's open_url is not used, because that of 2.14 has no HTTPS on Python 3.12 and later."""
+"""Downloads a file on the node.
+
+Ansible's open_url is not used, because that of 2.14 has no HTTPS on Python 3.12 and later.
+"""
 
 import contextlib
 import glob
@@ -17,7 +20,13 @@ from ansible.module_utils.clusterctl_certificate import client_context
 from ansible.module_utils.clusterctl_problem import Problem
 
 # Ansible trusts the files in these folders even if they are not in the system's bundle, and sites may rely on that.
-AUTHORITY_FOLDERS = ("/etc/ssl/certs", "/etc/pki/ca-trust/extracted/pem", "/etc/pki/tls/certs", "/usr/share/ca-certificates/cacert.org", "/etc/ansible")
+AUTHORITY_FOLDERS = (
+    "/etc/ssl/certs",
+    "/etc/pki/ca-trust/extracted/pem",
+    "/etc/pki/tls/certs",
+    "/usr/share/ca-certificates/cacert.org",
+    "/etc/ansible",
+)
 
 
 def without_account(text: str) -> str:
@@ -46,8 +55,11 @@ def open_source(url: str, seconds: int) -> Any:
     elif parts.scheme != "ftp":
         accounts.add_password(None, server, parts.username, parts.password or "")
         url = parts._replace(netloc=server).geturl()
-    opener = urllib.request.build_opener(urllib.request.HTTPSHandler(context=tls_context()), urllib.request.HTTPBasicAuthHandler(accounts),
-                                         urllib.request.HTTPDigestAuthHandler(accounts))
+    opener = urllib.request.build_opener(
+        urllib.request.HTTPSHandler(context=tls_context()),
+        urllib.request.HTTPBasicAuthHandler(accounts),
+        urllib.request.HTTPDigestAuthHandler(accounts),
+    )
     return opener.open(urllib.request.Request(url, headers={"User-Agent": "clusterctl"}), timeout=seconds)
 
 
@@ -57,5 +69,7 @@ def download(url: str, target: Any, seconds: int) -> None:
         with open_source(url, seconds) as source:
             shutil.copyfileobj(source, target)
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise Problem("downloading %s: %s; set volplugin_archive to a mirror, or to a file on the control host"
-                      % (without_account(url), without_account(str(getattr(error, "reason", "") or error)))) from None
+        raise Problem(
+            "downloading %s: %s; set volplugin_archive to a mirror, or to a file on the control host"
+            % (without_account(url), without_account(str(getattr(error, "reason", "") or error)))
+        ) from None

@@ -2,11 +2,12 @@
 
     start-driver PLUGIN_NAME COMMAND...
 
-The driver opens its socket only after the engine has listed its running containers, and a starting engine waits for that socket. No container
-runs before the engine does, so this program answers in its place with an empty list. Afterwards it starts the containers that the engine has
-given up on because the driver or its store came too late.
+The driver opens its socket only after the engine has listed its running containers, and a starting engine waits for
+that socket. No container runs before the engine does, so this program answers in its place with an empty list.
+Afterwards it starts the containers that the engine has given up on because the driver or its store came too late.
 
-The role installs this file as a program on the node, so it imports only the standard library. Verify imports it to name such containers.
+The role installs this file as a program on the node, so it imports only the standard library. Verify imports it to name
+such containers.
 """
 
 import contextlib
@@ -94,8 +95,8 @@ def stranded(get: Callable[[str], Any], plugin_name: str) -> List[Stranded]:
 def start_stranded(plugin_name: str) -> bool:
     """Returns False while the driver cannot reach its store.
 
-    The driver counts a failed mount as a mount, and gives the next user of an unlocked volume the empty folder. So no volume is mounted twice
-    after a failure.
+    The driver counts a failed mount as a mount, and gives the next user of an unlocked volume the empty folder. So no
+    volume is mounted twice after a failure.
     """
     found = stranded(lambda target: ask(ENGINE, "GET", target), plugin_name)
     waiting = [container for container in found if any(words in container.error for words in LOOKUP_ERRORS)]

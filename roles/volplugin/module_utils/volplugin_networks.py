@@ -41,6 +41,8 @@ def outsiders(texts: List[str], addresses: Dict[str, str]) -> List[str]:
     found = []
     for name, text in sorted(addresses.items()):
         address = as_address(text)
-        if address is not None and not any(address.version == network.version and address in network for network in networks):
+        if address is not None and not any(
+            address.version == network.version and address in network for network in networks
+        ):
             found.append(name)
     return found

@@ -10,7 +10,20 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_parts import Parts
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.volplugin_layout import APISERVER, DATA, DRIVER, ETCD, HOME, SUPERVISOR, SYSTEMD, daemons, firewall, folders, link, without
+from ansible.module_utils.volplugin_layout import (
+    APISERVER,
+    DATA,
+    DRIVER,
+    ETCD,
+    HOME,
+    SUPERVISOR,
+    SYSTEMD,
+    daemons,
+    firewall,
+    folders,
+    link,
+    without,
+)
 from ansible.module_utils.volplugin_release import UPLOAD, install, installed, is_current
 
 USER = "clusterctl-volplugin"  # of the store; volplugin's own programs mount and format, so they are root's
@@ -52,17 +65,30 @@ class Node:
     def prepare(self) -> bool:
         """User, folders, programs and firewall.
 
-        False when the archive has to be brought from the control host first, or when a dry run lacks what later steps need.
+        False when the archive has to be brought from the control host first, or when a dry run lacks what later steps
+        need.
         """
         if not (self.dry or self.s["archive"] or self.s["url"]):
-            raise Problem("volplugin_archive is not set: set it to a URL, or to the whole path of the archive on the control host")
+            raise Problem(
+                "volplugin_archive is not set: set it to a URL, or to the whole path of the archive on the control host"
+            )
         try:
             pwd.getpwnam(USER)
         except KeyError:
             self.changes.append("made the user %s" % USER)
             if self.dry:
                 return False
-            self.must("useradd", "--system", "--user-group", "--no-create-home", "--home-dir", DATA, "--shell", "/usr/sbin/nologin", USER)
+            self.must(
+                "useradd",
+                "--system",
+                "--user-group",
+                "--no-create-home",
+                "--home-dir",
+                DATA,
+                "--shell",
+                "/usr/sbin/nologin",
+                USER,
+            )
         self.apply(folders(pwd.getpwnam(USER).pw_gid))
         if not is_current(self.s):
             if self.dry:
@@ -81,8 +107,15 @@ class Node:
     # ---- what runs ----------------------------------------------------------------------------
 
     def wanted_daemons(self, servers: List[str]) -> Dict[str, Dict[str, Any]]:
-        """{unit: its parts}, also of those that shall not be there. `servers`: members of the store that the driver asks."""
-        chosen = {APISERVER: self.s["store"], SUPERVISOR: self.s["store"], DRIVER: self.s["driver"] or bool(self.containers())}
+        """{unit: its parts}, also of those that shall not be there.
+
+        `servers`: members of the store that the driver asks.
+        """
+        chosen = {
+            APISERVER: self.s["store"],
+            SUPERVISOR: self.s["store"],
+            DRIVER: self.s["driver"] or bool(self.containers()),
+        }
         with_text = daemons(self.s, servers, str(installed().get("checksum", "")))
         return dict((name, with_text[name] if wanted else without(name)) for name, wanted in chosen.items())
 
@@ -94,8 +127,11 @@ class Node:
             everyone = Engine().get("/containers/json", {"all": "true"})
         except EngineError:
             return []
-        return [container for container in everyone
-                if any(mount.get("Driver") == self.s["plugin_name"] for mount in container.get("Mounts") or [])]
+        return [
+            container
+            for container in everyone
+            if any(mount.get("Driver") == self.s["plugin_name"] for mount in container.get("Mounts") or [])
+        ]
 
     def all_servers(self) -> List[str]:
         """Members of the store on all managers."""

@@ -21,8 +21,14 @@ def share_of(options: Dict[str, Any]) -> Tuple[str, str]:
 
 
 def names_with_points(policies: Dict[str, Any]) -> List[Tuple[str, str]]:
-    return [("volplugin_policies: volplugin refuses the name %s, because it has a point" % name, "rename the policy, for example to " + name.replace(".", "-"))
-            for name in sorted(policies) if "." in name]
+    return [
+        (
+            "volplugin_policies: volplugin refuses the name %s, because it has a point" % name,
+            "rename the policy, for example to " + name.replace(".", "-"),
+        )
+        for name in sorted(policies)
+        if "." in name
+    ]
 
 
 def wrong_policies(policies: Dict[str, Any], trials: Dict[str, Any]) -> List[Tuple[str, str]]:
@@ -30,12 +36,27 @@ def wrong_policies(policies: Dict[str, Any], trials: Dict[str, Any]) -> List[Tup
     found = []
     for name, policy in sorted(policies.items()):
         if not NAME.match(name) or not isinstance(policy, dict):
-            found.append(("volplugin_policies: %r is no policy" % name, "write a name of letters, digits and hyphens, and its settings below it"))
+            found.append(
+                (
+                    "volplugin_policies: %r is no policy" % name,
+                    "write a name of letters, digits and hyphens, and its settings below it",
+                )
+            )
         elif mount_of(policy) not in MOUNTS:
-            found.append(("volplugin_policies: %s names no back end that volplugin has" % name, "set its backends.mount to ceph or nfs"))
+            found.append(
+                (
+                    "volplugin_policies: %s names no back end that volplugin has" % name,
+                    "set its backends.mount to ceph or nfs",
+                )
+            )
         elif mount_of(policy) == "nfs" and not share_of(trials.get(name) or {})[0]:
-            found.append(("volplugin_trials names no share for the policy %s, so nobody can say whether its volumes work" % name,
-                          'set volplugin_trials: {%s: {mount: "SERVER:/PATH"}} to a share that may be mounted' % name))
+            found.append(
+                (
+                    "volplugin_trials names no share for the policy %s, so nobody can say whether its volumes work"
+                    % name,
+                    'set volplugin_trials: {%s: {mount: "SERVER:/PATH"}} to a share that may be mounted' % name,
+                )
+            )
     for name in sorted(set(trials) - set(policies)):
         found.append(("volplugin_trials: there is no policy %s" % name, "add it to volplugin_policies, or take it out"))
     return found

@@ -1,4 +1,7 @@
-"""Saves and restores the records in volplugin's store. A snapshot of etcd would not hold them, because they are keys of its v2 API."""
+"""Saves and restores the records in volplugin's store.
+
+A snapshot of etcd would not hold them, because they are keys of its v2 API.
+"""
 
 import http.client
 import json
@@ -49,7 +52,10 @@ def save(node: Any) -> Dict[str, Any]:
     with outgoing(FILE) as path, open(path, "w", encoding="utf-8") as handle:
         json.dump({"v": 1, "keys": keys}, handle)
     volumes = sum(key.startswith(ROOT + "/volumes/") and not key.endswith("/runtime") for key in keys)
-    return {"path": path, "report": {"version": str(installed().get("version", "")), "files": [FILE], "volumes": volumes}}
+    return {
+        "path": path,
+        "report": {"version": str(installed().get("version", "")), "files": [FILE], "volumes": volumes},
+    }
 
 
 def restore(node: Any) -> Dict[str, Any]:
@@ -62,7 +68,11 @@ def restore(node: Any) -> Dict[str, Any]:
         raise Problem("the backup of volplugin's store is damaged: %s" % error) from None
     finally:
         discard(path)
-    made = [key for key, value in sorted(keys.items()) if ask(node, "PUT", key, {"value": value, "prevExist": "false"}, EXISTS)]
+    made = [
+        key
+        for key, value in sorted(keys.items())
+        if ask(node, "PUT", key, {"value": value, "prevExist": "false"}, EXISTS)
+    ]
     if made:
         node.changes.append("restored %d records of the store" % len(made))
     return {}

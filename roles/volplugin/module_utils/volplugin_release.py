@@ -21,7 +21,9 @@ FORMER_DEFAULT = "https://github.com/contiv/volplugin/releases/download/{version
 
 
 def with_source(settings: Dict[str, Any]) -> Dict[str, Any]:
-    """A cluster that has volplugin without `volplugin_archive` got it from the default of earlier releases, and keeps that."""
+    """A cluster that has volplugin without `volplugin_archive` got it from the default of earlier releases, and keeps
+    that.
+    """
     if settings["archive"] or not (settings["in_cluster"] or os.path.exists(RECORD)):
         return settings
     return dict(settings, url=FORMER_DEFAULT.format(version=settings["version"]))
@@ -29,7 +31,11 @@ def with_source(settings: Dict[str, Any]) -> Dict[str, Any]:
 
 def sizes() -> Dict[str, int]:
     """{program: its size} of those that are there."""
-    return dict((name, os.path.getsize(os.path.join(HOME, name))) for name in PROGRAMS if os.path.isfile(os.path.join(HOME, name)))
+    return dict(
+        (name, os.path.getsize(os.path.join(HOME, name)))
+        for name in PROGRAMS
+        if os.path.isfile(os.path.join(HOME, name))
+    )
 
 
 def installed() -> Dict[str, Any]:
@@ -52,7 +58,10 @@ def checksum_of(path: str) -> str:
 
 
 def programs_in(archive: tarfile.TarFile) -> List[tarfile.TarInfo]:
-    """The programs lie together in one folder. An archive of the sources has scripts of the same names, but in several."""
+    """The programs lie together in one folder.
+
+    An archive of the sources has scripts of the same names, but in several.
+    """
     folders: Dict[str, Dict[str, tarfile.TarInfo]] = {}
     for member in archive:
         folder, name = os.path.split(os.path.normpath(member.name))
@@ -61,7 +70,10 @@ def programs_in(archive: tarfile.TarFile) -> List[tarfile.TarInfo]:
     found = max(folders.values(), key=len) if folders else {}
     missing = [name for name in PROGRAMS if name not in found]
     if missing:
-        raise Problem("the archive of volplugin has no program %s beside the others: use the built programs of v0.3.0 or later" % ", ".join(missing))
+        raise Problem(
+            "the archive of volplugin has no program %s beside the others: use the built programs of v0.3.0 or later"
+            % ", ".join(missing)
+        )
     return list(found.values())
 
 
@@ -89,8 +101,10 @@ def install(settings: Dict[str, Any]) -> List[str]:
         path = fetched if settings["url"] else UPLOAD
         found = checksum_of(path)
         if found != settings["checksum"]:
-            raise Problem("the archive of volplugin %s has the checksum %s, volplugin_checksums says %s: it is damaged or another one"
-                          % (settings["version"], found, settings["checksum"] or "nothing"))
+            raise Problem(
+                "the archive of volplugin %s has the checksum %s, volplugin_checksums says %s: it is damaged or"
+                " another one" % (settings["version"], found, settings["checksum"] or "nothing")
+            )
         unpack(path)
         write_note(RECORD, {"version": settings["version"], "checksum": found, "programs": sizes()})
     except (tarfile.TarError, EOFError) as error:

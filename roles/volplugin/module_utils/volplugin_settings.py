@@ -21,8 +21,9 @@ def digest(value: Any) -> str:
 class Settings:
     """A note holds what was uploaded, and what volplugin made of it.
 
-    volplugin fills in defaults and writes some values differently, so its answers cannot be compared with the variables. And each upload of a
-    policy leaves a revision behind, so nothing is uploaded twice. The note is for one store: another one begins empty.
+    volplugin fills in defaults and writes some values differently, so its answers cannot be compared with the
+    variables. And each upload of a policy leaves a revision behind, so nothing is uploaded twice. The note is for one
+    store: another one begins empty.
     """
 
     def __init__(self, settings: Dict[str, Any], dry: bool = False) -> None:
@@ -34,7 +35,7 @@ class Settings:
         self.note = note if note.get("store") == store else {"store": store, "global": "", "policies": {}}
 
     def silent(self) -> str:
-        """"" when the interface answers, else the reason."""
+        """ "" when the interface answers, else the reason."""
         worked, text = volcli(self.apiserver, ["global", "get"], seconds=5)
         return "" if worked else text
 
@@ -46,7 +47,11 @@ class Settings:
     def changed_policies(self) -> List[str]:
         """Policies that were never uploaded from here, or are not as they were left."""
         left = self.note["policies"]
-        return [name for name, policy in sorted(self.settings["policies"].items()) if left.get(name) != [digest(policy), self.shown(name)]]
+        return [
+            name
+            for name, policy in sorted(self.settings["policies"].items())
+            if left.get(name) != [digest(policy), self.shown(name)]
+        ]
 
     def was_uploaded(self, name: str) -> bool:
         """Returns whether the policy was uploaded from here as it is wanted now."""

@@ -8,7 +8,18 @@ from typing import Any, Dict, List
 from ansible.module_utils.clusterctl_machine import processes, read_text
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.volplugin_layout import HELPERS, SUPERVISOR, SYSTEMD
-from ansible.module_utils.volplugin_supervisor import LEASE, LOCK, REST, TICK, TTL, Record, Store, StoreError, field, foreign_owner
+from ansible.module_utils.volplugin_supervisor import (
+    LEASE,
+    LOCK,
+    REST,
+    TICK,
+    TTL,
+    Record,
+    Store,
+    StoreError,
+    field,
+    foreign_owner,
+)
 
 
 def supervisors_here() -> int:
@@ -45,7 +56,9 @@ class Supervision:
         return "" if holder == self.settings["name"] else holder
 
     def missing(self) -> str:
-        """Returns why no supervisor can be seen, or "". A lease counts only once it has been renewed, because its holder may be dead."""
+        """Returns why no supervisor can be seen, or "". A lease counts only once it has been renewed, because its
+        holder may be dead.
+        """
         if not self.unit or (self.without_lease and supervisors_here()):
             return ""
         versions = set()
@@ -58,7 +71,11 @@ class Supervision:
         def nobody() -> str:
             holder = self.holder()
             runs = supervisors_here() if holder == self.settings["name"] else holder
-            return "" if runs else "no manager runs volsupervisor, so no snapshots are taken: read journalctl -u %s" % SUPERVISOR
+            return (
+                ""
+                if runs
+                else "no manager runs volsupervisor, so no snapshots are taken: read journalctl -u %s" % SUPERVISOR
+            )
 
         still_wrong(unrenewed, TTL + TICK, 0.25)
         return str(still_wrong(nobody, self.settings["verify_wait"] + REST))
@@ -66,9 +83,23 @@ class Supervision:
     def warnings(self) -> List[Dict[str, Any]]:
         here, elsewhere = supervisors_here(), self.elsewhere()
         if self.without_lease and len(self.settings["managers"]) > 1:
-            return [{"code": "volplugin_supervisors", "hint": "clusterctl node update of all managers leaves exactly one",
-                     "message": "this manager starts volsupervisor even if another one runs, which takes snapshots twice"}]
+            return [
+                {
+                    "code": "volplugin_supervisors",
+                    "hint": "clusterctl node update of all managers leaves exactly one",
+                    "message": (
+                        "this manager starts volsupervisor even if another one runs, which takes snapshots twice"
+                    ),
+                }
+            ]
         if here + bool(elsewhere) <= 1:
             return []
-        return [{"code": "volplugin_supervisors", "fault": True, "hint": "stop each volsupervisor here that %s has not started" % SUPERVISOR,
-                 "message": "more than one volsupervisor runs: %d here%s" % (here, " and one on " + elsewhere if elsewhere else "")}]
+        return [
+            {
+                "code": "volplugin_supervisors",
+                "fault": True,
+                "hint": "stop each volsupervisor here that %s has not started" % SUPERVISOR,
+                "message": "more than one volsupervisor runs: %d here%s"
+                % (here, " and one on " + elsewhere if elsewhere else ""),
+            }
+        ]

@@ -2,7 +2,8 @@
 
     supervise NAME PORT COMMAND...
 
-The role installs this file as a program on every manager, so it imports only the standard library. Verify imports it to read the lease.
+The role installs this file as a program on every manager, so it imports only the standard library. Verify imports it to
+read the lease.
 """
 
 import contextlib
@@ -20,14 +21,15 @@ from typing import Any, Dict, List, Optional
 
 FOLDER = "/clusterctl"
 LEASE = FOLDER + "/supervisor"
-# The lock that volsupervisor itself takes after v0.3.0. It has no time limit during its first seconds, so it can outlive its owner for ever.
+# The lock that volsupervisor itself takes after v0.3.0. It has no time limit during its first seconds, so it can
+# outlive its owner for ever.
 LOCK = "/volplugin/users/volsupervisor/volsupervisor"
 LABEL = "clusterctl:"  # The host labels of the supervisors that this program starts begin with it.
 
-TICK = 2       # seconds between two renewals, and the limit of one request
-GRACE = 8      # A supervisor is killed this long after the last renewal, well before the lease ends.
+TICK = 2  # seconds between two renewals, and the limit of one request
+GRACE = 8  # A supervisor is killed this long after the last renewal, well before the lease ends.
 TTL = 20
-REST = 6       # Other managers get this long to take over from a supervisor that has ended.
+REST = 6  # Other managers get this long to take over from a supervisor that has ended.
 LOCK_TTL = 60
 
 Record = Dict[str, Any]

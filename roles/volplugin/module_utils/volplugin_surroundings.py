@@ -13,14 +13,27 @@ from ansible.module_utils.volplugin_policies import mount_of, share_of
 Finding = Tuple[str, str, str]
 
 DEFAULT_ETCD_PORT = 2379
-OTHER_SERVER = "use an IPv4 address or a name in a subnet of a plain network card; the driver takes no router, bond, VLAN or bridge"
+OTHER_SERVER = (
+    "use an IPv4 address or a name in a subnet of a plain network card; the driver takes no router, bond, VLAN or"
+    " bridge"
+)
 
 
 def subnets(node: Any) -> List[Tuple[Any, str, str]]:
-    """Returns (subnet, interface, kind) for each address. A plain network card and the loopback interface have no kind."""
-    return [(ipaddress.ip_interface("%(local)s/%(prefixlen)d" % address).network, link["ifname"], link.get("linkinfo", {}).get("info_kind", ""))
-            for link in json.loads(node.must("ip", "-details", "-json", "address", "show"))
-            for address in link.get("addr_info", []) if "local" in address]
+    """Returns (subnet, interface, kind) for each address.
+
+    A plain network card and the loopback interface have no kind.
+    """
+    return [
+        (
+            ipaddress.ip_interface("%(local)s/%(prefixlen)d" % address).network,
+            link["ifname"],
+            link.get("linkinfo", {}).get("info_kind", ""),
+        )
+        for link in json.loads(node.must("ip", "-details", "-json", "address", "show"))
+        for address in link.get("addr_info", [])
+        if "local" in address
+    ]
 
 
 def addresses_of(server: str) -> List[Any]:
@@ -31,11 +44,17 @@ def addresses_of(server: str) -> List[Any]:
 
 
 def unfit_server(node: Any, server: str) -> str:
-    """Returns why the driver finds no client address for a server, or "". A name that does not resolve is left to the trial volume."""
+    """Returns why the driver finds no client address for a server, or "". A name that does not resolve is left to the
+    trial volume.
+    """
     if ":" in server:
         return "the driver cannot read the IPv6 address %s" % server
     addresses = addresses_of(server)
-    around = [(interface, kind) for subnet, interface, kind in subnets(node) if any(address in subnet for address in addresses)]
+    around = [
+        (interface, kind)
+        for subnet, interface, kind in subnets(node)
+        if any(address in subnet for address in addresses)
+    ]
     if not addresses or any(not kind for _interface, kind in around):
         return ""
     if around:
@@ -44,7 +63,9 @@ def unfit_server(node: Any, server: str) -> str:
 
 
 def unfit_shares(node: Any) -> List[Finding]:
-    """The driver mounts only from a server in a subnet of a plain network card, and refuses the option that would say otherwise."""
+    """The driver mounts only from a server in a subnet of a plain network card, and refuses the option that would say
+    otherwise.
+    """
     found = []
     for name, policy in sorted(node.s["policies"].items()):
         server, _path = share_of(node.s["trials"].get(name) or {})
@@ -55,10 +76,16 @@ def unfit_shares(node: Any) -> List[Finding]:
         else:
             reason, hint = unfit_server(node, server), OTHER_SERVER
         if reason:
-            found.append(("volplugin_share", "volplugin cannot mount the share of the policy %s: %s" % (name, reason), hint))
+            found.append(
+                ("volplugin_share", "volplugin cannot mount the share of the policy %s: %s" % (name, reason), hint)
+            )
     server, _path = share_of(node.s["registry_volume"])
     reason = unfit_server(node, server) if server else ""
-    return found + ([("volplugin_share", "volplugin cannot mount the share in dtr_volume_options: %s" % reason, OTHER_SERVER)] if reason else [])
+    return found + (
+        [("volplugin_share", "volplugin cannot mount the share in dtr_volume_options: %s" % reason, OTHER_SERVER)]
+        if reason
+        else []
+    )
 
 
 def answers_plain_http(host: str) -> bool:
@@ -73,10 +100,19 @@ def answers_plain_http(host: str) -> bool:
 
 
 def plain_etcd(settings: Dict[str, Any]) -> List[Finding]:
-    """`--etcd` adds to the programs' default address. The cluster's own etcd does no harm there, because it speaks only TLS."""
+    """`--etcd` adds to the programs' default address.
+
+    The cluster's own etcd does no harm there, because it speaks only TLS.
+    """
     if settings["store"] and settings["etcd_port"] == DEFAULT_ETCD_PORT:
         return []
     if DEFAULT_ETCD_PORT not in listening() or not any(answers_plain_http(host) for host in ("127.0.0.1", "::1")):
         return []
-    return [("volplugin_plain_etcd", "an etcd without TLS answers on local port %d, and volplugin would take it for its store" % DEFAULT_ETCD_PORT,
-             "stop that etcd, or move it to another port")]
+    return [
+        (
+            "volplugin_plain_etcd",
+            "an etcd without TLS answers on local port %d, and volplugin would take it for its store"
+            % DEFAULT_ETCD_PORT,
+            "stop that etcd, or move it to another port",
+        )
+    ]

@@ -9,7 +9,9 @@ from ansible.module_utils.volplugin_layout import HOME
 
 
 def reason_in(text: str) -> str:
-    """Returns the line that says what is wrong. volcli prints the apiserver's answer first, and then `Error: ` with only the status."""
+    """Returns the line that says what is wrong. volcli prints the apiserver's answer first, and then `Error: ` with
+    only the status.
+    """
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     for number, line in enumerate(lines):
         found = re.search(r'(?:^Error: |level=fatal msg=")(.+?)"?$', line)
@@ -24,7 +26,15 @@ def volcli(apiserver: str, words: List[str], given: str = "", seconds: int = 20)
     """(it worked, what it said). `apiserver`: HOST:PORT. `given` goes to its standard input."""
     command = ["%s/volcli" % HOME, "--apiserver", apiserver] + words
     try:
-        done = subprocess.run(command, input=given, stdout=subprocess.PIPE, stderr=subprocess.PIPE, universal_newlines=True, timeout=seconds, check=False)
+        done = subprocess.run(
+            command,
+            input=given,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            universal_newlines=True,
+            timeout=seconds,
+            check=False,
+        )
     except subprocess.TimeoutExpired:
         return False, "%s did not end within %d s" % (" ".join(["volcli"] + words), seconds)
     except OSError as error:

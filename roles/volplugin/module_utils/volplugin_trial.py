@@ -36,7 +36,10 @@ class Driver:
 
 
 def unreachable(policy: Dict[str, Any], options: Dict[str, Any]) -> str:
-    """Why the server of an NFS share cannot serve; "" when it may. A mount from a dead server would hang for minutes."""
+    """Why the server of an NFS share cannot serve; "" when it may.
+
+    A mount from a dead server would hang for minutes.
+    """
     server, _path = share_of(options)
     if mount_of(policy) != "nfs" or not server or "port=" in str(policy.get("driver") or ""):
         return ""
@@ -50,18 +53,25 @@ def unreachable(policy: Dict[str, Any], options: Dict[str, Any]) -> str:
 class Trial:
     """One volume of a policy.
 
-    Its name holds the node's, so that nodes can be looked at at the same time, and stands for its options: after a mount that failed the driver
-    lets nobody remove the volume, and the next trial goes on with it unless the options are others.
+    Its name holds the node's, so that nodes can be looked at at the same time, and stands for its options: after a
+    mount that failed the driver lets nobody remove the volume, and the next trial goes on with it unless the options
+    are others.
     """
 
     def __init__(self, settings: Dict[str, Any], policy: str) -> None:
         self.settings, self.policy = settings, settings["policies"][policy]
         self.options = dict((key, str(value)) for key, value in (settings["trials"].get(policy) or {}).items())
-        if self.policy.get("unlocked"):  # When the mount of an unlocked volume fails, the driver gives no answer and no reason.
+        if self.policy.get(
+            "unlocked"
+        ):  # When the mount of an unlocked volume fails, the driver gives no answer and no reason.
             self.options.setdefault("unlocked", "false")
         stamp = hashlib.sha256(json.dumps([self.policy, self.options], sort_keys=True).encode()).hexdigest()[:6]
         self.name = policy
-        self.volume = "%s/clusterctl-%s-%s" % (policy, settings["name"].replace(".", "_"), stamp)  # volplugin takes no points.
+        self.volume = "%s/clusterctl-%s-%s" % (
+            policy,
+            settings["name"].replace(".", "_"),
+            stamp,
+        )  # volplugin takes no points.
         self.engine = Engine(timeout=settings["trial_wait"])
         self.driver = Driver(settings["plugin_name"], settings["trial_wait"])
 
@@ -82,7 +92,10 @@ class Trial:
 
     def make(self) -> None:
         if self.volume not in self.driver.volumes():
-            self.engine.post("/volumes/create", {"Name": self.volume, "Driver": self.settings["plugin_name"], "DriverOpts": self.options})
+            self.engine.post(
+                "/volumes/create",
+                {"Name": self.volume, "Driver": self.settings["plugin_name"], "DriverOpts": self.options},
+            )
 
     def mount(self) -> None:
         """The driver counts a mount that fails, too, and has to be told of its end."""

@@ -38,8 +38,12 @@ def verify(node: Node, member: Dict[str, Any]) -> Dict[str, Any]:
 
 def unit_changes(node: Node, wanted: Dict[str, Dict[str, Any]]) -> Dict[str, List[str]]:
     """Returns what an update would do to each daemon. One that the node is still to get has not stopped."""
-    changes = {name: node.differences(daemon) if not daemon["files"] or os.path.exists(SYSTEMD + name) else ["installed " + name]
-               for name, daemon in wanted.items()}
+    changes = {
+        name: (
+            node.differences(daemon) if not daemon["files"] or os.path.exists(SYSTEMD + name) else ["installed " + name]
+        )
+        for name, daemon in wanted.items()
+    }
     supervision = Supervision(node.s)
     # The supervisor of an earlier release exits while another one has volplugin's lock.
     if supervision.without_lease and supervision.elsewhere():
@@ -48,7 +52,10 @@ def unit_changes(node: Node, wanted: Dict[str, Dict[str, Any]]) -> Dict[str, Lis
 
 
 def examine(node: Node, member: Dict[str, Any], fact: Dict[str, Any]) -> List[str]:
-    """One line for each thing that is wrong. Volumes are tried when all else is well and the wanted settings are in effect."""
+    """One line for each thing that is wrong.
+
+    Volumes are tried when all else is well and the wanted settings are in effect.
+    """
     wrong = []
     fact.pop("cause", None)
     fact.update({"cause": member["cause"]} if member.get("cause") else {})
@@ -62,7 +69,9 @@ def examine(node: Node, member: Dict[str, Any], fact: Dict[str, Any]) -> List[st
     wrong += ["%s is not running" % change.partition(" ")[2] for change in changes if change.startswith("started ")]
     if any(change.startswith("started ") for change in changes):
         fact.setdefault("cause", "stopped")
-    fact["changes"] = list(member.get("changes") or []) + [change for change in changes if not change.startswith("started ")]
+    fact["changes"] = list(member.get("changes") or []) + [
+        change for change in changes if not change.startswith("started ")
+    ]
     code, out, _error = node.run(HOME + "/firewall", "check")
     if code != 0:
         fact.setdefault("cause", "store_firewall")
@@ -90,8 +99,16 @@ def stranded_containers(node: Node) -> List[Dict[str, str]]:
         return []
     names = sorted(container.name for container in found)
     shown = ", ".join(names[:5]) + (" and %d more" % (len(names) - 5) if names[5:] else "")
-    return [{"code": "volplugin_containers", "message": "the engine could not start %s for lack of a volume: %s" % (shown, found[0].error[:300]),
-             "hint": "when volplugin is healthy, run systemctl restart %s, and docker start for each container that stays down" % DRIVER}]
+    return [
+        {
+            "code": "volplugin_containers",
+            "message": "the engine could not start %s for lack of a volume: %s" % (shown, found[0].error[:300]),
+            "hint": (
+                "when volplugin is healthy, run systemctl restart %s, and docker start for each container that stays"
+                " down" % DRIVER
+            ),
+        }
+    ]
 
 
 def wrong_settings(node: Node, changes: List[str]) -> List[str]:
@@ -107,7 +124,10 @@ def wrong_settings(node: Node, changes: List[str]) -> List[str]:
 
 
 def forgotten_servers(node: Node) -> List[str]:
-    """A driver is not told of every manager that comes or goes. It must be before the last one that it knows has gone."""
+    """A driver is not told of every manager that comes or goes.
+
+    It must be before the last one that it knows has gone.
+    """
     known, everyone = node.known_servers(), node.all_servers()
     left = [server for server in known if server in everyone]
     if len(left) < len(known) and len(left) < 2:

@@ -5,7 +5,19 @@ import pwd
 from ansible.module_utils.clusterctl_before import is_spared_container, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, remove_container
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.volplugin_layout import APISERVER, CONFIG, DATA, DRIVER, FIREWALL, FIREWALL_WATCH, HOME, SUPERVISOR, SYSTEMD, parts, stopped
+from ansible.module_utils.volplugin_layout import (
+    APISERVER,
+    CONFIG,
+    DATA,
+    DRIVER,
+    FIREWALL,
+    FIREWALL_WATCH,
+    HOME,
+    SUPERVISOR,
+    SYSTEMD,
+    parts,
+    stopped,
+)
 from ansible.module_utils.volplugin_node import USER, Node
 
 
@@ -16,7 +28,9 @@ def wipe(node: Node, level: str) -> None:
         remove_containers(node)
     names = [APISERVER, SUPERVISOR, DRIVER] + ([FIREWALL_WATCH, FIREWALL] if everything else [])
     units = [stopped(name) for name in names]
-    node.apply(parts(units=units, absent=[SYSTEMD + name for name in names] + [HOME, CONFIG, DATA] if everything else []))
+    node.apply(
+        parts(units=units, absent=[SYSTEMD + name for name in names] + [HOME, CONFIG, DATA] if everything else [])
+    )
     if not everything:
         return
     try:
@@ -33,5 +47,7 @@ def remove_containers(node: Node) -> None:
         try:
             remove_container(Engine(timeout=60), container)
         except EngineError as error:
-            raise Problem("removing the container %s, which has a volume of volplugin: %s" % (container[:12], error)) from None
+            raise Problem(
+                "removing the container %s, which has a volume of volplugin: %s" % (container[:12], error)
+            ) from None
         node.changes.append("removed the container %s, which had a volume of volplugin" % container[:12])

@@ -31,14 +31,24 @@ def reply(status: int, value: Any, **headers: str) -> Reply:
 
 def error(status: int, name: str, text: str) -> Reply:
     detail = {"MessageId": "Base.1.4." + name, "Message": text}
-    return reply(status, {"error": {"code": "Base.1.4.GeneralError", "message": "See ExtendedInfo.", "@Message.ExtendedInfo": [detail]}})
+    return reply(
+        status,
+        {"error": {"code": "Base.1.4.GeneralError", "message": "See ExtendedInfo.", "@Message.ExtendedInfo": [detail]}},
+    )
 
 
 def status_of(server: Server) -> Dict[str, Any]:
-    conditions = [{"MessageId": code, "Severity": LEVELS.get(severity, "OK"), "Message": text} for code, severity, text in server.faults]
+    conditions = [
+        {"MessageId": code, "Severity": LEVELS.get(severity, "OK"), "Message": text}
+        for code, severity, text in server.faults
+    ]
     levels = [condition["Severity"] for condition in conditions]
     health = next((level for level in LEVELS.values() if level in levels), "OK")
-    return {"State": "Enabled" if server.presence == "equipped" else "Absent", "Health": health, "Conditions": conditions}
+    return {
+        "State": "Enabled" if server.presence == "equipped" else "Absent",
+        "Health": health,
+        "Conditions": conditions,
+    }
 
 
 class Imc(TlsStandIn):
@@ -58,21 +68,44 @@ class Imc(TlsStandIn):
         return found
 
     def resources(self) -> Dict[str, Dict[str, Any]]:
-        found = {ROOT: {"Id": "RootService", "Name": "Cisco RESTful Root Service", "RedfishVersion": "1.2.0", "Systems": link(ROOT + "/Systems"),
-                        "SessionService": link(ROOT + "/SessionService"), "Links": {"Sessions": link(SESSIONS)}},
-                 ROOT + "/SessionService": {"Id": "SessionService", "Name": "Session Service", "Sessions": link(SESSIONS)},
-                 ROOT + "/Systems": collection(list(self.systems()))}
+        found = {
+            ROOT: {
+                "Id": "RootService",
+                "Name": "Cisco RESTful Root Service",
+                "RedfishVersion": "1.2.0",
+                "Systems": link(ROOT + "/Systems"),
+                "SessionService": link(ROOT + "/SessionService"),
+                "Links": {"Sessions": link(SESSIONS)},
+            },
+            ROOT + "/SessionService": {"Id": "SessionService", "Name": "Session Service", "Sessions": link(SESSIONS)},
+            ROOT + "/Systems": collection(list(self.systems())),
+        }
         for number, (path, server) in enumerate(self.systems().items(), 1):
             chassis = "%s/Chassis/%d" % (ROOT, number)
-            cards = {"%s/EthernetInterfaces/%d" % (path, n): {"Id": str(n), "Name": "eth%d" % n, "MACAddress": mac} for n, mac in enumerate(server.macs)}
+            cards = {
+                "%s/EthernetInterfaces/%d" % (path, n): {"Id": str(n), "Name": "eth%d" % n, "MACAddress": mac}
+                for n, mac in enumerate(server.macs)
+            }
             found.update(cards)
             found[path + "/EthernetInterfaces"] = collection(list(cards))
             found[path] = {
-                "Id": path.rpartition("/")[2], "Name": server.model, "Model": server.model, "Manufacturer": "Cisco Systems Inc", "SystemType": "Physical",
-                "SerialNumber": server.serial, "UUID": server.uuid.upper(), "Status": status_of(server), "IndicatorLED": "Lit" if server.lamp else "Off",
-                "PowerState": "PoweringOff" if server.unknown_power else server.power.title(), "Links": {"Chassis": [link(chassis)]},
-                "Boot": {"BootSourceOverrideEnabled": "Disabled", "BootSourceOverrideTarget": "None"}, "EthernetInterfaces": link(path + "/EthernetInterfaces"),
-                "Actions": {"#ComputerSystem.Reset": {"target": path + RESET, "ResetType@Redfish.AllowableValues": list(ORDERS)}}}
+                "Id": path.rpartition("/")[2],
+                "Name": server.model,
+                "Model": server.model,
+                "Manufacturer": "Cisco Systems Inc",
+                "SystemType": "Physical",
+                "SerialNumber": server.serial,
+                "UUID": server.uuid.upper(),
+                "Status": status_of(server),
+                "IndicatorLED": "Lit" if server.lamp else "Off",
+                "PowerState": "PoweringOff" if server.unknown_power else server.power.title(),
+                "Links": {"Chassis": [link(chassis)]},
+                "Boot": {"BootSourceOverrideEnabled": "Disabled", "BootSourceOverrideTarget": "None"},
+                "EthernetInterfaces": link(path + "/EthernetInterfaces"),
+                "Actions": {
+                    "#ComputerSystem.Reset": {"target": path + RESET, "ResetType@Redfish.AllowableValues": list(ORDERS)}
+                },
+            }
             found[chassis] = {"ChassisType": "Rack", "SerialNumber": server.serial}
             if server.chassis:
                 enclosure = "%s/Chassis/%s" % (ROOT, server.chassis)

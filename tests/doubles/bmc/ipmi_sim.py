@@ -54,7 +54,7 @@ class IpmiSim(StandIn):
 
     def __init__(self, servers: List[Server], user: str = "ops", password: str = "s3cret&<pass>") -> None:
         super().__init__(servers, user, password)
-        self.server, = self.servers
+        (self.server,) = self.servers
         self.answer_after = 0.0
         self.folder = tempfile.TemporaryDirectory(prefix="ipmi-sim-")
         self.hooks = socketserver.TCPServer(("127.0.0.1", 0), self.on_hook)  # type: ignore[arg-type]
@@ -65,13 +65,19 @@ class IpmiSim(StandIn):
         folder, fru = pathlib.Path(self.folder.name), fru_of(self.server)
         (folder / "hook").write_text(HOOK % self.hooks.server_address[1])
         guid = uuid.UUID(self.server.uuid or "0" * 32).bytes_le.hex()
-        (folder / "lan.conf").write_text(CONFIGURATION.format(port=self.port, hook=folder / "hook", user=user, password=password, guid=guid))
+        (folder / "lan.conf").write_text(
+            CONFIGURATION.format(port=self.port, hook=folder / "hook", user=user, password=password, guid=guid)
+        )
         (folder / "commands").write_text(COMMANDS.format(size=len(fru), fru=" ".join("0x%02x" % byte for byte in fru)))
         command = ["ipmi_sim", "-n", "-c", folder / "lan.conf", "-f", folder / "commands", "-s", folder]
-        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        self.process = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", *command], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL
+        )
         deadline = time.monotonic() + 60
         while " 0100007F:%04X " % self.port not in pathlib.Path("/proc/net/udp").read_text():
-            assert self.process.poll() is None and time.monotonic() < deadline, "ipmi_sim does not start; scripts/setup installs it"
+            assert (
+                self.process.poll() is None and time.monotonic() < deadline
+            ), "ipmi_sim does not start; scripts/setup installs it"
             time.sleep(0.01)
 
     def on_hook(self, connection: socket.socket, *_: Any) -> None:
@@ -89,8 +95,31 @@ class IpmiSim(StandIn):
     @property
     def open_logins(self) -> int:
         """Asks the simulator, and leaves out the login that asks."""
-        said = subprocess.run(["ipmitool", "-I", "lanplus", "-C", "3", "-H", "127.0.0.1", "-p", str(self.port), "-U", self.user, "-E", "-L", "USER",
-                               "session", "info", "active"], env={"IPMI_PASSWORD": self.password}, capture_output=True, text=True, check=True).stdout
+        said = subprocess.run(
+            [
+                "ipmitool",
+                "-I",
+                "lanplus",
+                "-C",
+                "3",
+                "-H",
+                "127.0.0.1",
+                "-p",
+                str(self.port),
+                "-U",
+                self.user,
+                "-E",
+                "-L",
+                "USER",
+                "session",
+                "info",
+                "active",
+            ],
+            env={"IPMI_PASSWORD": self.password},
+            capture_output=True,
+            text=True,
+            check=True,
+        ).stdout
         return int(re.findall(r"active sessions\s*: (\d+)", said)[0]) - 1
 
     def close(self) -> None:

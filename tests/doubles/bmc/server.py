@@ -13,6 +13,7 @@ LAB = pathlib.Path(__file__).resolve().parents[3] / "scripts" / "lab"
 
 def lab_switch(node: str, env: Optional[Dict[str, str]] = None) -> Callable[[bool], None]:
     """Returns a hook that cuts or starts a node of the lab."""
+
     def switch(on: bool) -> None:
         subprocess.run([str(LAB), "start" if on else "kill", node], env=env, check=True, stdout=subprocess.DEVNULL)
 
@@ -59,6 +60,7 @@ class StandIn:
 
     def obey(self, server: Server, order: str) -> None:
         """Returns at once. The power changes when the lag has passed and the hook has returned."""
+
         def switch() -> None:
             time.sleep(server.lag)
             power = "on" if order == "on" else "off"

@@ -45,8 +45,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True
             return
         self.send_response(reply.status)
-        for name, value in {"Content-Length": str(len(reply.body)), "Connection": "close" if self.close_connection else "keep-alive",
-                            **reply.headers}.items():
+        for name, value in {
+            "Content-Length": str(len(reply.body)),
+            "Connection": "close" if self.close_connection else "keep-alive",
+            **reply.headers,
+        }.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(reply.body)
@@ -68,7 +71,9 @@ class Listener(http.server.ThreadingHTTPServer):
 
 
 class TlsStandIn(StandIn):
-    def __init__(self, servers: List[Server], user: str = "ops", password: str = "s3cret&<pass>", port: int = 0) -> None:
+    def __init__(
+        self, servers: List[Server], user: str = "ops", password: str = "s3cret&<pass>", port: int = 0
+    ) -> None:
         super().__init__(servers, user, password)
         self.requests: List[Request] = []
         self.logins: List[str] = []
@@ -83,11 +88,17 @@ class TlsStandIn(StandIn):
         threading.Thread(target=self.listener.serve_forever, args=(0.02,), daemon=True).start()
 
     def new_certificate(self, old_tls: bool = False) -> None:
-        """The certificate signs itself, so it also serves as the CA. With `old_tls`, the server speaks nothing newer than TLS 1.0."""
+        """The certificate signs itself, so it also serves as the CA. With `old_tls`, the server speaks nothing newer
+        than TLS 1.0.
+        """
         key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.timezone.utc)
         name, day = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "stand-in")]), datetime.timedelta(days=1)
-        builder = x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), now - day, now + day)
-        builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]), False)
+        builder = x509.CertificateBuilder(
+            name, name, key.public_key(), x509.random_serial_number(), now - day, now + day
+        )
+        builder = builder.add_extension(
+            x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]), False
+        )
         certificate = builder.sign(key, hashes.SHA256())
         self.ca = certificate.public_bytes(serialization.Encoding.PEM).decode()
         self.fingerprint = hashlib.sha256(certificate.public_bytes(serialization.Encoding.DER)).hexdigest()
@@ -98,7 +109,12 @@ class TlsStandIn(StandIn):
                 context.minimum_version = context.maximum_version = ssl.TLSVersion.TLSv1
             context.set_ciphers("DEFAULT:@SECLEVEL=0")
         with tempfile.NamedTemporaryFile() as both:
-            both.write(key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()) + self.ca.encode())
+            both.write(
+                key.private_bytes(
+                    serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+                )
+                + self.ca.encode()
+            )
             both.flush()
             context.load_cert_chain(both.name)
         self.context = context

@@ -1,7 +1,7 @@
 """Sends HTTPS requests to one BMC, and to nobody else: http.client follows no redirect and knows no proxy.
 
-Each request has a connection of its own, whose certificate is checked before anything is sent. So a BMC that closes idle connections
-never makes an order look lost.
+Each request has a connection of its own, whose certificate is checked before anything is sent. So a BMC that closes
+idle connections never makes an order look lost.
 """
 
 import contextlib
@@ -42,7 +42,9 @@ def tls_context(bmc: Bmc, ca: str) -> ssl.SSLContext:
     try:
         context.load_verify_locations(cadata=ca.encode("ascii", "ignore").decode())
     except (ssl.SSLError, ValueError):
-        raise Problem("bmc_certificate", "the CA of %s is no certificate in PEM format" % bmc.name, "give another file") from None
+        raise Problem(
+            "bmc_certificate", "the CA of %s is no certificate in PEM format" % bmc.name, "give another file"
+        ) from None
     context.verify_flags |= ssl.VerifyFlags["VERIFY_X509_PARTIAL_CHAIN"]  # The CA may be an intermediate one.
     return context
 
@@ -73,10 +75,16 @@ class Https:
             return context.wrap_socket(plain, server_hostname=bmc.host)
         except ssl.SSLCertVerificationError as error:
             with self.handshake(tls_context(bmc, "")) as unchecked:
-                raise self.distrust(unchecked, "does not fit its CA (%s)" % bmc.words(error.verify_message).rstrip(".")) from None
+                raise self.distrust(
+                    unchecked, "does not fit its CA (%s)" % bmc.words(error.verify_message).rstrip(".")
+                ) from None
         except ssl.SSLError as error:
-            hint = "check its port" if bmc.old_tls else "check its port, or allow old TLS if its firmware has no TLS 1.2"
-            raise Problem("bmc_unreachable", "TLS with %s at %s has failed (%s)" % (bmc.name, bmc.address, reason_of(error)), hint) from None
+            hint = (
+                "check its port" if bmc.old_tls else "check its port, or allow old TLS if its firmware has no TLS 1.2"
+            )
+            raise Problem(
+                "bmc_unreachable", "TLS with %s at %s has failed (%s)" % (bmc.name, bmc.address, reason_of(error)), hint
+            ) from None
         except OSError as error:
             raise bmc.unreachable(reason_of(error)) from None
         finally:
@@ -84,7 +92,12 @@ class Https:
 
     def distrust(self, connection: ssl.SSLSocket, why: str) -> Problem:
         seen = fingerprint_of(connection)
-        return Problem("bmc_certificate", "the certificate of %s %s" % (self.bmc.name, why), "its fingerprint is " + seen, fingerprint=seen)
+        return Problem(
+            "bmc_certificate",
+            "the certificate of %s %s" % (self.bmc.name, why),
+            "its fingerprint is " + seen,
+            fingerprint=seen,
+        )
 
     def connect(self) -> ssl.SSLSocket:
         """Returns a connection that may carry the password."""
@@ -94,8 +107,18 @@ class Https:
         with connection:
             raise self.distrust(connection, "is not the one that was accepted" if pin else "has not been accepted yet")
 
-    def request(self, method: str, path: str, body: Optional[bytes], headers: Dict[str, str], connection: Optional[ssl.SSLSocket] = None) -> Answer:
-        """Raises Lost if the request may have arrived, and another Problem if it has not. `connection` comes from `connect`."""
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: Optional[bytes],
+        headers: Dict[str, str],
+        connection: Optional[ssl.SSLSocket] = None,
+    ) -> Answer:
+        """Raises Lost if the request may have arrived, and another Problem if it has not.
+
+        `connection` comes from `connect`.
+        """
         client = http.client.HTTPConnection(self.bmc.host, self.bmc.port)
         client.auto_open = 0
         client.sock = checked = connection or self.connect()
@@ -112,7 +135,9 @@ class Https:
         timer.daemon = True
         try:
             timer.start()
-            client.request(method, path, body, dict(headers, Host=self.bmc.address.removesuffix(":443"), Connection="close"))
+            client.request(
+                method, path, body, dict(headers, Host=self.bmc.address.removesuffix(":443"), Connection="close")
+            )
             with client.getresponse() as response:
                 answer = Answer(response.status, response.read(self.most_bytes + 1), response.getheader("ETag", ""))
                 if len(answer.body) > self.most_bytes:
@@ -121,7 +146,9 @@ class Https:
                     raise http.client.IncompleteRead(b"")
             return answer
         except (OSError, ValueError, http.client.HTTPException) as error:
-            raise Lost.after(self.bmc.unreachable("timed out" if late.is_set() else "its answer broke off: " + reason_of(error))) from None
+            raise Lost.after(
+                self.bmc.unreachable("timed out" if late.is_set() else "its answer broke off: " + reason_of(error))
+            ) from None
         finally:
             timer.cancel()
             client.close()

@@ -1,6 +1,7 @@
 """Reads the lease of the controller that has started the run, so that one that has lost the lead sends no order.
 
-A BMC has no gate. The run's shim reads the same file only five times a second, and after a pause of the whole machine it may wake too late.
+A BMC has no gate. The run's shim reads the same file only five times a second, and after a pause of the whole machine
+it may wake too late.
 """
 
 import json
@@ -40,4 +41,8 @@ class Lease:
         boot = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text(encoding="utf-8").strip()
         ours = len(words) == 3 and words[0] == boot and words[2:] == self.epoch and words[1].isdigit()
         if not ours or time.clock_gettime(time.CLOCK_BOOTTIME) * 1000 >= int(words[1]):
-            raise Problem("other_controller", "this controller no longer leads, so it sends no order to %s" % bmc, "ask the leader")
+            raise Problem(
+                "other_controller",
+                "this controller no longer leads, so it sends no order to %s" % bmc,
+                "ask the leader",
+            )

@@ -47,12 +47,15 @@ class NotYet(Problem):
 
 
 def one_line(value: Any, longest: int = LONGEST_NAME) -> str:
-    """Returns a BMC's text without line breaks, colours or other control characters. Anything but text and numbers becomes ""."""
+    """Returns a BMC's text without line breaks, colours or other control characters.
+
+    Anything but text and numbers becomes "".
+    """
     if isinstance(value, bool) or not isinstance(value, (str, int)):
         return ""
-    text = re.sub(r"\x1b\[[0-9;]*[A-Za-z]", "", str(value)[:20 * longest])
+    text = re.sub(r"\x1b\[[0-9;]*[A-Za-z]", "", str(value)[: 20 * longest])
     text = " ".join("".join(letter if letter.isprintable() else " " for letter in text).split())
-    return text if len(text) <= longest else text[:longest - 3] + "..."
+    return text if len(text) <= longest else text[: longest - 3] + "..."
 
 
 def xml_attribute(text: str) -> str:
@@ -77,20 +80,39 @@ class Bmc:
     def of(given: Any) -> "Bmc":
         if not isinstance(given, Mapping):
             raise BadArguments("bmc must be a mapping with name, url, user and password")
-        text = {key: "" if given.get(key) is None else "%s" % given[key] for key in ("name", "url", "user", "password", "fingerprint", "ca", "cipher_suite")}
+        text = {
+            key: "" if given.get(key) is None else "%s" % given[key]
+            for key in ("name", "url", "user", "password", "fingerprint", "ca", "cipher_suite")
+        }
         try:
             url = urllib.parse.urlsplit(text["url"])
             port = url.port or PORTS[url.scheme]
-            if url.scheme not in PORTS or "@" in url.netloc or url.path.strip("/") or not re.fullmatch(r"[\w:][\w.:%-]*", url.hostname or "", re.ASCII):
+            if (
+                url.scheme not in PORTS
+                or "@" in url.netloc
+                or url.path.strip("/")
+                or not re.fullmatch(r"[\w:][\w.:%-]*", url.hostname or "", re.ASCII)
+            ):
                 raise ValueError
         except (ValueError, KeyError):
-            raise BadArguments("the url of a BMC must be ucsm://HOST, redfish://HOST or ipmi://HOST, with an optional :PORT") from None
+            raise BadArguments(
+                "the url of a BMC must be ucsm://HOST, redfish://HOST or ipmi://HOST, with an optional :PORT"
+            ) from None
         if not re.fullmatch(r"[0-9]{0,2}", text["cipher_suite"]):
             raise BadArguments("the cipher_suite of a BMC must be a number, such as 3 or 17")
         # Suite 0 would let anybody in without a password, so 0 stands for the default.
-        return Bmc(one_line(text["name"] or url.hostname), url.scheme, url.hostname or "", port, text["user"], text["password"],
-                   text["fingerprint"].replace(":", "").strip().lower(), text["ca"], str(given.get("old_tls")).lower() == "true",
-                   int(text["cipher_suite"] or 0) or 3)
+        return Bmc(
+            one_line(text["name"] or url.hostname),
+            url.scheme,
+            url.hostname or "",
+            port,
+            text["user"],
+            text["password"],
+            text["fingerprint"].replace(":", "").strip().lower(),
+            text["ca"],
+            str(given.get("old_tls")).lower() == "true",
+            int(text["cipher_suite"] or 0) or 3,
+        )
 
     @property
     def address(self) -> str:
@@ -101,32 +123,47 @@ class Bmc:
         return base64.b64encode(("%s:%s" % (self.user, self.password)).encode()).decode()
 
     def words(self, said: Any) -> str:
-        """Returns free text of the BMC as one line. Some error messages repeat the request, so the password is taken out."""
+        """Returns free text of the BMC as one line.
+
+        Some error messages repeat the request, so the password is taken out.
+        """
         if isinstance(said, str) and self.password:
             for form in (self.basic, xml_attribute(self.password), self.password):
                 said = said.replace(form, "********")
         return one_line(said, LONGEST_TEXT)
 
     def unreachable(self, why: str) -> Problem:
-        return Problem("bmc_unreachable", "%s does not answer at %s (%s)" % (self.name, self.address, why), "check its address and the network")
+        return Problem(
+            "bmc_unreachable",
+            "%s does not answer at %s (%s)" % (self.name, self.address, why),
+            "check its address and the network",
+        )
 
     def login_refused(self, said: Any) -> Problem:
-        return Problem("bmc_login", "%s has refused the login of %s (%s)" % (self.name, one_line(self.user), self.words(said)),
-                       "check the user and the password")
+        return Problem(
+            "bmc_login",
+            "%s has refused the login of %s (%s)" % (self.name, one_line(self.user), self.words(said)),
+            "check the user and the password",
+        )
 
     def busy(self, said: Any) -> Problem:
-        return Problem("bmc_busy", "%s is busy (%s)" % (self.name, self.words(said)), "end other logins there, or try again later")
+        return Problem(
+            "bmc_busy", "%s is busy (%s)" % (self.name, self.words(said)), "end other logins there, or try again later"
+        )
 
     def refused(self, said: Any) -> Problem:
         return Problem("bmc_refused", "%s has refused: %s" % (self.name, self.words(said) or "it gave no reason"))
 
     def garbled(self, what: str) -> Lost:
-        return Lost("%s has answered %s" % (self.name, what), "check that %s://%s is right" % (self.protocol, self.address))
+        return Lost(
+            "%s has answered %s" % (self.name, what), "check that %s://%s is right" % (self.protocol, self.address)
+        )
 
 
 @dataclasses.dataclass
 class Machine:
     """A machine is described as its BMC sees it."""
+
     place: str
     serial: str = ""
     uuid: str = ""

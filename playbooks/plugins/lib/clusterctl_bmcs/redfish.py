@@ -1,6 +1,7 @@
 """Speaks Redfish, to a Cisco IMC or any other BMC.
 
-Each request carries the password (Basic authentication). An IMC allows only four logins, and some of its releases do not say how to end one.
+Each request carries the password (Basic authentication). An IMC allows only four logins, and some of its releases do
+not say how to end one.
 """
 
 import json
@@ -17,7 +18,8 @@ MOST_BYTES = 4 << 20
 MOST_MEMBERS = 256
 MOST_PAGES = 32
 MOST_CHASSIS = 4
-# The first type that the BMC lists is sent. Cray's "Off" is left out, because Redfish does not say whether it is graceful.
+# The first type that the BMC lists is sent. Cray's "Off" is left out, because Redfish does not say whether it is
+# graceful.
 RESETS = {"off": ("ForceOff",), "shutdown": ("GracefulShutdown", "PushPowerButton"), "on": ("On", "ForceOn")}
 # With these message ids, iLO and iDRAC turn an order down while they are busy with the last one.
 NOT_READY = (".InvalidOperationForSystemState", ".SYS518")
@@ -56,7 +58,10 @@ def is_dell(resource: Dict[str, Any]) -> bool:
 
 
 def serial_of(resource: Dict[str, Any]) -> str:
-    """Returns the serial that DMI shows. Dell has that in SKU and the board's number in SerialNumber. Other makers have a part number in SKU."""
+    """Returns the serial that DMI shows.
+
+    Dell has that in SKU and the board's number in SerialNumber. Other makers have a part number in SKU.
+    """
     tag = one_line(resource.get("SKU"))
     return tag if is_dell(resource) and usable(tag) else one_line(resource.get("SerialNumber"))
 
@@ -75,8 +80,15 @@ def lamp_change(resource: Dict[str, Any], on: bool) -> Dict[str, Any]:
 
 def machine_of(path: str, system: Dict[str, Any]) -> Machine:
     power = "Absent" if at(system, "Status", "State") == "Absent" else one_line(system.get("PowerState"))
-    return Machine(path, serial_of(system), one_line(system.get("UUID")).lower(), one_line(system.get("Model")),
-                   power=POWERS.get(power, UNKNOWN), power_said="PowerState is " + (power or "missing"), source=system)
+    return Machine(
+        path,
+        serial_of(system),
+        one_line(system.get("UUID")).lower(),
+        one_line(system.get("Model")),
+        power=POWERS.get(power, UNKNOWN),
+        power_said="PowerState is " + (power or "missing"),
+        source=system,
+    )
 
 
 class Redfish(Driver):
@@ -92,11 +104,19 @@ class Redfish(Driver):
             raise self.bmc.garbled("without a link that Redfish requires")
         try:
             url = urllib.parse.urlsplit(link)
-            own = not (url.scheme or url.netloc) or (url.scheme, url.hostname, url.port or 443) == ("https", self.bmc.host, self.bmc.port)
+            own = not (url.scheme or url.netloc) or (url.scheme, url.hostname, url.port or 443) == (
+                "https",
+                self.bmc.host,
+                self.bmc.port,
+            )
         except ValueError:
             own = False
         if not own or not re.match(r"/(?!/)", url.path):
-            raise Problem("bmc_refused", "%s links to %s, which is not on %s and is not followed" % (self.bmc.name, self.bmc.words(link), self.bmc.address))
+            raise Problem(
+                "bmc_refused",
+                "%s links to %s, which is not on %s and is not followed"
+                % (self.bmc.name, self.bmc.words(link), self.bmc.address),
+            )
         return url.path + ("?" + url.query if url.query else "")
 
     def request(self, method: str, path: str, value: Optional[Dict[str, Any]] = None, etag: str = "") -> Answer:
@@ -135,7 +155,11 @@ class Redfish(Driver):
         if status == 401:
             return self.bmc.login_refused(said)
         if 300 <= status < 400:
-            return Problem("bmc_refused", "%s redirects (HTTP %d), which is not followed" % (self.bmc.name, status), "give the address of the BMC itself")
+            return Problem(
+                "bmc_refused",
+                "%s redirects (HTTP %d), which is not followed" % (self.bmc.name, status),
+                "give the address of the BMC itself",
+            )
         if status >= 500 and status != 501:
             return Lost("%s has failed with %s" % (self.bmc.name, said))
         return Withheld(refusal.code, refusal.what, http_status=str(status)) if status in (403, 404, 501) else refusal
@@ -157,7 +181,10 @@ class Redfish(Driver):
             return {}
 
     def dispensable(self, link: Any) -> Dict[str, Any]:
-        """Returns nothing for a resource that the BMC fails to deliver. Only a refused login or a lost connection is a problem."""
+        """Returns nothing for a resource that the BMC fails to deliver.
+
+        Only a refused login or a lost connection is a problem.
+        """
         if not link:
             return {}
         answer = self.request("GET", self.path_of(link))
@@ -184,6 +211,7 @@ class Redfish(Driver):
 
     def housing(self, machine: Machine) -> Tuple[Dict[str, Any], Dict[str, Any]]:
         """Returns the machine's own chassis and the enclosure that it shares with others. Either may be empty."""
+
         def is_shared(chassis: Dict[str, Any]) -> bool:
             return chassis.get("ChassisType") == "Enclosure" and not same_serial(serial_of(chassis), machine.serial)
 
@@ -191,7 +219,9 @@ class Redfish(Driver):
         own: Dict[str, Any] = next((chassis for chassis in linked if not is_shared(chassis)), {})
         outer = self.optional(at(own or at(linked, 0), "Links", "ContainedBy"))
         # A rack server can be contained too, by its rack.
-        if outer.get("ChassisType") == "Enclosure" or (outer and FORMS.get(one_line(own.get("ChassisType"))) == "blade"):
+        if outer.get("ChassisType") == "Enclosure" or (
+            outer and FORMS.get(one_line(own.get("ChassisType"))) == "blade"
+        ):
             return own or linked[0], outer
         # The systems of a Cisco S3260 or an HPE Apollo link straight to their enclosure.
         return own, next(filter(is_shared, linked), {})
@@ -211,22 +241,39 @@ class Redfish(Driver):
                 machine.slot = one_line(at(chassis, "Location", "PartLocation", "LocationOrdinalValue"))
             machine.macs = self.macs(machine)
             # The rollup of an enclosure includes the faults of its other blades.
-            machine.faults = (self.faults("system", machine.source, "Health", "HealthRollup") or self.faults("chassis", chassis, "Health", "HealthRollup"))
+            machine.faults = self.faults("system", machine.source, "Health", "HealthRollup") or self.faults(
+                "chassis", chassis, "Health", "HealthRollup"
+            )
             machine.faults += self.faults("enclosure", enclosure, "Health")
         return machines
 
     def faults(self, part: str, resource: Dict[str, Any], *summaries: str) -> List[Dict[str, str]]:
         """Newer BMCs list their conditions. Older ones give only one word for the whole."""
-        listed = [(at(entry, "MessageId"), one_line(at(entry, "Severity")), at(entry, "Message")) for entry in items(at(resource, "Status", "Conditions"))]
-        found = [{"code": one_line(code), "severity": SEVERITIES[level], "text": self.bmc.words(text)} for code, level, text in listed if level in SEVERITIES]
+        listed = [
+            (at(entry, "MessageId"), one_line(at(entry, "Severity")), at(entry, "Message"))
+            for entry in items(at(resource, "Status", "Conditions"))
+        ]
+        found = [
+            {"code": one_line(code), "severity": SEVERITIES[level], "text": self.bmc.words(text)}
+            for code, level, text in listed
+            if level in SEVERITIES
+        ]
         levels = [one_line(at(resource, "Status", name)) for name in summaries]
-        worst = [{"code": "Health", "severity": severity, "text": "the health of the %s is %s" % (part, level)}
-                 for level, severity in SEVERITIES.items() if level in levels]
+        worst = [
+            {"code": "Health", "severity": severity, "text": "the health of the %s is %s" % (part, level)}
+            for level, severity in SEVERITIES.items()
+            if level in levels
+        ]
         return found or worst[:1]
 
     def reset_types(self, system: Dict[str, Any]) -> List[str]:
-        """Returns the types that the system lists itself or in an ActionInfo, which is read only once. Not every BMC lists any."""
-        listed, link = at(reset_of(system), "ResetType@Redfish.AllowableValues"), one_line(at(reset_of(system), "@Redfish.ActionInfo"), 500)
+        """Returns the types that the system lists itself or in an ActionInfo, which is read only once.
+
+        Not every BMC lists any.
+        """
+        listed, link = at(reset_of(system), "ResetType@Redfish.AllowableValues"), one_line(
+            at(reset_of(system), "@Redfish.ActionInfo"), 500
+        )
         if not listed:
             if link not in self.action_infos:
                 self.action_infos[link] = self.dispensable(link)
@@ -253,7 +300,11 @@ class Redfish(Driver):
             raise self.bmc.refused("%s offers no reset" % machine.place)
         offered = [name for name in RESETS[action] if name in listed]
         if action == "shutdown" and listed and not offered:
-            raise Problem("bmc_refused", "%s offers no graceful shutdown of %s" % (self.bmc.name, machine.place), "add --cut-power to switch it off at once")
+            raise Problem(
+                "bmc_refused",
+                "%s offers no graceful shutdown of %s" % (self.bmc.name, machine.place),
+                "add --cut-power to switch it off at once",
+            )
         self.send("POST", self.path_of(target), {"ResetType": (offered or RESETS[action])[0]})
 
     def switch_lamp(self, machine: Machine, on: bool) -> None:

@@ -1,6 +1,7 @@
 """Turns the signals of a cancel into an exception, so that a login is ended before the process is.
 
-Without a handler, TERM skips every `finally`. The shim of a run repeats TERM until it sends KILL, so only the first one counts.
+Without a handler, TERM skips every `finally`. The shim of a run repeats TERM until it sends KILL, so only the first one
+counts.
 """
 
 import contextlib
@@ -56,7 +57,9 @@ def orderly() -> Iterator[None]:
         yield
         return
     STATE.received, STATE.raised = 0, False
-    before = {number: signal.signal(number, on_signal) for number in SIGNALS if signal.getsignal(number) != signal.SIG_IGN}
+    before = {
+        number: signal.signal(number, on_signal) for number in SIGNALS if signal.getsignal(number) != signal.SIG_IGN
+    }
     try:
         yield
     finally:

@@ -1,4 +1,7 @@
-"""Speaks the XML API of Cisco UCS Manager. A machine is switched through its service profile, never through its own BMC."""
+"""Speaks the XML API of Cisco UCS Manager.
+
+A machine is switched through its service profile, never through its own BMC.
+"""
 
 import contextlib
 import re
@@ -51,7 +54,11 @@ def parse_strictly(text: str) -> List[Element]:
 
 
 def parse(body: bytes) -> List[Element]:
-    """Returns all elements, the root first. UCS Manager does not always escape what people have typed into descriptions."""
+    """Returns all elements, the root first.
+
+    UCS Manager does not always escape what people have typed into descriptions.
+    """
+
     def mend(value: "re.Match[str]") -> str:
         return re.sub(r"&(?!(?:amp|lt|gt|quot|apos);)", "&amp;", value[0]).replace("<", "&lt;")
 
@@ -63,7 +70,10 @@ def parse(body: bytes) -> List[Element]:
 
 
 def ancestors(dn: str) -> Iterator[str]:
-    """Yields the DN and those above it, the nearest first. Whole steps are compared, so blade-1 is not above blade-10."""
+    """Yields the DN and those above it, the nearest first.
+
+    Whole steps are compared, so blade-1 is not above blade-10.
+    """
     steps = dn.split("/", 16)
     for count in range(len(steps), 0, -1):
         yield "/".join(steps[:count])
@@ -73,9 +83,18 @@ def machine_of(element: Element) -> Machine:
     said = element.attributes
     power, presence, form = said.get("operPower", ""), said.get("presence", ""), FORMS[element.tag]
     believed = power in (ON, OFF) and presence.startswith("equipped")
-    return Machine(one_line(said.get("dn")), one_line(said.get("serial")), one_line(said.get("uuid")).lower(), one_line(said.get("model")), form,
-                   slot=one_line(said.get("slotId")) if form == "blade" else "", profile=one_line(said.get("assignedToDn", "").rpartition("/ls-")[2]),
-                   power=power if believed else UNKNOWN, power_said="operPower is %s, presence is %s" % (one_line(power), one_line(presence)), source=said)
+    return Machine(
+        one_line(said.get("dn")),
+        one_line(said.get("serial")),
+        one_line(said.get("uuid")).lower(),
+        one_line(said.get("model")),
+        form,
+        slot=one_line(said.get("slotId")) if form == "blade" else "",
+        profile=one_line(said.get("assignedToDn", "").rpartition("/ls-")[2]),
+        power=power if believed else UNKNOWN,
+        power_said="operPower is %s, presence is %s" % (one_line(power), one_line(presence)),
+        source=said,
+    )
 
 
 class UcsManager(Driver):
@@ -83,9 +102,13 @@ class UcsManager(Driver):
         super().__init__(bmc)
         self.https, self.cookie, self.renewed = Https(bmc, MOST_BYTES), "", False
 
-    def post(self, method: str, inner: str = "", connection: Optional[ssl.SSLSocket] = None, /, **attributes: str) -> List[Element]:
+    def post(
+        self, method: str, inner: str = "", connection: Optional[ssl.SSLSocket] = None, /, **attributes: str
+    ) -> List[Element]:
         self.requests += 1
-        answer = self.https.request("POST", "/nuova", xml(method, inner, **attributes).encode(), {"Content-Type": "text/xml"}, connection)
+        answer = self.https.request(
+            "POST", "/nuova", xml(method, inner, **attributes).encode(), {"Content-Type": "text/xml"}, connection
+        )
         if answer.status == 503:
             raise self.bmc.busy("HTTP 503")
         if answer.status != 200:
@@ -93,7 +116,9 @@ class UcsManager(Driver):
         try:
             elements = parse(answer.body)
         except (ValueError, LookupError, expat.ExpatError) as error:
-            raise self.bmc.garbled(str(error) if isinstance(error, ValueError) else "with something that is not XML") from None
+            raise self.bmc.garbled(
+                str(error) if isinstance(error, ValueError) else "with something that is not XML"
+            ) from None
         root = elements[0]
         if root.attributes.get("errorCode", "0") != "0":
             raise self.failure(root.attributes["errorCode"], root.attributes.get("errorDescr", ""))
@@ -104,12 +129,18 @@ class UcsManager(Driver):
     def failure(self, code: str, text: str) -> Problem:
         said = "error %s: %s" % (code, text.replace(self.cookie, "********") if self.cookie else text)
         if code == BAD_COOKIE:
-            return Expired("bmc_login", "%s has ended the login (%s)" % (self.bmc.name, self.bmc.words(said)), "try again")
-        return {WRONG_PASSWORD: self.bmc.login_refused, TOO_MANY_LOGINS: self.bmc.busy}.get(code, self.bmc.refused)(said)
+            return Expired(
+                "bmc_login", "%s has ended the login (%s)" % (self.bmc.name, self.bmc.words(said)), "try again"
+            )
+        return {WRONG_PASSWORD: self.bmc.login_refused, TOO_MANY_LOGINS: self.bmc.busy}.get(code, self.bmc.refused)(
+            said
+        )
 
     def login(self) -> None:
         with self.https.connect() as connection, shielded():
-            self.cookie = self.post("aaaLogin", "", connection, inName=self.bmc.user, inPassword=self.bmc.password)[0].attributes.get("outCookie", "")
+            self.cookie = self.post("aaaLogin", "", connection, inName=self.bmc.user, inPassword=self.bmc.password)[
+                0
+            ].attributes.get("outCookie", "")
         if not self.cookie:
             raise self.bmc.garbled("the login without a cookie")
 
@@ -132,7 +163,9 @@ class UcsManager(Driver):
 
     def scan(self) -> List[Machine]:
         machines = self.machines()
-        enclosures = {chassis.get("dn", ""): one_line(chassis.get("serial")) for _, chassis in self.of_class("equipmentChassis")}
+        enclosures = {
+            chassis.get("dn", ""): one_line(chassis.get("serial")) for _, chassis in self.of_class("equipmentChassis")
+        }
         below: Dict[str, List[Machine]] = {dn: [] for dn in enclosures}
         for machine in machines:
             enclosure = machine.place.rpartition("/")[0]
@@ -149,7 +182,11 @@ class UcsManager(Driver):
                 machine.macs.append(one_line(card.get("mac")))
         for _, fault in self.of_class("faultInst"):
             if fault.get("severity") in ("critical", "major"):
-                entry = {"code": one_line(fault.get("code")), "severity": fault["severity"], "text": self.bmc.words(fault.get("descr"))}
+                entry = {
+                    "code": one_line(fault.get("code")),
+                    "severity": fault["severity"],
+                    "text": self.bmc.words(fault.get("descr")),
+                }
                 for machine in concerned(fault):
                     machine.faults.append(entry)
         return machines
@@ -158,7 +195,8 @@ class UcsManager(Driver):
         try:
             return self.read_place(machine.place)
         except Expired:
-            # A long wait or a change of the leading fabric interconnect can end a login. The password was right, so it may be sent again.
+            # A long wait or a change of the leading fabric interconnect can end a login. The password was right, so it
+            # may be sent again.
             if self.renewed:
                 raise
             self.cookie, self.renewed = "", True
@@ -183,6 +221,10 @@ class UcsManager(Driver):
             dn = machine.source["assignedToDn"] + "/power"
             change = xml("lsPower", dn=dn, state=POWER_STATES[action], status="modified")
         else:
-            raise Problem("no_profile", "%s cannot switch %s, because no service profile is associated with it (association is %s)"
-                          % (self.bmc.name, machine.place, one_line(machine.source.get("association"))), "associate one")
+            raise Problem(
+                "no_profile",
+                "%s cannot switch %s, because no service profile is associated with it (association is %s)"
+                % (self.bmc.name, machine.place, one_line(machine.source.get("association"))),
+                "associate one",
+            )
         self.post("configConfMo", xml("inConfig", change), cookie=self.cookie, dn=dn, inHierarchical="false")

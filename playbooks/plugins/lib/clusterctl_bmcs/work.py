@@ -89,7 +89,12 @@ class Task:
         elif machine.power != UNKNOWN and order not in self.sent:
             self.send(driver, order)
         elif self.is_late():
-            self.end(self.unconfirmed(driver.bmc.name, "its service profile would switch it on again" if machine.power == goal else machine.power_said))
+            self.end(
+                self.unconfirmed(
+                    driver.bmc.name,
+                    "its service profile would switch it on again" if machine.power == goal else machine.power_said,
+                )
+            )
 
     def send(self, driver: Driver, order: str) -> None:
         self.lease.require(driver.bmc.name)
@@ -106,7 +111,13 @@ class Task:
         if not self.sent and self.power == UNKNOWN:
             text = "%s does not know whether %s is on (%s), so no order was sent" % (bmc, self.node.name, why)
         else:
-            text = "%s has not shown %s as %s within %g s (%s)" % (bmc, self.node.name, GOALS[self.action], self.wait, why)
+            text = "%s has not shown %s as %s within %g s (%s)" % (
+                bmc,
+                self.node.name,
+                GOALS[self.action],
+                self.wait,
+                why,
+            )
         if self.lost and self.lost != why:
             text += ", and the order may be lost: " + self.lost
         return Problem("power_unconfirmed", text, "look at the machine in its BMC")
@@ -127,7 +138,13 @@ def identify(driver: Driver, tasks: List[Task]) -> None:
     for task in claims:
         names = [other.node.name for other in claims if other.machine is task.machine]
         if len(names) > 1:
-            task.end(Problem("wrong_machine", "%s all claim %s of %s" % (", ".join(names), task.machine.place, driver.bmc.name), "check these nodes"))
+            task.end(
+                Problem(
+                    "wrong_machine",
+                    "%s all claim %s of %s" % (", ".join(names), task.machine.place, driver.bmc.name),
+                    "check these nodes",
+                )
+            )
 
 
 def carry_out(driver: Driver, tasks: List[Task]) -> None:
@@ -143,9 +160,17 @@ def carry_out(driver: Driver, tasks: List[Task]) -> None:
 
 
 def reported(machine: Machine) -> Dict[str, Any]:
-    macs = {mac.lower().replace("-", ":") for mac in machine.macs if re.fullmatch(r"([0-9A-Fa-f]{2}[:-]){5}[0-9A-Fa-f]{2}", mac)}
+    macs = {
+        mac.lower().replace("-", ":")
+        for mac in machine.macs
+        if re.fullmatch(r"([0-9A-Fa-f]{2}[:-]){5}[0-9A-Fa-f]{2}", mac)
+    }
     faults = sorted(machine.faults, key=lambda fault: fault["severity"] != "critical")
-    return dict({name: getattr(machine, name) for name in REPORTED}, macs=sorted(macs - {"00:00:00:00:00:00"})[:MOST_MACS], faults=faults[:MOST_FAULTS])
+    return dict(
+        {name: getattr(machine, name) for name in REPORTED},
+        macs=sorted(macs - {"00:00:00:00:00:00"})[:MOST_MACS],
+        faults=faults[:MOST_FAULTS],
+    )
 
 
 def tasks_of(action: str, arguments: Mapping[str, Any]) -> List[Task]:
@@ -154,13 +179,20 @@ def tasks_of(action: str, arguments: Mapping[str, Any]) -> List[Task]:
         wait = 600 if action == "shutdown" else 120
     if not re.fullmatch(r"[0-9]{1,5}(\.[0-9]+)?", str(wait)):
         raise BadArguments("wait must be a number of seconds")
-    if not isinstance(machines, (list, tuple)) or not machines or not all(isinstance(entry, Mapping) and entry.get("node") for entry in machines):
+    if (
+        not isinstance(machines, (list, tuple))
+        or not machines
+        or not all(isinstance(entry, Mapping) and entry.get("node") for entry in machines)
+    ):
         raise BadArguments("%s needs machines, a list of {node, serial, uuid}" % action)
     nodes = [Node(str(entry["node"]), one_line(entry.get("serial")), one_line(entry.get("uuid"))) for entry in machines]
     if len({node.name for node in nodes}) < len(nodes):
         raise BadArguments("machines names a node twice")
     lease = Lease()
-    return [Task(node, action, float(str(wait)), lease, entry.get("halting") is True) for node, entry in zip(nodes, machines)]
+    return [
+        Task(node, action, float(str(wait)), lease, entry.get("halting") is True)
+        for node, entry in zip(nodes, machines)
+    ]
 
 
 @contextlib.contextmanager
@@ -204,4 +236,9 @@ def perform(arguments: Mapping[str, Any]) -> Dict[str, Any]:
                 task.end(problem)
     if tasks:
         result["nodes"] = {task.node.name: task.as_result() for task in tasks}
-    return dict(result, changed=any(task.sent for task in tasks), requests=driver.requests if driver else 0, seconds=round(time.monotonic() - began, 3))
+    return dict(
+        result,
+        changed=any(task.sent for task in tasks),
+        requests=driver.requests if driver else 0,
+        seconds=round(time.monotonic() - began, 3),
+    )

@@ -27,21 +27,34 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
 
     def bundles(self, variables: Dict[str, Any]) -> bool:
         """A bundle neither shows differences nor merges dictionaries, so such runs are left to Ansible."""
-        if internals.missing() or self._task.diff or internals.setting("DEFAULT_HASH_BEHAVIOUR", "replace") != "replace":
+        if (
+            internals.missing()
+            or self._task.diff
+            or internals.setting("DEFAULT_HASH_BEHAVIOUR", "replace") != "replace"
+        ):
             return False
         return bool(boolean(self._templar.template(variables.get("clusterctl_bundle", True))))
 
     def call_on_node(self, calls: List[Call], variables: Dict[str, Any]) -> List[Dict[str, Any]]:
         """Runs the calls side by side in one Python process. Ansible runs those that cannot start there."""
         results: List[Optional[Dict[str, Any]]] = [None] * len(calls)
-        if self.bundles(variables) and self._is_pipelining_enabled("new") and all(payload.files_of(call.module) for call in calls):
+        if (
+            self.bundles(variables)
+            and self._is_pipelining_enabled("new")
+            and all(payload.files_of(call.module) for call in calls)
+        ):
             results = self._call_together(calls, variables)
-        return [self._call_by_ansible(call, variables) if result is None else as_data(result) for call, result in zip(calls, results)]
+        return [
+            self._call_by_ansible(call, variables) if result is None else as_data(result)
+            for call, result in zip(calls, results)
+        ]
 
     @staticmethod
     def call_on_control_host(call: Call) -> Optional[Dict[str, Any]]:
         """Returns None if the call was declined."""
-        done = subprocess.run([sys.executable, "-I"], input=payload.program([call], OLDEST_PYTHON), capture_output=True, check=False)
+        done = subprocess.run(
+            [sys.executable, "-I"], input=payload.program([call], OLDEST_PYTHON), capture_output=True, check=False
+        )
         return as_data(payload.results_in(done.stdout.decode(), done.stderr.decode(errors="replace"), 1)[0])
 
     def _low_level_execute_command(self, *arguments: Any, **named: Any) -> Any:
@@ -50,14 +63,18 @@ class BundlingAction(ActionBase):  # type: ignore[misc]  # pylint: disable=abstr
 
     def _call_together(self, calls: List[Call], variables: Dict[str, Any]) -> List[Optional[Dict[str, Any]]]:
         of_node = variables["ansible_delegated_vars"][self._task.delegate_to] if self._task.delegate_to else variables
-        chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or internals.get("config.get_config_value")("INTERPRETER_PYTHON")
+        chosen = self._templar.template(of_node.get("ansible_python_interpreter")) or internals.get(
+            "config.get_config_value"
+        )("INTERPRETER_PYTHON")
         python, oldest = (USUAL_PYTHON, OLDEST_USUAL_PYTHON) if chosen.startswith("auto") else (chosen, OLDEST_PYTHON)
         command = ("%s %s" % (self._compute_environment_string(), shlex.quote(python))).strip()
         is_crowded = self._task.delegate_to and len(variables["ansible_play_hosts_all"]) > MOST_DELEGATING_HOSTS
         with contextlib.ExitStack() as restore:
             if not is_crowded and ssh.needs_no_password(self._connection):
                 try:
-                    return payload.results_in(*self._session(command, variables).run(payload.request(calls, oldest)), len(calls))
+                    return payload.results_in(
+                        *self._session(command, variables).run(payload.request(calls, oldest)), len(calls)
+                    )
                 except session.Lost:  # Ansible tries again, and words the error.
                     self._connection.reset()  # An earlier run may have opened it, before the node died.
                     restore.enter_context(ssh.one_attempt_less(self._connection))

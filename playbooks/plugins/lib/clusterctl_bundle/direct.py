@@ -14,5 +14,9 @@ class DirectAction(BundlingAction):
         result: Dict[str, Any] = super().run(tmp, task_vars)
         if self._task.async_val:
             return dict(result, **self._execute_module(task_vars=task_vars, wrap_async=True))
-        result.update(self.call_on_node([Call(self._task.action.rpartition(".")[2], self._task.args, bool(self._task.check_mode))], task_vars)[0])
+        result.update(
+            self.call_on_node(
+                [Call(self._task.action.rpartition(".")[2], self._task.args, bool(self._task.check_mode))], task_vars
+            )[0]
+        )
         return result

@@ -18,6 +18,7 @@ READY, WAITING, DONE, FAILED, LEFT_TO_ANSIBLE = "ready", "waiting", "done", "fai
 @dataclasses.dataclass
 class Progress:
     """The part of a door's state that passes from one Ansible task to the next."""
+
     service: str
     door: str
     may_fail: bool = False
@@ -38,11 +39,20 @@ class Door:
     @property
     def step(self) -> Step:
         task = self._task
-        return Step(self.progress.service, self.progress.door, str(task.fields.get("name", task.action)), task.action.replace(BUILTIN, ""),
-                    task.fields.get("no_log", False), task.fields.get("delegate_to", "") if task.action else "")
+        return Step(
+            self.progress.service,
+            self.progress.door,
+            str(task.fields.get("name", task.action)),
+            task.action.replace(BUILTIN, ""),
+            task.fields.get("no_log", False),
+            task.fields.get("delegate_to", "") if task.action else "",
+        )
 
     def next_call(self, check_mode: bool) -> Optional[Call]:
-        """Runs tasks until one needs a module, whose result goes to `finish_task`. Returns None when the door is no longer ready."""
+        """Runs tasks until one needs a module, whose result goes to `finish_task`.
+
+        Returns None when the door is no longer ready.
+        """
         while self.progress.state == READY:
             if self.progress.position == len(self._tasks):
                 self.progress.state = DONE
@@ -58,7 +68,13 @@ class Door:
 
     def finish_task(self, result: Dict[str, Any]) -> None:
         task, result = self._task, {"changed": False, "failed": False, **result}
-        result.update({stream + "_lines": as_data(result[stream].splitlines()) for stream in ("stdout", "stderr") if isinstance(result.get(stream), str)})
+        result.update(
+            {
+                stream + "_lines": as_data(result[stream].splitlines())
+                for stream in ("stdout", "stderr")
+                if isinstance(result.get(stream), str)
+            }
+        )
         self._register(result)
         for verdict in ("changed", "failed"):
             if verdict + "_when" in task.fields and not result.get("skipped"):
@@ -77,7 +93,9 @@ class Door:
             self.progress.state = LEFT_TO_ANSIBLE
             return None
         self._variables.enter(self._role, task.fields.get("vars", {}))
-        loops = any(key == "loop" or key.startswith("with_") for key in task.fields)  # Its conditions are about the items.
+        loops = any(
+            key == "loop" or key.startswith("with_") for key in task.fields
+        )  # Its conditions are about the items.
         if not loops and not self._variables.all_hold(task.conditions("when")):
             self.finish_task({"skipped": True})
         elif not task.action:
@@ -93,14 +111,18 @@ class Door:
         return None
 
     def _can_start(self) -> bool:
-        """Returns False if Ansible is sure to be needed, either for a task or to report the role's invalid variables."""
+        """Returns False if Ansible is sure to be needed, either for a task or to report the role's invalid
+        variables.
+        """
         if any(not task.action and "when" not in task.fields for task in self._tasks):
             return False
         options = self._role.specs.get(self.progress.door, {}).get("options") or {}
         visible = self._variables.enter(self._role, {})
         given = self._variables.evaluate({name: visible[name] for name in options if name in visible})
         # The doors of a role usually share their options.
-        if (options, given) not in self._variables.validated and ArgumentSpecValidator(options).validate(given).error_messages:
+        if (options, given) not in self._variables.validated and ArgumentSpecValidator(options).validate(
+            given
+        ).error_messages:
             return False
         self._variables.validated.append((options, given))
         return True

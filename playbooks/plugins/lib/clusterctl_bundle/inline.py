@@ -1,7 +1,9 @@
-"""Runs tasks in Ansible's main process where a worker would gain nothing: those of a lone host, and those that contact no node.
+"""Runs tasks in Ansible's main process where a worker would gain nothing: those of a lone host, and those that contact
+no node.
 
-Ansible's own executor still runs them. It finds all caches warm, whereas a worker loses them with each task, and its fork makes the main
-process copy its memory again. This needs the insides of ansible-core 2.14, so any other version uses workers.
+Ansible's own executor still runs them. It finds all caches warm, whereas a worker loses them with each task, and its
+fork makes the main process copy its memory again. This needs the insides of ansible-core 2.14, so any other version
+uses workers.
 """
 # pylint: disable=protected-access
 
@@ -18,7 +20,16 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from clusterctl_bundle import compiled, internals, plugin_cache, turns
 
-ON_CONTROL_HOST = {"assert", "debug", "fail", "group_by", "include_role", "include_tasks", "set_fact", "validate_argument_spec"}
+ON_CONTROL_HOST = {
+    "assert",
+    "debug",
+    "fail",
+    "group_by",
+    "include_role",
+    "include_tasks",
+    "set_fact",
+    "validate_argument_spec",
+}
 MOST_THREADS = 8
 OWN_FILES = tuple(str(compiled.TOP / folder) + os.sep for folder in ("playbooks", "roles"))
 
@@ -30,7 +41,11 @@ def needs_no_worker(action: str) -> bool:
 
 def runs_inline(task: Any, variables: Dict[str, Any]) -> bool:
     """A site's own tasks always get a worker, because their plugins may rely on it."""
-    if not task.get_path().startswith(OWN_FILES) or task.async_val or not boolean(variables.get("clusterctl_bundle", True), strict=False):
+    if (
+        not task.get_path().startswith(OWN_FILES)
+        or task.async_val
+        or not boolean(variables.get("clusterctl_bundle", True), strict=False)
+    ):
         return False
     is_alone = len(variables["ansible_play_batch"]) == 1 or task.run_once is True
     return task.action.rpartition(".")[2] in ON_CONTROL_HOST or (is_alone and needs_no_worker(task.action))
@@ -53,21 +68,32 @@ class Results:
 
 def execute(strategy: Any, host: Any, task: Any, variables: Dict[str, Any], play_context: Any) -> Dict[str, Any]:
     """Returns the result of the task, whose templates it fills in, and those of its parents."""
-    executor, loaders = importlib.import_module("ansible.executor.task_executor"), importlib.import_module(internals.LOADER)
+    executor, loaders = importlib.import_module("ansible.executor.task_executor"), importlib.import_module(
+        internals.LOADER
+    )
     try:
         with open(os.devnull, encoding="ascii") as nothing:
-            return dict(executor.TaskExecutor(host, task, dict(variables), play_context, nothing, strategy._loader, loaders, Results(strategy)).run())
+            return dict(
+                executor.TaskExecutor(
+                    host, task, dict(variables), play_context, nothing, strategy._loader, loaders, Results(strategy)
+                ).run()
+            )
     except AnsibleConnectionFailure:
         return {"unreachable": True}
     except Exception:  # pylint: disable=broad-except  # A worker reports any exception like this.
         return {"failed": True, "exception": traceback.format_exc(), "stdout": ""}
 
 
-def execute_side_by_side(strategy: Any, host: Any, task: Any, variables: Dict[str, Any], play_context: Any) -> Dict[str, Any]:
+def execute_side_by_side(
+    strategy: Any, host: Any, task: Any, variables: Dict[str, Any], play_context: Any
+) -> Dict[str, Any]:
     """Runs each item of a loop as a loop of its own. Each has another delegate, and therefore its own session."""
+
     def one(item: Any) -> Dict[str, Any]:
         with turns.turn():
-            return execute(strategy, host, task.copy(exclude_tasks=True), dict(variables, _ansible_loop_cache=[item]), play_context)
+            return execute(
+                strategy, host, task.copy(exclude_tasks=True), dict(variables, _ansible_loop_cache=[item]), play_context
+            )
 
     with ThreadPoolExecutor(MOST_THREADS) as pool:
         parts = list(pool.map(one, variables["_ansible_loop_cache"]))
@@ -76,13 +102,22 @@ def execute_side_by_side(strategy: Any, host: Any, task: Any, variables: Dict[st
 
 
 def run_inline(strategy: Any, host: Any, task: Any, variables: Dict[str, Any], play_context: Any) -> None:
-    strategy._queued_task_cache[(host.name, task._uuid)] = {"host": host, "task": task, "task_vars": variables, "play_context": play_context}
+    strategy._queued_task_cache[(host.name, task._uuid)] = {
+        "host": host,
+        "task": task,
+        "task_vars": variables,
+        "play_context": play_context,
+    }
     strategy._tqm.send_callback("v2_runner_on_start", host, task)
     own = task.copy(exclude_tasks=True)
     is_spread = task.vars.get("clusterctl_side_by_side") and len(variables.get("_ansible_loop_cache") or []) > 1
     result = (execute_side_by_side if is_spread else execute)(strategy, host, own, variables, play_context)
     vars(variables["hostvars"]).pop("raw_get", None)  # A bundle has replaced it.
-    Results(strategy).add(importlib.import_module("ansible.executor.task_result").TaskResult(host.name, task._uuid, result, task_fields=own.dump_attrs()))
+    Results(strategy).add(
+        importlib.import_module("ansible.executor.task_result").TaskResult(
+            host.name, task._uuid, result, task_fields=own.dump_attrs()
+        )
+    )
 
 
 def choosing(queue_task: Callable[..., None]) -> Callable[..., None]:
@@ -91,6 +126,7 @@ def choosing(queue_task: Callable[..., None]) -> Callable[..., None]:
             run_inline(strategy, host, task, task_vars, play_context)
         else:
             queue_task(strategy, host, task, task_vars, play_context)
+
     return queue_or_run
 
 

@@ -1,6 +1,7 @@
 """The names inside Ansible that bundles use and that Ansible does not promise to keep.
 
-They are probed once. If one is missing, nothing else of this package may run: Ansible then runs every door and module itself.
+They are probed once. If one is missing, nothing else of this package may run: Ansible then runs every door and module
+itself.
 """
 
 import functools
@@ -27,7 +28,9 @@ NEEDED: Dict[str, Internal] = {
     "ActionBase._is_pipelining_enabled": Internal(ACTION, ("module_style",)),
     "ActionBase._low_level_execute_command": Internal(ACTION, ("cmd", "in_data")),
     "Connection._run": Internal("ansible.plugins.connection.ssh", ("cmd",)),
-    "DataLoader.load_from_file": Internal("ansible.parsing.dataloader", ("unsafe", "trusted_as_template") if MARKS_TRUST else ("unsafe",)),
+    "DataLoader.load_from_file": Internal(
+        "ansible.parsing.dataloader", ("unsafe", "trusted_as_template") if MARKS_TRUST else ("unsafe",)
+    ),
     "HostVars.raw_get": Internal("ansible.vars.hostvars", ("host_name",)),
     "Task.get_variable_manager": Internal("ansible.playbook.task"),
     "VariableManager.extra_vars": Internal(MANAGER),
@@ -40,12 +43,18 @@ NEEDED: Dict[str, Internal] = {
     "callback_loader.get": Internal(LOADER),
     "module_loader.find_plugin": Internal(LOADER),
     "module_utils_loader._get_paths": Internal(LOADER, ("subdirs",)),
-    **({"Templar.evaluate_conditional": Internal("ansible.template")} if MARKS_TRUST else {"wrap_var": Internal("ansible.utils.unsafe_proxy")}),
+    **(
+        {"Templar.evaluate_conditional": Internal("ansible.template")}
+        if MARKS_TRUST
+        else {"wrap_var": Internal("ansible.utils.unsafe_proxy")}
+    ),
 }
 
 
 def get(name: str) -> Any:
-    """Returns one of the needed names, or the object that it belongs to: "DataLoader" for "DataLoader.load_from_file"."""
+    """Returns one of the needed names, or the object that it belongs to: "DataLoader" for
+    "DataLoader.load_from_file".
+    """
     module = next(internal.module for needed, internal in NEEDED.items() if name in (needed, needed.partition(".")[0]))
     return functools.reduce(getattr, name.split("."), importlib.import_module(module))
 
@@ -66,8 +75,12 @@ def missing() -> List[str]:
     """The first call warns. It comes from Ansible's main process, so the workers inherit the answer."""
     names = [name for name in NEEDED if not exists(name)]
     if names:  # Ansible's own function for warnings would break the line.
-        print("[WARNING]: This run is slower, because clusterctl cannot bundle tasks: ansible-core %s has changed %s." % (ansible_version, ", ".join(names)),
-              file=sys.stderr, flush=True)
+        print(
+            "[WARNING]: This run is slower, because clusterctl cannot bundle tasks: ansible-core %s has changed %s."
+            % (ansible_version, ", ".join(names)),
+            file=sys.stderr,
+            flush=True,
+        )
     return names
 
 

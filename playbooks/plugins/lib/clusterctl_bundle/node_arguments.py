@@ -1,4 +1,7 @@
-"""Checks a module's arguments on the node. It accepts only the plain cases; Ansible decides the others and words their errors."""
+"""Checks a module's arguments on the node.
+
+It accepts only the plain cases; Ansible decides the others and words their errors.
+"""
 
 import os
 

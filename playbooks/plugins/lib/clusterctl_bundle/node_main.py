@@ -1,4 +1,7 @@
-"""The program that the node's Python reads from its input. It imports the modules from memory and writes nothing to disk."""
+"""The program that the node's Python reads from its input.
+
+It imports the modules from memory and writes nothing to disk.
+"""
 
 import binascii
 import importlib.machinery
@@ -27,7 +30,9 @@ class Importer:
 
     def __init__(self, request: Dict[str, Any]) -> None:
         self.files = request["files"]
-        self.packages = {name[:end] for name in [*self.files, *REPLACED] for end, letter in enumerate(name) if letter == "."}
+        self.packages = {
+            name[:end] for name in [*self.files, *REPLACED] for end, letter in enumerate(name) if letter == "."
+        }
         self.same_python = request["magic"] == importlib.util.MAGIC_NUMBER.hex()
 
     def find_spec(self, name: str, _path: Any, _target: Any = None) -> Any:
@@ -42,7 +47,9 @@ class Importer:
         name = module.__name__
         if name in self.files:
             data = zlib.decompress(binascii.a2b_base64(self.files[name]["bytecode" if self.same_python else "source"]))
-            exec(marshal.loads(data) if self.same_python else compile(data, name, "exec"), module.__dict__)  # pylint: disable=exec-used
+            exec(
+                marshal.loads(data) if self.same_python else compile(data, name, "exec"), module.__dict__
+            )  # pylint: disable=exec-used
 
 
 def main(text: str, running: Optional[Dict[str, Any]] = None) -> None:

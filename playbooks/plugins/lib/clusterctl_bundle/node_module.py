@@ -1,4 +1,7 @@
-"""The part of Ansible's module API that bundled modules may use. On the node it takes the place of `basic` and `converters`."""
+"""The part of Ansible's module API that bundled modules may use.
+
+On the node it takes the place of `basic` and `converters`.
+"""
 
 import importlib
 import os
@@ -53,11 +56,22 @@ class AnsibleModule:
             self.fail_json('Failed to find required executable "%s" in paths: %s' % (name, folders))
         return path
 
-    def run_command(self, words: List[str], check_rc: bool = False, data: Optional[str] = None,
-                    environ_update: Optional[Dict[str, str]] = None) -> Tuple[int, str, str]:
+    def run_command(
+        self,
+        words: List[str],
+        check_rc: bool = False,
+        data: Optional[str] = None,
+        environ_update: Optional[Dict[str, str]] = None,
+    ) -> Tuple[int, str, str]:
         try:
-            done = subprocess.run([to_bytes(word) for word in words], input=to_bytes(data + "\n" if data else ""), stdout=subprocess.PIPE,
-                                  stderr=subprocess.PIPE, env=dict(os.environ, **(environ_update or {})), check=False)
+            done = subprocess.run(
+                [to_bytes(word) for word in words],
+                input=to_bytes(data + "\n" if data else ""),
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                env=dict(os.environ, **(environ_update or {})),
+                check=False,
+            )
         except OSError as error:
             raise Ended({"failed": True, "msg": str(error), "rc": error.errno}) from error
         out, err = to_text(done.stdout), to_text(done.stderr)
@@ -89,7 +103,11 @@ def result_of(call: Dict[str, Any], module: Any) -> Any:
     except Ended as end:
         result = end.args[0]
     except (Exception, SystemExit) as error:  # pylint: disable=broad-except
-        result = {"failed": True, "msg": "the module %s crashed: %r" % (call["module"], error), "module_stderr": traceback.format_exc()}
+        result = {
+            "failed": True,
+            "msg": "the module %s crashed: %r" % (call["module"], error),
+            "module_stderr": traceback.format_exc(),
+        }
     return masked(dict(result, clusterctl_ms=int((time.monotonic() - began) * 1000)), current.secrets)
 
 
@@ -117,7 +135,8 @@ def await_pause(works: List[Work]) -> None:
 def run_side_by_side(calls: List[Dict[str, Any]], running: Optional[Dict[str, Work]]) -> List[Any]:
     """Returns the result of each call, or None for one that was declined.
 
-    In a session, a slow call with a ticket stays in `running`, and its result is RUNNING. A later call with that ticket goes on waiting for it.
+    In a session, a slow call with a ticket stays in `running`, and its result is RUNNING. A later call with that ticket
+    goes on waiting for it.
     """
     works = [running.pop(call["ticket"]) if running and call["ticket"] in running else Work(call) for call in calls]
     for work in works:

@@ -18,7 +18,12 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[3]
 NODE_FILES = {"clusterctl_bundle." + name: str(HERE / (name + ".py")) for name in ("node_arguments", "node_module")}
 IMPORT = re.compile(r"^[ \t]*from ansible\.module_utils(?:\.| import )([\w.]+)", re.M)
-STEERING_KEYS = ("ansible_", "_ansible_", "add_host", "add_group")  # A node may neither set variables nor steer Ansible.
+STEERING_KEYS = (
+    "ansible_",
+    "_ansible_",
+    "add_host",
+    "add_group",
+)  # A node may neither set variables nor steer Ansible.
 API_USE = re.compile(r"\bmodule\.([a-z_]+)")
 API = {"params", "check_mode", "exit_json", "fail_json", "get_bin_path", "run_command"}
 
@@ -28,12 +33,16 @@ class Call(NamedTuple):
     arguments: Dict[str, Any]
     check_mode: bool = False
     on_control_host: bool = False
-    ticket: str = ""  # Only a call that may be repeated has one. A session can then answer the other calls before it has ended.
+    # Only a call that may be repeated has one. A session can then answer the other calls before it has ended.
+    ticket: str = ""
 
 
 def find_module_util(name: str) -> Optional[str]:
     """The loader's own search cannot be used: it shares its cache with the modules, and some have the same name."""
-    paths = ("%s/%s.py" % (folder, name.replace(".", "/")) for folder in internals.get("module_utils_loader._get_paths")(subdirs=False))
+    paths = (
+        "%s/%s.py" % (folder, name.replace(".", "/"))
+        for folder in internals.get("module_utils_loader._get_paths")(subdirs=False)
+    )
     return next((path for path in paths if os.path.isfile(path)), None)
 
 
@@ -41,11 +50,17 @@ def find_module_util(name: str) -> Optional[str]:
 def file_of(name: str) -> Optional[Tuple[str, List[str]]]:
     """Returns the path for an import name and the names that this file imports, or None if a bundle cannot run it."""
     _, kind, stem = name.split(".", 2)
-    found = find_module_util(stem) if kind != "modules" else "." not in stem and internals.get("module_loader.find_plugin")(stem, ".py")
+    found = (
+        find_module_util(stem)
+        if kind != "modules"
+        else "." not in stem and internals.get("module_loader.find_plugin")(stem, ".py")
+    )
     if not found or not os.path.realpath(found).startswith(os.path.join(TOP, "")):
         return None
     source = pathlib.Path(found).read_text(encoding="utf-8")
-    if set(API_USE.findall(source)) - API or (kind == "modules" and 'if __name__ == "__main__":\n    main()' not in source):
+    if set(API_USE.findall(source)) - API or (
+        kind == "modules" and 'if __name__ == "__main__":\n    main()' not in source
+    ):
         return None
     if "ansible_facts" in source:  # A bundle would drop them.
         return None
@@ -71,7 +86,10 @@ def files_of(module: str) -> Optional[Dict[str, str]]:
 
 def pack_file(path: str) -> Dict[str, str]:
     source = pathlib.Path(path).read_bytes()
-    forms = {"source": source, "bytecode": marshal.dumps(compile(source, os.path.basename(path), "exec", dont_inherit=True, optimize=0))}
+    forms = {
+        "source": source,
+        "bytecode": marshal.dumps(compile(source, os.path.basename(path), "exec", dont_inherit=True, optimize=0)),
+    }
     return {form: base64.b64encode(zlib.compress(data, 1)).decode() for form, data in forms.items()}
 
 
@@ -86,8 +104,15 @@ def packed_files(modules: List[str]) -> Dict[str, Dict[str, str]]:
 
 
 def request(calls: List[Call], oldest_python: List[int]) -> str:
-    return json.dumps({"magic": importlib.util.MAGIC_NUMBER.hex(), "oldest_python": oldest_python, "calls": [call._asdict() for call in calls],
-                       "files": packed_files([call.module for call in calls])}, default=str)
+    return json.dumps(
+        {
+            "magic": importlib.util.MAGIC_NUMBER.hex(),
+            "oldest_python": oldest_python,
+            "calls": [call._asdict() for call in calls],
+            "files": packed_files([call.module for call in calls]),
+        },
+        default=str,
+    )
 
 
 def program(calls: List[Call], oldest_python: List[int]) -> bytes:
@@ -103,6 +128,16 @@ def results_in(output: str, errors: str, count: int) -> List[Optional[Dict[str, 
         results = json.JSONDecoder().raw_decode(rest.lstrip())[0]
     except ValueError:
         results = None
-    if isinstance(results, list) and len(results) == count and all(result is None or isinstance(result, dict) for result in results):
-        return [result and {key: value for key, value in result.items() if not key.startswith(STEERING_KEYS)} for result in results]
-    return [{"failed": True, "msg": "Python ended on the node without a result", "module_stderr": errors} for _ in range(count)]
+    if (
+        isinstance(results, list)
+        and len(results) == count
+        and all(result is None or isinstance(result, dict) for result in results)
+    ):
+        return [
+            result and {key: value for key, value in result.items() if not key.startswith(STEERING_KEYS)}
+            for result in results
+        ]
+    return [
+        {"failed": True, "msg": "Python ended on the node without a result", "module_stderr": errors}
+        for _ in range(count)
+    ]

@@ -1,4 +1,6 @@
-"""Remembers what Ansible 2.14 would do again for each task: it searches for filters, reads the variables of groups, and compiles templates."""
+"""Remembers what Ansible 2.14 would do again for each task: it searches for filters, reads the variables of groups, and
+compiles templates.
+"""
 
 import functools
 import importlib
@@ -11,21 +13,51 @@ from clusterctl_bundle import compiled
 
 SUITS_ANSIBLE = ansible_version.startswith("2.14.")
 # Ansible's main process looks these up, so that all its workers inherit them.
-COMMON_FILTERS = ("default", "bool", "int", "length", "list", "map", "select", "reject", "combine", "difference", "hash", "to_nice_json")
+COMMON_FILTERS = (
+    "default",
+    "bool",
+    "int",
+    "length",
+    "list",
+    "map",
+    "select",
+    "reject",
+    "combine",
+    "difference",
+    "hash",
+    "to_nice_json",
+)
 COMMON_TESTS = ("defined", "in", "skipped")
 # The compiled form of a template depends on these settings of its environment.
-SYNTAX = ("block_start_string", "block_end_string", "variable_start_string", "variable_end_string", "comment_start_string", "comment_end_string",
-          "line_statement_prefix", "line_comment_prefix", "trim_blocks", "lstrip_blocks", "newline_sequence", "keep_trailing_newline", "autoescape")
+SYNTAX = (
+    "block_start_string",
+    "block_end_string",
+    "variable_start_string",
+    "variable_end_string",
+    "comment_start_string",
+    "comment_end_string",
+    "line_statement_prefix",
+    "line_comment_prefix",
+    "trim_blocks",
+    "lstrip_blocks",
+    "newline_sequence",
+    "keep_trailing_newline",
+    "autoescape",
+)
 
 
 def remembering(plugin_loader: Any, search: Callable[..., Any]) -> Callable[..., Any]:
     """Returns a search that is repeated only after a role has added a folder of plugins."""
+
     @functools.lru_cache(maxsize=None)
     def remembered(_folders: int, *names: str) -> Any:
         return search(*names)
 
     def find(*names: str, **options: Any) -> Any:
-        return search(*names, **options) if options else remembered(len(plugin_loader._extra_dirs), *names)  # pylint: disable=protected-access
+        return (
+            search(*names, **options) if options else remembered(len(plugin_loader._extra_dirs), *names)
+        )  # pylint: disable=protected-access
+
     return find
 
 
@@ -37,6 +69,7 @@ def reading_once(read: Callable[..., Any]) -> Callable[..., Any]:
         if key not in found:
             found[key] = read(loader, path, entities, stage)
         return dict(found[key])
+
     return variables_at
 
 
@@ -46,10 +79,19 @@ def compiling_once(compile_anew: Callable[..., Any]) -> Callable[..., Any]:
     def compile_template(environment: Any, source: Any, *arguments: Any, **named: Any) -> Any:
         if arguments or named or not isinstance(source, str):
             return compile_anew(environment, source, *arguments, **named)
-        kind = repr([type(environment).__name__, sorted(environment.extensions), *(getattr(environment, name) for name in SYNTAX)])
+        kind = repr(
+            [
+                type(environment).__name__,
+                sorted(environment.extensions),
+                *(getattr(environment, name) for name in SYNTAX),
+            ]
+        )
         if kind not in compilers:
-            compilers[kind] = compiled.shared(functools.partial(compile_anew, environment.overlay(optimized=False)), kind)
+            compilers[kind] = compiled.shared(
+                functools.partial(compile_anew, environment.overlay(optimized=False)), kind
+            )
         return compilers[kind](source)
+
     return compile_template
 
 
@@ -58,7 +100,9 @@ def install() -> None:
         return
     loader = importlib.import_module("ansible.plugins.loader")
     all_vars_plugins = loader.vars_loader.all
-    loader.vars_loader.all = remembering(loader.vars_loader, lambda *arguments, **options: tuple(all_vars_plugins(*arguments, **options)))
+    loader.vars_loader.all = remembering(
+        loader.vars_loader, lambda *arguments, **options: tuple(all_vars_plugins(*arguments, **options))
+    )
     for module in map(importlib.import_module, ("ansible.vars.plugins", "ansible.vars.manager")):
         setattr(module, "get_vars_from_path", reading_once(module.get_vars_from_path))
     environment = importlib.import_module("ansible.template").AnsibleEnvironment

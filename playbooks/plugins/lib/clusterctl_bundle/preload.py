@@ -13,14 +13,24 @@ from typing import List, Set
 from clusterctl_bundle import inline, internals, payload, plugin_cache, session
 from clusterctl_bundle.role import BUILTIN, Role, find_role
 
-PLUGINS = (("connection", "ssh"), ("shell", "sh"), ("become", "sudo"), ("action", "normal"), ("lookup", "ansible.builtin.file"), ("filter", "default"),
-           ("test", "defined"))
+PLUGINS = (
+    ("connection", "ssh"),
+    ("shell", "sh"),
+    ("become", "sudo"),
+    ("action", "normal"),
+    ("lookup", "ansible.builtin.file"),
+    ("filter", "default"),
+    ("test", "defined"),
+)
 DOOR = re.compile(r"clusterctl_door\('(\w+)'")
 TASK_FILE = re.compile(r"_tasks: (\S+\.yml)$|import_playbook: (\S+\.yml)$", re.M)
 
 
 def doors_in(playbooks: List[pathlib.Path]) -> Set[str]:
-    """Returns the doors that these files and their task files give to bundles. A worker reads any other door by itself, which is only slower."""
+    """Returns the doors that these files and their task files give to bundles.
+
+    A worker reads any other door by itself, which is only slower.
+    """
     doors: Set[str] = set()
     files = list(playbooks)
     for path in files:
@@ -32,7 +42,9 @@ def doors_in(playbooks: List[pathlib.Path]) -> Set[str]:
 
 def load_door(role: Role, door: str) -> None:
     _ = role.defaults, role.variables, role.specs
-    payload.packed_files([task.action for task in role.tasks_of(door) if task.action and not task.action.startswith(BUILTIN)])
+    payload.packed_files(
+        [task.action for task in role.tasks_of(door) if task.action and not task.action.startswith(BUILTIN)]
+    )
 
 
 def read_catalog_in_filters() -> None:

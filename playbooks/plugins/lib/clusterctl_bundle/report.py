@@ -1,4 +1,6 @@
-"""Tells the log and the event stream about the tasks of a bundle as they begin and end, and what a long task is waiting for."""
+"""Tells the log and the event stream about the tasks of a bundle as they begin and end, and what a long task is waiting
+for.
+"""
 
 import json
 import time
@@ -42,7 +44,9 @@ class Report:
         self.changed = False
         self._host = host
         self._began: Dict[Step, float] = {}
-        self._events = getattr(internals.get("callback_loader.get")("clusterctl_events", class_only=True), "active", None)
+        self._events = getattr(
+            internals.get("callback_loader.get")("clusterctl_events", class_only=True), "active", None
+        )
 
     def cancelled(self) -> bool:
         return bool(self._events and self._events.cancel_is_asked())
@@ -56,7 +60,11 @@ class Report:
     def waiting(self, lines: List[str], more: int) -> None:
         """Reports all that the host's current task still waits for. `more` counts what `lines` leaves out."""
         lines = ["".join(letter if letter.isprintable() else " " for letter in line) for line in lines]
-        Display().display("\n".join("waiting: [%s] %s" % (self._host, line) for line in lines + (["and %d more" % more] if more else [])))
+        Display().display(
+            "\n".join(
+                "waiting: [%s] %s" % (self._host, line) for line in lines + (["and %d more" % more] if more else [])
+            )
+        )
         if self._events:
             self._events.waiting(self._host, lines, more)
 
@@ -70,13 +78,24 @@ class Report:
         word = "changed" if changed and status == "ok" else status
         details = [] if word == "ok" else [step.message(result), not step.no_log and result.get("module_stderr")]
         quoted = "".join(" => " + json.dumps(text) for text in details if text)
-        Display().display("%s: [%s] %s : %s%s" % (word, self._host, step.service, step.task, quoted), color=COLORS[word])
+        Display().display(
+            "%s: [%s] %s : %s%s" % (word, self._host, step.service, step.task, quoted), color=COLORS[word]
+        )
         warnings = [] if step.no_log else result.get("warnings") or []
         for warning in warnings if isinstance(warnings, list) else [warnings]:
             Display().warning(str(warning))
         if self._events:
             # Results of one process arrive together, so only the node knows how long each module took.
             waited, on_node = int((time.monotonic() - began) * 1000) if began else 0, result.get("clusterctl_ms")
-            line = dict(step.event_fields(), host=self._host, status=status, changed=changed, ignored=ignored,
-                        ms=min(waited, abs(on_node)) if isinstance(on_node, int) else waited, module=began is not None and status != "unreachable")
-            self._events.bundled_result(dict(line, delegate=step.delegate) if step.delegate else line, result, step.no_log)
+            line = dict(
+                step.event_fields(),
+                host=self._host,
+                status=status,
+                changed=changed,
+                ignored=ignored,
+                ms=min(waited, abs(on_node)) if isinstance(on_node, int) else waited,
+                module=began is not None and status != "unreachable",
+            )
+            self._events.bundled_result(
+                dict(line, delegate=step.delegate) if step.delegate else line, result, step.no_log
+            )

@@ -12,7 +12,9 @@ KEYWORDS = {"name", "when", "vars", "register", "changed_when", "failed_when", "
 ON_CONTROL_HOST = {"delegate_to": "localhost", "become": False}
 EXTENSIONS = (".yml", ".yaml", ".json", "")
 BUILTIN = "ansible.builtin."
-SET_FACT, FAIL, ASSERT, WAIT, IMPORT = (BUILTIN + name for name in ("set_fact", "fail", "assert", "meta", "import_tasks"))
+SET_FACT, FAIL, ASSERT, WAIT, IMPORT = (
+    BUILTIN + name for name in ("set_fact", "fail", "assert", "meta", "import_tasks")
+)
 
 
 class Task(NamedTuple):
@@ -48,9 +50,18 @@ def action_of(fields: Dict[str, Any]) -> str:
 
 
 def has_plain_layout(path: pathlib.Path) -> bool:
-    """Returns False if Ansible would read more of the role than a bundle does: other files of variables, or the roles that it depends on."""
-    found = [file for pattern in ("defaults/main*", "vars/main*", "meta/main*", "meta/argument_specs*") for file in path.glob(pattern)]
-    if any(file.stem in ("main", "argument_specs") and file.suffix in EXTENSIONS and file.suffix != ".yml" for file in found):
+    """Returns False if Ansible would read more of the role than a bundle does: other files of variables, or the roles
+    that it depends on.
+    """
+    found = [
+        file
+        for pattern in ("defaults/main*", "vars/main*", "meta/main*", "meta/argument_specs*")
+        for file in path.glob(pattern)
+    ]
+    if any(
+        file.stem in ("main", "argument_specs") and file.suffix in EXTENSIONS and file.suffix != ".yml"
+        for file in found
+    ):
         return False
     meta = read_yaml(path / "meta/main.yml") or {}
     return not meta.get("dependencies") and not meta.get("argument_specs")
@@ -92,7 +103,9 @@ class Role:
         tasks: List[Task] = []
         for fields in listed:
             if set(fields) - {"check_mode"} == {"name", IMPORT}:
-                tasks += self._read_tasks(fields[IMPORT], {**inherited, **{key: fields[key] for key in fields if key == "check_mode"}})
+                tasks += self._read_tasks(
+                    fields[IMPORT], {**inherited, **{key: fields[key] for key in fields if key == "check_mode"}}
+                )
             else:
                 tasks.append(Task(action_of({**inherited, **fields}), {**inherited, **fields}))
         return tasks

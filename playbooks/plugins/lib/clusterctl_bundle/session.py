@@ -1,4 +1,7 @@
-"""Keeps one Python process on a node for the bundles of a run. Ansible's short-lived workers reach it through the named pipes of its ssh."""
+"""Keeps one Python process on a node for the bundles of a run.
+
+Ansible's short-lived workers reach it through the named pipes of its ssh.
+"""
 
 import contextlib
 import hashlib
@@ -79,7 +82,9 @@ class Session:
     def _resume(self) -> bool:
         """Asks before it sends any work, so that a frozen node cannot begin that work after we have given up."""
         try:
-            (self._folder / "idle").unlink()  # A worker that is killed leaves an unread answer behind, but not this marker.
+            (
+                self._folder / "idle"
+            ).unlink()  # A worker that is killed leaves an unread answer behind, but not this marker.
             return self._exchange("", self._timeout).endswith(READY)
         except OSError:
             return False
@@ -90,14 +95,19 @@ class Session:
         os.mkfifo(self._folder / "requests", 0o600)
         os.mkfifo(self._folder / "answers", 0o600)
         # ssh holds both ends of each pipe, so it notices nothing when a worker ends.
-        with pipe_end(self._folder / "requests", os.O_RDWR) as requests, pipe_end(self._folder / "answers", os.O_RDWR) as answers, \
-                open(self._folder / "errors", "ab") as errors:
-            ssh = subprocess.Popen(self._command, stdin=requests, stdout=answers, stderr=errors)  # pylint: disable=consider-using-with
+        with pipe_end(self._folder / "requests", os.O_RDWR) as requests, pipe_end(
+            self._folder / "answers", os.O_RDWR
+        ) as answers, open(self._folder / "errors", "ab") as errors:
+            ssh = subprocess.Popen(
+                self._command, stdin=requests, stdout=answers, stderr=errors
+            )  # pylint: disable=consider-using-with
         try:
             output = self._exchange(json.dumps(SERVER.read_text(encoding="utf-8") + "\nserve()\n"), self._timeout)
             if not output.endswith(READY):
                 if ENDED not in output:
-                    refusals.check_login_runs_commands(ssh, output, (self._folder / "errors").read_text(errors="replace"))
+                    refusals.check_login_runs_commands(
+                        ssh, output, (self._folder / "errors").read_text(errors="replace")
+                    )
                 raise Lost()
         except Lost:
             ssh.kill()

@@ -6,11 +6,17 @@ from typing import Any, Iterator, List, Tuple
 
 
 def needs_no_password(connection: Any) -> bool:
-    """Returns whether this is an ssh connection on which nobody has to answer a prompt, and which has the options that a session reads."""
-    if connection.transport != "ssh" or not all(connection.has_option(name) for name in ("password", "timeout", "reconnection_retries")):
+    """Returns whether this is an ssh connection on which nobody has to answer a prompt, and which has the options that
+    a session reads.
+    """
+    if connection.transport != "ssh" or not all(
+        connection.has_option(name) for name in ("password", "timeout", "reconnection_retries")
+    ):
         return False
     become = connection.become
-    return not connection.get_option("password") and (not become or (become.has_option("become_pass") and not become.get_option("become_pass")))
+    return not connection.get_option("password") and (
+        not become or (become.has_option("become_pass") and not become.get_option("become_pass"))
+    )
 
 
 def login_timeout(connection: Any) -> float:

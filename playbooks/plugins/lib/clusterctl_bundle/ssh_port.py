@@ -39,7 +39,10 @@ class SshPort:
                 return
 
     def await_open(self, until: float) -> bool:
-        """Returns False if it has not opened. It gives up at once if a firewall rejects it, whose rate limit would stay reached."""
+        """Returns False if it has not opened.
+
+        It gives up at once if a firewall rejects it, whose rate limit would stay reached.
+        """
         while True:
             state = self.state()
             if state != CLOSED or time.monotonic() >= until:
@@ -53,7 +56,11 @@ def direct_port(connection: Any) -> Optional[SshPort]:
         return None
     options = " ".join(connection.get_option(name) or "" for name in ("ssh_args", "ssh_common_args", "ssh_extra_args"))
     try:
-        port = None if "Proxy" in options or "-J" in options else SshPort(connection.get_option("host"), int(connection.get_option("port") or 22))
+        port = (
+            None
+            if "Proxy" in options or "-J" in options
+            else SshPort(connection.get_option("host"), int(connection.get_option("port") or 22))
+        )
         return port if port and port.state() == OPEN else None
     except OSError:
         return None

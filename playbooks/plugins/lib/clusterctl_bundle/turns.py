@@ -1,4 +1,7 @@
-"""Lets threads take turns in Ansible's code, which is not made for threads. One gives up its turn only while it waits for a node."""
+"""Lets threads take turns in Ansible's code, which is not made for threads.
+
+One gives up its turn only while it waits for a node.
+"""
 
 import contextlib
 import threading

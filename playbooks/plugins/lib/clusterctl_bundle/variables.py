@@ -14,10 +14,15 @@ class Variables:
         self.validated: List[Tuple[Any, Any]] = []  # The options of doors, each with values that fit them.
         self._task_vars, self._extra_vars, self._templar = task_vars, manager.extra_vars, templar
         # Variables from an earlier `set_fact`, `register` or `include_vars` beat those of a role and of a task.
-        self._set_earlier = {*manager._nonpersistent_fact_cache.get(self.host, ()), *manager._vars_cache.get(self.host, ())}
+        self._set_earlier = {
+            *manager._nonpersistent_fact_cache.get(self.host, ()),
+            *manager._vars_cache.get(self.host, ()),
+        }
         # Each `hostvars[name]` would collect that host's variables anew.
         self._collected: Dict[str, Any] = {}
-        self._pending: Dict[str, Dict[str, Any]] = {}  # Results by host, which join its variables when somebody asks for those.
+        self._pending: Dict[
+            str, Dict[str, Any]
+        ] = {}  # Results by host, which join its variables when somebody asks for those.
         self._collect, task_vars["hostvars"].raw_get = task_vars["hostvars"].raw_get, self._hostvars_of
         compile_templates_once(templar)
 
@@ -42,7 +47,9 @@ class Variables:
         """Selects and returns the variables that `evaluate` and `all_hold` see."""
         of_role = {"role_name": role.path.name, "role_path": str(role.path), "ansible_search_path": [str(role.path)]}
         own = {name: value for name, value in {**role.variables, **of_task}.items() if name not in self._set_earlier}
-        visible = as_variables({**role.defaults, **self._task_vars, **own, **self.assigned, **self._extra_vars, **of_role})
+        visible = as_variables(
+            {**role.defaults, **self._task_vars, **own, **self.assigned, **self._extra_vars, **of_role}
+        )
         self._templar.available_variables = visible
         return visible
 

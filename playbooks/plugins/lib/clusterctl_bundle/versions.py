@@ -1,4 +1,6 @@
-"""Hides how Ansible tells templates from data: up to 2.18 data is marked as unsafe, and from 2.19 on templates are marked as trusted."""
+"""Hides how Ansible tells templates from data: up to 2.18 data is marked as unsafe, and from 2.19 on templates are
+marked as trusted.
+"""
 
 import pathlib
 
@@ -19,7 +21,10 @@ class Shallow(Dict[str, Any]):
 
 
 def as_variables(values: Dict[str, Any]) -> Dict[str, Any]:
-    """Up to 2.18, the lookup `template` makes a deep copy of all variables only to add a few. That would take longer than the template."""
+    """Up to 2.18, the lookup `template` makes a deep copy of all variables only to add a few.
+
+    That would take longer than the template.
+    """
     return values if MARKS_TRUST else Shallow(values)
 
 
@@ -27,11 +32,16 @@ def read_yaml(path: pathlib.Path) -> Any:
     """Returns the content of a role's file, whose strings may be templates, or None without such a file."""
     options = {"trusted_as_template": True} if MARKS_TRUST else {}
     loader = internals.get("DataLoader")()
-    return loader.load_from_file(str(path), unsafe=True, **options) if path.is_file() else None  # "unsafe" only spares a copy.
+    return (
+        loader.load_from_file(str(path), unsafe=True, **options) if path.is_file() else None
+    )  # "unsafe" only spares a copy.
 
 
 def compile_templates_once(templar: Any) -> None:
-    """Spares this templar from compiling a variable's template at every use. From 2.19 on, its environment is private."""
+    """Spares this templar from compiling a variable's template at every use.
+
+    From 2.19 on, its environment is private.
+    """
     if not MARKS_TRUST and not plugin_cache.SUITS_ANSIBLE:
         templar.environment.optimized = False  # Optimizing takes longer than rendering.
         templar.environment.compile = compiled.shared(templar.environment.compile)

@@ -1,4 +1,7 @@
-"""Reads backups from the tags of restic's snapshots, and says which have expired. A snapshot is one volume, as a tar archive."""
+"""Reads backups from the tags of restic's snapshots, and says which have expired.
+
+A snapshot is one volume, as a tar archive.
+"""
 
 import calendar
 import collections
@@ -21,16 +24,28 @@ def file_of(place: Item) -> str:
 
 def tags_of(backup: Item, place: Item) -> List[str]:
     """restic splits tags at commas."""
-    pairs = [("backup", backup["id"]), ("group", backup["group"]), ("parts", backup["parts"]), ("paused-ms", int(backup["paused_ms"])),
-             ("member", backup["hostname"]), *(("service", name) for name in backup["services"]), *(("userns", one) for one in backup["user_mapping"]),
-             (place["kind"], place["source"]), ("data", place["data"]), ("bytes", int(place["bytes"])), ("files", int(place["files"])),
-             *([("file", 1)] if place["is_file"] else []),
-             *((key, "%s=%s" % pair) for key in ("label", "option") for pair in sorted(place[key + "s"].items()))]
+    pairs = [
+        ("backup", backup["id"]),
+        ("group", backup["group"]),
+        ("parts", backup["parts"]),
+        ("paused-ms", int(backup["paused_ms"])),
+        ("member", backup["hostname"]),
+        *(("service", name) for name in backup["services"]),
+        *(("userns", one) for one in backup["user_mapping"]),
+        (place["kind"], place["source"]),
+        ("data", place["data"]),
+        ("bytes", int(place["bytes"])),
+        ("files", int(place["files"])),
+        *([("file", 1)] if place["is_file"] else []),
+        *((key, "%s=%s" % pair) for key in ("label", "option") for pair in sorted(place[key + "s"].items())),
+    ]
     return ["%s=%s" % (key, urllib.parse.quote(str(value), safe="/=:")) for key, value in pairs]
 
 
 def seconds_of(timestamp: str) -> int:
-    return calendar.timegm(datetime.datetime.strptime(re.sub(r"\.\d+", "", timestamp), "%Y-%m-%dT%H:%M:%S%z").utctimetuple())
+    return calendar.timegm(
+        datetime.datetime.strptime(re.sub(r"\.\d+", "", timestamp), "%Y-%m-%dT%H:%M:%S%z").utctimetuple()
+    )
 
 
 def backups_in(snapshots: Iterable[Item], repository: str) -> List[Item]:
@@ -42,34 +57,60 @@ def backups_in(snapshots: Iterable[Item], repository: str) -> List[Item]:
             tags[key].append(urllib.parse.unquote(value))
         try:
             kind = "volume" if tags["volume"] else "bind"
-            volume = {"kind": kind, "source": tags[kind][0], "data": tags["data"][0], "bytes": int(tags["bytes"][0]), "files": int(tags["files"][0]),
-                      "is_file": bool(tags["file"]), "snapshot": snapshot["id"],
-                      **{key + "s": dict(one.split("=", 1) for one in tags[key]) for key in ("label", "option")}}
-            new = {"id": tags["backup"][0], "time": seconds_of(snapshot["time"]), "node": snapshot["hostname"], "hostname": tags["member"][0],
-                   "services": tags["service"], "repository": repository, "read_back": True, "paused_ms": int(tags["paused-ms"][0]),
-                   "user_mapping": tags["userns"], "parts": int(tags["parts"][0]), "volumes": [], "snapshots": []}
+            volume = {
+                "kind": kind,
+                "source": tags[kind][0],
+                "data": tags["data"][0],
+                "bytes": int(tags["bytes"][0]),
+                "files": int(tags["files"][0]),
+                "is_file": bool(tags["file"]),
+                "snapshot": snapshot["id"],
+                **{key + "s": dict(one.split("=", 1) for one in tags[key]) for key in ("label", "option")},
+            }
+            new = {
+                "id": tags["backup"][0],
+                "time": seconds_of(snapshot["time"]),
+                "node": snapshot["hostname"],
+                "hostname": tags["member"][0],
+                "services": tags["service"],
+                "repository": repository,
+                "read_back": True,
+                "paused_ms": int(tags["paused-ms"][0]),
+                "user_mapping": tags["userns"],
+                "parts": int(tags["parts"][0]),
+                "volumes": [],
+                "snapshots": [],
+            }
             backup = found.setdefault((new["id"], tags["group"][0]), new)
         except (IndexError, KeyError, ValueError):
             continue
         backup["snapshots"].append(snapshot["id"])
-        if not any((one["kind"], one["source"]) == (kind, volume["source"]) for one in backup["volumes"]):  # A killed `restic tag` leaves two.
+        if not any(
+            (one["kind"], one["source"]) == (kind, volume["source"]) for one in backup["volumes"]
+        ):  # A killed `restic tag` leaves two.
             backup["volumes"].append(volume)
         backup["read_back"] &= READ_BACK in tags
     for backup in found.values():
-        backup.update(whole=len(backup["volumes"]) == backup["parts"], bytes=sum(one["bytes"] for one in backup["volumes"]))
+        backup.update(
+            whole=len(backup["volumes"]) == backup["parts"], bytes=sum(one["bytes"] for one in backup["volumes"])
+        )
         backup["read_back"] &= backup["whole"]
     return list(found.values())
 
 
 def newest_first(backups: Iterable[Item]) -> List[Item]:
     """A job that has repeated its run has several backups of a service, of which a good one comes first."""
-    return sorted(backups, key=lambda one: (one["id"], one["read_back"], one["time"], one["node"], one["services"]), reverse=True)
+    return sorted(
+        backups, key=lambda one: (one["id"], one["read_back"], one["time"], one["node"], one["services"]), reverse=True
+    )
 
 
 def expired(backups: List[Item], keep: int, repository: str, now: float) -> List[Item]:
-    """Only good backups of the same data displace one, so those from before an empty start stay. So does the last before the data halved.
+    """Only good backups of the same data displace one, so those from before an empty start stay. So does the last
+    before the data halved.
 
-    Those in a former repository may be damaged, and count for nothing. One that has not been read back may belong to a job that is still at work.
+    Those in a former repository may be damaged, and count for nothing. One that has not been read back may belong to a
+    job that is still at work.
     """
     kept_ids: Dict[Tuple[str, str], Set[str]] = collections.defaultdict(set)
     sizes: Dict[Tuple[str, str], int] = {}
@@ -77,10 +118,17 @@ def expired(backups: List[Item], keep: int, repository: str, now: float) -> List
     for backup in newest_first(backups):
         volumes = {(one["source"], one["data"]): one["bytes"] for one in backup["volumes"]}
         if not backup["read_back"]:
-            is_kept = now < backup["time"] + LONGEST_JOB or (backup["whole"] and not all(kept_ids[key] for key in volumes))
+            is_kept = now < backup["time"] + LONGEST_JOB or (
+                backup["whole"] and not all(kept_ids[key] for key in volumes)
+            )
         else:
-            is_kept = any(not keep or len(kept_ids[key]) < keep or backup["id"] in kept_ids[key] or size > max(2 * sizes[key], SHRUNK_BYTES)
-                          for key, size in volumes.items())
+            is_kept = any(
+                not keep
+                or len(kept_ids[key]) < keep
+                or backup["id"] in kept_ids[key]
+                or size > max(2 * sizes[key], SHRUNK_BYTES)
+                for key, size in volumes.items()
+            )
             for key, size in volumes.items() if is_kept else ():
                 kept_ids[key] |= {backup["id"]} if backup["repository"] == repository else set()
                 sizes[key] = size
@@ -97,8 +145,17 @@ def listed(backups: List[Item], most: int) -> List[Item]:
         data = {(one["source"], one["data"]) for one in backup["volumes"]} if backup["read_back"] else set()
         own = {(backup["id"], backup["node"], service) for service in backup["services"]}
         if (len(found) < most or data - seen) and not own & names:
-            found.append({**{key: backup[key] for key in ("id", "time", "node", "services", "repository", "read_back", "bytes", "paused_ms")},
-                          "volumes": [{key: one[key] for key in ("kind", "source", "bytes", "data")} for one in backup["volumes"]]})
+            found.append(
+                {
+                    **{
+                        key: backup[key]
+                        for key in ("id", "time", "node", "services", "repository", "read_back", "bytes", "paused_ms")
+                    },
+                    "volumes": [
+                        {key: one[key] for key in ("kind", "source", "bytes", "data")} for one in backup["volumes"]
+                    ],
+                }
+            )
         seen |= data
         names |= own
     return found

@@ -9,7 +9,10 @@ from clusterctl_volumes.store import Store
 
 
 class Fetching:
-    """It takes no lock in the repository, so it works on one that is full or read-only. The controller's own lock holds a prune off."""
+    """It takes no lock in the repository, so it works on one that is full or read-only.
+
+    The controller's own lock holds a prune off.
+    """
 
     def __init__(self, store: Store) -> None:
         self.store, self.say, self.wanted = store, store.say, store.settings["restore"]
@@ -17,16 +20,30 @@ class Fetching:
 
     def find(self, service: str) -> Item:
         self.repository.check()
-        backups = catalog.backups_in(self.repository.snapshots("--tag", "backup=" + self.wanted["id"]), self.repository.name)
-        for backup in (one for one in catalog.newest_first(backups) if one["whole"] and one["node"] == self.wanted["node"] and service in one["services"]):
+        backups = catalog.backups_in(
+            self.repository.snapshots("--tag", "backup=" + self.wanted["id"]), self.repository.name
+        )
+        for backup in (
+            one
+            for one in catalog.newest_first(backups)
+            if one["whole"] and one["node"] == self.wanted["node"] and service in one["services"]
+        ):
             return {"backup": dict(backup, drill=bool(self.wanted["drill"]), ending=self.store.settings["id"][-8:])}
-        raise Failure("the backup of %s is damaged or gone: %s lacks %s" % (service, self.repository.place, self.wanted["id"]), "backup_damaged")
+        raise Failure(
+            "the backup of %s is damaged or gone: %s lacks %s" % (service, self.repository.place, self.wanted["id"]),
+            "backup_damaged",
+        )
 
     def send(self, work: Work, number: int, place: Item) -> None:
         def tick() -> None:
-            self.say("restoring %s on %s, %s of %s" % (place["source"], work.node.name, size_of(relay.bytes), size_of(max(relay.bytes, place["bytes"]))))
+            self.say(
+                "restoring %s on %s, %s of %s"
+                % (place["source"], work.node.name, size_of(relay.bytes), size_of(max(relay.bytes, place["bytes"])))
+            )
 
-        with self.repository.dump(place["snapshot"], catalog.file_of(place)) as restic, work.running("unpack", str(number)) as tar:
+        with self.repository.dump(place["snapshot"], catalog.file_of(place)) as restic, work.running(
+            "unpack", str(number)
+        ) as tar:
             relay = Relay(restic, tar)
             if not relay.run(tick) and relay.writes:
                 raise work.failure(tar)
@@ -43,15 +60,27 @@ class Fetching:
             if failure.code != "unread":
                 raise
             self.repository.check()
-            if self.repository.size_read(place["snapshot"], catalog.file_of(place), lambda _done: self.say("checking the backup")) >= 0:
-                raise Failure("%s has failed for a moment; repeat the restore" % self.repository.place, "destination_failed") from None
+            if (
+                self.repository.size_read(
+                    place["snapshot"], catalog.file_of(place), lambda _done: self.say("checking the backup")
+                )
+                >= 0
+            ):
+                raise Failure(
+                    "%s has failed for a moment; repeat the restore" % self.repository.place, "destination_failed"
+                ) from None
             self.repository.check()
-            raise Failure("the backup of %s is damaged: %s cannot be read from %s" % (place["source"], self.wanted["id"], self.repository.place),
-                          "backup_damaged") from None
+            raise Failure(
+                "the backup of %s is damaged: %s cannot be read from %s"
+                % (place["source"], self.wanted["id"], self.repository.place),
+                "backup_damaged",
+            ) from None
 
     def fetch(self, node: Node, backup: Item) -> Item:
         """Returns the new `names` of the volumes. The node only says which of them it still lacks."""
-        with self.store.locked(fcntl.LOCK_SH, "the removal of old backups"), work_on(node, "begin_restore", backup=backup) as work:
+        with self.store.locked(fcntl.LOCK_SH, "the removal of old backups"), work_on(
+            node, "begin_restore", backup=backup
+        ) as work:
             ours = {(one["kind"], one["source"]): one for one in backup["volumes"]}
             for number, place in enumerate(work.begun["places"]):
                 self.send_or_explain(work, number, ours[place["kind"], place["source"]])

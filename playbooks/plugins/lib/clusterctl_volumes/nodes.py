@@ -1,4 +1,7 @@
-"""A node as the control host sees it during a backup or a restore. Nothing that it sends is trusted beyond its own volumes."""
+"""A node as the control host sees it during a backup or a restore.
+
+Nothing that it sends is trusted beyond its own volumes.
+"""
 
 import contextlib
 import json
@@ -18,11 +21,14 @@ class Node(NamedTuple):
 
 
 def size_of(count: float) -> str:
-    return "%.1f GiB" % (count / 2 ** 30) if count >= 1000 << 20 else "%d MiB" % -(-count // 2 ** 20)
+    return "%.1f GiB" % (count / 2**30) if count >= 1000 << 20 else "%d MiB" % -(-count // 2**20)
 
 
 class Work:
-    """The temporary copies of one group of volumes on a node. `begun` is the node's answer to the step that has prepared them."""
+    """The temporary copies of one group of volumes on a node.
+
+    `begun` is the node's answer to the step that has prepared them.
+    """
 
     def __init__(self, node: Node, begun: Item) -> None:
         self.node, self.begun = node, begun
@@ -41,6 +47,7 @@ class Work:
     @contextlib.contextmanager
     def running(self, part: str, *arguments: str) -> Iterator[Process]:
         """A login may print text first, which is skipped."""
+
         def skip_greeting() -> None:
             for _line in range(1000):
                 line = process.popen.stdout.readline(4096)
@@ -56,6 +63,7 @@ class Work:
 
     def copy(self, tick: Callable[[], None]) -> int:
         """Returns the milliseconds of the pause. The node sends an empty line each second."""
+
         def read() -> None:
             for line in iter(lambda: process.popen.stdout.readline(4096), b""):
                 state.update(lines=state["lines"] + 1, last=line.strip() or state["last"])
@@ -69,7 +77,10 @@ class Work:
 
 @contextlib.contextmanager
 def work_on(node: Node, step: str, **arguments: Any) -> Iterator[Work]:
-    """The node deletes its copies at the end, and by itself if it hears nothing. If it has stopped the work, its reason counts."""
+    """The node deletes its copies at the end, and by itself if it hears nothing.
+
+    If it has stopped the work, its reason counts.
+    """
     work = Work(node, node.call(step, program=packed("swarm.backup.node_program"), **arguments))
     try:
         yield work

@@ -27,12 +27,22 @@ class Failure(Exception):
 
 
 class Process(contextlib.AbstractContextManager):  # type: ignore[type-arg]
-    """It is killed when its block or this process ends, and before its input does. restic would take a cut stream for a whole one."""
+    """It is killed when its block or this process ends, and before its input does. restic would take a cut stream for a
+    whole one.
+    """
 
-    def __init__(self, words: List[Any], environment: Optional[Dict[str, str]] = None, output: Any = subprocess.PIPE) -> None:
+    def __init__(
+        self, words: List[Any], environment: Optional[Dict[str, str]] = None, output: Any = subprocess.PIPE
+    ) -> None:
         self.errors = tempfile.TemporaryFile()
-        self.popen: Any = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "--", *words], env=environment, bufsize=0,
-                                           stdin=subprocess.PIPE, stdout=output, stderr=self.errors)
+        self.popen: Any = subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "--", *words],
+            env=environment,
+            bufsize=0,
+            stdin=subprocess.PIPE,
+            stdout=output,
+            stderr=self.errors,
+        )
         for pipe in (one for one in (self.popen.stdin, self.popen.stdout) if one):
             with contextlib.suppress(OSError):
                 fcntl.fcntl(pipe, F_SETPIPE_SZ, PIECE)
@@ -54,7 +64,10 @@ class Process(contextlib.AbstractContextManager):  # type: ignore[type-arg]
 
 
 def wait_for(work: Callable[[], Any], tick: Callable[[], None], progress: Callable[[], int], seconds: float) -> bool:
-    """Returns False if `progress` has stood still for so long. The caller then kills the processes for which `work` waits."""
+    """Returns False if `progress` has stood still for so long.
+
+    The caller then kills the processes for which `work` waits.
+    """
     thread = threading.Thread(target=work, daemon=True)
     thread.start()
     seen, since = progress(), time.monotonic()

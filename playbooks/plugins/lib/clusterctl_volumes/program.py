@@ -17,9 +17,18 @@ def packed(main: str) -> str:
     while pending:
         path, name = pending.popitem()
         if path not in files:
-            files[path] = next(one for folder in FOLDERS for one in folder.glob(name.replace(".", "/") + ".py")).read_text(encoding="utf-8")
-            pending.update({"ansible/module_utils/%s.py" % one.replace(".", "/"): one for one in payload.IMPORT.findall(files[path])})
-    files.update({str(folder / "__init__.py"): "" for path in files for folder in list(pathlib.PurePath(path).parents)[:-1]})
+            files[path] = next(
+                one for folder in FOLDERS for one in folder.glob(name.replace(".", "/") + ".py")
+            ).read_text(encoding="utf-8")
+            pending.update(
+                {
+                    "ansible/module_utils/%s.py" % one.replace(".", "/"): one
+                    for one in payload.IMPORT.findall(files[path])
+                }
+            )
+    files.update(
+        {str(folder / "__init__.py"): "" for path in files for folder in list(pathlib.PurePath(path).parents)[:-1]}
+    )
     archive_bytes = io.BytesIO()
     with zipfile.ZipFile(archive_bytes, "w") as archive:
         for path, text in files.items():

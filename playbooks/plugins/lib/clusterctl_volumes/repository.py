@@ -15,12 +15,27 @@ from clusterctl_volumes.processes import STALL_SECONDS, Failure, Item, Process, 
 
 OPEN_SECONDS = 60  # Newer versions would try for a quarter of an hour.
 FREE_BYTES = 128 << 20  # restic needs room to clean up, and so does the next backup of the cluster.
-KEPT_VARIABLES = ("PATH", "http_proxy", "https_proxy", "no_proxy", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR")
-CAUSES = {"wrong password": ("wrong_key", "the key does not open it"), "no space left": ("destination_full", "its disk is full")}
+KEPT_VARIABLES = (
+    "PATH",
+    "http_proxy",
+    "https_proxy",
+    "no_proxy",
+    "HTTP_PROXY",
+    "HTTPS_PROXY",
+    "NO_PROXY",
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+)
+CAUSES = {
+    "wrong password": ("wrong_key", "the key does not open it"),
+    "no space left": ("destination_full", "its disk is full"),
+}
 
 
 class Repository:
-    """`store` is the daemon's store.json (docs/dev/run-contract.md), and `folder` the private folder in which that lies."""
+    """`store` is the daemon's store.json (docs/dev/run-contract.md), and `folder` the private folder in which that
+    lies.
+    """
 
     def __init__(self, store: Item, folder: pathlib.Path, name: str, say: Say) -> None:
         self.name, self.say, self.is_local = name, say, store["url"].startswith("/")
@@ -28,11 +43,16 @@ class Repository:
         self.place = "%s/%s" % (self.parent, name)
         self.words = ["restic", "--no-cache", "--repo", self.place if self.is_local else "s3:" + self.place]
         self.environment = {key: os.environ[key] for key in KEPT_VARIABLES if key in os.environ}
-        self.environment.update(RESTIC_PASSWORD=store["password"], TMPDIR=str(folder), HOME=str(folder), TZ="UTC", GOGC="50")
+        self.environment.update(
+            RESTIC_PASSWORD=store["password"], TMPDIR=str(folder), HOME=str(folder), TZ="UTC", GOGC="50"
+        )
         if not self.is_local:
             self.words += ["--option", "s3.bucket-lookup=path"]
-            self.environment.update(AWS_ACCESS_KEY_ID=store["access_key"], AWS_SECRET_ACCESS_KEY=store["secret_key"],
-                                    AWS_DEFAULT_REGION=store.get("region") or "us-east-1")
+            self.environment.update(
+                AWS_ACCESS_KEY_ID=store["access_key"],
+                AWS_SECRET_ACCESS_KEY=store["secret_key"],
+                AWS_DEFAULT_REGION=store.get("region") or "us-east-1",
+            )
         if store.get("ca"):
             (folder / "ca.pem").write_text(store["ca"])
             self.words += ["--cacert", str(folder / "ca.pem")]
@@ -44,7 +64,9 @@ class Repository:
         for pattern, (code, text) in CAUSES.items():
             if any(pattern in line.lower() for line in lines):
                 return Failure("%s cannot be used: %s" % (self.place, text), code)
-        said = next((line for line in lines if line.startswith("Fatal: ")), lines[-1] if lines else "it does not answer")
+        said = next(
+            (line for line in lines if line.startswith("Fatal: ")), lines[-1] if lines else "it does not answer"
+        )
         return Failure("%s cannot be used: %s" % (self.place, said.replace("Fatal: ", "")[:300]), "destination_failed")
 
     @contextlib.contextmanager
@@ -77,7 +99,12 @@ class Repository:
                 raise (second if second.code == "destination_full" else failure) from None
 
     def snapshots(self, *filters: str) -> List[Item]:
-        return list(json.loads(self.run("listing the backups", "--no-lock", "snapshots", "--json", *filters, seconds=3 * STALL_SECONDS)) or [])
+        return list(
+            json.loads(
+                self.run("listing the backups", "--no-lock", "snapshots", "--json", *filters, seconds=3 * STALL_SECONDS)
+            )
+            or []
+        )
 
     def change(self, doing: str, *words: str) -> None:
         """Runs a command that needs the repository to itself. A killed restic may have left its lock."""
@@ -97,8 +124,15 @@ class Repository:
         if self.is_local and shutil.disk_usage(self.parent).free < FREE_BYTES + more:
             raise Failure("%s cannot be used: its disk is full" % self.place, "destination_full")
 
-    def save(self, source: Process, options: List[str], progress: Callable[[int], None], source_failure: Callable[[], Failure]) -> Item:
+    def save(
+        self,
+        source: Process,
+        options: List[str],
+        progress: Callable[[int], None],
+        source_failure: Callable[[], Failure],
+    ) -> Item:
         """Returns the `snapshot` and its `size`. It is made only if the source has ended well."""
+
         def tick() -> None:
             self.require_room()
             progress(relay.bytes)
@@ -120,7 +154,11 @@ class Repository:
 
     def dump(self, snapshot: str, file: str) -> Process:
         """restic checks each piece against its hash."""
-        return Process(self.words + ["--no-lock", "dump", snapshot, "/" + file], dict(self.environment, GOGC="100"), subprocess.PIPE)
+        return Process(
+            self.words + ["--no-lock", "dump", snapshot, "/" + file],
+            dict(self.environment, GOGC="100"),
+            subprocess.PIPE,
+        )
 
     def size_read(self, snapshot: str, file: str, progress: Callable[[int], None]) -> int:
         """Reads the whole file, and returns -1 if that fails."""

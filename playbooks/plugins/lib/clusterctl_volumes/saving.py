@@ -1,4 +1,6 @@
-"""A backup of volumes: it opens the repository, saves and reads back one group after another, and then lets old backups expire."""
+"""A backup of volumes: it opens the repository, saves and reads back one group after another, and then lets old backups
+expire.
+"""
 
 import fcntl
 import os
@@ -15,12 +17,16 @@ from clusterctl_volumes.store import Store
 
 MOST_LISTED = 2000
 OF_THE_DESTINATION = ("destination_failed", "destination_full", "wrong_key")
-HINTS = {"no_room": "free that room, or give the service the label clusterctl.backup=false",
-         "cannot_copy": "back it up yourself, and give the service the label clusterctl.backup=false",
-         "pause_too_short": "allow more with clusterctl cluster backup-policy --max-pause DURATION",
-         "keeps_changing": "stop the other program that writes there, or repeat the backup when the service has stopped restarting",
-         "destination_full": "free some room there, or lower --keep-copies",
-         "wrong_key": "restore the repository's folder keys, or move the repository away so that a new one is made"}
+HINTS = {
+    "no_room": "free that room, or give the service the label clusterctl.backup=false",
+    "cannot_copy": "back it up yourself, and give the service the label clusterctl.backup=false",
+    "pause_too_short": "allow more with clusterctl cluster backup-policy --max-pause DURATION",
+    "keeps_changing": (
+        "stop the other program that writes there, or repeat the backup when the service has stopped restarting"
+    ),
+    "destination_full": "free some room there, or lower --keep-copies",
+    "wrong_key": "restore the repository's folder keys, or move the repository away so that a new one is made",
+}
 
 
 def successor_of(name: str) -> str:
@@ -30,7 +36,11 @@ def successor_of(name: str) -> str:
 
 def problem_of(failure: Failure, where: str = "") -> Item:
     message = "on %s, %s" % (where, failure) if where and failure.code not in OF_THE_DESTINATION else str(failure)
-    return {"code": failure.code or "backup_failed", "message": message, "hint": HINTS.get(failure.code, "repeat the backup with --volumes-of")}
+    return {
+        "code": failure.code or "backup_failed",
+        "message": message,
+        "hint": HINTS.get(failure.code, "repeat the backup with --volumes-of"),
+    }
 
 
 class Saving:
@@ -46,7 +56,9 @@ class Saving:
             repository.open()
             repository.require_room()
             repository.unlock()
-        self.store.write("state", {"repositories": self.settings["repositories"], "groups": [], "notices": [], "trouble": None})
+        self.store.write(
+            "state", {"repositories": self.settings["repositories"], "groups": [], "notices": [], "trouble": None}
+        )
         return {}
 
     def send(self, work: Work, repository: Repository, backup: Item) -> List[Item]:
@@ -55,19 +67,36 @@ class Saving:
         for number, place in enumerate(backup["places"]):
             tags = [word for tag in catalog.tags_of(backup, place) for word in ("--tag", tag)]
             with work.running("pack", str(number)) as tar:
-                def progress(done: int, place: Item = place) -> None:
-                    self.say("%s: saving %s, %s of %s" % (title, place["source"], size_of(done), size_of(max(done, place["bytes"]))))
 
-                made = repository.save(tar, options + tags + ["--stdin-filename", catalog.file_of(place)], progress,
-                                       lambda tar=tar: work.failure(tar))  # type: ignore[misc]
+                def progress(done: int, place: Item = place) -> None:
+                    self.say(
+                        "%s: saving %s, %s of %s"
+                        % (title, place["source"], size_of(done), size_of(max(done, place["bytes"])))
+                    )
+
+                made = repository.save(
+                    tar,
+                    options + tags + ["--stdin-filename", catalog.file_of(place)],
+                    progress,
+                    lambda tar=tar: work.failure(tar),  # type: ignore[misc]
+                )
             saved.append(dict(made, file=catalog.file_of(place)))
         return saved
 
     def is_sound(self, repository: Repository, title: str, saved: List[Item]) -> bool:
         """A second failure counts as damage only if the repository still answers."""
+
         def is_read(one: Item) -> bool:
-            return bool(one["size"] == repository.size_read(one["snapshot"], one["file"], lambda done: self.say(
-                "%s: reading %s back, %s of %s" % (title, one["file"], size_of(done), size_of(one["size"])))))
+            return bool(
+                one["size"]
+                == repository.size_read(
+                    one["snapshot"],
+                    one["file"],
+                    lambda done: self.say(
+                        "%s: reading %s back, %s of %s" % (title, one["file"], size_of(done), size_of(one["size"]))
+                    ),
+                )
+            )
 
         for one in (one for one in saved if not is_read(one)):
             repository.check()
@@ -82,21 +111,43 @@ class Saving:
         repository.require_room()
         with work_on(node, "begin_backup", groups=[group], max_pause=self.settings["max_pause"]) as work:
             places = [dict(theirs, **ours) for theirs, ours in zip(work.begun["places"], group["places"])]
-            paused_ms = work.copy(lambda: self.say("%s: copying %s on %s" % (title, size_of(sum(one["bytes"] for one in places)), node.name)))
-            saved = self.send(work, repository, dict(group, id=self.settings["id"], group=os.urandom(4).hex(), parts=len(group["places"]),
-                                                     places=places, paused_ms=paused_ms, user_mapping=work.begun["user_mapping"]))
+            paused_ms = work.copy(
+                lambda: self.say(
+                    "%s: copying %s on %s" % (title, size_of(sum(one["bytes"] for one in places)), node.name)
+                )
+            )
+            saved = self.send(
+                work,
+                repository,
+                dict(
+                    group,
+                    id=self.settings["id"],
+                    group=os.urandom(4).hex(),
+                    parts=len(group["places"]),
+                    places=places,
+                    paused_ms=paused_ms,
+                    user_mapping=work.begun["user_mapping"],
+                ),
+            )
             work.begun["done"] = True
         if not self.is_sound(repository, title, saved):
             raise Failure("%s is damaged, so the backup cannot be read back" % repository.place, "backup_damaged")
         return {"repository": repository.name, "snapshots": [one["snapshot"] for one in saved]}
 
     def leave_damaged(self, failure: Failure) -> None:
-        """Each later backup would refer to the damaged piece, and restic's repair would drop the sound pieces beside it."""
+        """Each later backup would refer to the damaged piece, and restic's repair would drop the sound pieces beside
+        it.
+        """
         name = successor_of(self.state["repositories"][-1])
         self.store.repository(name).open()
         self.state["repositories"].append(name)
-        self.state["notices"].append({"code": "backup_damaged", "message": "%s; new backups go to %s" % (str(failure).partition(", so ")[0], name),
-                                      "hint": "check the destination's disk; older backups expire as usual, and some cannot be restored"})
+        self.state["notices"].append(
+            {
+                "code": "backup_damaged",
+                "message": "%s; new backups go to %s" % (str(failure).partition(", so ")[0], name),
+                "hint": "check the destination's disk; older backups expire as usual, and some cannot be restored",
+            }
+        )
 
     def save_or_explain(self, node: Node, group: Item) -> Item:
         try:
@@ -115,7 +166,10 @@ class Saving:
             return {"problem": problem_of(failure, node.name)}
 
     def recover_destination(self, failure: Failure) -> None:
-        """No further service is paused for a destination that is gone. On a full one, the failed volume's pieces go, and smaller ones may fit."""
+        """No further service is paused for a destination that is gone.
+
+        On a full one, the failed volume's pieces go, and smaller ones may fit.
+        """
         try:
             repository = self.store.repository(self.state["repositories"][-1])
             repository.check()
@@ -138,23 +192,32 @@ class Saving:
         with self.store.locked(fcntl.LOCK_EX) as has_lock:
             snapshots = [one for backup in backups for one in backup["snapshots"]] if has_lock else []
             for start in range(0, len(snapshots), 500):
-                repository.change("removing old backups", "forget", *snapshots[start:start + 500])
+                repository.change("removing old backups", "forget", *snapshots[start : start + 500])
             repacks = backups and repository.name == self.state["repositories"][-1]
             if has_lock:
-                repository.change("freeing room at the destination", "prune", *(["--max-unused", "10%"] if repacks else ["--max-repack-size", "0"]))
+                repository.change(
+                    "freeing room at the destination",
+                    "prune",
+                    *(["--max-unused", "10%"] if repacks else ["--max-repack-size", "0"])
+                )
             return has_lock
 
     def expire(self, repositories: Dict[str, Repository], backups: List[Item]) -> List[Item]:
         """Returns the backups that stay. The new ones do so even if the clock was set back."""
-        gone = [one for one in catalog.expired(backups, self.settings["keep"], self.state["repositories"][-1], time.time())
-                if not (one["read_back"] and one["id"] == self.settings["id"])]
+        gone = [
+            one
+            for one in catalog.expired(backups, self.settings["keep"], self.state["repositories"][-1], time.time())
+            if not (one["read_back"] and one["id"] == self.settings["id"])
+        ]
         for name, repository in repositories.items():
             own = [one for one in gone if one["repository"] == name]
             try:
                 if own and self.prune(repository, own):
                     backups = [one for one in backups if one not in own]
             except Failure as failure:
-                self.state["notices"].append({"code": "not_expired", "message": "old backups of volumes stay: %s" % failure, "hint": ""})
+                self.state["notices"].append(
+                    {"code": "not_expired", "message": "old backups of volumes stay: %s" % failure, "hint": ""}
+                )
                 backups = [one for one in backups if one not in own]  # Some may be gone.
         return backups
 
@@ -162,7 +225,9 @@ class Saving:
         """A former repository that cannot be read must not fail the backups in the present one."""
         backups = []
         for name, repository in repositories.items():
-            read_back = [one for group in self.state["groups"] if group.get("repository") == name for one in group["snapshots"]]
+            read_back = [
+                one for group in self.state["groups"] if group.get("repository") == name for one in group["snapshots"]
+            ]
             try:
                 if read_back:
                     repository.change("marking the backups", "tag", "--add", catalog.READ_BACK, *read_back)
@@ -170,7 +235,13 @@ class Saving:
             except Failure as failure:
                 if read_back or name == self.state["repositories"][-1]:
                     raise
-                self.state["notices"].append({"code": "not_expired", "message": str(failure), "hint": "delete it if you no longer need its backups"})
+                self.state["notices"].append(
+                    {
+                        "code": "not_expired",
+                        "message": str(failure),
+                        "hint": "delete it if you no longer need its backups",
+                    }
+                )
                 self.state["unread"] = self.state.get("unread", []) + [name]
         return backups
 
@@ -183,11 +254,25 @@ class Saving:
         with self.store.locked(fcntl.LOCK_EX, "another backup", ".save"):
             backups = self.expire(repositories, self.read_catalog(repositories))
         groups = self.state["groups"]
-        problems = {**{name: group["problem"] for group in groups if "problem" in group for name in group["services"]}, **problems}
+        problems = {
+            **{name: group["problem"] for group in groups if "problem" in group for name in group["services"]},
+            **problems,
+        }
         services: Item = {name: {"left_out": why} for name, why in left_out.items()}
         services.update({name: {"saved": True} for group in groups for name in group["services"]})
         services.update({name: {"problem": problem} for name, problem in problems.items()})
-        in_use = {self.state["repositories"][-1], *(one["repository"] for one in backups), *self.state.get("unread", [])}
-        self.store.write("catalog", {"v": 1, "repositories": [name for name in repositories if name in in_use],
-                                     "backups": catalog.listed(backups, MOST_LISTED), "services": services})
+        in_use = {
+            self.state["repositories"][-1],
+            *(one["repository"] for one in backups),
+            *self.state.get("unread", []),
+        }
+        self.store.write(
+            "catalog",
+            {
+                "v": 1,
+                "repositories": [name for name in repositories if name in in_use],
+                "backups": catalog.listed(backups, MOST_LISTED),
+                "services": services,
+            },
+        )
         return {"notices": self.state["notices"]}

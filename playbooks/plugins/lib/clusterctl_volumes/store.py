@@ -1,4 +1,5 @@
-"""The folder in which the daemon describes the destination, and in which the tasks of a run keep what they have done."""
+"""The folder in which the daemon describes the destination, and in which the tasks of a run keep what they have done.
+"""
 
 import contextlib
 import fcntl

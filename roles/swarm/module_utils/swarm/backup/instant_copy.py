@@ -1,4 +1,6 @@
-"""Copies volumes within a node as they are at one instant: first while their containers run, and then the rest while those are paused."""
+"""Copies volumes within a node as they are at one instant: first while their containers run, and then the rest while
+those are paused.
+"""
 
 import contextlib
 import errno
@@ -22,8 +24,18 @@ from ansible.module_utils.swarm.copying.control_folder import CopyFolder
 from ansible.module_utils.swarm.copying.receiver import FILES_CHANGED, MOST_PASSES
 from ansible.module_utils.swarm.copying.tree import ATTRIBUTES_OF_THE_NODE, GONE, TICK, mapped_inodes, walk
 
-RSYNC = ["rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--delete", "--modify-window=-1",
-         *("--filter=-x " + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE))]
+RSYNC = [
+    "rsync",
+    "--archive",
+    "--hard-links",
+    "--acls",
+    "--xattrs",
+    "--sparse",
+    "--numeric-ids",
+    "--delete",
+    "--modify-window=-1",
+    *("--filter=-x " + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE)),
+]
 BLOCK, LARGE_FILE = 1 << 18, 1 << 20
 SHORT_PASS = 0.5  # seconds
 PAUSES = 3  # A task that starts or ends during a pause spoils it.
@@ -31,7 +43,9 @@ ENGINE_PATIENCE = 3600  # seconds for which the end of a pause waits for an engi
 
 
 def stamp_of(path: str, found: os.stat_result) -> bytes:
-    return hashlib.sha256(ascii((path, found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)).encode()).digest()[:16]
+    return hashlib.sha256(
+        ascii((path, found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)).encode()
+    ).digest()[:16]
 
 
 def next_data(descriptor: int, offset: int, size: int) -> int:
@@ -56,7 +70,10 @@ def write_differences(source: int, copy: int, size: int) -> None:
 
 
 class Mirror:
-    """The local copy of one place. `proven` has the stamps of the files that cannot have changed since they were copied."""
+    """The local copy of one place.
+
+    `proven` has the stamps of the files that cannot have changed since they were copied.
+    """
 
     def __init__(self, place: JsonObject) -> None:
         self.place, self.source, self.copy = place, place["path"], place["copy"]
@@ -79,7 +96,9 @@ class Mirror:
                 source = os.open(self.source + path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
                 files.callback(os.close, source)
                 if os.path.samestat(os.fstat(source), found):
-                    write_differences(source, files.enter_context(open(copy, "r+b", buffering=0)).fileno(), found.st_size)
+                    write_differences(
+                        source, files.enter_context(open(copy, "r+b", buffering=0)).fileno(), found.st_size
+                    )
                     os.utime(copy, ns=(found.st_atime_ns, found.st_mtime_ns))
                     return
         os.unlink(copy)
@@ -95,20 +114,38 @@ class Mirror:
             if stat.S_ISREG(found.st_mode) and found.st_ino not in mapped and found.st_ctime < settled_before:
                 proven.add(stamp)
         ending = "" if self.place["is_file"] else "/"
-        done = subprocess.run(RSYNC + ["--size-only"] * in_use + [self.source + ending, self.copy + ending], stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", errors="replace", check=False)
+        done = subprocess.run(
+            RSYNC + ["--size-only"] * in_use + [self.source + ending, self.copy + ending],
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            encoding="utf-8",
+            errors="replace",
+            check=False,
+        )
         self.proven, self.seen = proven, whole.digest()
         if done.returncode and not (done.returncode in FILES_CHANGED and (in_use or self.fingerprint() != self.seen)):
-            raise Problem("cannot copy the %s: %s" % (title_of(self.place), done.stdout.strip().partition("\n")[0].replace(self.source, "")))
+            raise Problem(
+                "cannot copy the %s: %s"
+                % (title_of(self.place), done.stdout.strip().partition("\n")[0].replace(self.source, ""))
+            )
 
 
 def writers(engine: Any, places: List[JsonObject]) -> List[JsonObject]:
     """A container that mounts a folder above a place, as monitoring agents do, does not count."""
-    def writes(mount: JsonObject) -> bool:
-        return bool(mount.get("RW")) and any(mount.get("Name") == place["source"] or is_within(mount.get("Source") or "", path)
-                                             for place in places for path in (place["path"], place["source"]))
 
-    return [one for one in engine.get("/containers/json") if one["State"] not in ENDED and not is_probe(one) and any(map(writes, one.get("Mounts") or []))]
+    def writes(mount: JsonObject) -> bool:
+        return bool(mount.get("RW")) and any(
+            mount.get("Name") == place["source"] or is_within(mount.get("Source") or "", path)
+            for place in places
+            for path in (place["path"], place["source"])
+        )
+
+    return [
+        one
+        for one in engine.get("/containers/json")
+        if one["State"] not in ENDED and not is_probe(one) and any(map(writes, one.get("Mounts") or []))
+    ]
 
 
 def unpause(engine: Any, containers: List[str]) -> None:
@@ -119,12 +156,19 @@ def unpause(engine: Any, containers: List[str]) -> None:
                 engine.post("/containers/%s/unpause" % container)
                 containers.remove(container)
         with contextlib.suppress(EngineError):
-            containers = containers and [one["Id"] for one in engine.get("/containers/json") if one["Id"] in containers and one["State"] == "paused"]
+            containers = containers and [
+                one["Id"]
+                for one in engine.get("/containers/json")
+                if one["Id"] in containers and one["State"] == "paused"
+            ]
         time.sleep(0.2 if containers else 0)
 
 
 def pause(folder: CopyFolder, *containers: str) -> None:
-    """Pauses the containers until its input ends or the limit is reached. It is a process of its own, so that it outlives the run."""
+    """Pauses the containers until its input ends or the limit is reached.
+
+    It is a process of its own, so that it outlives the run.
+    """
     order = folder.read("order")
     engine, began = Engine(order["socket"]), time.monotonic()
     woken, wake = os.pipe()
@@ -143,9 +187,19 @@ def pause(folder: CopyFolder, *containers: str) -> None:
 
 @contextlib.contextmanager
 def paused(folder: CopyFolder, containers: List[str]) -> Iterator[JsonObject]:
-    """The result has `in_time` and `paused_ms` afterwards. The process lacks the marks by which a later run would kill it."""
-    process: Any = subprocess.Popen(folder.command("pause") + containers, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                                    start_new_session=True, cwd="/", env={"PATH": os.environ["PATH"]})
+    """The result has `in_time` and `paused_ms` afterwards.
+
+    The process lacks the marks by which a later run would kill it.
+    """
+    process: Any = subprocess.Popen(
+        folder.command("pause") + containers,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
+        cwd="/",
+        env={"PATH": os.environ["PATH"]},
+    )
     result: JsonObject = {}
     try:
         process.stdout.readline()
@@ -184,7 +238,9 @@ def copy_instant(folder: CopyFolder) -> None:
             is_still = all(mirror.fingerprint() == mirror.seen for mirror in mirrors)
             now = {one["Id"]: one["State"] for one in writers(engine, order["places"])}
         if running and not result.get("in_time"):
-            raise Problem("the last changes could not be copied within the pause of %g s" % order["max_pause"], "pause_too_short")
+            raise Problem(
+                "the last changes could not be copied within the pause of %g s" % order["max_pause"], "pause_too_short"
+            )
         if is_still and set(running) <= set(now) and set(now.values()) <= {"paused"}:
             sys.stdout.write(json.dumps({"paused_ms": result.get("paused_ms", 0)}) + "\n")
             return

@@ -1,6 +1,8 @@
-"""The program that a node runs during a backup or a restore of volumes. clusterctl_volumes/program.py packs it with what it imports.
+"""The program that a node runs during a backup or a restore of volumes. clusterctl_volumes/program.py packs it with
+what it imports.
 
-The controller runs `copy`, `pack` and `unpack` over SSH. Each prints a mark first, and a problem as its last line of errors.
+The controller runs `copy`, `pack` and `unpack` over SSH. Each prints a mark first, and a problem as its last line of
+errors.
 """
 
 import contextlib
@@ -24,17 +26,35 @@ from ansible.module_utils.swarm.copying.control_folder import CopyFolder, is_loc
 from ansible.module_utils.swarm.copying.tree import ATTRIBUTES_OF_THE_NODE
 
 MARK = "clusterctl-stream"
-TAR = ["tar", "--file=-", "--blocking-factor=256", "--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*",
-       *("--xattrs-exclude=" + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE))]
+TAR = [
+    "tar",
+    "--file=-",
+    "--blocking-factor=256",
+    "--numeric-owner",
+    "--acls",
+    "--xattrs",
+    "--xattrs-include=*",
+    *("--xattrs-exclude=" + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE)),
+]
 # The same files must give the same bytes, or restic would store them again.
-PACK = ["--create", "--sparse", "--sort=name", "--format=posix", "--warning=no-file-ignored",
-        "--pax-option=delete=atime,delete=ctime,exthdr.name=%d/PaxHeaders/%f"]
+PACK = [
+    "--create",
+    "--sparse",
+    "--sort=name",
+    "--format=posix",
+    "--warning=no-file-ignored",
+    "--pax-option=delete=atime,delete=ctime,exthdr.name=%d/PaxHeaders/%f",
+]
 UNPACK = ["--extract", "--read-full-records", "--same-permissions", "--same-owner", "--warning=no-timestamp"]
 
 
 @contextlib.contextmanager
 def working(folder: CopyFolder, beats: bool = False) -> Iterator[None]:
-    """Lets `watch` find this process and its children, and renews the lease. With `beats`, a lost connection ends them."""
+    """Lets `watch` find this process and its children, and renews the lease.
+
+    With `beats`, a lost connection ends them.
+    """
+
     def keep_leased() -> None:
         with contextlib.suppress(Problem, OSError):
             while True:
@@ -65,9 +85,14 @@ def run_tar(folder: CopyFolder, number: str, words: List[str]) -> None:
     place = folder.read("order")["places"][int(number)]
     with working(folder):
         top = os.path.dirname(place["copy"]) if place["is_file"] else place["copy"]
-        done = subprocess.run(TAR + ["--directory", top] + words, stderr=subprocess.PIPE, encoding="utf-8", errors="replace", check=False)
+        done = subprocess.run(
+            TAR + ["--directory", top] + words, stderr=subprocess.PIPE, encoding="utf-8", errors="replace", check=False
+        )
         if done.returncode or not os.path.lexists(place["copy"]):
-            raise Problem("cannot copy the %s: %s" % (title_of(place), done.stderr.strip().partition("\n")[0] or "its copy has vanished"))
+            raise Problem(
+                "cannot copy the %s: %s"
+                % (title_of(place), done.stderr.strip().partition("\n")[0] or "its copy has vanished")
+            )
         if "--extract" in words and subprocess.call(["sync", "--file-system", top], stdin=subprocess.DEVNULL):
             raise Problem("cannot write the %s to the disk" % title_of(place))
 
@@ -98,7 +123,9 @@ def watch(folder: CopyFolder) -> None:
         low = next(filter(has_run_low, scratch), "")
         time.sleep(0.05)
     if low:
-        folder.write("stopped", {"message": "the disk of %s has too little room left" % os.path.dirname(low), "code": "no_room"})
+        folder.write(
+            "stopped", {"message": "the disk of %s has too little room left" % os.path.dirname(low), "code": "no_room"}
+        )
     if group:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(group, signal.SIGKILL)

@@ -1,4 +1,7 @@
-"""The steps of a restore of volumes on a manager. They find the services that get the data, move its guards, and pin those services."""
+"""The steps of a restore of volumes on a manager.
+
+They find the services that get the data, move its guards, and pin those services.
+"""
 
 import collections
 
@@ -12,7 +15,14 @@ from ansible.module_utils.swarm.base.placement import lasting_mounts, listing, s
 from ansible.module_utils.swarm.base.service import JsonObject, Service
 from ansible.module_utils.swarm.data.move_record import moving_services
 from ansible.module_utils.swarm.data.pin import Pin, constraint_for
-from ansible.module_utils.swarm.data.rule import PIN, DataRule, constraints_of, consent_for, has_data_per_slot, is_allowed_on
+from ansible.module_utils.swarm.data.rule import (
+    PIN,
+    DataRule,
+    constraints_of,
+    consent_for,
+    has_data_per_slot,
+    is_allowed_on,
+)
 from ansible.module_utils.swarm.data.volume_map import Home, Volume, VolumeMap, change_map, with_homes
 from ansible.module_utils.swarm.data.wait_rules import Homes
 from ansible.module_utils.swarm.data.waits import Waits
@@ -40,31 +50,58 @@ class RestorePin:
         self.target = str(found[0]["id"])
 
     def mounts_backup(self, service: Service, slot: int) -> bool:
-        return any(self.rule.source_of(service, one, self.target, slot) in self.sources for one in lasting_mounts(service.spec["TaskTemplate"]))
+        return any(
+            self.rule.source_of(service, one, self.target, slot) in self.sources
+            for one in lasting_mounts(service.spec["TaskTemplate"])
+        )
 
     def replaced_slots(self, service: Service) -> Homes:
         """Returns the slots that get the restored data, each with its present node or ""."""
-        homes = {**dict.fromkeys([task["Slot"] for task in service.current if service.replicated] or [1], ""), **self.rule.homes(service)}
+        homes = {
+            **dict.fromkeys([task["Slot"] for task in service.current if service.replicated] or [1], ""),
+            **self.rule.homes(service),
+        }
         slots = {slot: node for slot, node in homes.items() if self.mounts_backup(service, slot)}
         if len(set(slots.values()) - {""}) < 2 or has_data_per_slot(service):
             return slots
-        nodes = ({node for node in slots.values() if self.rule.name_of(node) == self.backup["hostname"]}
-                 or {node for node in slots.values() if not is_open(self.rule.nodes.get(node)) or self.rule.has_lost(service, node)})
+        nodes = {node for node in slots.values() if self.rule.name_of(node) == self.backup["hostname"]} or {
+            node
+            for node in slots.values()
+            if not is_open(self.rule.nodes.get(node)) or self.rule.has_lost(service, node)
+        }
         if len(nodes) != 1 or self.target in set(slots.values()) - nodes:
-            raise refused("%s has copies on %s, and this one must not replace another; restore to the node that had it or to one without a replica"
-                          % (service.name, listing(sorted(map(self.rule.name_of, set(slots.values()) - {""})))))
+            raise refused(
+                "%s has copies on %s, and this one must not replace another; restore to the node that had it or to one"
+                " without a replica"
+                % (service.name, listing(sorted(map(self.rule.name_of, set(slots.values()) - {""}))))
+            )
         return {slot: node for slot, node in slots.items() if node in nodes}
 
     def stale_pins(self, service: Service, left: Set[str]) -> List[str]:
         """Returns the constraints that select only the nodes which the data leaves."""
-        return [one for one in constraints_of(service) if PIN.match(one) and not any(satisfies(node, one) for key, node in self.rule.nodes.items()
-                                                                                    if key not in left or key == self.target)]
+        return [
+            one
+            for one in constraints_of(service)
+            if PIN.match(one)
+            and not any(
+                satisfies(node, one) for key, node in self.rule.nodes.items() if key not in left or key == self.target
+            )
+        ]
 
     def order_for(self, service: Service, slots: Homes) -> JsonObject:
         if service.id in moving_services(self.engine):
-            raise refused("the data of %s is being moved; finish that first with clusterctl workload move" % service.name)
-        others = sorted({str(place) for slot, node in slots.items() if node != self.target for place in self.rule.places(service, node, slot)
-                         if place.source not in self.sources and not place.empty})
+            raise refused(
+                "the data of %s is being moved; finish that first with clusterctl workload move" % service.name
+            )
+        others = sorted(
+            {
+                str(place)
+                for slot, node in slots.items()
+                if node != self.target
+                for place in self.rule.places(service, node, slot)
+                if place.source not in self.sources and not place.empty
+            }
+        )
         if others and not self.rule.may_leave(service):
             raise refused("the backup lacks the %s of %s; %s" % (listing(others), service.name, consent_for(service)))
         homes = {**self.rule.homes(service), **dict.fromkeys(slots, self.target)}
@@ -72,11 +109,20 @@ class RestorePin:
         if can_be_pinned(self.rule, homes):
             self.pin_of(service.name, dropped).require_allowed(service, {self.target})
         elif not is_allowed_on(service, self.rule.nodes[self.target]):
-            raise refused("%s does not meet the constraints of %s; change them first" % (self.rule.name_of(self.target), service.name))
-        volumes = [use.volume for use in self.rule.uses(service, self.sources) if use.is_local and use.slot in (0, *slots)]
-        return {"homes": {str(slot): node for slot, node in homes.items()} if can_be_pinned(self.rule, homes) else {}, "dropped": dropped,
-                "volumes": volumes, "left": sorted(set(slots.values()) - {""}),
-                "stay": [] if has_data_per_slot(service) else sorted(set(homes.values()) - {self.target})}
+            raise refused(
+                "%s does not meet the constraints of %s; change them first"
+                % (self.rule.name_of(self.target), service.name)
+            )
+        volumes = [
+            use.volume for use in self.rule.uses(service, self.sources) if use.is_local and use.slot in (0, *slots)
+        ]
+        return {
+            "homes": {str(slot): node for slot, node in homes.items()} if can_be_pinned(self.rule, homes) else {},
+            "dropped": dropped,
+            "volumes": volumes,
+            "left": sorted(set(slots.values()) - {""}),
+            "stay": [] if has_data_per_slot(service) else sorted(set(homes.values()) - {self.target}),
+        }
 
     def pin_of(self, name: str, dropped: List[str]) -> Pin:
         pin = Pin(self.engine, dict(self.params, service=name, empty=False), dropped)
@@ -84,13 +130,19 @@ class RestorePin:
         return pin
 
     def refuse_data_of_others(self, homes: Set[str]) -> None:
-        """A volume of the same name on the target may belong to a service that has never shared the data on the nodes `homes`."""
-        filled = sorted(name for name in self.sources if not self.rule.seen(self.target, "volume", name).get("empty", True))
+        """A volume of the same name on the target may belong to a service that has never shared the data on the nodes
+        `homes`.
+        """
+        filled = sorted(
+            name for name in self.sources if not self.rule.seen(self.target, "volume", name).get("empty", True)
+        )
         for service in self.rule.services + self.rule.jobs if filled and self.target not in homes else []:
             shares = service.name in (self.params["service"], *self.backup["services"]) or service.on(homes)
             if not shares and self.mounts_backup(service, 1) and is_allowed_on(service, self.rule.nodes[self.target]):
-                raise refused("%s has data of its own on %s under the name %s; restore to another node, or with --drill"
-                              % (service.name, self.rule.name_of(self.target), listing(filled)))
+                raise refused(
+                    "%s has data of its own on %s under the name %s; restore to another node, or with --drill"
+                    % (service.name, self.rule.name_of(self.target), listing(filled))
+                )
 
     def plan(self) -> JsonObject:
         """Refuses, or returns the `services` that use the data, and `orders` for those that are not global."""
@@ -101,7 +153,10 @@ class RestorePin:
         own = self.replaced_slots(named) if named and not named.runs_everywhere else {}
         is_deployed = named or any(one["Spec"]["Name"] == name for one in self.engine.get("/services", timeout=60))
         if is_deployed and not own and not (named and named.runs_everywhere and self.mounts_backup(named, 0)):
-            raise refused("no task of %s mounts %s any more; --drill restores into new volumes" % (name, listing(sorted(self.sources))))
+            raise refused(
+                "no task of %s mounts %s any more; --drill restores into new volumes"
+                % (name, listing(sorted(self.sources)))
+            )
         self.refuse_data_of_others(set(own.values()))
         nodes, orders = {"", self.target, *own.values()}, {}
         for service in (one for one in everything if not one.runs_everywhere):
@@ -120,18 +175,35 @@ class RestorePin:
 
     def note_home(self) -> JsonObject:
         """The former copies are given up, so the guards rename them as soon as their nodes answer."""
-        orders: Dict[str, JsonObject] = {name: order for order in self.params["orders"].values() for name in order["volumes"]}
+        orders: Dict[str, JsonObject] = {
+            name: order for order in self.params["orders"].values() for name in order["volumes"]
+        }
         if not any(one.name == self.params["service"] for one in self.rule.services + self.rule.jobs):
-            orders = {**{one["source"]: {"left": [], "stay": []} for one in self.backup["volumes"] if one["kind"] == "volume"}, **orders}
+            orders = {
+                **{
+                    one["source"]: {"left": [], "stay": []} for one in self.backup["volumes"] if one["kind"] == "volume"
+                },
+                **orders,
+            }
 
         def noted(old: Volume, order: JsonObject) -> Volume:
             homes = {node: old.homes.get(node) or Home(self.rule.name_of(node)) for node in order["stay"]}
             homes[self.target] = Home(self.rule.name_of(self.target))
             new = with_homes(old, homes, True)
-            return new._replace(former=sorted({*new.former, *order["left"]} - set(homes)), users=sorted({*old.users, *self.params["orders"]}), led=0)
+            return new._replace(
+                former=sorted({*new.former, *order["left"]} - set(homes)),
+                users=sorted({*old.users, *self.params["orders"]}),
+                led=0,
+            )
 
         def change(old: VolumeMap) -> VolumeMap:
-            return old._replace(exists=True, volumes={**old.volumes, **{name: noted(old.volumes.get(name, Volume({})), one) for name, one in orders.items()}})
+            return old._replace(
+                exists=True,
+                volumes={
+                    **old.volumes,
+                    **{name: noted(old.volumes.get(name, Volume({})), one) for name, one in orders.items()},
+                },
+            )
 
         if orders and change_map(self.engine, change):
             self.changes.append("noted where the restored data is")
@@ -139,29 +211,54 @@ class RestorePin:
 
     def start(self) -> JsonObject:
         """Pins all services before it waits for any, because one may need another."""
+
         def have_stopped() -> bool:
             rule = self.waits.read()
-            return not any(task["ID"] in self.params["stopped"] for service in rule.services for task in service.healthy)
+            return not any(
+                task["ID"] in self.params["stopped"] for service in rule.services for task in service.healthy
+            )
 
         comes_true(have_stopped, 30)
         pins = {name: self.pin_of(name, order["dropped"]) for name, order in self.params["orders"].items()}
-        homes = {name: {int(slot): node for slot, node in order["homes"].items()} for name, order in self.params["orders"].items()}
+        homes = {
+            name: {int(slot): node for slot, node in order["homes"].items()}
+            for name, order in self.params["orders"].items()
+        }
         try:
             notices = [notice for name, pin in pins.items() for notice in pin.place(homes[name])]
         finally:
             self.waits.nodes.unpause()
         for service in (pin.read() for pin in pins.values()):
-            is_unchanged = any(one.id == service.id and one.spec["TaskTemplate"] == service.spec["TaskTemplate"] for one in self.rule.services)
+            is_unchanged = any(
+                one.id == service.id and one.spec["TaskTemplate"] == service.spec["TaskTemplate"]
+                for one in self.rule.services
+            )
             if is_unchanged and service.dead_slots():
                 self.waits.force_update(service)
         self.waits.lead()
         notices += [notice for name, pin in pins.items() for notice in pin.await_tasks(set(homes[name].values()))]
         self.changes += [change for pin in pins.values() for change in pin.changes]
-        away = {node for order in self.params["orders"].values() for node in order["left"] if node in self.rule.nodes and node not in self.rule.storage}
-        notices += [{"code": "old_copy", "hint": "it has what was written after the backup; a decommission of that node deletes it",
-                     "message": "the copy of %s on %s is renamed to NAME.old-DATE when that node answers" % (listing(sorted(self.sources)), name)}
-                    for name in sorted(map(self.rule.name_of, away))]
+        away = {
+            node
+            for order in self.params["orders"].values()
+            for node in order["left"]
+            if node in self.rule.nodes and node not in self.rule.storage
+        }
+        notices += [
+            {
+                "code": "old_copy",
+                "hint": "it has what was written after the backup; a decommission of that node deletes it",
+                "message": "the copy of %s on %s is renamed to NAME.old-DATE when that node answers"
+                % (listing(sorted(self.sources)), name),
+            }
+            for name in sorted(map(self.rule.name_of, away))
+        ]
         if not any(one.name == self.params["service"] for one in self.rule.services + self.rule.jobs):
-            notices.append({"code": "not_pinned", "message": "the swarm has no service %s, so only its data is back" % self.params["service"],
-                            "hint": "deploy it with the constraint " + constraint_for(self.rule, self.target)})
+            notices.append(
+                {
+                    "code": "not_pinned",
+                    "message": "the swarm has no service %s, so only its data is back" % self.params["service"],
+                    "hint": "deploy it with the constraint " + constraint_for(self.rule, self.target),
+                }
+            )
         return {"notices": notices}

@@ -34,11 +34,18 @@ def attribute(path: str) -> str:
 
 
 def data_id(place: JsonObject, node_id: str) -> str:
-    """Returns a name that the data keeps until it is begun anew. The folders in the top are marked too, in case only the top is kept."""
+    """Returns a name that the data keeps until it is begun anew.
+
+    The folders in the top are marked too, in case only the top is kept.
+    """
     top = place["path"]
     if not place["is_file"]:
         with os.scandir(top) as entries:
-            folders = [one.path for one in itertools.islice(entries, MOST_ENTRIES) if one.is_dir(follow_symlinks=False) and one.name != "lost+found"]
+            folders = [
+                one.path
+                for one in itertools.islice(entries, MOST_ENTRIES)
+                if one.is_dir(follow_symlinks=False) and one.name != "lost+found"
+            ]
         name, had_folders, _rest = attribute(top).partition("+")
         if not re.fullmatch("[0-9a-f]{12}", name) or (had_folders and name not in map(attribute, folders)):
             name = os.urandom(6).hex()
@@ -70,14 +77,26 @@ class BackupSource:
         path = os.path.realpath(named)
         inner = sorted(point for point in [*file_systems(), root] if point != path and is_within(point, path))
         if inner or path == root:
-            raise Problem("the %s contains another file system or Docker's own data at %s" % (title_of(place), (inner or [root])[0]), "cannot_copy")
+            raise Problem(
+                "the %s contains another file system or Docker's own data at %s"
+                % (title_of(place), (inner or [root])[0]),
+                "cannot_copy",
+            )
         is_own = is_within(path, root + "/volumes")  # The time of a volume's own folder says when the volume was made.
-        return dict(place, path=path, is_file=not os.path.isdir(path), labels=volume.get("Labels") or {}, options=options if is_bound(options) else {},
-                    scratch=scratch_beside(root + "/volumes" if is_own else os.path.dirname(path), root))
+        return dict(
+            place,
+            path=path,
+            is_file=not os.path.isdir(path),
+            labels=volume.get("Labels") or {},
+            options=options if is_bound(options) else {},
+            scratch=scratch_beside(root + "/volumes" if is_own else os.path.dirname(path), root),
+        )
 
     def measured(self, group: JsonObject, until: float) -> List[JsonObject]:
         root = os.path.realpath(self.engine.info()["DockerRootDir"])
-        return [dict(place, **usage(place["path"], until)) for place in (self.located(one, root) for one in group["places"])]
+        return [
+            dict(place, **usage(place["path"], until)) for place in (self.located(one, root) for one in group["places"])
+        ]
 
     def programs(self) -> JsonObject:
         return {"lacks": lacking_packages(self.module, ("rsync", "tar"))}
@@ -90,17 +109,30 @@ class BackupSource:
             try:
                 places = self.measured(group, until)
                 sizes = listing(["%s (%s)" % (title_of(place), size_of([place])) for place in places])
-                notices.append({"code": "would_back_up", "message": "%s: %s on %s" % (title, sizes, group["host"]), "hint": ""})
+                notices.append(
+                    {"code": "would_back_up", "message": "%s: %s on %s" % (title, sizes, group["host"]), "hint": ""}
+                )
                 require_room(places)
             except (Problem, OSError) as error:
-                notices.append({"code": "cannot_copy", **code_of(error), "hint": "",
-                                "message": "%s cannot be backed up on %s: %s" % (title, group["host"], in_words(error))})
+                notices.append(
+                    {
+                        "code": "cannot_copy",
+                        **code_of(error),
+                        "hint": "",
+                        "message": "%s cannot be backed up on %s: %s" % (title, group["host"], in_words(error)),
+                    }
+                )
         return {"notices": notices}
 
     def begin_backup(self) -> JsonObject:
-        group, = self.params["groups"]
+        (group,) = self.params["groups"]
         places = [dict(place, data=data_id(place, group["node_id"])) for place in self.measured(group, float("inf"))]
-        work = begin_work(places, self.params["program"], {"socket": self.engine.path, "max_pause": self.params["max_pause"]}, PATIENCE)
+        work = begin_work(
+            places,
+            self.params["program"],
+            {"socket": self.engine.path, "max_pause": self.params["max_pause"]},
+            PATIENCE,
+        )
         return dict(work, places=places, user_mapping=user_mapping(self.engine))
 
     def end_work(self) -> JsonObject:

@@ -35,7 +35,10 @@ def has_run_low(path: str) -> bool:
 
 
 def scratch_beside(parent: str, engine_root: str) -> str:
-    """Returns a folder from which a rename reaches `parent`. The engine empties its own at each start, and so after a power cut."""
+    """Returns a folder from which a rename reaches `parent`.
+
+    The engine empties its own at each start, and so after a power cut.
+    """
     while not os.path.isdir(parent):
         parent = os.path.dirname(parent)
     systems, own = file_systems(), os.path.realpath(engine_root + "/tmp")
@@ -48,24 +51,47 @@ def require_room(places: List[JsonObject]) -> None:
     for place in places:
         need, disk = needs[os.stat(place["scratch"]).st_dev], os.statvfs(place["scratch"])
         need.update(bytes=place["bytes"], files=place["files"])
-        wanted, free = int(need["bytes"] * (1 + SPARE_SHARE)) + SPARE_BYTES + reserve_of(disk), disk.f_bavail * disk.f_frsize
+        wanted, free = (
+            int(need["bytes"] * (1 + SPARE_SHARE)) + SPARE_BYTES + reserve_of(disk),
+            disk.f_bavail * disk.f_frsize,
+        )
         if wanted > free:
-            raise Problem("%s has %d MiB free, and the copy needs %d MiB" % (place["scratch"], free // MIB, wanted // MIB + 1), "no_room")
+            raise Problem(
+                "%s has %d MiB free, and the copy needs %d MiB" % (place["scratch"], free // MIB, wanted // MIB + 1),
+                "no_room",
+            )
         if disk.f_files and need["files"] + 2000 > disk.f_favail:
-            raise Problem("%s has room for %d files, and the copy has %d" % (place["scratch"], disk.f_favail, need["files"]), "no_room")
+            raise Problem(
+                "%s has room for %d files, and the copy has %d" % (place["scratch"], disk.f_favail, need["files"]),
+                "no_room",
+            )
 
 
 def delete(paths: List[str]) -> None:
-    subprocess.call(["rm", "-rf", "--one-file-system", "--"] + paths, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    subprocess.call(
+        ["rm", "-rf", "--one-file-system", "--"] + paths,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    )
 
 
 def delete_leftovers(scratch: str) -> None:
     start = os.path.join(scratch, "." + NAME)
-    delete([path for path in glob.glob(glob.escape(start) + "[0-9a-f]" * 12) if not folder_of(path[len(start):]).is_running()])
+    delete(
+        [
+            path
+            for path in glob.glob(glob.escape(start) + "[0-9a-f]" * 12)
+            if not folder_of(path[len(start) :]).is_running()
+        ]
+    )
 
 
 def begin_work(places: List[JsonObject], program: str, order: JsonObject, patience: int) -> JsonObject:
-    """Checks the room, gives each place the path `copy`, and starts the process that watches the work. Returns its `work` and `command`."""
+    """Checks the room, gives each place the path `copy`, and starts the process that watches the work.
+
+    Returns its `work` and `command`.
+    """
     work_id = os.urandom(6).hex()
     for scratch in {place["scratch"] for place in places}:
         delete_leftovers(scratch)

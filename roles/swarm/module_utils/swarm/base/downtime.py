@@ -1,4 +1,6 @@
-"""Tells from when to when a service or a plain container was down, as the entries of `downtimes` in docs/dev/run-contract.md."""
+"""Tells from when to when a service or a plain container was down, as the entries of `downtimes` in
+docs/dev/run-contract.md.
+"""
 
 import time
 
@@ -25,19 +27,28 @@ def downtime(name: str, since: float, until: Optional[float], at_most: bool = Fa
 
 
 def loss_of(service: Service, slot: List[JsonObject], batch: Batch) -> Optional[float]:
-    """Returns when the slot has first lost a task unwatched. Swarm creates the next task as soon as it learns that one has ended."""
+    """Returns when the slot has first lost a task unwatched.
+
+    Swarm creates the next task as soon as it learns that one has ended.
+    """
     older = [task for task in slot if seconds_of(task["CreatedAt"]) < batch.began]
     if older and older[-1] in service.healthy:
         return None
     is_forgotten = not older and len(slot) >= KEPT_TASKS
     if is_forgotten or (older and batch.undrained and older[-1].get("NodeID") in batch.nodes):
         return batch.began
-    tasks = slot[max(0, len(older) - 1):]
+    tasks = slot[max(0, len(older) - 1) :]
     ends: List[float] = [seconds_of(successor["CreatedAt"]) for successor in tasks[1:]] + [changed_at(tasks[-1])]
     for task, end in zip(tasks, ends):
         is_watched = batch.drained and end >= batch.drained and task.get("NodeID") in batch.nodes
-        # Swarm shuts down the tasks of an engine that a package has restarted for too long. An update would have changed them.
-        was_lost = state_of(task) == "shutdown" and not batch.drained and task.get("NodeID") in batch.nodes and not service.outdated([task])
+        # Swarm shuts down the tasks of an engine that a package has restarted for too long. An update would have
+        # changed them.
+        was_lost = (
+            state_of(task) == "shutdown"
+            and not batch.drained
+            and task.get("NodeID") in batch.nodes
+            and not service.outdated([task])
+        )
         if (state_of(task) in ("failed", "complete", "rejected") or was_lost) and not is_watched:
             return max(batch.began, end)
     return None
@@ -50,7 +61,9 @@ def last_loss(service: Service, slots: List[List[JsonObject]], batch: Batch) -> 
 
 
 def container_downtime(before: JsonObject, found: Optional[JsonObject], works: bool) -> Optional[JsonObject]:
-    """`before` is the container's entry in the list that was made before the work, and `found` is what the engine says now."""
+    """`before` is the container's entry in the list that was made before the work, and `found` is what the engine says
+    now.
+    """
     state, seen = found["State"] if found else {}, before["seen"]
     started, stopped = (seconds_of(state[key]) if key in state else 0 for key in ("StartedAt", "FinishedAt"))
     if (state.get("Running") and started < seen) or (works and not state.get("Running")):
@@ -58,4 +71,6 @@ def container_downtime(before: JsonObject, found: Optional[JsonObject], works: b
     # After a power cut, the engine gives the time of its own start as the container's end.
     booted = time.time() - time.monotonic()
     exact = seen <= stopped and not seen < booted < stopped and not (found or {}).get("RestartCount")
-    return dict(downtime(before["name"], stopped if exact else seen, started if works else None, not exact), container=True)
+    return dict(
+        downtime(before["name"], stopped if exact else seen, started if works else None, not exact), container=True
+    )

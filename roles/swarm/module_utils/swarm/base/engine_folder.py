@@ -19,7 +19,8 @@ class SwarmFolder:
         self.path = os.path.join(engine_root, "swarm")
         self.key_file = os.path.join(self.path, "certificates", "swarm-node.key")
         self.log_folder = os.path.join(self.path, "raft", "wal-v3-encrypted")
-        # An engine that finds no such file at its start stays out of the swarm, and leaves the rest of the folder alone.
+        # An engine that finds no such file at its start stays out of the swarm, and leaves the rest of the folder
+        # alone.
         self.start_file = os.path.join(self.path, "docker-state.json")
         self.hidden_start_file = self.start_file + ".clusterctl"
 
@@ -49,12 +50,17 @@ class SwarmFolder:
     def managers(self) -> List[Dict[str, str]]:
         """Returns the managers of which this node has last heard."""
         try:
-            return [{"id": one.get("node_id", ""), "addr": host_of(one["addr"])} for one in json.loads(read_text(os.path.join(self.path, "state.json")))]
+            return [
+                {"id": one.get("node_id", ""), "addr": host_of(one["addr"])}
+                for one in json.loads(read_text(os.path.join(self.path, "state.json")))
+            ]
         except (ValueError, KeyError, TypeError, AttributeError):
             return []
 
     def write_key(self, pem: str) -> None:
-        with open(os.open(self.key_file + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="ascii") as file:
+        with open(
+            os.open(self.key_file + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="ascii"
+        ) as file:
             file.write(pem)
             file.flush()
             os.fsync(file.fileno())

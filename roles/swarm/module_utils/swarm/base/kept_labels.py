@@ -17,7 +17,10 @@ Labels = Dict[str, str]
 
 
 def kept_labels(swarm: Dict[str, Any], names: Iterable[str]) -> Labels:
-    """`swarm` is the engine's answer to /swarm. A machine is known by its name in the inventory, or by its host name."""
+    """`swarm` is the engine's answer to /swarm.
+
+    A machine is known by its name in the inventory, or by its host name.
+    """
     notes, found = (swarm.get("Spec") or {}).get("Labels") or {}, {}
     for name in names:
         try:
@@ -33,7 +36,13 @@ def keep_labels(engine: Any, by_name: Dict[str, Optional[Labels]]) -> None:
     for turn in range(TRIES):
         swarm = engine.get("/swarm")
         before = swarm["Spec"].get("Labels") or {}
-        notes = {**before, **{PREFIX + name: json.dumps(labels, sort_keys=True) if labels else None for name, labels in by_name.items()}}
+        notes = {
+            **before,
+            **{
+                PREFIX + name: json.dumps(labels, sort_keys=True) if labels else None
+                for name, labels in by_name.items()
+            },
+        }
         notes = {key: value for key, value in notes.items() if value is not None}
         if notes == before:
             return

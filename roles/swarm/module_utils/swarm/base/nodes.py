@@ -1,4 +1,5 @@
-"""Changes the labels and the availability of members for a while, without stopping their tasks. It runs on a manager."""
+"""Changes the labels and the availability of members for a while, without stopping their tasks. It runs on a manager.
+"""
 
 import json
 import re
@@ -68,8 +69,11 @@ def overbooked_nodes(engine: Any) -> Dict[str, List[str]]:
 
     Swarm then adds up the node's reservations, also those of jobs that have finished, and stops what does not fit.
     """
-    jobs = {one["ID"]: one["Spec"]["Name"] for one in engine.get("/services", timeout=60)
-            if is_job(one) and +amounts(at(one, "Spec.TaskTemplate.Resources.Reservations"))}
+    jobs = {
+        one["ID"]: one["Spec"]["Name"]
+        for one in engine.get("/services", timeout=60)
+        if is_job(one) and +amounts(at(one, "Spec.TaskTemplate.Resources.Reservations"))
+    }
     nodes = engine.get("/nodes", timeout=20) if jobs else []
     if not nodes or not counts_finished_jobs(nodes):
         return {}
@@ -88,11 +92,20 @@ def overbooked_nodes(engine: Any) -> Dict[str, List[str]]:
 
 
 def nodes_before_an_update(engine: Any) -> Set[str]:
-    """Returns the nodes that the update of a global service has not reached. At any change of one, swarm replaces that task at once."""
-    listed = [one for one in engine.get("/services", timeout=60) if "Global" in (at(one, "Spec.Mode") or {})
-              and (at(one, "UpdateStatus.State") or "completed") not in ("completed", "rollback_completed")]
+    """Returns the nodes that the update of a global service has not reached.
+
+    At any change of one, swarm replaces that task at once.
+    """
+    listed = [
+        one
+        for one in engine.get("/services", timeout=60)
+        if "Global" in (at(one, "Spec.Mode") or {})
+        and (at(one, "UpdateStatus.State") or "completed") not in ("completed", "rollback_completed")
+    ]
     tasks = engine.get("/tasks", {"filters": json.dumps({"desired-state": ["running"]})}, timeout=60) if listed else []
-    return {task["NodeID"] for service in services_of(listed, tasks, set()) for task in service.outdated(service.healthy)}
+    return {
+        task["NodeID"] for service in services_of(listed, tasks, set()) for task in service.outdated(service.healthy)
+    }
 
 
 class Nodes:
@@ -111,15 +124,23 @@ class Nodes:
         jobs = self.overbooked().get(node_id)
         if jobs:
             name = at(self.engine.get("/nodes/" + segment(node_id)), "Description.Hostname")
-            raise Problem("a change of %s would stop tasks there, because swarm still counts what the finished job %s "
-                          "has reserved; run docker service rm %s" % (name, listing(jobs), " ".join(jobs)))
+            raise Problem(
+                "a change of %s would stop tasks there, because swarm still counts what the finished job %s "
+                "has reserved; run docker service rm %s" % (name, listing(jobs), " ".join(jobs))
+            )
 
-    def edit(self, node_id: str, labels: Dict[str, Optional[str]], availability: Optional[Dict[str, str]] = None) -> None:
+    def edit(
+        self, node_id: str, labels: Dict[str, Optional[str]], availability: Optional[Dict[str, str]] = None
+    ) -> None:
         """None removes a label. `availability` maps the old value to the new one."""
+
         def change(spec: JsonObject) -> JsonObject:
             both = {**(spec.get("Labels") or {}), **labels}
-            return dict(spec, Labels={key: value for key, value in both.items() if value is not None},
-                        Availability=(availability or {}).get(spec["Availability"], spec["Availability"]))
+            return dict(
+                spec,
+                Labels={key: value for key, value in both.items() if value is not None},
+                Availability=(availability or {}).get(spec["Availability"], spec["Availability"]),
+            )
 
         update(self.engine, "/nodes/" + segment(node_id), change)
 

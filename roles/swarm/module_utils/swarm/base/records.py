@@ -1,24 +1,33 @@
-"""Declares the record of a wait, and what a drain or a rebalance remembers between its calls. Both are JSON, and all times are Unix times."""
+"""Declares the record of a wait, and what a drain or a rebalance remembers between its calls.
+
+Both are JSON, and all times are Unix times.
+"""
 
 from typing import TYPE_CHECKING, Any, Dict, List
 
 if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
     from typing import TypedDict
 
-    # It lies in a label of the waiting service. Each pair has the owner's value and the one that is in force during the wait.
-    Wait = TypedDict("Wait", {
-        "waits": Dict[str, List[str]],  # the id and the host name of each slot's node
-        "for": List[str],  # the nodes that have to be in service before the wait ends
-        "until": int,  # Before this time, only a run about those nodes ends the wait.
-        "most": List[int],  # the pair for the most replicas on a node
-        "replicas": List[int],  # the pair for the number of replicas, while their slots are started one by one
-        "update": List[Any],  # the pair for the UpdateConfig
-        "nodes": List[str],  # the ids in the added constraints "node.id != …"
-        "closed": List[str],  # the sides of a move on which no task may run
-    }, total=False)
+    # It lies in a label of the waiting service. Each pair has the owner's value and the one that is in force during the
+    # wait.
+    Wait = TypedDict(
+        "Wait",
+        {
+            "waits": Dict[str, List[str]],  # the id and the host name of each slot's node
+            "for": List[str],  # the nodes that have to be in service before the wait ends
+            "until": int,  # Before this time, only a run about those nodes ends the wait.
+            "most": List[int],  # the pair for the most replicas on a node
+            "replicas": List[int],  # the pair for the number of replicas, while their slots are started one by one
+            "update": List[Any],  # the pair for the UpdateConfig
+            "nodes": List[str],  # the ids in the added constraints "node.id != …"
+            "closed": List[str],  # the sides of a move on which no task may run
+        },
+        total=False,
+    )
 
     class Watched(TypedDict, total=False):
         """What a drain knows about one service."""
+
         name: str
         hosts: List[str]  # the drained hosts on which it ran
         ran: int  # its healthy tasks before the drain
@@ -36,6 +45,7 @@ if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
 
     class Round(TypedDict):
         """A service whose tasks a rebalance is moving."""
+
         places: List[str]  # the nodes of its tasks before
         changed: bool  # A temporary change is under way.
 
@@ -43,22 +53,29 @@ if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
         began: float
         progress: float  # when a task has last moved
         warnings: List[Dict[str, Any]]
-        stopped: Dict[str, float]  # the tasks whose stop was asked for, and since when each has been seen running on, or 0
+        stopped: Dict[
+            str, float
+        ]  # the tasks whose stop was asked for, and since when each has been seen running on, or 0
         tuning: bool  # The load balancers are being tuned between two calls.
         tuned: bool
         # Only a drain has these.
         services: Dict[str, Watched]  # by id
         slots: Dict[str, List[str]]  # the slots that each host held before
         count: int  # the healthy tasks that are left on the hosts
-        steered: Dict[str, List[str]]  # While nodes are paused for new tasks, the ids of the earlier tasks, by the id of their service.
+        steered: Dict[
+            str, List[str]
+        ]  # While nodes are paused for new tasks, the ids of the earlier tasks, by the id of their service.
         # Only the wait after a batch has these.
         led: Dict[str, int]  # how often each service was led to its data, by id
-        revived: List[List[Any]]  # the id of each service that was given another try, and whether others were still starting
+        revived: List[
+            List[Any]
+        ]  # the id of each service that was given another try, and whether others were still starting
         # Only a rebalance has these.
         planned: Dict[str, int]  # the moves that each service has left, by id
         round: Dict[str, Round]  # by id
         moved: Dict[str, int]  # the number of moved tasks, by the name of their service
         given_up: List[str]  # the names of the services that do not spread
         findings: List[Dict[str, Any]]
+
 else:
     Wait = Watched = Round = State = dict

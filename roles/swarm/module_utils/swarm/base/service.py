@@ -1,4 +1,7 @@
-"""One service of a swarm with its tasks: how many of them may be missing, and what its owner allows. The input is as the engine lists it."""
+"""One service of a swarm with its tasks: how many of them may be missing, and what its owner allows.
+
+The input is as the engine lists it.
+"""
 
 import calendar
 import copy
@@ -26,14 +29,19 @@ BACKUP_LABEL, BINDS_LABEL = "clusterctl.backup", "clusterctl.backup-binds"
 FLAG_LABELS = (CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL, DOWNTIME_LABEL, BACKUP_LABEL, BINDS_LABEL)
 DATA_LABEL = "clusterctl.data."  # With the name of a service, it marks the nodes for which that service waits.
 PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, so that a new task goes to another one.
-UNGUARDED_LABEL = "clusterctl.paused-for-guards"  # The node was down when its guards were due, and takes no task until it has them.
+UNGUARDED_LABEL = (  # The node was down when its guards were due, and takes no task until it has them.
+    "clusterctl.paused-for-guards"
+)
 GUARD_PATH = "/proc/clusterctl-guard/"  # A guard is bound to a path below this one, which nobody can create.
 MOVED_PATH = "/proc/data-was-moved-to-"  # the same for the guard that a move leaves behind
-# While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the change.
+# While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the
+# change.
 RECORD_LABEL = "clusterctl.temporary-change"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
 UNFINISHED = "its last update is not finished"
-NO_PLACEMENT = "its definition has no Placement, and its next update would then crash the managers of Docker before 29.7"
+NO_PLACEMENT = (
+    "its definition has no Placement, and its next update would then crash the managers of Docker before 29.7"
+)
 RECENT_SECONDS = 300
 PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
 OLD_TASK_SECONDS = 60  # Swarm starts a replacement after this time, even if the old task is still stopping.
@@ -46,7 +54,9 @@ KEPT_TASKS = 5  # By default, swarm keeps so many tasks of a slot.
 
 def seconds_of(timestamp: str) -> float:
     """Reads one of the engine's times, which are in UTC."""
-    return calendar.timegm(time.strptime(timestamp[:19], "%Y-%m-%dT%H:%M:%S")) + float("0" + re.sub(r"[^.\d].*", "", timestamp[19:]))
+    return calendar.timegm(time.strptime(timestamp[:19], "%Y-%m-%dT%H:%M:%S")) + float(
+        "0" + re.sub(r"[^.\d].*", "", timestamp[19:])
+    )
 
 
 def changed_at(task: JsonObject) -> float:
@@ -83,11 +93,16 @@ def wait_of(spec: JsonObject) -> Wait:
 
 def owners_labels(labels: Optional[Dict[str, str]]) -> Dict[str, str]:
     """Returns the labels of a node without those of a wait."""
-    return {key: value for key, value in (labels or {}).items() if not key.startswith((DATA_LABEL, PAUSED_LABEL, UNGUARDED_LABEL))}
+    return {
+        key: value
+        for key, value in (labels or {}).items()
+        if not key.startswith((DATA_LABEL, PAUSED_LABEL, UNGUARDED_LABEL))
+    }
 
 
 def owners_spec(spec: JsonObject) -> JsonObject:
-    """Returns the definition without clusterctl's temporary change. A value that somebody has changed since stays as it is.
+    """Returns the definition without clusterctl's temporary change. A value that somebody has changed since stays as it
+    is.
 
     An empty Placement stays too: before Docker 29.7, the leader crashes if a task has one and its service has none.
     """
@@ -121,29 +136,44 @@ def is_job(service: JsonObject) -> bool:
 
 def hit_guard(task: JsonObject) -> bool:
     """Its program has never started."""
-    return state_of(task) in ("failed", "rejected") and any(path in reason_of(task) for path in (GUARD_PATH, MOVED_PATH))
+    return state_of(task) in ("failed", "rejected") and any(
+        path in reason_of(task) for path in (GUARD_PATH, MOVED_PATH)
+    )
 
 
 def has_failed(task: JsonObject) -> bool:
     """A container that was told to stop has not failed, although swarm says so. Nor has one that has hit a guard."""
-    return state_of(task) in ("failed", "rejected") and "non-zero exit (143)" not in reason_of(task) and not hit_guard(task)
+    return (
+        state_of(task) in ("failed", "rejected")
+        and "non-zero exit (143)" not in reason_of(task)
+        and not hit_guard(task)
+    )
 
 
 def has_no_place(slot: List[JsonObject]) -> bool:
     """The slot's task has found no node, or follows one that has hit a guard."""
-    return has_no_node(slot[-1]) or (state_of(slot[-1]) not in ("starting", "running") and any(map(hit_guard, slot[-2:])))
+    return has_no_node(slot[-1]) or (
+        state_of(slot[-1]) not in ("starting", "running") and any(map(hit_guard, slot[-2:]))
+    )
 
 
 class Service:
-    """`away` has the ids of nodes and tasks that serve no more, although swarm may still list those tasks as running."""
+    """`away` has the ids of nodes and tasks that serve no more, although swarm may still list those tasks as
+    running.
+    """
 
     def __init__(self, service: JsonObject, tasks: List[JsonObject], away: Set[str]) -> None:
         self.raw, self.away = service, away
         self.spec = owners_spec(service["Spec"])
         self.tasks = sorted(tasks, key=lambda task: (task.get("CreatedAt", ""), task["ID"]))
         self.current = [task for task in self.tasks if task.get("DesiredState") in WANTED]
-        self.healthy = [task for task in self.current if state_of(task) == "running" and task.get("NodeID") not in away and task["ID"] not in away]
-        # Two tasks of a slot must not run at once. A DataRule clears this if the node has seen that they would not meet in the same files.
+        self.healthy = [
+            task
+            for task in self.current
+            if state_of(task) == "running" and task.get("NodeID") not in away and task["ID"] not in away
+        ]
+        # Two tasks of a slot must not run at once. A DataRule clears this if the node has seen that they would not meet
+        # in the same files.
         self.writes_alone = bool(self.written_mounts()) and self.label(WRITERS_LABEL) != "true"
 
     @property
@@ -218,10 +248,18 @@ class Service:
     @property
     def may_overlap(self) -> bool:
         """Returns True if swarm might start a second writer although it stops the old task first."""
-        return self.replicated and self.writes_alone and (at(self.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 > OLD_TASK_SECONDS
+        return (
+            self.replicated
+            and self.writes_alone
+            and (at(self.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 > OLD_TASK_SECONDS
+        )
 
     def written_mounts(self) -> List[JsonObject]:
-        return [one for one in lasting_mounts(self.spec.get("TaskTemplate")) if not one.get("ReadOnly") and not SYSTEM_PATH.match(one["Source"])]
+        return [
+            one
+            for one in lasting_mounts(self.spec.get("TaskTemplate"))
+            if not one.get("ReadOnly") and not SYSTEM_PATH.match(one["Source"])
+        ]
 
     def outdated(self, tasks: List[JsonObject]) -> List[JsonObject]:
         """Returns the tasks that the next change of the definition would replace."""
@@ -251,7 +289,9 @@ class Service:
         return {slot: tasks for slot, tasks in self.slots().items() if slot in wanted}
 
     def keeps_failing(self, slot: List[JsonObject]) -> bool:
-        """The two tasks before the present one have failed only minutes ago, and the present one has not clearly outlived them."""
+        """The two tasks before the present one have failed only minutes ago, and the present one has not clearly
+        outlived them.
+        """
         ended = [task for task in slot if not is_live(task) and state_of(task) not in ("new", "pending")][-2:]
         if len(ended) < 2 or not all(map(has_failed, ended)) or time.time() - changed_at(ended[-1]) >= RECENT_SECONDS:
             return False
@@ -274,7 +314,11 @@ class Service:
     def dead_slots(self) -> List[List[JsonObject]]:
         """Returns the slots that swarm gives no further task."""
         short = self.replicated and len({self.slot(task) for task in self.current}) < self.wanted
-        return [slot for slot in self.slots().values() if not any(task["DesiredState"] in WANTED for task in slot)] if short else []
+        return (
+            [slot for slot in self.slots().values() if not any(task["DesiredState"] in WANTED for task in slot)]
+            if short
+            else []
+        )
 
     @property
     def restart_condition(self) -> str:
@@ -282,7 +326,9 @@ class Service:
 
     @property
     def tries_again_soon(self) -> bool:
-        """Swarm replaces each task that hits a guard within seconds, so a pause of the other nodes leads it to its data."""
+        """Swarm replaces each task that hits a guard within seconds, so a pause of the other nodes leads it to its
+        data.
+        """
         limited = at(self.spec, "TaskTemplate.RestartPolicy.MaxAttempts")
         return self.restart_condition != "none" and not limited and self.restart_delay <= SHORT_DELAY
 
@@ -296,10 +342,15 @@ class Service:
 
     @property
     def is_periodic(self) -> bool:
-        """Its tasks end by themselves, and a timer or the restart delay starts the next. The life of a task includes that delay."""
+        """Its tasks end by themselves, and a timer or the restart delay starts the next.
+
+        The life of a task includes that delay.
+        """
         if self.restart_condition != "none" and self.restart_delay <= SHORT_DELAY:
             return False
-        lives = [changed_at(task) - seconds_of(task["CreatedAt"]) for task in self.tasks if state_of(task) == "complete"]
+        lives = [
+            changed_at(task) - seconds_of(task["CreatedAt"]) for task in self.tasks if state_of(task) == "complete"
+        ]
         if self.restart_condition == "none":
             return len(lives) > 1 or self.label("swarm.cronjob.enable") == "true"
         return any(life < 2 * self.restart_delay for life in lives)
@@ -315,9 +366,15 @@ class Service:
         return has_no_place(slot) or self.keeps_failing(slot)
 
     def has_both_tasks_starting(self) -> bool:
-        """A slot has its old task and a new one that is starting. If the definition changed now, swarm might keep the new one."""
+        """A slot has its old task and a new one that is starting.
+
+        If the definition changed now, swarm might keep the new one.
+        """
         old = {self.slot(task) for task in self.healthy}
-        return any(self.slot(task) in old and task["DesiredState"] == "running" and state_of(task) != "running" for task in self.current)
+        return any(
+            self.slot(task) in old and task["DesiredState"] == "running" and state_of(task) != "running"
+            for task in self.current
+        )
 
     def why_not_changed(self, allowed: bool) -> str:
         """Returns why clusterctl must not change the definition for a while, or "". `allowed` is the job's option."""
@@ -351,21 +408,29 @@ class Service:
         return bool(re.search(r"\.Task\.(Slot|Name)", json.dumps(self.spec["TaskTemplate"])))
 
     def attempts_left(self, task: JsonObject) -> Optional[int]:
-        """Returns how often swarm will still restart the task's slot, as far as its history shows, or None without a limit."""
+        """Returns how often swarm will still restart the task's slot, as far as its history shows, or None without a
+        limit.
+        """
         policy = at(task, "Spec.RestartPolicy") or {}
         if not policy.get("MaxAttempts"):
             return None
         since = time.time() - policy["Window"] / 1e9 if policy.get("Window") else 0
         alike = [one for one in self.slots()[self.slot(task)] if one["Spec"] == task["Spec"]]
         restarts = sum(seconds_of(one["CreatedAt"]) > since for one in alike[1:])
-        return 0 if len(alike) >= KEPT_TASKS and restarts == len(alike) - 1 else max(0, int(policy["MaxAttempts"]) - restarts)
+        return (
+            0
+            if len(alike) >= KEPT_TASKS and restarts == len(alike) - 1
+            else max(0, int(policy["MaxAttempts"]) - restarts)
+        )
 
     def why_not_stopped(self, tasks: List[JsonObject]) -> str:
         """Returns why swarm might not replace these tasks if their containers were stopped, or ""."""
         if self.restart_condition != "any":
             return "its restart condition is " + self.restart_condition
         left = [self.attempts_left(task) for task in tasks]
-        return "it has too few restart attempts left" if any(number is not None and number < 2 for number in left) else ""
+        return (
+            "it has too few restart attempts left" if any(number is not None and number < 2 for number in left) else ""
+        )
 
 
 def has_no_node(task: JsonObject) -> bool:
@@ -382,9 +447,15 @@ def services_of(services: List[JsonObject], tasks: List[JsonObject], away: Set[s
 
 
 def jobs_of(services: List[JsonObject], tasks: List[JsonObject]) -> List[Service]:
-    return [Service(one, [task for task in tasks if task.get("ServiceID") == one["ID"]], set()) for one in services if is_job(one)]
+    return [
+        Service(one, [task for task in tasks if task.get("ServiceID") == one["ID"]], set())
+        for one in services
+        if is_job(one)
+    ]
 
 
 def idle_nodes(nodes: List[JsonObject]) -> Set[str]:
     """Returns the nodes whose tasks do not count."""
-    return {node["ID"] for node in nodes if at(node, "Status.State") == "down" or at(node, "Spec.Availability") == "drain"}
+    return {
+        node["ID"] for node in nodes if at(node, "Status.State") == "down" or at(node, "Spec.Availability") == "drain"
+    }

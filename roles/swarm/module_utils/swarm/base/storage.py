@@ -1,4 +1,7 @@
-"""Finds out, on a node, what the mounts of its containers really are. It never enters a network file system, which might hang."""
+"""Finds out, on a node, what the mounts of its containers really are.
+
+It never enters a network file system, which might hang.
+"""
 
 import contextlib
 import itertools
@@ -16,7 +19,20 @@ MOUNTINFO = "/proc/self/mountinfo"
 SERVICE_LABEL = "com.docker.swarm.service.name"
 # Each node names the same server for the first kind. For the second kind, each may name another one, or a device.
 SERVED = ("nfs", "cifs", "smb", "fuse.sshfs")
-CLUSTERED = ("ceph", "glusterfs", "gfs2", "ocfs2", "lustre", "beegfs", "gpfs", "fuse.ceph", "fuse.glusterfs", "fuse.juicefs", "fuse.seaweedfs", "fuse.mfs")
+CLUSTERED = (
+    "ceph",
+    "glusterfs",
+    "gfs2",
+    "ocfs2",
+    "lustre",
+    "beegfs",
+    "gpfs",
+    "fuse.ceph",
+    "fuse.glusterfs",
+    "fuse.juicefs",
+    "fuse.seaweedfs",
+    "fuse.mfs",
+)
 WITHOUT_DATA = ("proc", "sysfs", "devtmpfs", "devpts", "cgroup", "cgroup2")
 # Every node has these paths, and they hold no data of a service unless a disk is mounted there.
 SYSTEM_PATH = re.compile(r"/(proc|sys|dev|run|var/run|etc/localtime|etc/timezone)(/|$)")
@@ -43,9 +59,16 @@ def file_systems() -> Dict[str, FileSystem]:
     found = {}
     with open(MOUNTINFO, encoding="utf-8", errors="replace") as lines:
         for line in lines:
-            words = [re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), word) for word in line.rstrip("\n").split(" ")]
-            kind, source = words[words.index("-") + 1:][:2]
-            name = source if kind.startswith(SERVED) else "%s:%s" % (kind, "" if source.startswith("/dev/") else source.rpartition(":")[2])
+            words = [
+                re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), word)
+                for word in line.rstrip("\n").split(" ")
+            ]
+            kind, source = words[words.index("-") + 1 :][:2]
+            name = (
+                source
+                if kind.startswith(SERVED)
+                else "%s:%s" % (kind, "" if source.startswith("/dev/") else source.rpartition(":")[2])
+            )
             found[words[4]] = FileSystem(kind, name.rstrip("/") + words[3].rstrip("/") if is_network_type(kind) else "")
     return found
 
@@ -57,7 +80,7 @@ def is_within(path: str, folder: str) -> bool:
 def share_at(shares: Dict[str, str], path: str) -> str:
     """Returns the name that the path has on its network file system, or ""."""
     point = max((one for one in shares if is_within(path, one)), key=len, default="")
-    return shares[point] + path[len(point.rstrip("/")):].rstrip("/") if point else ""
+    return shares[point] + path[len(point.rstrip("/")) :].rstrip("/") if point else ""
 
 
 def locate(path: str, systems: Dict[str, FileSystem]) -> Tuple[str, str]:
@@ -79,10 +102,18 @@ def describe(path: str, systems: Dict[str, FileSystem]) -> JsonObject:
     """A path that cannot be read counts as local data."""
     real, point = locate(path, systems)
     system = systems.get(point, FileSystem("", ""))
-    found = {"path": path, "share": share_at({point: system.share}, real) if system.share else "", "empty": False, "data": True, "mount_point": point}
+    found = {
+        "path": path,
+        "share": share_at({point: system.share}, real) if system.share else "",
+        "empty": False,
+        "data": True,
+        "mount_point": point,
+    }
     if system.share or system.kind == "autofs":
         return found
-    if system.kind in WITHOUT_DATA or (SYSTEM_PATH.match(path) and (system.kind == "tmpfs" or point == "/" or path.startswith("/etc/"))):
+    if system.kind in WITHOUT_DATA or (
+        SYSTEM_PATH.match(path) and (system.kind == "tmpfs" or point == "/" or path.startswith("/etc/"))
+    ):
         return dict(found, data=False)
     try:
         mode = os.stat(real).st_mode
@@ -100,19 +131,27 @@ def describe_volume(volume: JsonObject, systems: Dict[str, FileSystem]) -> JsonO
     found = {"path": "", "share": "", "empty": False, "data": True, "mount_point": "/"}
     if guard_text(volume):
         marks = {"moved": GUARD_LABEL not in volume["Labels"], "copied": has_copied_files(volume)}
-        return dict(found, empty=True, guard=guard_text(volume), **{mark: True for mark, holds in marks.items() if holds})
+        return dict(
+            found, empty=True, guard=guard_text(volume), **{mark: True for mark, holds in marks.items() if holds}
+        )
     if driver != "local":
         mounted = systems.get(volume.get("Mountpoint") or "", FileSystem("", ""))
-        return dict(found, share=driver if volume.get("Scope") == "global" or driver == "volplugin" or mounted.share else "")
+        return dict(
+            found, share=driver if volume.get("Scope") == "global" or driver == "volplugin" or mounted.share else ""
+        )
     if is_network_type(options.get("type", "")):
-        server = "".join(re.findall(r"(?:^|,)addr=([^,]*)", options.get("o", "")))  # The other options may hold a password.
+        server = "".join(
+            re.findall(r"(?:^|,)addr=([^,]*)", options.get("o", ""))
+        )  # The other options may hold a password.
         return dict(found, share=server + options.get("device", "") or options["type"])
     if {"bind", "rbind"} & set(options.get("o", "").split(",")):
         return describe(options.get("device", ""), systems)
     if options.get("type"):
         return dict(found, data=options["type"] != "tmpfs")
     plain = describe(volume["Mountpoint"], systems)
-    return dict(plain, path="", share="", data=True, **({} if plain["share"] else age_and_content(volume["Mountpoint"])))
+    return dict(
+        plain, path="", share="", data=True, **({} if plain["share"] else age_and_content(volume["Mountpoint"]))
+    )
 
 
 def guard_text(volume: JsonObject) -> str:
@@ -123,7 +162,10 @@ def guard_text(volume: JsonObject) -> str:
 
 
 def has_copied_files(guard: JsonObject) -> bool:
-    """The engine shows a folder for a guard too, into which an owner may copy the data. A link or a mount there cannot be renamed."""
+    """The engine shows a folder for a guard too, into which an owner may copy the data.
+
+    A link or a mount there cannot be renamed.
+    """
     folder = guard.get("Mountpoint") or ""
     try:
         return not os.path.islink(folder) and not os.path.ismount(folder) and bool(os.listdir(folder))
@@ -132,11 +174,16 @@ def has_copied_files(guard: JsonObject) -> bool:
 
 
 def age_and_content(folder: str) -> JsonObject:
-    """The engine's own CreatedAt changes with the content before Docker 23. A program may remove its pid file and socket when it stops."""
+    """The engine's own CreatedAt changes with the content before Docker 23. A program may remove its pid file and
+    socket when it stops.
+    """
     try:
         born = int(os.stat(os.path.dirname(folder)).st_mtime)
         with os.scandir(folder) as entries:
-            lasting = (one.is_dir() or (one.is_file() and not PASSING_FILE.match(one.name)) for one in itertools.islice(entries, MOST_ENTRIES))
+            lasting = (
+                one.is_dir() or (one.is_file() and not PASSING_FILE.match(one.name))
+                for one in itertools.islice(entries, MOST_ENTRIES)
+            )
             return {"born": born, "filled": any(lasting)}
     except OSError:
         return {}
@@ -154,9 +201,13 @@ def was_written(folder: str, since: float) -> bool:
 
 def anonymous_data(container: JsonObject, folders: Dict[str, str]) -> List[str]:
     task = container["Labels"].get("com.docker.swarm.task.id") or "/"
-    return [mount["Destination"] for mount in container.get("Mounts") or []
-            if mount.get("Name") in folders and (ANONYMOUS.match(mount["Name"]) or task in mount["Name"])
-            and was_written(folders[mount["Name"]], container.get("Created", 0))]
+    return [
+        mount["Destination"]
+        for mount in container.get("Mounts") or []
+        if mount.get("Name") in folders
+        and (ANONYMOUS.match(mount["Name"]) or task in mount["Name"])
+        and was_written(folders[mount["Name"]], container.get("Created", 0))
+    ]
 
 
 def policy_of(whole: JsonObject) -> str:
@@ -166,7 +217,11 @@ def policy_of(whole: JsonObject) -> str:
 def runs_by_itself(whole: JsonObject) -> bool:
     """A container in the foreground belongs to the shell, timer or unit that has started it."""
     config = whole.get("Config") or {}
-    return policy_of(whole) != "no" or not config.get("AttachStdout") or (config.get("Labels") or {}).get("com.docker.compose.oneoff") == "False"
+    return (
+        policy_of(whole) != "no"
+        or not config.get("AttachStdout")
+        or (config.get("Labels") or {}).get("com.docker.compose.oneoff") == "False"
+    )
 
 
 def may_be_started(whole: JsonObject) -> bool:
@@ -177,20 +232,32 @@ def may_be_started(whole: JsonObject) -> bool:
 
 def plain_container(engine: Any, container: JsonObject) -> JsonObject:
     whole = engine.get("/containers/%s/json" % container["Id"])
-    return {"name": container["Names"][0].lstrip("/"), "restarts": policy_of(whole) in ("always", "unless-stopped"),
-            **({"stops_job": True} if runs_by_itself(whole) and not may_be_started(whole) else {}),
-            "writes": sorted(mount.get("Name") or mount["Source"] for mount in container.get("Mounts") or [] if mount.get("RW") and mount["Type"] != "tmpfs")}
+    return {
+        "name": container["Names"][0].lstrip("/"),
+        "restarts": policy_of(whole) in ("always", "unless-stopped"),
+        **({"stops_job": True} if runs_by_itself(whole) and not may_be_started(whole) else {}),
+        "writes": sorted(
+            mount.get("Name") or mount["Source"]
+            for mount in container.get("Mounts") or []
+            if mount.get("RW") and mount["Type"] != "tmpfs"
+        ),
+    }
 
 
 def is_plain(container: JsonObject) -> bool:
     labels = container.get("Labels") or {}
-    return SERVICE_LABEL not in labels and not is_probe(container) and not any(label.startswith(VENDOR_LABELS) for label in labels)
+    return (
+        SERVICE_LABEL not in labels
+        and not is_probe(container)
+        and not any(label.startswith(VENDOR_LABELS) for label in labels)
+    )
 
 
 def read_storage(engine: Any) -> JsonObject:
     """Returns a dictionary with these keys.
 
-    volumes, binds: {name or path: {path, share, empty, data, mount_point}}; `data` is false for a socket and the like. A plain volume also has
+    volumes, binds: {name or path: {path, share, empty, data, mount_point}}; `data` is false for a socket and the like.
+    A plain volume also has
                     `born`, `filled` and perhaps `for_task`, and a guard has `guard` and perhaps `moved` and `copied`
     truncated:      true if there are more volumes
     holders:        true if containers of data/holders.py exist
@@ -198,17 +265,33 @@ def read_storage(engine: Any) -> JsonObject:
     mount_points:   {mount point: [service]} that tasks have used, apart from /
     anonymous:      {service: [path in the container]} of the anonymous volumes that hold data
     checked:        the services whose containers have a health check
-    containers:     [{name, restarts, writes}] of the running containers that belong to no service; `stops_job` marks one that nothing starts again
+    containers:     [{name, restarts, writes}] of the running containers that belong to no service; `stops_job` marks
+                    one that nothing starts again
     """
     systems, containers = file_systems(), engine.get("/containers/json", {"all": "true"})
     volumes = (engine.get("/volumes") or {}).get("Volumes") or []
-    named = sorted((one for one in volumes if not ANONYMOUS.match(one["Name"])), key=lambda one: str(one["Name"]))[:MOST_VOLUMES]
-    folders = {one["Name"]: one["Mountpoint"] for one in volumes if one.get("Driver") == "local" and not one.get("Options")}
-    found: JsonObject = {"volumes": {one["Name"]: describe_volume(one, systems) for one in named}, "binds": {}, "mount_points": {}, "anonymous": {},
-                   "shares": {point: system.share for point, system in systems.items() if system.share}, "checked": [], "containers": []}
+    named = sorted((one for one in volumes if not ANONYMOUS.match(one["Name"])), key=lambda one: str(one["Name"]))[
+        :MOST_VOLUMES
+    ]
+    folders = {
+        one["Name"]: one["Mountpoint"] for one in volumes if one.get("Driver") == "local" and not one.get("Options")
+    }
+    found: JsonObject = {
+        "volumes": {one["Name"]: describe_volume(one, systems) for one in named},
+        "binds": {},
+        "mount_points": {},
+        "anonymous": {},
+        "shares": {point: system.share for point, system in systems.items() if system.share},
+        "checked": [],
+        "containers": [],
+    }
     found.update({"truncated": True} if len(named) == MOST_VOLUMES else {})
-    found.update({"holders": True} if any((one.get("Labels") or {}).get(PROBE_LABEL) == HOLDER for one in containers) else {})
-    for volume in (one for one in named if STACK_LABEL in (one.get("Labels") or {}) and "born" in found["volumes"][one["Name"]]):
+    found.update(
+        {"holders": True} if any((one.get("Labels") or {}).get(PROBE_LABEL) == HOLDER for one in containers) else {}
+    )
+    for volume in (
+        one for one in named if STACK_LABEL in (one.get("Labels") or {}) and "born" in found["volumes"][one["Name"]]
+    ):
         found["volumes"][volume["Name"]]["for_task"] = True
     for container in containers:
         service, runs = (container.get("Labels") or {}).get(SERVICE_LABEL), container.get("State") == "running"
@@ -239,7 +322,9 @@ def note_mounts(found: JsonObject, service: str, container: JsonObject, systems:
         if mount["Type"] == "bind" and path not in found["binds"]:
             found["binds"][path] = describe(path, systems)
         place = found["binds"][path] if mount["Type"] == "bind" else found["volumes"].get(mount.get("Name"))
-        if place and abs(container.get("Created", 0) - place.get("born", -60)) <= 5:  # The engine has made the volume for this task.
+        if (
+            place and abs(container.get("Created", 0) - place.get("born", -60)) <= 5
+        ):  # The engine has made the volume for this task.
             place["for_task"] = True
         if place and place["data"] and place["mount_point"] != "/":
             add_to(found["mount_points"], place["mount_point"], [service])

@@ -10,7 +10,16 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_tasks import is_live
 from ansible.module_utils.swarm.base.nodes import Nodes, is_conflict
 from ansible.module_utils.swarm.base.placement import at
-from ansible.module_utils.swarm.base.service import RECORD_LABEL, JsonObject, Service, constraint_against, digest_of, owners_spec, record_of, services_of
+from ansible.module_utils.swarm.base.service import (
+    RECORD_LABEL,
+    JsonObject,
+    Service,
+    constraint_against,
+    digest_of,
+    owners_spec,
+    record_of,
+    services_of,
+)
 
 START_PATIENCE = 90  # seconds that an undo waits for a task that is starting beside the old one
 
@@ -23,17 +32,26 @@ def with_record(spec: JsonObject, owners: JsonObject, record: JsonObject) -> Jso
 
 
 def without_empty_placement(spec: JsonObject) -> JsonObject:
-    return dict(spec, TaskTemplate={key: value for key, value in spec["TaskTemplate"].items() if key != "Placement" or value})
+    return dict(
+        spec, TaskTemplate={key: value for key, value in spec["TaskTemplate"].items() if key != "Placement" or value}
+    )
 
 
 def kept_off(service: Service, nodes: List[str], at_once: int) -> JsonObject:
-    """Swarm replaces the tasks that break the new constraints. Each keeps its slot, and leaves the routing mesh before it stops.
+    """Swarm replaces the tasks that break the new constraints. Each keeps its slot, and leaves the routing mesh before
+    it stops.
 
-    It replaces the others too if they differ in a field that the API hides, so `at_once` is never 0, which would mean all.
+    It replaces the others too if they differ in a field that the API hides, so `at_once` is never 0, which would mean
+    all.
     """
     spec = copy.deepcopy(service.spec)
-    update = {"Parallelism": max(1, at_once), "FailureAction": "pause", "Monitor": 5 * 10 ** 9, "MaxFailureRatio": 0,
-              "Order": "start-first" if service.starts_first else "stop-first"}
+    update = {
+        "Parallelism": max(1, at_once),
+        "FailureAction": "pause",
+        "Monitor": 5 * 10**9,
+        "MaxFailureRatio": 0,
+        "Order": "start-first" if service.starts_first else "stop-first",
+    }
     update.update({"Delay": int(service.update_delay * 1e9)} if service.update_delay and at_once else {})
     record = {"nodes": nodes, "update": [spec.get("UpdateConfig"), update]}
     placement = spec["TaskTemplate"].setdefault("Placement", {})
@@ -77,7 +95,11 @@ class Changes:
     def write(self, service: JsonObject, spec: JsonObject) -> bool:
         """Returns False if somebody else has changed or removed the service since it was read."""
         try:
-            self.engine.post("/services/%s/update" % segment(service["ID"]), spec, {"version": service["Version"]["Index"], "registryAuthFrom": "spec"})
+            self.engine.post(
+                "/services/%s/update" % segment(service["ID"]),
+                spec,
+                {"version": service["Version"]["Index"], "registryAuthFrom": "spec"},
+            )
         except EngineError as error:
             if error.status == 404 or is_conflict(error):
                 return False
@@ -97,21 +119,37 @@ class Changes:
         """Reads the definition again with all its fields. Returns None if somebody has changed it."""
         self.use_newest_api()
         listed = self.engine.get("/services", {"filters": json.dumps({"id": [service.id]})})
-        return next((Service(one, [], set()) for one in listed if (one["ID"], one["Version"]) == (service.id, service.raw["Version"])), None)
+        return next(
+            (
+                Service(one, [], set())
+                for one in listed
+                if (one["ID"], one["Version"]) == (service.id, service.raw["Version"])
+            ),
+            None,
+        )
 
     def force_update(self, service: Service) -> None:
         """Replaces all tasks, also those that swarm has given up."""
         fresh = self.unchanged(service)
         if fresh:
             template = fresh.spec["TaskTemplate"]
-            self.apply(fresh, dict(fresh.spec, TaskTemplate=dict(template, ForceUpdate=template.get("ForceUpdate", 0) + 1)))
+            self.apply(
+                fresh, dict(fresh.spec, TaskTemplate=dict(template, ForceUpdate=template.get("ForceUpdate", 0) + 1))
+            )
 
     def warn_of_rollback(self, name: str) -> None:
-        self.warnings.append({"code": "rollback_lost", "message": "docker service rollback %s no longer returns to its former definition" % name,
-                              "hint": "to go back, deploy that definition"})
+        self.warnings.append(
+            {
+                "code": "rollback_lost",
+                "message": "docker service rollback %s no longer returns to its former definition" % name,
+                "hint": "to go back, deploy that definition",
+            }
+        )
 
     def undo(self, service_id: str) -> None:
-        """The second update makes the same definition the previous one, so that a rollback does not bring the change back."""
+        """The second update makes the same definition the previous one, so that a rollback does not bring the change
+        back.
+        """
         for _try in range(20):
             try:
                 service = self.engine.get("/services/" + segment(service_id))
@@ -127,12 +165,18 @@ class Changes:
                 self.changes.append("gave the service %s its own definition back" % spec["Name"])
                 if record.get("was") not in (digest_of(spec), digest_of(without_empty_placement(spec))):
                     self.warn_of_rollback(spec["Name"])
-        raise EngineError("the service %s keeps changing, so its label %s could not be removed" % (service_id, RECORD_LABEL), 409)
+        raise EngineError(
+            "the service %s keeps changing, so its label %s could not be removed" % (service_id, RECORD_LABEL), 409
+        )
 
     def changed_services(self) -> List[Service]:
         """Leaves out the services that wait for their data."""
         listed = self.engine.get("/services", {"filters": json.dumps({"label": [RECORD_LABEL]})}, timeout=60)
-        tasks = self.engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in listed]})}, timeout=60) if listed else []
+        tasks = (
+            self.engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in listed]})}, timeout=60)
+            if listed
+            else []
+        )
         return [service for service in services_of(listed, tasks, set()) if not service.wait]
 
     def finish_undos(self) -> None:
@@ -149,7 +193,11 @@ class Changes:
             self.finish_undos()
         until = time.time() + START_PATIENCE
         while True:
-            found = [service for service in self.changed_services() if not node_id or node_id in service.record.get("nodes", [])]
+            found = [
+                service
+                for service in self.changed_services()
+                if not node_id or node_id in service.record.get("nodes", [])
+            ]
             if not found:
                 return
             self.use_newest_api()

@@ -21,7 +21,12 @@ def size_of(places: List[JsonObject]) -> str:
     size, unit = sum(place["bytes"] for place in places) / 1024, "KiB"
     for larger in ("MiB", "GiB", "TiB"):
         size, unit = (size / 1024, larger) if size >= 1000 else (size, unit)
-    return "%s%.*f %s" % ("more than " if any(place.get("partial") for place in places) else "", int(size < 10 and unit != "KiB"), size, unit)
+    return "%s%.*f %s" % (
+        "more than " if any(place.get("partial") for place in places) else "",
+        int(size < 10 and unit != "KiB"),
+        size,
+        unit,
+    )
 
 
 def find_volume(engine: Any, name: str) -> JsonObject:
@@ -35,7 +40,11 @@ def find_volume(engine: Any, name: str) -> JsonObject:
 
 def create_volume(engine: Any, name: str, labels: JsonObject, options: JsonObject) -> str:
     """Returns its folder. A volume that exists stays as it is."""
-    return str(engine.post("/volumes/create", {"Name": name, "Driver": "local", "Labels": labels, "DriverOpts": options})["Mountpoint"])
+    return str(
+        engine.post("/volumes/create", {"Name": name, "Driver": "local", "Labels": labels, "DriverOpts": options})[
+            "Mountpoint"
+        ]
+    )
 
 
 def remove_volume(engine: Any, name: str) -> None:
@@ -59,11 +68,21 @@ def container_name(container: JsonObject) -> str:
 
 
 def users(engine: Any, place: JsonObject) -> List[JsonObject]:
-    """A container that mounts a folder above the place, as monitoring agents do, does not count. Nor does one of clusterctl's own."""
+    """A container that mounts a folder above the place, as monitoring agents do, does not count.
+
+    Nor does one of clusterctl's own.
+    """
     names = [place["source"]] + [volume["name"] for volume in place.get("volumes", [])]
     paths = [path for path in (place["source"], place.get("path", "")) if os.path.isabs(path)]
-    return [container for container in engine.get("/containers/json", {"all": "true"}) if not is_probe(container)
-            and any(mount.get("Name") in names or any(is_within(mount.get("Source") or "", path) for path in paths) for mount in container.get("Mounts") or [])]
+    return [
+        container
+        for container in engine.get("/containers/json", {"all": "true"})
+        if not is_probe(container)
+        and any(
+            mount.get("Name") in names or any(is_within(mount.get("Source") or "", path) for path in paths)
+            for mount in container.get("Mounts") or []
+        )
+    ]
 
 
 def running_users(engine: Any, place: JsonObject) -> List[str]:
@@ -73,4 +92,6 @@ def running_users(engine: Any, place: JsonObject) -> List[str]:
 def user_mapping(engine: Any) -> List[str]:
     """With user namespaces, the owners of files mean the same only to an engine with the same mapping."""
     info = engine.info()
-    return [os.path.basename(info["DockerRootDir"]) for option in info.get("SecurityOptions") or [] if "userns" in option]
+    return [
+        os.path.basename(info["DockerRootDir"]) for option in info.get("SecurityOptions") or [] if "userns" in option
+    ]

@@ -1,6 +1,8 @@
-"""The folder through which modules direct the process that a node runs during a copy. It lies in memory, and only root can read it.
+"""The folder through which modules direct the process that a node runs during a copy. It lies in memory, and only root
+can read it.
 
-A copy outlasts the call of a module. The process ends when the folder is removed, or when nobody has renewed its lease for a while.
+A copy outlasts the call of a module. The process ends when the folder is removed, or when nobody has renewed its lease
+for a while.
 """
 
 import base64
@@ -76,8 +78,16 @@ class CopyFolder:
         """The process lacks the marks of the run, because it has to tidy up after a run that was killed."""
         with open(self.path / "lock", "wb") as lock, open(self.path / "errors", "wb") as errors:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            subprocess.Popen(self.command(part), stdin=subprocess.DEVNULL, stdout=errors, stderr=errors,
-                             pass_fds=[lock.fileno()], start_new_session=True, cwd="/", env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8"})
+            subprocess.Popen(
+                self.command(part),
+                stdin=subprocess.DEVNULL,
+                stdout=errors,
+                stderr=errors,
+                pass_fds=[lock.fileno()],
+                start_new_session=True,
+                cwd="/",
+                env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8"},
+            )
 
     def is_running(self) -> bool:
         with contextlib.suppress(FileNotFoundError), open(self.path / "lock", "rb") as lock:

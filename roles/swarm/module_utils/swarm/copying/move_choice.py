@@ -13,9 +13,25 @@ from ansible.module_utils.swarm.base.kept_labels import keep_labels
 from ansible.module_utils.swarm.base.nodes import labels_of, overbooked_nodes
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing
 from ansible.module_utils.swarm.base.service import JsonObject, Service, idle_nodes, jobs_of, services_of
-from ansible.module_utils.swarm.copying.move_labels import Labels, hand_over, held_back, labels_of_others, needed_labels, with_labels
-from ansible.module_utils.swarm.copying.move_plan import (group_of, left_behind, named_volumes, new_pins, places_on, runs_when_changed, shape_of, why_not_moved,
-                                                  why_not_there)
+from ansible.module_utils.swarm.copying.move_labels import (
+    Labels,
+    hand_over,
+    held_back,
+    labels_of_others,
+    needed_labels,
+    with_labels,
+)
+from ansible.module_utils.swarm.copying.move_plan import (
+    group_of,
+    left_behind,
+    named_volumes,
+    new_pins,
+    places_on,
+    runs_when_changed,
+    shape_of,
+    why_not_moved,
+    why_not_there,
+)
 from ansible.module_utils.swarm.data.move_record import COPYING, Move, recorded_moves
 from ansible.module_utils.swarm.data.rule import PIN, DataRule, consent_for, constraints_of
 from ansible.module_utils.swarm.data.volume_map import read_map
@@ -42,30 +58,56 @@ class Choice:
     def unsettled(self) -> JsonObject:
         """A move between other nodes may belong to a job that is running, until only the tidying up is left of it."""
         own, others = ({one["name"] for one in self.params[key]} for key in ("members", "to"))
-        return {"moves": [move for move in recorded_moves(self.engine) if own & {move["source"]["name"], move["target"]["name"]}
-                          or others & {move[side]["name"] for side in move.get("left", [])}]}
+        return {
+            "moves": [
+                move
+                for move in recorded_moves(self.engine)
+                if own & {move["source"]["name"], move["target"]["name"]}
+                or others & {move[side]["name"] for side in move.get("left", [])}
+            ]
+        }
 
     def read(self, listed: List[JsonObject]) -> DataRule:
         nodes = self.engine.get("/nodes", timeout=20)
         has_work = self.params["services"] or any(lasting_mounts(one["Spec"]["TaskTemplate"]) for one in listed)
         tasks = self.engine.get("/tasks", timeout=60) if has_work else []
-        return DataRule(nodes, services_of(listed, tasks, idle_nodes(nodes)), self.params["storage"], self.params["leave_data"],
-                    jobs_of(listed, tasks), read_map(self.engine))
+        return DataRule(
+            nodes,
+            services_of(listed, tasks, idle_nodes(nodes)),
+            self.params["storage"],
+            self.params["leave_data"],
+            jobs_of(listed, tasks),
+            read_map(self.engine),
+        )
 
     def find_targets(self, rule: DataRule, source: str) -> None:
-        """From here on, `rule` has a replacement as it will be after the move. One that has yet to join counts as a twin of the source."""
+        """From here on, `rule` has a replacement as it will be after the move.
+
+        One that has yet to join counts as a twin of the source.
+        """
         if self.params["joins"] and source:
             old, name = rule.nodes[source], self.params["to"][0]["name"]
-            rule.nodes[NEWCOMER] = dict(old, ID=NEWCOMER, Description=dict(old["Description"], Hostname=name), Status={"State": "ready"},
-                                        Spec=dict(old["Spec"], Availability="active"))
+            rule.nodes[NEWCOMER] = dict(
+                old,
+                ID=NEWCOMER,
+                Description=dict(old["Description"], Hostname=name),
+                Status={"State": "ready"},
+                Spec=dict(old["Spec"], Availability="active"),
+            )
             if source in rule.storage:  # Only its commission can show which shares it lacks.
                 rule.storage[NEWCOMER] = rule.storage[source]
             self.targets = {name: NEWCOMER}
             return
-        self.targets = {host: key for host, key in ids_by_name(self.params["to"], list(rule.nodes.values())).items() if key != source}
+        self.targets = {
+            host: key
+            for host, key in ids_by_name(self.params["to"], list(rule.nodes.values())).items()
+            if key != source
+        }
         for key in (one for one in self.targets.values() if source and held_back(rule.nodes[one]).source == source):
             node = rule.nodes[key]
-            self.heir, self.labels = key, {name: value for name, value in held_back(node).labels.items() if name not in labels_of(node)}
+            self.heir, self.labels = key, {
+                name: value for name, value in held_back(node).labels.items() if name not in labels_of(node)
+            }
             rule.nodes[key] = with_labels(node, self.labels)
 
     def plan(self) -> JsonObject:
@@ -83,8 +125,15 @@ class Choice:
                     moves.append(self.move_of(rule, group_of(rule, service, source, self.labels), source))
         except Problem as problem:
             return {"refusal": str(problem)}
-        return {"moves": moves, "keep": named_volumes(listed, self.params["volumes"], self.params["leave_data"]),
-                **({"heir_waits": True} if source and any(held_back(node).source == source for node in rule.nodes.values()) else {})}
+        return {
+            "moves": moves,
+            "keep": named_volumes(listed, self.params["volumes"], self.params["leave_data"]),
+            **(
+                {"heir_waits": True}
+                if source and any(held_back(node).source == source for node in rule.nodes.values())
+                else {}
+            ),
+        }
 
     def named(self, rule: DataRule, source: str) -> List[Service]:
         """Leaves out a service that an earlier run has moved already."""
@@ -97,8 +146,14 @@ class Choice:
             if source and (source in homes or service.runs_everywhere or places_on(rule, service, source)):
                 found.append(service)
             elif not homes or not homes <= targets:
-                raise Problem("%s cannot be moved, because it has neither a task nor data on %s; name its node with --from%s"
-                              % (name, self.params["members"][0]["name"], " (%s)" % listing(sorted(map(rule.name_of, homes))) if homes else ""))
+                raise Problem(
+                    "%s cannot be moved, because it has neither a task nor data on %s; name its node with --from%s"
+                    % (
+                        name,
+                        self.params["members"][0]["name"],
+                        " (%s)" % listing(sorted(map(rule.name_of, homes))) if homes else "",
+                    )
+                )
         return found
 
     def leaving(self, rule: DataRule, source: str) -> List[Service]:
@@ -109,52 +164,105 @@ class Choice:
         if staying and not self.params["move_data"]:
             places = listing([str(place) for place in places_on(rule, staying[0], source)])
             others = ", and so would " + listing([one.name for one in staying[1:]]) if staying[1:] else ""
-            raise Problem("%s would be left without its data on %s (%s)%s; pass --move-data, or %s"
-                          % (staying[0].name, self.params["members"][0]["name"], places, others, consent_for(staying[0])))
+            raise Problem(
+                "%s would be left without its data on %s (%s)%s; pass --move-data, or %s"
+                % (staying[0].name, self.params["members"][0]["name"], places, others, consent_for(staying[0]))
+            )
         return staying
 
     def move_of(self, rule: DataRule, group: List[Service], source: str) -> Move:
         name, title = self.params["members"][0]["name"], listing([service.name for service in group])
-        busy = {one["id"]: move for move in recorded_moves(self.engine) if "left" not in move for one in move["services"]}
+        busy = {
+            one["id"]: move for move in recorded_moves(self.engine) if "left" not in move for one in move["services"]
+        }
         for service in group:
             obstacle = why_not_moved(rule, service, source, self.params["copy_binds"])
             if service.id in busy:
-                obstacle = {"why": "its move to %s has not ended" % busy[service.id]["target"]["name"], "cure": "repeat that move when both nodes answer"}
+                obstacle = {
+                    "why": "its move to %s has not ended" % busy[service.id]["target"]["name"],
+                    "cure": "repeat that move when both nodes answer",
+                }
             if obstacle:
-                raise Problem("%s cannot be moved from %s, because %s; %s" % (service.name, name, obstacle["why"], obstacle["cure"]))
-        overbooked = {key: "a new label there would stop tasks, because swarm still counts what the finished job %s has reserved; run docker service rm %s"
-                           % (listing(jobs), " ".join(jobs))
-                      for key, jobs in overbooked_nodes(self.engine).items() if at(rule.nodes.get(key), "Spec.Availability") == "active"}
+                raise Problem(
+                    "%s cannot be moved from %s, because %s; %s"
+                    % (service.name, name, obstacle["why"], obstacle["cure"])
+                )
+        overbooked = {
+            key: (
+                "a new label there would stop tasks, because swarm still counts what the finished job %s has reserved;"
+                " run docker service rm %s" % (listing(jobs), " ".join(jobs))
+            )
+            for key, jobs in overbooked_nodes(self.engine).items()
+            if at(rule.nodes.get(key), "Spec.Availability") == "active"
+        }
         if source in overbooked:
             raise Problem("%s cannot be moved from %s: %s" % (title, name, overbooked[source]))
-        reasons = {host: overbooked.get(key) or why_not_there(rule, group, source, key) for host, key in self.targets.items()}
+        reasons = {
+            host: overbooked.get(key) or why_not_there(rule, group, source, key) for host, key in self.targets.items()
+        }
         if all(reasons.values()):
-            raise Problem("%s cannot be moved %s" % (title, "; ".join("to %s: %s" % pair for pair in sorted(reasons.items())[:3]) or "to any other member"))
+            raise Problem(
+                "%s cannot be moved %s"
+                % (
+                    title,
+                    "; ".join("to %s: %s" % pair for pair in sorted(reasons.items())[:3]) or "to any other member",
+                )
+            )
         places = sorted({(place.kind, place.source) for service in group for place in places_on(rule, service, source)})
-        binds = {mount["Source"] for service in group for mount in lasting_mounts(service.spec["TaskTemplate"]) if mount["Type"] == "bind"}
-        return {"v": 1, "id": time.strftime("%Y%m%d-") + os.urandom(3).hex(), "phase": COPYING, "title": title, "source": {"id": source, "name": name},
-                "removes": not self.params["services"], "places": [{"kind": kind, "source": path} for kind, path in places],
-                "needs": sorted(path for path in binds if "{{" not in path), "services": [entry_of(rule, service, source) for service in group],
-                "guarded": [path for kind, path in places if kind == "volume" and path in rule.volumes.volumes],
-                "candidates": [{"host": host, "id": key, "pins": {one.id: new_pins(rule, one, source, key) for one in group},
-                                **(self.labels_with(rule, group, source) if key == self.heir else {})}
-                               for host, key in sorted(self.targets.items()) if not reasons[host]]}
+        binds = {
+            mount["Source"]
+            for service in group
+            for mount in lasting_mounts(service.spec["TaskTemplate"])
+            if mount["Type"] == "bind"
+        }
+        return {
+            "v": 1,
+            "id": time.strftime("%Y%m%d-") + os.urandom(3).hex(),
+            "phase": COPYING,
+            "title": title,
+            "source": {"id": source, "name": name},
+            "removes": not self.params["services"],
+            "places": [{"kind": kind, "source": path} for kind, path in places],
+            "needs": sorted(path for path in binds if "{{" not in path),
+            "services": [entry_of(rule, service, source) for service in group],
+            "guarded": [path for kind, path in places if kind == "volume" and path in rule.volumes.volumes],
+            "candidates": [
+                {
+                    "host": host,
+                    "id": key,
+                    "pins": {one.id: new_pins(rule, one, source, key) for one in group},
+                    **(self.labels_with(rule, group, source) if key == self.heir else {}),
+                }
+                for host, key in sorted(self.targets.items())
+                if not reasons[host]
+            ],
+        }
 
     def labels_with(self, rule: DataRule, group: List[Service], source: str) -> JsonObject:
-        """Returns the labels that go over with this data. The source keeps those without which swarm would stop another task there."""
-        labels = {key: value for key, value in self.labels.items() if any(key in needed_labels(service) for service in group)}
+        """Returns the labels that go over with this data.
+
+        The source keeps those without which swarm would stop another task there.
+        """
+        labels = {
+            key: value for key, value in self.labels.items() if any(key in needed_labels(service) for service in group)
+        }
         needed = {key for one in rule.services if one not in group and one.on({source}) for key in needed_labels(one)}
         return {"labels": labels, "labels_stay": sorted(set(labels) & needed)}
 
     def hand_over(self) -> JsonObject:
         """No service has data on the sources any more, so their replacements get the remaining labels."""
         sources = set(ids_by_name(self.params["members"], self.engine.get("/nodes", timeout=20)).values())
-        self.changes += ["gave the member %s the labels of the node that it replaces" % key for key in hand_over(self.engine, sources)]
+        self.changes += [
+            "gave the member %s the labels of the node that it replaces" % key
+            for key in hand_over(self.engine, sources)
+        ]
         return {}
 
     def keep_for_successor(self) -> JsonObject:
         """A dead member is removed before its replacement joins, so the swarm keeps the labels that others have set."""
-        nodes, successor = {node["ID"]: node for node in self.engine.get("/nodes", timeout=20)}, self.params["successor"]
+        nodes, successor = {node["ID"]: node for node in self.engine.get("/nodes", timeout=20)}, self.params[
+            "successor"
+        ]
         for key in ids_by_name(self.params["members"], list(nodes.values())).values():
             keep_labels(self.engine, {successor["name"]: labels_of_others(nodes[key], successor["given"])})
         return {}
@@ -162,8 +270,15 @@ class Choice:
 
 def entry_of(rule: DataRule, service: Service, source: str) -> JsonObject:
     """A service without tasks gets a home too, in case somebody scales it up meanwhile."""
-    return {"id": service.id, "name": service.name, "image": at(service.spec, "TaskTemplate.ContainerSpec.Image"), "shape": shape_of(service),
-            "homes": {str(slot): node for slot, node in rule.homes(service).items()} or {"1": source}, "idle": not service.current,
-            "rests": runs_when_changed(service), "places": [place.source for place in places_on(rule, service, source)],
-            "pinned": any(map(PIN.match, constraints_of(service))),
-            "anonymous": rule.storage.get(source, {}).get("anonymous", {}).get(service.name, [])}
+    return {
+        "id": service.id,
+        "name": service.name,
+        "image": at(service.spec, "TaskTemplate.ContainerSpec.Image"),
+        "shape": shape_of(service),
+        "homes": {str(slot): node for slot, node in rule.homes(service).items()} or {"1": source},
+        "idle": not service.current,
+        "rests": runs_when_changed(service),
+        "places": [place.source for place in places_on(rule, service, source)],
+        "pinned": any(map(PIN.match, constraints_of(service))),
+        "anonymous": rule.storage.get(source, {}).get("anonymous", {}).get(service.name, []),
+    }

@@ -25,7 +25,11 @@ class HeldBack(NamedTuple):
     labels: Labels
 
     def as_note(self) -> Labels:
-        return {NOTE_LABEL: json.dumps({"from": self.source, "labels": self.labels}, sort_keys=True)} if self.labels else {}
+        return (
+            {NOTE_LABEL: json.dumps({"from": self.source, "labels": self.labels}, sort_keys=True)}
+            if self.labels
+            else {}
+        )
 
 
 def held_back(node: JsonObject) -> HeldBack:
@@ -41,8 +45,15 @@ def with_labels(node: JsonObject, labels: Labels) -> JsonObject:
 
 
 def labels_of_others(node: JsonObject, given: Labels) -> Labels:
-    """Returns the labels that somebody has set in the swarm. Those that were `given` by the node's record go over with that."""
-    return {key: value for key, value in labels_of(node).items() if given.get(key) != value and not key.startswith(NOT_INHERITED)}
+    """Returns the labels that somebody has set in the swarm.
+
+    Those that were `given` by the node's record go over with that.
+    """
+    return {
+        key: value
+        for key, value in labels_of(node).items()
+        if given.get(key) != value and not key.startswith(NOT_INHERITED)
+    }
 
 
 def needed_labels(service: Service) -> Set[str]:
@@ -51,13 +62,25 @@ def needed_labels(service: Service) -> Set[str]:
 
 def pinning_labels(rule: DataRule, source: str) -> Set[str]:
     """Returns the keys of the node's labels that keep a service on the nodes with its data."""
+
     def is_kept_here(service: Service) -> bool:
         pins, homes = list(filter(PIN.match, constraints_of(service))), {source, *rule.homes(service).values()}
-        return (not service.runs_everywhere and not rule.may_leave(service) and is_allowed_on(service, rule.nodes[source])
-                and bool(rule.places(service, source, 1))
-                and not any(key not in homes and all(satisfies(node, one) for one in pins) for key, node in rule.nodes.items()))
+        return (
+            not service.runs_everywhere
+            and not rule.may_leave(service)
+            and is_allowed_on(service, rule.nodes[source])
+            and bool(rule.places(service, source, 1))
+            and not any(
+                key not in homes and all(satisfies(node, one) for one in pins) for key, node in rule.nodes.items()
+            )
+        )
 
-    return {key for service in rule.services + rule.jobs if needed_labels(service) and is_kept_here(service) for key in needed_labels(service)}
+    return {
+        key
+        for service in rule.services + rule.jobs
+        if needed_labels(service) and is_kept_here(service)
+        for key in needed_labels(service)
+    }
 
 
 def set_labels(engine: Any, node: Optional[JsonObject], labels: Dict[str, Optional[str]]) -> None:
@@ -69,7 +92,11 @@ def set_labels(engine: Any, node: Optional[JsonObject], labels: Dict[str, Option
 def hand_over(engine: Any, sources: Set[str]) -> List[str]:
     """Ends the holding back for these members, and for those that have left. Returns the ids of their replacements."""
     nodes = {node["ID"]: node for node in engine.get("/nodes", timeout=20)}
-    due = [node for node in nodes.values() if NOTE_LABEL in labels_of(node) and held_back(node).source not in set(nodes) - sources]
+    due = [
+        node
+        for node in nodes.values()
+        if NOTE_LABEL in labels_of(node) and held_back(node).source not in set(nodes) - sources
+    ]
     for node in due:
         set_labels(engine, node, {**held_back(node).labels, **labels_of(node), NOTE_LABEL: None})
     return [node["ID"] for node in due]

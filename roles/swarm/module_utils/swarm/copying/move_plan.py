@@ -1,4 +1,7 @@
-"""Decides which services move together with their data, where they can go, and which volumes a node keeps. It asks no engine."""
+"""Decides which services move together with their data, where they can go, and which volumes a node keeps.
+
+It asks no engine.
+"""
 
 import collections
 import copy
@@ -7,11 +10,39 @@ import re
 from typing import Collection, Iterable, List, Optional
 
 from ansible.module_utils.clusterctl_tasks import is_live, state_of
-from ansible.module_utils.swarm.base.placement import Room, at, driver_of, host_ports, lasting_mounts, names_one_node, rooms_for, satisfies
-from ansible.module_utils.swarm.base.service import CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, JsonObject, Service, digest_of, has_failed, hit_guard, is_job, seconds_of
+from ansible.module_utils.swarm.base.placement import (
+    Room,
+    at,
+    driver_of,
+    host_ports,
+    lasting_mounts,
+    names_one_node,
+    rooms_for,
+    satisfies,
+)
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    LEAVE_LABEL,
+    SHARED_LABEL,
+    JsonObject,
+    Service,
+    digest_of,
+    has_failed,
+    hit_guard,
+    is_job,
+    seconds_of,
+)
 from ansible.module_utils.swarm.base.storage import is_within
 from ansible.module_utils.swarm.copying.move_labels import needed_labels
-from ansible.module_utils.swarm.data.rule import PIN, STARTED, LocalMount, DataRule, constraints_of, has_data_per_slot, is_allowed_on
+from ansible.module_utils.swarm.data.rule import (
+    PIN,
+    STARTED,
+    LocalMount,
+    DataRule,
+    constraints_of,
+    has_data_per_slot,
+    is_allowed_on,
+)
 
 MOST_IDLE_SLOTS = 100  # A service without tasks does not tell how many slots it had.
 
@@ -26,10 +57,15 @@ def places_on(rule: DataRule, service: Service, source: str) -> List[LocalMount]
 
 
 def places_at_rest(rule: DataRule, service: Service, source: str) -> List[LocalMount]:
-    """A job, or a service without tasks, is where one of its volumes has content, unless the map or a later run names another node."""
+    """A job, or a service without tasks, is where one of its volumes has content, unless the map or a later run names
+    another node.
+    """
     homes = {node for _use, volume in rule.mapped(service) for node in volume.homes}
-    runs = {task["NodeID"]: seconds_of(task["CreatedAt"]) for task in service.tasks
-            if task.get("NodeID") in rule.nodes and state_of(task) in STARTED and not hit_guard(task)}
+    runs = {
+        task["NodeID"]: seconds_of(task["CreatedAt"])
+        for task in service.tasks
+        if task.get("NodeID") in rule.nodes and state_of(task) in STARTED and not hit_guard(task)
+    }
     if (homes and source not in homes) or not is_allowed_on(service, rule.nodes[source]):
         return []
 
@@ -37,22 +73,39 @@ def places_at_rest(rule: DataRule, service: Service, source: str) -> List[LocalM
         if source not in rule.storage:
             return source in (homes or runs)
         seen = rule.seen(source, place.kind, place.source)
-        is_outdated = not homes and source not in runs and max(runs.values(), default=0) > seen.get("born", float("inf"))
+        is_outdated = (
+            not homes and source not in runs and max(runs.values(), default=0) > seen.get("born", float("inf"))
+        )
         return bool(seen) and not place.empty and not is_outdated
 
     numbers = range(1, MOST_IDLE_SLOTS + 1) if has_data_per_slot(service) and source in rule.storage else [1]
-    return sorted({place for places in (rule.places(service, source, slot) for slot in numbers) if any(map(is_in_use, places)) for place in places})
+    return sorted(
+        {
+            place
+            for places in (rule.places(service, source, slot) for slot in numbers)
+            if any(map(is_in_use, places))
+            for place in places
+        }
+    )
 
 
 def left_behind(rule: DataRule, source: str) -> List[Service]:
     """Returns the services and jobs that would be without their data if the node left for good."""
-    return [one for one in rule.services + rule.jobs if lasting_mounts(one.spec["TaskTemplate"]) and not rule.may_leave(one)
-            and (rule.stays(one, {source}) or (not one.current and places_on(rule, one, source)))]
+    return [
+        one
+        for one in rule.services + rule.jobs
+        if lasting_mounts(one.spec["TaskTemplate"])
+        and not rule.may_leave(one)
+        and (rule.stays(one, {source}) or (not one.current and places_on(rule, one, source)))
+    ]
 
 
 def runs_when_changed(service: Service) -> bool:
     """Returns True for a job, and for a service between two runs. A change of its constraints would start a run."""
-    has_finished = any(state_of(task) == "complete" or (has_failed(task) and service.restart_condition == "none") for task in service.tasks[-1:])
+    has_finished = any(
+        state_of(task) == "complete" or (has_failed(task) and service.restart_condition == "none")
+        for task in service.tasks[-1:]
+    )
     return is_job(service.raw) or bool(has_finished and service.wanted and not service.current and not service.wait)
 
 
@@ -62,38 +115,76 @@ def path_of(rule: DataRule, place: LocalMount, source: str) -> str:
 
 
 def group_of(rule: DataRule, service: Service, source: str, labels: Collection[str] = ()) -> List[Service]:
-    """Returns the service and all that share data with it on this node, or one of the `labels` that go over, also through one another."""
-    paths = {one.id: [path_of(rule, place, source) or place.source for place in places_on(rule, one, source)] for one in rule.services + rule.jobs}
+    """Returns the service and all that share data with it on this node, or one of the `labels` that go over, also
+    through one another.
+    """
+    paths = {
+        one.id: [path_of(rule, place, source) or place.source for place in places_on(rule, one, source)]
+        for one in rule.services + rule.jobs
+    }
 
     def belong_together(one: Service, other: Service) -> bool:
-        shares_label = paths[other.id] and not rule.may_leave(other) and set(labels) & needed_labels(one) & needed_labels(other)
-        return bool(shares_label) or any(is_within(a, b) or is_within(b, a) for a in paths[one.id] for b in paths[other.id])
+        shares_label = (
+            paths[other.id] and not rule.may_leave(other) and set(labels) & needed_labels(one) & needed_labels(other)
+        )
+        return bool(shares_label) or any(
+            is_within(a, b) or is_within(b, a) for a in paths[one.id] for b in paths[other.id]
+        )
 
     group, pending = [], [service]
     while pending:
         group.append(pending.pop())
-        pending += [other for other in rule.services + rule.jobs if other not in group + pending and belong_together(group[-1], other)]
+        pending += [
+            other
+            for other in rule.services + rule.jobs
+            if other not in group + pending and belong_together(group[-1], other)
+        ]
     return sorted(group, key=lambda one: one.name)
 
 
 def why_not_copied(rule: DataRule, service: Service, source: str, copy_binds: bool) -> Optional[JsonObject]:
-    drivers = sorted({driver_of(mount) for mount in lasting_mounts(service.spec["TaskTemplate"])
-                      if any(place.source == rule.source_of(service, mount, source, 1) for place in places_on(rule, service, source))} - {"local"})
+    drivers = sorted(
+        {
+            driver_of(mount)
+            for mount in lasting_mounts(service.spec["TaskTemplate"])
+            if any(
+                place.source == rule.source_of(service, mount, source, 1) for place in places_on(rule, service, source)
+            )
+        }
+        - {"local"}
+    )
     if drivers:
-        return {"why": "the volume driver %s keeps its data" % drivers[0], "cure": "copy the data with the tools of that driver"}
+        return {
+            "why": "the volume driver %s keeps its data" % drivers[0],
+            "cure": "copy the data with the tools of that driver",
+        }
     if any(".Node." in mount["Source"] for mount in lasting_mounts(service.spec["TaskTemplate"])):
         return {"why": "the name of its data depends on the node", "cure": "copy the data by hand"}
     for place in places_on(rule, service, source):
         if place.doubt:
-            return {"why": "its %s is on a network file system" % str(place), "cure": "mount that on all nodes, or set the label %s=true" % SHARED_LABEL}
+            return {
+                "why": "its %s is on a network file system" % str(place),
+                "cure": "mount that on all nodes, or set the label %s=true" % SHARED_LABEL,
+            }
         if path_of(rule, place, source) and not copy_binds:
-            return {"why": "its bind mount %s is copied only on request" % path_of(rule, place, source), "cure": "pass --copy-binds"}
+            return {
+                "why": "its bind mount %s is copied only on request" % path_of(rule, place, source),
+                "cure": "pass --copy-binds",
+            }
         for other in (one for one in rule.services + rule.jobs if one.runs_everywhere):
-            if place in (places_at_rest(rule, other, source) if is_job(other.raw) else rule.data(other).get(source, [])):
-                return {"why": "the global service %s uses its %s too" % (other.name, place), "cure": "remove that mount from %s for the move" % other.name}
+            if place in (
+                places_at_rest(rule, other, source) if is_job(other.raw) else rule.data(other).get(source, [])
+            ):
+                return {
+                    "why": "the global service %s uses its %s too" % (other.name, place),
+                    "cure": "remove that mount from %s for the move" % other.name,
+                }
         for container in rule.storage.get(source, {}).get("containers", []):
             if place.source in container["writes"]:
-                return {"why": "the container %s uses its %s too" % (container["name"], place), "cure": "remove that container"}
+                return {
+                    "why": "the container %s uses its %s too" % (container["name"], place),
+                    "cure": "remove that container",
+                }
     return None
 
 
@@ -103,17 +194,28 @@ def why_not_moved(rule: DataRule, service: Service, source: str, copy_binds: boo
     if service.runs_everywhere:
         return {"why": "it is a global service", "cure": "copy what you need by hand"}
     if rule.has_lost(service, source):
-        return {"why": "its volume is gone from that node", "cure": "restore it, or run clusterctl workload start-empty " + service.name}
+        return {
+            "why": "its volume is gone from that node",
+            "cure": "restore it, or run clusterctl workload start-empty " + service.name,
+        }
     if is_job(service.raw):
         running = {"why": "it is a job that is running", "cure": "wait until it has ended"}
         return running if any(map(is_live, service.tasks)) else why_not_copied(rule, service, source, copy_binds)
     if service.label(CHANGE_LABEL) == "false":
-        return {"why": "its label %s=false forbids the constraints that lead it" % CHANGE_LABEL, "cure": "remove that label"}
-    if (service.updating and not service.wait and service.outdated(service.current)) or service.outdated(service.healthy):
+        return {
+            "why": "its label %s=false forbids the constraints that lead it" % CHANGE_LABEL,
+            "cure": "remove that label",
+        }
+    if (service.updating and not service.wait and service.outdated(service.current)) or service.outdated(
+        service.healthy
+    ):
         return {"why": "its last update is not finished", "cure": "finish or roll back that update"}
     # Only the limit of tasks on a node keeps a stopped replica from the nodes of the others.
     if counts[source] > min(counts.values(), default=0):
-        return {"why": "swarm would give one of its %d replicas there to a node that has fewer" % counts[source], "cure": "copy the data by hand"}
+        return {
+            "why": "swarm would give one of its %d replicas there to a node that has fewer" % counts[source],
+            "cure": "copy the data by hand",
+        }
     if counts[source] and any(len(service.on({node})) < count for node, count in counts.items() if node != source):
         return {"why": "one of its other replicas does not run", "cure": "bring that replica back first"}
     return why_not_copied(rule, service, source, copy_binds)
@@ -121,12 +223,25 @@ def why_not_moved(rule: DataRule, service: Service, source: str, copy_binds: boo
 
 def new_pins(rule: DataRule, service: Service, source: str, target: str) -> List[List[str]]:
     """Returns each constraint that selects only the source, with the one that has to take its place."""
+
     def selects_source(constraint: str) -> bool:
         meeting = [key for key, node in rule.nodes.items() if satisfies(node, constraint)]
-        return bool(PIN.match(constraint)) and (meeting == [source] or (names_one_node(constraint) and source in meeting and target not in meeting))
+        return bool(PIN.match(constraint)) and (
+            meeting == [source] or (names_one_node(constraint) and source in meeting and target not in meeting)
+        )
 
-    return [[one, "node.id == " + target if one.strip().lower().startswith("node.id") else "node.hostname == " + rule.name_of(target)]
-            for one in constraints_of(service) if selects_source(one)]
+    return [
+        [
+            one,
+            (
+                "node.id == " + target
+                if one.strip().lower().startswith("node.id")
+                else "node.hostname == " + rule.name_of(target)
+            ),
+        ]
+        for one in constraints_of(service)
+        if selects_source(one)
+    ]
 
 
 def with_pins(spec: JsonObject, pins: List[List[str]]) -> JsonObject:
@@ -156,28 +271,42 @@ def why_not_there(rule: DataRule, group: List[Service], source: str, target: str
             return "it has another replica of " + service.name
         pins = new_pins(rule, service, source, target)
         if pins and is_job(service.raw):
-            return ('the job %s is pinned by "%s", and would run if that were changed; remove the job, and after the move deploy it with "%s"'
-                    % (service.name, *pins[0]))
+            return (
+                'the job %s is pinned by "%s", and would run if that were changed; remove the job, and after the move'
+                ' deploy it with "%s"' % (service.name, *pins[0])
+            )
         moved = dict(service.raw, Spec=with_pins(service.spec, pins))
         for _task in range(max(homes.count(source), 1) if service.replicated else 1):
             rooms, reason = rooms_for(moved, [room])
             if not rooms:
-                return "%s cannot run there (%s)" % (service.name, reason.replace("no other node has", "it lacks").replace(" elsewhere", ""))
+                return "%s cannot run there (%s)" % (
+                    service.name,
+                    reason.replace("no other node has", "it lacks").replace(" elsewhere", ""),
+                )
             room.take(service.id, service.spec["TaskTemplate"], host_ports(moved))
     return ""
 
 
 def shape_of(service: Service) -> str:
     """A deploy may change anything else without harm to a move."""
-    return digest_of({"mounts": sorted(map(digest_of, lasting_mounts(service.spec["TaskTemplate"]))), "replicas": service.wanted})
+    return digest_of(
+        {"mounts": sorted(map(digest_of, lasting_mounts(service.spec["TaskTemplate"]))), "replicas": service.wanted}
+    )
 
 
 def named_volumes(services: List[JsonObject], volumes: Iterable[str], leave_data: Iterable[str]) -> JsonObject:
-    """Returns those of the volumes that a service names and has not given up, each with that service. `services` are as the engine lists them."""
+    """Returns those of the volumes that a service names and has not given up, each with that service.
+
+    `services` are as the engine lists them.
+    """
     found = {}
     for spec in (one["Spec"] for one in services):
         if spec["Name"] not in leave_data and (spec.get("Labels") or {}).get(LEAVE_LABEL, "").strip().lower() != "true":
             for mount in (one for one in lasting_mounts(spec["TaskTemplate"]) if one["Type"] == "volume"):
-                parts = re.split(r"\{\{.*?\}\}", re.sub(r"\{\{\s*\.Service\.Name\s*\}\}", spec["Name"], mount["Source"]))
-                found.update(dict.fromkeys(filter(re.compile(".*".join(map(re.escape, parts))).fullmatch, volumes), spec["Name"]))
+                parts = re.split(
+                    r"\{\{.*?\}\}", re.sub(r"\{\{\s*\.Service\.Name\s*\}\}", spec["Name"], mount["Source"])
+                )
+                found.update(
+                    dict.fromkeys(filter(re.compile(".*".join(map(re.escape, parts))).fullmatch, volumes), spec["Name"])
+                )
     return found

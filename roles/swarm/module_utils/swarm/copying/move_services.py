@@ -1,8 +1,10 @@
 """The steps of a move on a manager, which lead the services from one node to the other.
 
-Throughout, the services wait for their data (data/waits.py). A constraint against the source stops them there, and their new tasks find no node
-until the target gets the label of the wait. So two tasks of a slot never run at once, and other replicas keep running.
-A job, or a service between two runs, only rests: a change of its definition would start a run, so the guards alone keep it with its data.
+Throughout, the services wait for their data (data/waits.py). A constraint against the source stops them there, and
+their new tasks find no node until the target gets the label of the wait. So two tasks of a slot never run at once, and
+other replicas keep running.
+A job, or a service between two runs, only rests: a change of its definition would start a run, so the guards alone keep
+it with its data.
 """
 
 import collections
@@ -16,13 +18,33 @@ from ansible.module_utils.clusterctl_tasks import is_live, reason_of, state_of
 from ansible.module_utils.swarm.base.nodes import TRIES, comes_true, is_open, labels_of
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.records import Wait
-from ansible.module_utils.swarm.base.service import DATA_LABEL, JsonObject, Service, has_failed, hit_guard, idle_nodes, jobs_of, record_of, services_of
+from ansible.module_utils.swarm.base.service import (
+    DATA_LABEL,
+    JsonObject,
+    Service,
+    has_failed,
+    hit_guard,
+    idle_nodes,
+    jobs_of,
+    record_of,
+    services_of,
+)
 from ansible.module_utils.swarm.base.temporary_changes import with_record
 from ansible.module_utils.swarm.base.volumes import size_of, title_of
 from ansible.module_utils.swarm.copying.move_labels import set_labels
 from ansible.module_utils.swarm.copying.move_plan import shape_of, with_pins
-from ansible.module_utils.swarm.data.move_record import (COMMITTED, COPYING, DONE, UNDONE, change_record, create_record, moving_services, recorded_moves,
-                                                    remove_record, true_side)
+from ansible.module_utils.swarm.data.move_record import (
+    COMMITTED,
+    COPYING,
+    DONE,
+    UNDONE,
+    change_record,
+    create_record,
+    moving_services,
+    recorded_moves,
+    remove_record,
+    true_side,
+)
 from ansible.module_utils.swarm.data.rule import DataRule, has_data_per_slot
 from ansible.module_utils.swarm.data.volume_map import move_home, read_map
 from ansible.module_utils.swarm.data.wait_rules import SCHEDULER_PATIENCE, Homes, waiting_spec, with_new_placement
@@ -43,10 +65,20 @@ class Services:
         self.running_since = 0.0
 
     def read(self) -> List[Tuple[Service, JsonObject]]:
-        """Returns each service that the move leads and that still exists with its entry in the record, and renews `rule`, whose `jobs` rest."""
+        """Returns each service that the move leads and that still exists with its entry in the record, and renews
+        `rule`, whose `jobs` rest.
+        """
         entries = {entry["id"]: entry for entry in self.move["services"]}
-        listed = [one for one in self.engine.get("/services", {"filters": json.dumps({"id": sorted(entries)})}) if one["ID"] in entries]
-        tasks = self.engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in listed]})}, timeout=60) if listed else []
+        listed = [
+            one
+            for one in self.engine.get("/services", {"filters": json.dumps({"id": sorted(entries)})})
+            if one["ID"] in entries
+        ]
+        tasks = (
+            self.engine.get("/tasks", {"filters": json.dumps({"service": [one["ID"] for one in listed]})}, timeout=60)
+            if listed
+            else []
+        )
         nodes = self.engine.get("/nodes", timeout=20)
         found = services_of(listed, tasks, idle_nodes(nodes)) + jobs_of(listed, tasks)
         resting = [one for one in found if entries[one.id].get("rests") and not entries[one.id]["pins"]]
@@ -63,7 +95,9 @@ class Services:
         return str(self.move[side]["id"])
 
     def homes(self, entry: JsonObject, side: str) -> Homes:
-        return {int(slot): self.node(side) if node == self.node("source") else node for slot, node in entry["homes"].items()}
+        return {
+            int(slot): self.node(side) if node == self.node("source") else node for slot, node in entry["homes"].items()
+        }
 
     def waited(self) -> float:
         return float(self.params["waited"] + time.time() - self.began)
@@ -75,14 +109,22 @@ class Services:
         counts = collections.Counter(homes.values())
         pins = entry["pins"] if closed else [pair[::-1] for pair in entry["pins"]]
         pinned = Service(dict(service.raw, Spec=with_pins(service.spec, pins)), [], set())
-        wait: Wait = {"waits": {str(slot): [node, self.rule.name_of(node)] for slot, node in homes.items()}, "for": [self.node(side)]}
+        wait: Wait = {
+            "waits": {str(slot): [node, self.rule.name_of(node)] for slot, node in homes.items()},
+            "for": [self.node(side)],
+        }
         # Swarm waits for a replaced task to run, so all those of a closed node have to stop together.
-        most, at_once = counts[self.node(side)] if len(counts) > 1 else 0, max(1, counts[self.node(side)]) if closed else 1
+        most, at_once = counts[self.node(side)] if len(counts) > 1 else 0, (
+            max(1, counts[self.node(side)]) if closed else 1
+        )
         spec = with_new_placement(pinned, waiting_spec(pinned, wait, most, parallelism=at_once), closed)
         return with_record(spec, pinned.spec, dict(record_of(spec), closed=closed))
 
     def lead(self, side: str, closed: Iterable[str] = ()) -> None:
-        """Lets the services wait for one side, and keeps their tasks off the `closed` sides. The second update is for docker service rollback."""
+        """Lets the services wait for one side, and keeps their tasks off the `closed` sides.
+
+        The second update is for docker service rollback.
+        """
         for _try in range(TRIES):
             if not self.write_once(side, [self.node(one) for one in closed]):
                 return
@@ -109,8 +151,14 @@ class Services:
     def unlabel_others(self, side: str) -> None:
         for service, entry in self.read():
             homes = self.homes(entry, side).values()
-            self.waits.remove_labels(service.name, [node for key, node in self.rule.nodes.items()
-                                                    if key not in homes and DATA_LABEL + service.name in labels_of(node)])
+            self.waits.remove_labels(
+                service.name,
+                [
+                    node
+                    for key, node in self.rule.nodes.items()
+                    if key not in homes and DATA_LABEL + service.name in labels_of(node)
+                ],
+            )
 
     def settle_data(self, side: str) -> None:
         """Gives this side the labels that pin the data, and its place in the map of volumes. It can be repeated."""
@@ -119,30 +167,52 @@ class Services:
         set_labels(self.engine, self.rule.nodes.get(self.node(other)), dict.fromkeys(set(labels) - set(stay)))
         set_labels(self.engine, self.rule.nodes.get(self.node(side)), labels)
         copied = {volume["name"] for place in self.move["places"] for volume in place.get("volumes", [])}
-        names = [name for name, volume in read_map(self.engine).volumes.items() if name in copied and self.node(other) in volume.homes]
+        names = [
+            name
+            for name, volume in read_map(self.engine).volumes.items()
+            if name in copied and self.node(other) in volume.homes
+        ]
         if names:
             move_home(self.engine, names, self.node(other), self.node(side), self.rule.name_of(self.node(side)))
 
     def strays(self, service: Service, entry: JsonObject, side: str) -> List[str]:
-        """Returns the nodes on which a task was started away from the data of its slot. Where guards stand, only a running task was."""
+        """Returns the nodes on which a task was started away from the data of its slot.
+
+        Where guards stand, only a running task was.
+        """
         homes = self.homes(entry, side)
         is_guarded = bool(set(entry.get("places", [])) & set(self.move.get("guarded", [])))
 
         def is_astray(task: JsonObject) -> bool:
-            allowed = [homes[task["Slot"]]] if has_data_per_slot(service) and task["Slot"] in homes else list(homes.values())
-            return bool(task.get("NodeID")) and task["NodeID"] not in allowed and (not is_guarded or state_of(task) == "running")
+            allowed = (
+                [homes[task["Slot"]]] if has_data_per_slot(service) and task["Slot"] in homes else list(homes.values())
+            )
+            return (
+                bool(task.get("NodeID"))
+                and task["NodeID"] not in allowed
+                and (not is_guarded or state_of(task) == "running")
+            )
 
         return sorted({self.rule.name_of(task["NodeID"]) for task in service.current if is_astray(task)})
 
     def last_runs(self) -> JsonObject:
-        return {one.name: task["ID"] for one in self.rule.jobs for task in one.tasks if task.get("NodeID") and not hit_guard(task)}
+        return {
+            one.name: task["ID"]
+            for one in self.rule.jobs
+            for task in one.tasks
+            if task.get("NodeID") and not hit_guard(task)
+        }
 
     def require_unchanged(self, stopped: bool = False) -> None:
         found = self.read()
         if len(found) + len(self.rule.jobs) != len(self.move["services"]):
             raise Problem("the service was removed meanwhile")
         for service, entry in found:
-            if shape_of(service) != entry["shape"] or self.strays(service, entry, "source") or (stopped and not service.wait.get("closed")):
+            if (
+                shape_of(service) != entry["shape"]
+                or self.strays(service, entry, "source")
+                or (stopped and not service.wait.get("closed"))
+            ):
                 raise Problem("%s was deployed, scaled or started elsewhere meanwhile" % service.name)
         for job in self.rule.jobs:
             has_run = stopped and self.last_runs().get(job.name) != self.move["last_runs"].get(job.name)
@@ -152,7 +222,9 @@ class Services:
     # ---- steps --------------------------------------------------------------------------------
 
     def begin(self) -> JsonObject:
-        """Any write may restart every task, so the first one comes alone, while no place is free for a replica to go astray."""
+        """Any write may restart every task, so the first one comes alone, while no place is free for a replica to go
+        astray.
+        """
         self.waits.use_newest_api()
         if not self.load():
             self.require_unchanged()
@@ -161,7 +233,9 @@ class Services:
             create_record(self.engine, dict(self.move, notices=self.waits.warnings))
             self.unlabel_others("source")
             self.write_once("source", [])
-            time.sleep(UPDATER_SECONDS if any(len(set(entry["homes"].values())) > 1 for entry in self.move["services"]) else 0)
+            time.sleep(
+                UPDATER_SECONDS if any(len(set(entry["homes"].values())) > 1 for entry in self.move["services"]) else 0
+            )
         if not comes_true(lambda: not self.restarts_replicas(), REPORT_PAUSE):
             if self.waited() > self.params["wait"]:
                 raise Problem("swarm has restarted its replicas, and they are not back")
@@ -172,8 +246,12 @@ class Services:
 
     def restarts_replicas(self) -> bool:
         """The update does not end while a replica waits for its node."""
-        return any(service.updating and len(set(entry["homes"].values())) > 1 and all(is_open(self.rule.nodes.get(node)) for node in entry["homes"].values())
-                   for service, entry in self.read())
+        return any(
+            service.updating
+            and len(set(entry["homes"].values())) > 1
+            and all(is_open(self.rule.nodes.get(node)) for node in entry["homes"].values())
+            for service, entry in self.read()
+        )
 
     def stop(self) -> JsonObject:
         """The source itself waits for the containers that have been told to stop."""
@@ -183,7 +261,9 @@ class Services:
             raise Problem("%s is not ready" % self.move["target"]["name"])
         if self.load() and "stopped" not in self.move:
             running = [one.name for one in self.rule.services if one.on({self.node("source")})]
-            change_record(self.engine, self.move, stopped=dict.fromkeys(running, time.time()), last_runs=self.last_runs())
+            change_record(
+                self.engine, self.move, stopped=dict.fromkeys(running, time.time()), last_runs=self.last_runs()
+            )
         self.lead("source", ["source"])
         return self.await_stop("source", told=True)
 
@@ -193,9 +273,17 @@ class Services:
         return self.await_stop("target")
 
     def await_stop(self, side: str, told: bool = False) -> JsonObject:
-        while any(task.get("NodeID") == self.node(side) and is_live(task) and not (told and state_of(task) == "running" and task not in service.current)
-                  for service, _entry in self.read() for task in service.tasks):
-            if self.waited() > self.params["wait"] or at(self.rule.nodes.get(self.node(side)), "Status.State") == "down":
+        while any(
+            task.get("NodeID") == self.node(side)
+            and is_live(task)
+            and not (told and state_of(task) == "running" and task not in service.current)
+            for service, _entry in self.read()
+            for task in service.tasks
+        ):
+            if (
+                self.waited() > self.params["wait"]
+                or at(self.rule.nodes.get(self.node(side)), "Status.State") == "down"
+            ):
                 raise Problem("%s does not report that the tasks have stopped" % self.move[side]["name"])
             if time.time() - self.began > REPORT_PAUSE:
                 return {"line": "stopping on " + self.move[side]["name"]}
@@ -227,10 +315,18 @@ class Services:
         """Runs the services on the true copy. Returns the record, and the `trouble` if they do not run."""
         self.waits.use_newest_api()
         if not self.load() or "left" in self.move:  # Without a record, the move has not begun.
-            return {"move": dict(self.move, phase=UNDONE) if self.move["phase"] == COPYING else self.move, "trouble": ""}
+            return {
+                "move": dict(self.move, phase=UNDONE) if self.move["phase"] == COPYING else self.move,
+                "trouble": "",
+            }
         self.read()
         if self.move["phase"] == COMMITTED and self.node("target") not in self.rule.nodes:
-            self.note("data_lost", "%s has left the swarm with what was written there since the move" % self.move["target"]["name"], "", phase=UNDONE)
+            self.note(
+                "data_lost",
+                "%s has left the swarm with what was written there since the move" % self.move["target"]["name"],
+                "",
+                phase=UNDONE,
+            )
         elif self.move["phase"] == COMMITTED and self.params["verdict"]:
             change_record(self.engine, self.move, phase=self.params["verdict"])
         elif self.move["phase"] == COPYING:
@@ -242,20 +338,48 @@ class Services:
         return dict(result, move=self.move)
 
     def note_success(self) -> None:
-        """`proven` has the places whose services all run on the copy. The cleanup of a removed node keeps the other old copies."""
+        """`proven` has the places whose services all run on the copy.
+
+        The cleanup of a removed node keeps the other old copies.
+        """
         running = {one.id for one in self.rule.services if one.on({self.node("target")})}
-        tried, untried = ({place for entry in self.move["services"] if (entry["id"] in running) == runs for place in entry.get("places", [])}
-                          for runs in (True, False))
-        downtimes = {name: max(1, round(self.running_since - stopped)) for name, stopped in self.move.get("stopped", {}).items() if self.running_since}
-        change_record(self.engine, self.move, phase=DONE, healthy=len(running) == len(self.move["services"]), proven=sorted(tried - untried),
-                      downtimes=downtimes)
+        tried, untried = (
+            {
+                place
+                for entry in self.move["services"]
+                if (entry["id"] in running) == runs
+                for place in entry.get("places", [])
+            }
+            for runs in (True, False)
+        )
+        downtimes = {
+            name: max(1, round(self.running_since - stopped))
+            for name, stopped in self.move.get("stopped", {}).items()
+            if self.running_since
+        }
+        change_record(
+            self.engine,
+            self.move,
+            phase=DONE,
+            healthy=len(running) == len(self.move["services"]),
+            proven=sorted(tried - untried),
+            downtimes=downtimes,
+        )
 
     def await_old_tasks(self) -> JsonObject:
         """Swarm would start a task on the source beside the one that is still stopping there."""
+
         def is_stopping() -> bool:
-            old = [task for service, _entry in self.read() if service.wait.get("closed") for task in service.tasks if task not in service.current]
-            return (any(task.get("NodeID") == self.node("source") and is_live(task) for task in old)
-                    and at(self.rule.nodes.get(self.node("source")), "Status.State") not in ("down", None))
+            old = [
+                task
+                for service, _entry in self.read()
+                if service.wait.get("closed")
+                for task in service.tasks
+                if task not in service.current
+            ]
+            return any(task.get("NodeID") == self.node("source") and is_live(task) for task in old) and at(
+                self.rule.nodes.get(self.node("source")), "Status.State"
+            ) not in ("down", None)
 
         if self.move["phase"] != UNDONE or comes_true(lambda: not is_stopping(), REPORT_PAUSE):
             return {}
@@ -276,27 +400,50 @@ class Services:
             for service, entry in self.read():
                 if self.strays(service, entry, side):
                     who = "swarm started a replica of %s" if service.wait else "a deploy started %s"
-                    self.note("data_split", "%s on %s during its move" % (who % service.name, listing(self.strays(service, entry, side))),
-                              "what it wrote meanwhile lies there: copy what you need, and then remove that volume")
+                    self.note(
+                        "data_split",
+                        "%s on %s during its move" % (who % service.name, listing(self.strays(service, entry, side))),
+                        "what it wrote meanwhile lies there: copy what you need, and then remove that volume",
+                    )
             self.lead(side, ["source"] if side == "target" else [])
             if not is_open(self.rule.nodes.get(self.node(side))):
-                return {"trouble": "" if at(self.rule.nodes.get(self.node(side)), "Status.State") == "ready" else name + " is down"}
-            missing = [service for service, entry in self.read() if not entry["idle"] and not self.is_at_home(service, entry, side)]
-            running = None if missing else [task["ID"] for service in self.rule.services for task in service.on({self.node(side)})]
+                return {
+                    "trouble": (
+                        "" if at(self.rule.nodes.get(self.node(side)), "Status.State") == "ready" else name + " is down"
+                    )
+                }
+            missing = [
+                service
+                for service, entry in self.read()
+                if not entry["idle"] and not self.is_at_home(service, entry, side)
+            ]
+            running = (
+                None
+                if missing
+                else [task["ID"] for service in self.rule.services for task in service.on({self.node(side)})]
+            )
             steady, since = running, since if running == steady else time.time()
             if not missing and (side == "source" or not running or time.time() - since >= STEADY_SECONDS):
                 self.running_since = since
                 return {"trouble": ""}
-            if missing and (self.waited() > self.params["wait"] or (self.waited() > SCHEDULER_PATIENCE and any(map(is_hopeless, missing)))):
+            if missing and (
+                self.waited() > self.params["wait"]
+                or (self.waited() > SCHEDULER_PATIENCE and any(map(is_hopeless, missing)))
+            ):
                 return {"trouble": "%s does not start on %s (%s)" % (missing[0].name, name, last_reason(missing[0]))}
             if missing and time.time() - self.began > REPORT_PAUSE:
                 return {"line": "starting on " + name}
             time.sleep(0.3)
 
     def is_at_home(self, service: Service, entry: JsonObject, side: str) -> bool:
-        """Returns True if the moved replicas run on this side. One that has a volume of its own must be of the right slot."""
+        """Returns True if the moved replicas run on this side.
+
+        One that has a volume of its own must be of the right slot.
+        """
         slots = [slot for slot, node in self.homes(entry, side).items() if node == self.node(side)]
-        there = [task for task in service.on({self.node(side)}) if task["Slot"] in slots or not has_data_per_slot(service)]
+        there = [
+            task for task in service.on({self.node(side)}) if task["Slot"] in slots or not has_data_per_slot(service)
+        ]
         return len(there) >= min(len(slots), service.wanted)
 
     def end(self) -> JsonObject:
@@ -307,18 +454,33 @@ class Services:
         for service, entry in self.read():
             if is_first and not service.missing():
                 self.waits.hold(self.rule, service, self.homes(entry, side), {self.node(side)})
-        left = [one for one in self.move.get("left", ["source", "target"]) if self.params["problems"][one] and self.node(one) in self.rule.nodes]
+        left = [
+            one
+            for one in self.move.get("left", ["source", "target"])
+            if self.params["problems"][one] and self.node(one) in self.rule.nodes
+        ]
         if left:
             change_record(self.engine, self.move, left=left)
         else:
             remove_record(self.engine, self.move)
         held = moving_services(self.engine)
         for service, entry in self.read():
-            if service.id not in held and service.wait.get("for") == [self.node(side)] and is_open(self.rule.nodes.get(self.node(side))):
+            if (
+                service.id not in held
+                and service.wait.get("for") == [self.node(side)]
+                and is_open(self.rule.nodes.get(self.node(side)))
+            ):
                 if entry["idle"] or not service.missing():
                     self.waits.release(service)
-        untidy = [{"code": "move_untidy", "message": "the move of %s has left something behind: %s" % (self.move["title"], self.params["problems"][one]),
-                   "hint": "the next move from or to that node tidies up"} for one in left]
+        untidy = [
+            {
+                "code": "move_untidy",
+                "message": "the move of %s has left something behind: %s"
+                % (self.move["title"], self.params["problems"][one]),
+                "hint": "the next move from or to that node tidies up",
+            }
+            for one in left
+        ]
         return {"notices": (self.move["notices"] + results_of(self.move) if is_first else []) + untidy}
 
 
@@ -334,28 +496,55 @@ def last_reason(service: Service) -> str:
 def notice_of_arrival(move: JsonObject, entry: JsonObject) -> JsonObject:
     """A record of release 1.0.0 lacks the places of each service, and its downtime."""
     name, own = entry["name"], set(entry.get("places", []))
-    places = [one for one in move["places"] if "bytes" in one and own & {one["source"], *(volume["name"] for volume in one["volumes"])}]
+    places = [
+        one
+        for one in move["places"]
+        if "bytes" in one and own & {one["source"], *(volume["name"] for volume in one["volumes"])}
+    ]
     data = "%s (%s)" % (listing([title_of(one) for one in places]), size_of(places)) if places else "data"
     down = move.get("downtimes", {}).get(name)
     whom = "it" if len(set(entry["homes"].values())) == 1 else "the replica"
-    return {"code": "data_moved",
-            "message": "%s is now on %s with its %s%s" % (name, move["target"]["name"], data, "; %s was down for %d s" % (whom, down) if down else ""),
-            "hint": "" if entry.get("pinned", True) else "it is not pinned there; to pin it, run clusterctl workload pin " + name}
+    return {
+        "code": "data_moved",
+        "message": "%s is now on %s with its %s%s"
+        % (name, move["target"]["name"], data, "; %s was down for %d s" % (whom, down) if down else ""),
+        "hint": (
+            ""
+            if entry.get("pinned", True)
+            else "it is not pinned there; to pin it, run clusterctl workload pin " + name
+        ),
+    }
 
 
 def results_of(move: JsonObject) -> List[JsonObject]:
     found, target = [], move["target"]["name"]
     for entry in move["services"] if move["phase"] == DONE else []:
         name = entry["name"]
-        found += [{"code": "constraint_changed", "message": "%s is now pinned to %s, but its next deploy would undo that" % (name, target),
-                   "hint": 'in its stack file, change the constraint "%s" to "%s"' % tuple(pair)} for pair in entry["pins"]]
+        found += [
+            {
+                "code": "constraint_changed",
+                "message": "%s is now pinned to %s, but its next deploy would undo that" % (name, target),
+                "hint": 'in its stack file, change the constraint "%s" to "%s"' % tuple(pair),
+            }
+            for pair in entry["pins"]
+        ]
         if entry["idle"] and not entry["pins"]:
             hint = 'give it this constraint before you start it: "node.hostname == %s"' % target
-            found.append({"code": "data_moved", "message": "%s has no task, and its data is now on %s" % (name, target),
-                          "hint": "" if entry.get("pinned") else hint})
+            found.append(
+                {
+                    "code": "data_moved",
+                    "message": "%s has no task, and its data is now on %s" % (name, target),
+                    "hint": "" if entry.get("pinned") else hint,
+                }
+            )
         elif not entry["idle"]:
             found.append(notice_of_arrival(move, entry))
         if entry["anonymous"]:
-            found.append({"code": "data_stays", "message": "the anonymous volume of %s at %s was not copied" % (name, listing(entry["anonymous"])),
-                          "hint": "each new task gets an empty one: mount a named volume there"})
+            found.append(
+                {
+                    "code": "data_stays",
+                    "message": "the anonymous volume of %s at %s was not copied" % (name, listing(entry["anonymous"])),
+                    "hint": "each new task gets an empty one: mount a named volume there",
+                }
+            )
     return found

@@ -16,8 +16,21 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.service import MOVED_PATH
 from ansible.module_utils.swarm.base.storage import ANONYMOUS, MOVED_LABEL, file_systems, is_within, read_storage
-from ansible.module_utils.swarm.base.volumes import (ENDED, OLD_COPY_LABEL, JsonObject, container_name, create_volume, find_volume, remove_volume, running_users,
-                                                     service_of, size_of, title_of, user_mapping, users)
+from ansible.module_utils.swarm.base.volumes import (
+    ENDED,
+    OLD_COPY_LABEL,
+    JsonObject,
+    container_name,
+    create_volume,
+    find_volume,
+    remove_volume,
+    running_users,
+    service_of,
+    size_of,
+    title_of,
+    user_mapping,
+    users,
+)
 from ansible.module_utils.swarm.copying.control_folder import CopyFolder, lacking_packages
 from ansible.module_utils.swarm.copying.sender import distrust, trust
 from ansible.module_utils.swarm.copying.tree import has_content, usage
@@ -31,8 +44,12 @@ PREVIEW_SECONDS = 5  # A plan counts files for so long.
 
 def volumes_with_content() -> List[str]:
     """Reads the disk, so that the volumes of a stopped engine are found too."""
-    return sorted(name for folder in dockerd.work_folders(dockerd.configured_root()) for name in dockerd.entries(folder + "/volumes")
-                  if not ANONYMOUS.match(name) and has_content("%s/volumes/%s/_data" % (folder, name)))
+    return sorted(
+        name
+        for folder in dockerd.work_folders(dockerd.configured_root())
+        for name in dockerd.entries(folder + "/volumes")
+        if not ANONYMOUS.match(name) and has_content("%s/volumes/%s/_data" % (folder, name))
+    )
 
 
 def outermost(places: List[JsonObject]) -> List[JsonObject]:
@@ -56,7 +73,10 @@ class Source:
         self.changes: List[str] = []
 
     def survey(self) -> JsonObject:
-        found = {"volumes": dict.fromkeys(volumes_with_content(), ""), "in_swarm": bool(dockerd.contents(dockerd.configured_root())["swarm"])}
+        found = {
+            "volumes": dict.fromkeys(volumes_with_content(), ""),
+            "in_swarm": bool(dockerd.contents(dockerd.configured_root())["swarm"]),
+        }
         try:
             return dict(found, node_id=at(self.engine.info(), "Swarm.NodeID"), storage=read_storage(self.engine))
         except EngineError:
@@ -65,11 +85,16 @@ class Source:
     def keep(self) -> JsonObject:
         """The old copies that an earlier step has noted stay in the note."""
         named, present = self.params["volumes"], set(volumes_with_content())
-        kept = sorted(present & (set(named) | {name for name in kept_volumes() if self.params["add"] or ".old-" in name}))
+        kept = sorted(
+            present & (set(named) | {name for name in kept_volumes() if self.params["add"] or ".old-" in name})
+        )
         keep_volumes(kept)
         listed = listing(["%s (%s)" % (name, named[name]) if named.get(name) else name for name in kept])
-        notice = {"code": "volumes_kept", "message": "these volumes stay on the machine, because services may need them: " + listed,
-                  "hint": "they lie in %s/volumes; delete them when you no longer need them" % dockerd.configured_root()}
+        notice = {
+            "code": "volumes_kept",
+            "message": "these volumes stay on the machine, because services may need them: " + listed,
+            "hint": "they lie in %s/volumes; delete them when you no longer need them" % dockerd.configured_root(),
+        }
         return {"notices": [notice] if kept else []}
 
     def locate(self, place: JsonObject) -> JsonObject:
@@ -78,11 +103,18 @@ class Source:
         if place["kind"] == "bind":
             return dict(place, path=os.path.realpath(place["source"]), volumes=[])
         if is_guard(volume):
-            raise Problem("it has only a guard in place of the %s; name the node that has the data with --from" % title_of(place))
+            raise Problem(
+                "it has only a guard in place of the %s; name the node that has the data with --from" % title_of(place)
+            )
         options = volume.get("Options") or {}
         made = [{"name": place["source"], "labels": volume.get("Labels") or {}, "options": options}]
         if {"bind", "rbind"} & set(options.get("o", "").split(",")):
-            return {"kind": "bind", "source": os.path.normpath(options["device"]), "path": os.path.realpath(options["device"]), "volumes": made}
+            return {
+                "kind": "bind",
+                "source": os.path.normpath(options["device"]),
+                "path": os.path.realpath(options["device"]),
+                "volumes": made,
+            }
         if options or volume.get("Driver", "local") != "local":
             raise Problem("the %s has a driver, a device or a quota of its own; copy it by hand" % title_of(place))
         if volume and any(map(os.path.islink, (volume["Mountpoint"], os.path.dirname(volume["Mountpoint"])))):
@@ -109,9 +141,16 @@ class Source:
         names = [service["name"] for service in move["services"]]
         for place in places:
             for container in users(self.engine, place):
-                if not service_of(container) or (service_of(container) not in names and container["State"] not in ENDED):
-                    raise Problem("the container %s uses the %s too; remove it first" % (container_name(container), title_of(place)))
-            inner = sorted(point for point in file_systems() if point != place["path"] and is_within(point, place["path"]))
+                if not service_of(container) or (
+                    service_of(container) not in names and container["State"] not in ENDED
+                ):
+                    raise Problem(
+                        "the container %s uses the %s too; remove it first"
+                        % (container_name(container), title_of(place))
+                    )
+            inner = sorted(
+                point for point in file_systems() if point != place["path"] and is_within(point, place["path"])
+            )
             if inner:
                 raise Problem("the %s has another file system at %s; copy it by hand" % (title_of(place), inner[0]))
             place.update(usage(place["path"], until), inode=os.stat(place["path"]).st_ino)
@@ -120,14 +159,19 @@ class Source:
     def host_keys(self) -> List[str]:
         sshd = self.module.get_bin_path("sshd")
         named = re.findall(r"(?mi)^hostkey (.*)$", self.module.run_command([sshd, "-T"])[1]) if sshd else []
-        paths = [path + ".pub" for path in named if os.path.exists(path + ".pub")] or glob.glob("/etc/ssh/ssh_host_*_key.pub")
+        paths = [path + ".pub" for path in named if os.path.exists(path + ".pub")] or glob.glob(
+            "/etc/ssh/ssh_host_*_key.pub"
+        )
         return [" ".join(read(path).split()[:2]) for path in paths]
 
     def offer(self) -> JsonObject:
         """Lets the target's key in, and returns how it can log in."""
         files = key_files(self.module, self.user)
         if not files:
-            raise Problem("the user %s has no file of authorized keys, which the other node needs to log in; create an empty one" % self.user)
+            raise Problem(
+                "the user %s has no file of authorized keys, which the other node needs to log in; create an empty one"
+                % self.user
+            )
         folder = CopyFolder.of(self.move["id"], "source")
         folder.create(self.params["program"], KEY_PATIENCE)
         folder.write("order", {"places": self.move["places"], "key_file": files[0], "socket": self.engine.path})
@@ -136,8 +180,16 @@ class Source:
         self.changes.append("let %s read the data" % self.move["target"]["name"])
         _client, _port, address, port = this_connection()
         addresses = [at(self.engine.info(), "Swarm.NodeAddr"), address]
-        return {"login": {"user": self.user, "port": int(port), "host_keys": self.host_keys(),
-                          "addresses": [one for one in dict.fromkeys(addresses) if one and one != "::1" and not one.startswith("127.")]}}
+        return {
+            "login": {
+                "user": self.user,
+                "port": int(port),
+                "host_keys": self.host_keys(),
+                "addresses": [
+                    one for one in dict.fromkeys(addresses) if one and one != "::1" and not one.startswith("127.")
+                ],
+            }
+        }
 
     def close_source(self) -> JsonObject:
         folder = CopyFolder.of(self.move["id"], "source")
@@ -149,7 +201,10 @@ class Source:
         return {"notices": [notice for place in self.move["places"] for notice in self.set_aside(place)]}
 
     def set_aside(self, place: JsonObject) -> List[JsonObject]:
-        """Gives the old copy a name on which no task starts. On a node that is out of service, the other volumes are held again afterwards."""
+        """Gives the old copy a name on which no task starts.
+
+        On a node that is out of service, the other volumes are held again afterwards.
+        """
         was_held = place["kind"] == "volume" and release_holders(self.engine)
         try:
             return self.rename_old_copy(place)
@@ -160,35 +215,78 @@ class Source:
     def rename_old_copy(self, place: JsonObject) -> List[JsonObject]:
         """It can be repeated from any point."""
         if running_users(self.engine, place):
-            raise Problem("the container %s runs on the old copy of the %s; stop it" % (running_users(self.engine, place)[0], title_of(place)))
+            raise Problem(
+                "the container %s runs on the old copy of the %s; stop it"
+                % (running_users(self.engine, place)[0], title_of(place))
+            )
         path, node, ending = place["path"], self.move["source"]["name"], ".old-" + self.move["id"]
         is_there = os.path.exists(path) and os.stat(path).st_ino == place["inode"]
         if path in file_systems():
-            return [{"code": "data_split", "message": "%s on %s is a mount point, and still has the old copy" % (path, node),
-                     "hint": "unmount it and remove the folder, or swarm may start the service on it"}]
-        old = path + ending if place["kind"] == "bind" else create_volume(self.engine, place["source"] + ending, {OLD_COPY_LABEL: place["source"]}, {})
+            return [
+                {
+                    "code": "data_split",
+                    "message": "%s on %s is a mount point, and still has the old copy" % (path, node),
+                    "hint": "unmount it and remove the folder, or swarm may start the service on it",
+                }
+            ]
+        old = (
+            path + ending
+            if place["kind"] == "bind"
+            else create_volume(self.engine, place["source"] + ending, {OLD_COPY_LABEL: place["source"]}, {})
+        )
         if is_there and not has_content(old):
             os.rename(path, old)
             sync_paths(os.path.dirname(path), os.path.dirname(old))
             self.changes.append("renamed the old copy of the " + title_of(place))
         if place["kind"] == "bind":
-            return [{"code": "old_copy", "message": "the old copy stays on %s as %s" % (node, old), "hint": "delete it when you no longer need it"}]
+            return [
+                {
+                    "code": "old_copy",
+                    "message": "the old copy stays on %s as %s" % (node, old),
+                    "hint": "delete it when you no longer need it",
+                }
+            ]
         self.free_name(place)
         is_proven = self.move.get("healthy") or place["source"] in self.move.get("proven", [])
-        if self.move["removes"] and (not is_proven or any(notice["code"] == "data_split" for notice in self.move["notices"])):
+        if self.move["removes"] and (
+            not is_proven or any(notice["code"] == "data_split" for notice in self.move["notices"])
+        ):
             keep_volumes(kept_volumes() | {place["source"] + ending})
-        return [] if self.move["removes"] else [{"code": "old_copy", "message": "the old copy of the %s stays on %s" % (title_of(place), node),
-                                                 "hint": "to free its space, run there: docker volume rm " + place["source"] + ending}]
+        return (
+            []
+            if self.move["removes"]
+            else [
+                {
+                    "code": "old_copy",
+                    "message": "the old copy of the %s stays on %s" % (title_of(place), node),
+                    "hint": "to free its space, run there: docker volume rm " + place["source"] + ending,
+                }
+            ]
+        )
 
     def free_name(self, place: JsonObject) -> None:
-        """A guard takes the name. It lasts if a stack file or a label still selects this node, so that a task fails here rather than start empty."""
+        """A guard takes the name.
+
+        It lasts if a stack file or a label still selects this node, so that a task fails here rather than start empty.
+        """
         name, target = place["source"], self.move["target"]["name"]
         if has_content(place["path"]):
             return
         if find_volume(self.engine, name):
             os.makedirs(place["path"], exist_ok=True)
             remove_volume(self.engine, name)
-        if self.move.get("labels_stay") or (any(service["pins"] for service in self.move["services"]) and not self.move["removes"]):
-            make_durable(os.path.dirname(create_volume(self.engine, name, {MOVED_LABEL: target}, {"type": "none", "o": "bind", "device": MOVED_PATH + target})))
+        if self.move.get("labels_stay") or (
+            any(service["pins"] for service in self.move["services"]) and not self.move["removes"]
+        ):
+            make_durable(
+                os.path.dirname(
+                    create_volume(
+                        self.engine,
+                        name,
+                        {MOVED_LABEL: target},
+                        {"type": "none", "o": "bind", "device": MOVED_PATH + target},
+                    )
+                )
+            )
         elif name in self.move.get("guarded", []):
             place_guard(self.engine, name, target)

@@ -1,4 +1,7 @@
-"""The steps of a move on the node that gets the data. A copy gets its real name only when it is complete, verified and on the disk."""
+"""The steps of a move on the node that gets the data.
+
+A copy gets its real name only when it is complete, verified and on the disk.
+"""
 
 import collections
 import contextlib
@@ -13,7 +16,15 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_notes import read_note, sync_paths, write_note
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.storage import SYSTEM_PATH, file_systems, is_within
-from ansible.module_utils.swarm.base.volumes import JsonObject, create_volume, find_volume, remove_volume, running_users, title_of, user_mapping
+from ansible.module_utils.swarm.base.volumes import (
+    JsonObject,
+    create_volume,
+    find_volume,
+    remove_volume,
+    running_users,
+    title_of,
+    user_mapping,
+)
 from ansible.module_utils.swarm.copying.control_folder import CopyFolder, lacking_packages
 from ansible.module_utils.swarm.copying.tree import entries, fingerprint, has_content
 from ansible.module_utils.swarm.data.move_record import COMMITTED, UNDONE
@@ -68,11 +79,17 @@ class Target:
         return os.path.join(self.volumes, name, "_data")
 
     def home(self, place: JsonObject) -> str:
-        return self.volume_path(place["source"]) if place["kind"] == "volume" else str(os.path.realpath(place["source"]))
+        return (
+            self.volume_path(place["source"]) if place["kind"] == "volume" else str(os.path.realpath(place["source"]))
+        )
 
     def draft(self, place: JsonObject) -> str:
         """Returns where the copy is made, which is on the file system of its home."""
-        folder = self.volume_path(self.incoming) if place["kind"] == "volume" else os.path.join(os.path.dirname(self.home(place)), "." + self.incoming)
+        folder = (
+            self.volume_path(self.incoming)
+            if place["kind"] == "volume"
+            else os.path.join(os.path.dirname(self.home(place)), "." + self.incoming)
+        )
         return os.path.join(folder, str(self.move["places"].index(place)))
 
     def require_free_path(self, place: JsonObject) -> None:
@@ -87,7 +104,11 @@ class Target:
             raise Problem("its container %s uses the %s" % (name, title_of(place)))
         for wanted in place["volumes"]:
             found = find_volume(self.engine, wanted["name"])
-            if found and not is_guard(found) and (found["Driver"], found.get("Options") or {}) != ("local", wanted["options"]):
+            if (
+                found
+                and not is_guard(found)
+                and (found["Driver"], found.get("Options") or {}) != ("local", wanted["options"])
+            ):
                 raise Problem("it has a volume %s with other options" % wanted["name"])
 
     def require_paths(self, paths: List[str]) -> None:
@@ -97,7 +118,9 @@ class Target:
 
     def examine_newcomer(self) -> None:
         """The machine has yet to be commissioned, so its engine is not asked."""
-        self.require_paths([path for path in self.move["needs"] if not SYSTEM_PATH.match(path) and not ENGINE_PATH.match(path)])
+        self.require_paths(
+            [path for path in self.move["needs"] if not SYSTEM_PATH.match(path) and not ENGINE_PATH.match(path)]
+        )
         for place in (one for one in self.move["places"] if one["kind"] == "bind"):
             self.require_free_path(place)
 
@@ -127,7 +150,9 @@ class Target:
             if wanted > free:
                 raise Problem("it has %d MiB free in %s, and needs %d MiB" % (free // MIB, folder, wanted // MIB + 1))
             if disk.f_files and need["files"] > disk.f_favail:
-                raise Problem("it has room for %d files in %s, and needs it for %d" % (disk.f_favail, folder, need["files"]))
+                raise Problem(
+                    "it has room for %d files in %s, and needs it for %d" % (disk.f_favail, folder, need["files"])
+                )
             left.append(free - wanted)
         return {"left": min(left, default=0), "lacks": lacking_packages(self.module)}
 
@@ -138,7 +163,11 @@ class Target:
                 self.engine.get("/images/%s/json" % segment(image))
             except EngineError:
                 with contextlib.suppress(EngineError):
-                    self.engine.post("/images/create", query={"fromImage": image if re.search(r":[^/]*$", image) else image + ":latest"}, timeout=PULL_PATIENCE)
+                    self.engine.post(
+                        "/images/create",
+                        query={"fromImage": image if re.search(r":[^/]*$", image) else image + ":latest"},
+                        timeout=PULL_PATIENCE,
+                    )
 
     def prepare(self) -> JsonObject:
         """Returns the public half of a new key. Hosts in FIPS mode have no Ed25519."""
@@ -153,7 +182,9 @@ class Target:
 
     def start_receiver(self) -> None:
         login = self.params["login"]
-        if not login["addresses"] or not all(re.fullmatch(r"\w[\w.@:\\$-]*", word) for word in [login["user"]] + login["addresses"]):
+        if not login["addresses"] or not all(
+            re.fullmatch(r"\w[\w.@:\\$-]*", word) for word in [login["user"]] + login["addresses"]
+        ):
             raise Problem("the old node names no usable address and user")
         (self.folder.path / "known_hosts").write_text("".join("source %s\n" % key for key in login["host_keys"]))
         (self.folder.path / "config").write_text(SSH_SETTINGS.format(self.folder.path))
@@ -161,8 +192,13 @@ class Target:
         for place in self.move["places"]:
             os.makedirs(os.path.dirname(self.draft(place)), 0o700, exist_ok=True)
         shell = ["ssh", "-F", str(self.folder.path / "config"), "-l", login["user"], "-p", "%d" % login["port"]]
-        self.folder.write("order", {"shells": [shell + ["-o", "HostName=" + address] for address in login["addresses"]],
-                                    "copies": [{"title": title_of(place), "path": self.draft(place)} for place in self.move["places"]]})
+        self.folder.write(
+            "order",
+            {
+                "shells": [shell + ["-o", "HostName=" + address] for address in login["addresses"]],
+                "copies": [{"title": title_of(place), "path": self.draft(place)} for place in self.move["places"]],
+            },
+        )
         self.folder.start("receive")
 
     def await_status(self, key: str) -> JsonObject:
@@ -171,11 +207,17 @@ class Target:
         while True:
             status = self.folder.read("status")
             if "error" in status or not self.folder.is_running():
-                raise Problem(status.get("error") or "the copy broke off: " + (self.folder.last_error() or "its process has ended"))
+                raise Problem(
+                    status.get("error")
+                    or "the copy broke off: " + (self.folder.last_error() or "its process has ended")
+                )
             if key in status:
                 return status
             if time.monotonic() >= until:
-                return {"line": status.get("line") or ("waiting for the containers to stop" if "ready" in status else "listing the files")}
+                return {
+                    "line": status.get("line")
+                    or ("waiting for the containers to stop" if "ready" in status else "listing the files")
+                }
             time.sleep(0.01)
 
     def copy(self) -> JsonObject:
@@ -193,7 +235,10 @@ class Target:
         return status
 
     def publish(self, place: JsonObject, whole: str) -> None:
-        """The note lets a later run recognise the copy, and put the guards back. The kernel refuses the rename of a folder if the other one has content."""
+        """The note lets a later run recognise the copy, and put the guards back.
+
+        The kernel refuses the rename of a folder if the other one has content.
+        """
         self.require_free_name(place)
         present = [find_volume(self.engine, volume["name"]) for volume in place["volumes"]]
         guards = {one["Name"]: {"labels": one["Labels"], "options": one["Options"]} for one in present if is_guard(one)}
@@ -225,13 +270,26 @@ class Target:
         for name in running_users(self.engine, place):
             raise Problem("the container %s runs on the stale copy of the %s; stop it" % (name, title_of(place)))
         aside, written = place["source"] + ".old-" + self.move["id"], has_content(home) and not self.is_unchanged(place)
-        os.rename(home, draft if not written else aside if place["kind"] == "bind" else create_volume(self.engine, aside, {}, {}))
+        os.rename(
+            home,
+            draft if not written else aside if place["kind"] == "bind" else create_volume(self.engine, aside, {}, {}),
+        )
         sync_paths(os.path.dirname(home))
         if place["kind"] == "volume":
             os.mkdir(home)
             remove_volume(self.engine, place["source"])
-        return [{"code": "data_split", "message": "a task has written to the copy on %s, which stays there as %s" % (self.move["target"]["name"], aside),
-                 "hint": "take from it what you need, and then delete it"}] if written else []
+        return (
+            [
+                {
+                    "code": "data_split",
+                    "message": "a task has written to the copy on %s, which stays there as %s"
+                    % (self.move["target"]["name"], aside),
+                    "hint": "take from it what you need, and then delete it",
+                }
+            ]
+            if written
+            else []
+        )
 
     def put_guards_back(self, place: JsonObject) -> None:
         for name, guard in read_note(self.draft(place) + ".json").get("guards", {}).items():

@@ -18,12 +18,32 @@ from typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_problem import Problem, in_words
 from ansible.module_utils.swarm.copying.control_folder import CopyFolder
-from ansible.module_utils.swarm.copying.tree import ATTRIBUTES_OF_THE_NODE, Entry, checksum, entries, fingerprint, paired
+from ansible.module_utils.swarm.copying.tree import (
+    ATTRIBUTES_OF_THE_NODE,
+    Entry,
+    checksum,
+    entries,
+    fingerprint,
+    paired,
+)
 
 # Without --no-whole-file, rsync 3.1.3 to 3.2.3 garbles each sparse file that it updates in place.
 # A filter of attributes ends rsync's own exclusion of system.*, which --acls takes care of.
-RSYNC = ["rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--inplace", "--no-whole-file", "--delete",
-         "--no-inc-recursive", "--info=progress2", *("--filter=-x " + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE))]
+RSYNC = [
+    "rsync",
+    "--archive",
+    "--hard-links",
+    "--acls",
+    "--xattrs",
+    "--sparse",
+    "--numeric-ids",
+    "--inplace",
+    "--no-whole-file",
+    "--delete",
+    "--no-inc-recursive",
+    "--info=progress2",
+    *("--filter=-x " + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE)),
+]
 FILES_CHANGED = (23, 24)  # rsync ends with these if files shrink or vanish while it reads them.
 MOST_PASSES = 4
 SHORT_PASS = 2  # seconds
@@ -35,14 +55,18 @@ class Sender:
     def __init__(self, folder: CopyFolder) -> None:
         self.folder = folder
         for self.shell in folder.read("order")["shells"]:
-            self.process: Any = subprocess.Popen(self.shell + ["source", "describe"],
-                                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            self.process: Any = subprocess.Popen(
+                self.shell + ["source", "describe"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+            )
             greeting = self.process.stdout.readline()
             if greeting == b"\n":
                 return
             self.process.kill()
             self.process.wait()
-        raise Problem("cannot log in to the old node with SSH: " + ("its shell prints text at each login" if greeting else folder.last_error()))
+        raise Problem(
+            "cannot log in to the old node with SSH: "
+            + ("its shell prints text at each login" if greeting else folder.last_error())
+        )
 
     def ask(self, question: str, number: int, argument: Any = None) -> Iterator[bytes]:
         """The sender begins at once. Read all lines before the next question."""
@@ -68,7 +92,10 @@ def entries_in(listing: IO[bytes]) -> Iterator[Entry]:
 
 
 class Copy:
-    """The copy of one volume or bind mount. `proven` stands for the files that were equal, as long as both keep their stamps."""
+    """The copy of one volume or bind mount.
+
+    `proven` stands for the files that were equal, as long as both keep their stamps.
+    """
 
     def __init__(self, sender: Sender, number: int, item: Dict[str, str]) -> None:
         self.sender, self.number, self.title, self.top = sender, number, item["title"], item["path"]
@@ -85,7 +112,9 @@ class Copy:
         return paired(entries_in(listing), entries(self.top))
 
     def unproven(self, listing: IO[bytes]) -> List[str]:
-        """Returns the files that have to be compared, and makes rsync read them even if their size and time are right."""
+        """Returns the files that have to be compared, and makes rsync read them even if their size and time are
+        right.
+        """
         found = []
         for path, theirs, ours in self.pairs(listing):
             if not theirs or not theirs.is_file or (ours and proof(theirs, ours) in self.proven):
@@ -102,15 +131,20 @@ class Copy:
         # rsync would reject the names that the sender puts in the place of the number.
         environment = dict(os.environ, RSYNC_OLD_ARGS="1", RSYNC_PROTECT_ARGS="0")
         complaint = ""
-        with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment, encoding="utf-8", errors="replace") as process:
+        with subprocess.Popen(
+            words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment, encoding="utf-8", errors="replace"
+        ) as process:
             for line in process.stdout or []:
                 progress = re.match(r" *[\d,]+ +(\d+)% +\S+ +\S+ *(\(.*?\))?", line)
                 if progress:
                     self.say("copying", int(progress.group(1)))
-                rest = line[progress.end() if progress else 0:].strip()
+                rest = line[progress.end() if progress else 0 :].strip()
                 complaint = complaint or ("" if "vanished" in rest else rest)
         if process.returncode and not (in_use and process.returncode in FILES_CHANGED):
-            raise Problem("cannot copy the %s: %s" % (self.title, complaint.replace(self.top, "") or "rsync ended with %d" % process.returncode))
+            raise Problem(
+                "cannot copy the %s: %s"
+                % (self.title, complaint.replace(self.top, "") or "rsync ended with %d" % process.returncode)
+            )
 
     def run_pass(self, in_use: bool) -> List[str]:
         """Returns the paths that differ afterwards."""
@@ -123,7 +157,9 @@ class Copy:
                 differing = self.compare(listing, self.equal_files(files, checksums))
             if sync.returncode:
                 raise Problem("cannot write the %s to the disk: %s" % (self.title, self.sender.folder.last_error()))
-            if not in_use and list(map(json.loads, self.sender.ask("fingerprint", self.number))) != [fingerprint(entries_in(listing))]:
+            if not in_use and list(map(json.loads, self.sender.ask("fingerprint", self.number))) != [
+                fingerprint(entries_in(listing))
+            ]:
                 raise Problem("something else writes to the %s while its services are stopped" % self.title)
         return differing
 
@@ -160,15 +196,21 @@ class Copy:
             time.sleep(0.05)
 
     def finish(self) -> str:
-        """Returns the fingerprint of the complete copy. rsync cannot mend everything in place, so what differs is fetched anew."""
+        """Returns the fingerprint of the complete copy. rsync cannot mend everything in place, so what differs is
+        fetched anew.
+        """
         differing = set(self.run_pass(in_use=False))
         if differing:
             for entry in entries(self.top):
-                if entry.path in differing and (os.path.islink(self.top + entry.path) or not os.path.isdir(self.top + entry.path)):
+                if entry.path in differing and (
+                    os.path.islink(self.top + entry.path) or not os.path.isdir(self.top + entry.path)
+                ):
                     os.unlink(self.top + entry.path)
             differing = set(self.run_pass(in_use=False))
         if differing:
-            raise Problem("the copy of the %s differs from its original at %s" % (self.title, ascii(min(differing) or "/")))
+            raise Problem(
+                "the copy of the %s differs from its original at %s" % (self.title, ascii(min(differing) or "/"))
+            )
         return fingerprint(entries(self.top))
 
 

@@ -1,4 +1,7 @@
-"""The side of a copy that has the data. For a while, one key may log in as the controller does, and may only read the paths of the move."""
+"""The side of a copy that has the data.
+
+For a while, one key may log in as the controller does, and may only read the paths of the move.
+"""
 
 import contextlib
 import json
@@ -19,7 +22,9 @@ from ansible.module_utils.swarm.copying.control_folder import CopyFolder
 from ansible.module_utils.swarm.copying.tree import checksum, entries, fingerprint
 
 # No option here writes, follows links or names a file. The number selects one of the paths.
-RSYNC = re.compile(r"(rsync --server --sender -[lHogDtpAXrS]+e[\w.]*(?: --(?:numeric-ids|inplace|info=[\w,]+))*) \. (\d+)/?")
+RSYNC = re.compile(
+    r"(rsync --server --sender -[lHogDtpAXrS]+e[\w.]*(?: --(?:numeric-ids|inplace|info=[\w,]+))*) \. (\d+)/?"
+)
 PUBLIC_KEY = re.compile(r"[\w-]+ [A-Za-z0-9+/=]+")
 
 
@@ -28,7 +33,11 @@ def trust(folder: CopyFolder, key_file: str, key: str, through_sudo: bool) -> No
     if not PUBLIC_KEY.fullmatch(key):
         raise Problem("the other node has sent no public key")
     words = (["sudo", "-n"] if through_sudo else []) + folder.command("serve")
-    line = 'restrict,command="%s \\"$SSH_ORIGINAL_COMMAND\\"" %s %s\n' % (" ".join(map(shlex.quote, words)), key, folder.path.name)
+    line = 'restrict,command="%s \\"$SSH_ORIGINAL_COMMAND\\"" %s %s\n' % (
+        " ".join(map(shlex.quote, words)),
+        key,
+        folder.path.name,
+    )
     replace(key_file, line + read(key_file))
 
 
@@ -81,7 +90,9 @@ def describe(order: Dict[str, Any]) -> None:
         "users": lambda top, _nothing: running_users(Engine(order["socket"]), order["places"][paths.index(top)]),
         "entries": entries,
         "fingerprint": lambda top, _nothing: [fingerprint(entries(top))],
-        "checksums": lambda top, names: (checksum(top + name) if os.path.realpath(top + "/" + name) == top + name else "" for name in names),
+        "checksums": lambda top, names: (
+            checksum(top + name) if os.path.realpath(top + "/" + name) == top + name else "" for name in names
+        ),
     }
     print(flush=True)
     for line in sys.stdin:

@@ -43,8 +43,11 @@ def extended_attributes(path: str) -> List[Tuple[str, bytes]]:
     """ACLs are among them."""
     try:
         names = sorted(os.listxattr(path, follow_symlinks=False))
-        return [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names
-                if not any(fnmatch.fnmatchcase(name, pattern) for pattern in ATTRIBUTES_OF_THE_NODE)]
+        return [
+            (name, os.getxattr(path, name, follow_symlinks=False))
+            for name in names
+            if not any(fnmatch.fnmatchcase(name, pattern) for pattern in ATTRIBUTES_OF_THE_NODE)
+        ]
     except OSError as error:
         if error.errno not in (errno.ENOTSUP, errno.ENODATA):
             raise
@@ -67,13 +70,25 @@ def entries(top: str, in_use: bool = False) -> Iterator[Entry]:
     for path, found in walk(top):
         is_file, is_folder = stat.S_ISREG(found.st_mode), stat.S_ISDIR(found.st_mode)
         first_name = first_names.setdefault(found.st_ino, path) if found.st_nlink > 1 and not is_folder else path
-        attributes: List[Any] = [found.st_mode, found.st_uid, found.st_gid, found.st_mtime_ns // 10 ** 9, found.st_size if is_file else found.st_rdev]
+        attributes: List[Any] = [
+            found.st_mode,
+            found.st_uid,
+            found.st_gid,
+            found.st_mtime_ns // 10**9,
+            found.st_size if is_file else found.st_rdev,
+        ]
         try:
-            attributes += [first_name != path and first_name, stat.S_ISLNK(found.st_mode) and os.readlink(top + path), extended_attributes(top + path)]
+            attributes += [
+                first_name != path and first_name,
+                stat.S_ISLNK(found.st_mode) and os.readlink(top + path),
+                extended_attributes(top + path),
+            ]
         except GONE:
             continue
         stamp = "%d %d %d %d" % (found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns)
-        yield Entry(path, is_file, ascii(attributes), stamp, found.st_ctime < settled_before and found.st_ino not in mapped)
+        yield Entry(
+            path, is_file, ascii(attributes), stamp, found.st_ctime < settled_before and found.st_ino not in mapped
+        )
 
 
 def paired(theirs: Iterator[Entry], ours: Iterator[Entry]) -> Iterator[Tuple[str, Optional[Entry], Optional[Entry]]]:
@@ -92,7 +107,9 @@ def paired(theirs: Iterator[Entry], ours: Iterator[Entry]) -> Iterator[Tuple[str
 
 
 def fingerprint(listing: Iterable[Entry]) -> str:
-    """It changes when anything is written, but not when the top is renamed, which changes the last number of its stamp."""
+    """It changes when anything is written, but not when the top is renamed, which changes the last number of
+    its stamp.
+    """
     whole = hashlib.sha256()
     for entry in listing:
         whole.update(ascii((entry.path, entry.stamp if entry.path else entry.stamp.rpartition(" ")[0])).encode())
@@ -119,7 +136,10 @@ def checksum(path: str) -> str:
 
 
 def usage(top: str, until: float = float("inf")) -> Dict[str, int]:
-    """Holes take no space, and the names of a file share its space. The count is `partial` if it has reached the monotonic time `until`."""
+    """Holes take no space, and the names of a file share its space.
+
+    The count is `partial` if it has reached the monotonic time `until`.
+    """
     total = {"bytes": 0, "files": 0}
     linked: Set[int] = set()
     for _path, found in walk(top):

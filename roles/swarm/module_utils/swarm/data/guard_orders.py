@@ -1,4 +1,6 @@
-"""The steps on a manager that keep the guards: they renew the map, give each node its order, and lead tasks to their data."""
+"""The steps on a manager that keep the guards: they renew the map, give each node its order, and lead tasks to their
+data.
+"""
 
 import time
 
@@ -6,7 +8,14 @@ from typing import Any, List, Set
 
 from ansible.module_utils.swarm.base.nodes import is_ready, labels_of
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts
-from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL, JsonObject, Service, digest_of, hit_guard
+from ansible.module_utils.swarm.base.service import (
+    PAUSED_LABEL,
+    UNGUARDED_LABEL,
+    JsonObject,
+    Service,
+    digest_of,
+    hit_guard,
+)
 from ansible.module_utils.swarm.data.guard_plan import JOB, ON, Plan, Planner, unguarded_nodes
 from ansible.module_utils.swarm.data.leading import due_leads
 from ansible.module_utils.swarm.data.move_record import moving_services
@@ -27,6 +36,7 @@ def may_have_data(listed: List[JsonObject]) -> bool:
 
 def to_be_paused(rule: DataRule, managed: Set[str]) -> Set[str]:
     """A node that returns is the emptiest, so it would get the very tasks that are looking for their data."""
+
     def is_closed(node: JsonObject) -> bool:
         is_away = at(node, "Status.State") == "down" and at(node, "Spec.Availability") == "active"
         return is_away or UNGUARDED_LABEL in labels_of(node)
@@ -40,15 +50,31 @@ def paused_for_guards(rule: DataRule) -> Set[str]:
 
 def essence(volumes: VolumeMap) -> Any:
     """Returns the part of a map whose change is worth a run."""
-    return ({name: (sorted((node, home.born, home.filled, bool(home.lost)) for node, home in one.homes.items()),
-                    one.users, one.missing, one.blocked, one.former) for name, one in volumes.volumes.items()},
-            sorted(volumes.absent), volumes.lasting and bool(volumes.volumes))
+    return (
+        {
+            name: (
+                sorted((node, home.born, home.filled, bool(home.lost)) for node, home in one.homes.items()),
+                one.users,
+                one.missing,
+                one.blocked,
+                one.former,
+            )
+            for name, one in volumes.volumes.items()
+        },
+        sorted(volumes.absent),
+        volumes.lasting and bool(volumes.volumes),
+    )
 
 
 def due_survey(rule: DataRule, managed: Set[str], moving: Set[str], mode: str) -> str:
-    """Returns a digest of what a survey of all nodes would change, or "". Reports that are older than the map are left out."""
-    current = {node: one for node, one in rule.storage.items()
-               if is_ready(rule.nodes.get(node)) and one.get("changed", 0) >= rule.volumes.nodes.get(node, 0)}
+    """Returns a digest of what a survey of all nodes would change, or "". Reports that are older than the map are left
+    out.
+    """
+    current = {
+        node: one
+        for node, one in rule.storage.items()
+        if is_ready(rule.nodes.get(node)) and one.get("changed", 0) >= rule.volumes.nodes.get(node, 0)
+    }
     rule = DataRule(list(rule.nodes.values()), rule.services, current, rule.leave_data, rule.jobs, rule.volumes)
     new, orders = Planner(rule, managed, moving, time.time()).plan(mode)
     is_over_with = rule.volumes.exists and not new.exists
@@ -61,14 +87,26 @@ def due_survey(rule: DataRule, managed: Set[str], moving: Set[str], mode: str) -
 
 def due_leading(rule: DataRule) -> str:
     """Returns a digest of what there is to lead, or "". It stays the same while a slot hits one guard after another."""
-    def last_start(service: Service) -> str:
-        return next((task["ID"] for task in reversed(service.tasks) if task["DesiredState"] == "shutdown" and not hit_guard(task)), "")
 
-    work: List[Any] = [(lead.service.id, lead.service.raw["Version"]["Index"], lead.slot, lead.action, last_start(lead.service))
-                       for lead in due_leads(rule, time.time())]
+    def last_start(service: Service) -> str:
+        return next(
+            (
+                task["ID"]
+                for task in reversed(service.tasks)
+                if task["DesiredState"] == "shutdown" and not hit_guard(task)
+            ),
+            "",
+        )
+
+    work: List[Any] = [
+        (lead.service.id, lead.service.raw["Version"]["Index"], lead.slot, lead.action, last_start(lead.service))
+        for lead in due_leads(rule, time.time())
+    ]
     work += [one.id for one in crowded_services(rule)]
     work += [slot[-1]["ID"] for slots in given_up_in_outage(rule).values() for slot in slots]
-    work += [one.id for one in rule.services if one.wait and rule.mapped(one) and is_over(rule, one, set(), time.time())]
+    work += [
+        one.id for one in rule.services if one.wait and rule.mapped(one) and is_over(rule, one, set(), time.time())
+    ]
     work += [key for key, node in rule.nodes.items() if PAUSED_LABEL in labels_of(node) and not is_reserving(node)]
     return str(digest_of({"work": work})) if work else ""
 
@@ -113,7 +151,9 @@ class Guarding:
             return {"notices": []}
         self.waits.hold_crowded(before)
         names = {use.volume for lead in due_leads(before, time.time()) for use, _volume in before.mapped(lead.service)}
-        revived = [service for service, slots in given_up_in_outage(before).items() if revive(self.waits, service, slots)]
+        revived = [
+            service for service, slots in given_up_in_outage(before).items() if revive(self.waits, service, slots)
+        ]
         self.waits.settle(patience=SCHEDULER_PATIENCE if revived else 0, only_mapped=not revived)
         change_volumes(self.engine, names, lambda volume: volume._replace(led=int(time.time())))
         return {"notices": self.waits.warnings}

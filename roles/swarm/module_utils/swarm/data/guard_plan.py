@@ -28,34 +28,55 @@ class Plan(NamedTuple):
 
 def running_nodes(uses: List[Use]) -> List[str]:
     """Returns the node of each running task that mounts the volume."""
-    return [task["NodeID"] for use in uses for task in use.service.tasks
-            if use.slot in (0, task.get("Slot")) and state_of(task) == "running"
-            and (task in use.service.healthy or task["DesiredState"] == "complete")]
+    return [
+        task["NodeID"]
+        for use in uses
+        for task in use.service.tasks
+        if use.slot in (0, task.get("Slot"))
+        and state_of(task) == "running"
+        and (task in use.service.healthy or task["DesiredState"] == "complete")
+    ]
 
 
 def last_nodes(uses: List[Use]) -> List[str]:
     """Returns the nodes on which tasks have started with the volume, the latest first."""
-    tasks = [task for use in uses for task in use.service.tasks
-             if use.slot in (0, task.get("Slot")) and task.get("NodeID") and not hit_guard(task)
-             and state_of(task) in ("starting", "running", "complete", "shutdown", "failed")]
+    tasks = [
+        task
+        for use in uses
+        for task in use.service.tasks
+        if use.slot in (0, task.get("Slot"))
+        and task.get("NodeID")
+        and not hit_guard(task)
+        and state_of(task) in ("starting", "running", "complete", "shutdown", "failed")
+    ]
     return [task["NodeID"] for task in sorted(tasks, key=lambda task: str(task["CreatedAt"]), reverse=True)]
 
 
 def is_looking(use: Use, volume: Volume) -> bool:
     """Returns True if a task would start away from its data if the guards went now."""
     tasks = [task for task in use.service.tasks if use.slot in (0, task.get("Slot"))]
-    return any(task.get("NodeID") and task["NodeID"] not in volume.homes and (hit_guard(task) or task in use.service.current)
-               and state_of(task) != "running" for task in tasks[-1:])
+    return any(
+        task.get("NodeID")
+        and task["NodeID"] not in volume.homes
+        and (hit_guard(task) or task in use.service.current)
+        and state_of(task) != "running"
+        for task in tasks[-1:]
+    )
 
 
 class Planner:
-    """`managed` has the members that belong to the fleet, and `moving` the ids of the services whose data is being moved."""
+    """`managed` has the members that belong to the fleet, and `moving` the ids of the services whose data is being
+    moved.
+    """
 
     def __init__(self, rule: DataRule, managed: Set[str], moving: Set[str], now: float) -> None:
         self.rule, self.old, self.moving, self.now = rule, rule.volumes, moving, int(now)
         self.down = {key for key, node in rule.nodes.items() if at(node, "Status.State") == "down"}
-        self.seen = {key: one.get("volumes") or {} for key, one in rule.storage.items()
-                     if key in rule.nodes and "volumes" in one and not one.get("truncated")}
+        self.seen = {
+            key: one.get("volumes") or {}
+            for key, one in rule.storage.items()
+            if key in rule.nodes and "volumes" in one and not one.get("truncated")
+        }
         self.managed = (managed | set(self.seen)) & set(rule.nodes)
         self.copies: Dict[str, Dict[str, JsonObject]] = collections.defaultdict(dict)  # by name and node; guards too
         for node, volumes in self.seen.items():
@@ -72,12 +93,19 @@ class Planner:
         found = {name: self.judge(name) for name in names}
         kept = {name for name, volume in found.items() if volume is NO_HOME or self.is_being_moved(name)}
         known = [(name, volume) for name, volume in found.items() if volume is not None and volume is not NO_HOME]
-        volumes = {name: volume if name in kept else self.with_gaps(name, volume) for name, volume in known[:MOST_VOLUMES]}
-        changes = {node: self.rule.storage[node].get("changed", 0) if node in self.seen else self.old.nodes.get(node, 0)
-                   for node in self.rule.nodes}
+        volumes = {
+            name: volume if name in kept else self.with_gaps(name, volume) for name, volume in known[:MOST_VOLUMES]
+        }
+        changes = {
+            node: self.rule.storage[node].get("changed", 0) if node in self.seen else self.old.nodes.get(node, 0)
+            for node in self.rule.nodes
+        }
         absent, began = self.absences(volumes), {node: one.since for node, one in self.old.absent.items()}
-        last_absent = {node: since for node, since in {**self.old.last_absent, **began}.items()
-                       if node in self.rule.nodes and node not in absent}
+        last_absent = {
+            node: since
+            for node, since in {**self.old.last_absent, **began}.items()
+            if node in self.rule.nodes and node not in absent
+        }
         new = VolumeMap(volumes, changes, absent, [], mode == ON, True, last_absent)
         if mode == OFF and not self.is_needed(new):
             return Plan(VolumeMap(), self.orders(VolumeMap(), set()))
@@ -138,20 +166,27 @@ class Planner:
             last = [node for node in last_nodes(uses) if node in filled or node not in self.seen]
             nodes = set(last[:1]) or filled
         if not nodes:
-            is_unknown = uses and (copies and any(not seen["empty"] for seen in copies.values()) or self.managed - set(self.seen))
+            is_unknown = uses and (
+                copies and any(not seen["empty"] for seen in copies.values()) or self.managed - set(self.seen)
+            )
             return NO_HOME if is_unknown and name not in self.old.volumes else None
         if any(copies.get(node, {}).get("share") or not copies.get(node, {}).get("data", True) for node in nodes):
             return None
-        found = volume._replace(homes={node: self.home(name, node) for node in nodes}, users=[],
-                                former=[node for node in volume.former if node not in nodes])
+        found = volume._replace(
+            homes={node: self.home(name, node) for node in nodes},
+            users=[],
+            former=[node for node in volume.former if node not in nodes],
+        )
         return found._replace(users=sorted({use.service.name for use in uses})) if self.can_guard(found, uses) else None
 
     def with_replicas(self, name: str, volume: Volume, uses: List[Use]) -> Volume:
-        """Replicas of which each node has one share the volume's name, so their homes follow a change of their number."""
+        """Replicas of which each node has one share the volume's name, so their homes follow a change of their
+        number.
+        """
         if len(uses) != 1 or not uses[0].has_copy_per_replica:
             return volume
         wanted, running, homes = tasks_at_once(uses[0].service), set(running_nodes(uses)), dict(volume.homes)
-        for node in sorted(running - set(homes))[:max(0, wanted - len(homes))]:
+        for node in sorted(running - set(homes))[: max(0, wanted - len(homes))]:
             homes[node] = self.home(name, node)
         if 0 < wanted == len(running & set(homes)):
             homes = {node: home for node, home in homes.items() if node in running}
@@ -185,8 +220,16 @@ class Planner:
         """A machine that joins anew under its host name takes the place of its former entry."""
         if is_ready(self.rule.nodes.get(node)):
             return node
-        return next((key for key in self.seen if key != node and self.rule.name_of(key) == home.name
-                     and (key not in self.old.nodes or node not in self.rule.nodes)), node)
+        return next(
+            (
+                key
+                for key in self.seen
+                if key != node
+                and self.rule.name_of(key) == home.name
+                and (key not in self.old.nodes or node not in self.rule.nodes)
+            ),
+            node,
+        )
 
     def absences(self, volumes: Dict[str, Volume]) -> Dict[str, Absence]:
         def is_back(node: str, absence: Absence) -> bool:
@@ -199,10 +242,15 @@ class Planner:
 
     def is_needed(self, new: VolumeMap) -> bool:
         """Returns True while a service waits, or would start on the wrong copy without the guards."""
-        return any(set(volume.former) - set(self.seen)
-                   or any(node in new.absent or node not in self.rule.nodes or home.lost for node, home in volume.homes.items())
-                   or any(is_looking(use, volume) for use in self.uses[name] if volume.homes)
-                   for name, volume in new.volumes.items() if self.uses[name] and name in self.old.volumes)
+        return any(
+            set(volume.former) - set(self.seen)
+            or any(
+                node in new.absent or node not in self.rule.nodes or home.lost for node, home in volume.homes.items()
+            )
+            or any(is_looking(use, volume) for use in self.uses[name] if volume.homes)
+            for name, volume in new.volumes.items()
+            if self.uses[name] and name in self.old.volumes
+        )
 
     # ---- where guards stand -----------------------------------------------------------------------------------------
 
@@ -211,10 +259,13 @@ class Planner:
         uses = self.uses[name]
         if len(uses) != 1 or not uses[0].has_copy_per_replica or not set(volume.homes) <= set(running_nodes(uses)):
             return set()
-        free = [key for key, node in self.rule.nodes.items()
-                if key not in volume.homes and is_open(node) and is_allowed_on(uses[0].service, node)]
+        free = [
+            key
+            for key, node in self.rule.nodes.items()
+            if key not in volume.homes and is_open(node) and is_allowed_on(uses[0].service, node)
+        ]
         free.sort(key=lambda node: (not volume.lacks_guard(node), node))
-        return set(free[:max(0, tasks_at_once(uses[0].service) - len(volume.homes))])
+        return set(free[: max(0, tasks_at_once(uses[0].service) - len(volume.homes))])
 
     def with_gaps(self, name: str, volume: Volume) -> Volume:
         if not volume.homes:
@@ -232,19 +283,26 @@ class Planner:
                 blocked.append(node)
             elif not old or not old.homes or node in old.homes or old.lacks_guard(node) or node not in self.old.nodes:
                 missing.append(node)
-        return volume._replace(missing=missing if len(missing) <= MOST_LISTED else [ALL], blocked=blocked,
-                               former=[node for node in volume.former if node in missing + blocked])
+        return volume._replace(
+            missing=missing if len(missing) <= MOST_LISTED else [ALL],
+            blocked=blocked,
+            former=[node for node in volume.former if node in missing + blocked],
+        )
 
     def orders(self, new: VolumeMap, kept: Set[str]) -> Dict[str, JsonObject]:
         """The guards of the `kept` volumes stay as they are. A node that has not been seen gets an order too."""
-        orders: Dict[str, JsonObject] = collections.defaultdict(lambda: {"place": {}, "lift": [], "aside": [], "release": False})
+        orders: Dict[str, JsonObject] = collections.defaultdict(
+            lambda: {"place": {}, "lift": [], "aside": [], "release": False}
+        )
         for name in sorted((set(new.volumes) | set(self.copies)) - kept):
             volume = new.volumes.get(name, NO_HOME)
             wanted = self.guard_texts(name, volume) if volume.homes else {}
             # While a task looks for its data, even a moment without a guard is too long.
             is_calm = bool(volume.homes) and set(volume.homes) <= set(running_nodes(self.uses[name]))
             for node, seen in self.copies[name].items():
-                is_ours = "guard" in seen and (not seen.get("moved") or node in volume.homes or (name in new.volumes and not volume.homes))
+                is_ours = "guard" in seen and (
+                    not seen.get("moved") or node in volume.homes or (name in new.volumes and not volume.homes)
+                )
                 if is_ours and wanted.get(node) != seen["guard"] and (node not in wanted or is_calm):
                     orders[node]["lift"].append(name)
             for node, text in wanted.items():
@@ -260,7 +318,9 @@ class Planner:
     def guard_texts(self, name: str, volume: Volume) -> Dict[str, str]:
         """Returns the text of the guard for each node that should have one. A lost home has one too."""
         where = ", ".join(sorted(home.name + (" (lost)" if home.lost else "") for home in volume.homes.values())[:3])
-        unguarded = {node for node, home in volume.homes.items() if not home.lost} | self.open_for_replicas(name, volume)
+        unguarded = {node for node, home in volume.homes.items() if not home.lost} | self.open_for_replicas(
+            name, volume
+        )
         return dict.fromkeys(self.managed - unguarded, where)
 
     def is_to_be_placed(self, name: str, volume: Volume, node: str) -> bool:
@@ -275,13 +335,20 @@ class Planner:
 def unguarded_nodes(rule: DataRule, managed: Set[str]) -> Set[str]:
     """Returns the members that have to get guards before they may take tasks again."""
     volumes = [one for one in rule.volumes.volumes.values() if one.homes]
-    return {node for node in managed & set(rule.nodes)
-            if any(node in one.former or (one.lacks_guard(node) and node not in one.blocked) for one in volumes)}
+    return {
+        node
+        for node in managed & set(rule.nodes)
+        if any(node in one.former or (one.lacks_guard(node) and node not in one.blocked) for one in volumes)
+    }
 
 
 def expected_map(rule: DataRule) -> VolumeMap:
     """Returns the map as it will be once a job has placed the guards, if all nodes answer."""
     found = Planner(rule, set(rule.nodes), set(), 0).plan(JOB).volumes
     unmanaged = {name: set(one.blocked) for name, one in rule.volumes.volumes.items()}
-    return found._replace(volumes={name: one._replace(missing=[], blocked=sorted({*one.blocked, *unmanaged.get(name, ())}))
-                                   for name, one in found.volumes.items()})
+    return found._replace(
+        volumes={
+            name: one._replace(missing=[], blocked=sorted({*one.blocked, *unmanaged.get(name, ())}))
+            for name, one in found.volumes.items()
+        }
+    )

@@ -1,4 +1,5 @@
-"""Keeps a node's volumes and its only copies of images in use while their tasks are away, so that no prune deletes them.
+"""Keeps a node's volumes and its only copies of images in use while their tasks are away, so that no prune deletes
+them.
 
 A prune first removes the stopped containers, so only a running one holds anything. It runs the node's own `sleep`,
 because the image may have no such program, and the engine starts it again at a boot before it answers anybody.
@@ -25,9 +26,16 @@ def sleep_from_the_node() -> JsonObject:
     loader = next((one for one in sorted(files) if re.search(r"/ld-[^/]*\.so[.\d]*$", one)), "")
     sleep = os.path.realpath(shutil.which("sleep") or "/bin/sleep")
     folders = {"/.clusterctl/lib": os.path.dirname(loader), "/.clusterctl/bin": os.path.dirname(sleep)}
-    command = ["/.clusterctl/lib/" + os.path.basename(loader), "--library-path", "/.clusterctl/lib",
-               "/.clusterctl/bin/" + os.path.basename(sleep), "infinity"]
-    mounts = [{"Type": "bind", "Source": source, "Target": target, "ReadOnly": True} for target, source in folders.items()]
+    command = [
+        "/.clusterctl/lib/" + os.path.basename(loader),
+        "--library-path",
+        "/.clusterctl/lib",
+        "/.clusterctl/bin/" + os.path.basename(sleep),
+        "infinity",
+    ]
+    mounts = [
+        {"Type": "bind", "Source": source, "Target": target, "ReadOnly": True} for target, source in folders.items()
+    ]
     return {"command": command, "mounts": mounts} if loader else {}
 
 
@@ -37,26 +45,56 @@ def holders(engine: Any) -> List[JsonObject]:
 
 
 def start_holder(engine: Any, image: str, volumes: List[str], sleep: JsonObject) -> None:
-    mounts = [{"Type": "volume", "Source": name, "Target": "/.clusterctl/volumes/" + name, "ReadOnly": True,
-               "VolumeOptions": {"NoCopy": True}} for name in volumes]
-    body = {"Image": image, "Entrypoint": sleep["command"], "Cmd": [], "User": "65534:65534", "WorkingDir": "/",
-            "Labels": {PROBE_LABEL: HOLDER}, "Healthcheck": {"Test": ["NONE"]}, "StopSignal": "SIGKILL",
-            "HostConfig": {"Mounts": sleep["mounts"] + mounts, "NetworkMode": "none", "CapDrop": ["ALL"], "Init": False,
-                           "RestartPolicy": {"Name": "always"}, "LogConfig": {"Type": "none"}}}
+    mounts = [
+        {
+            "Type": "volume",
+            "Source": name,
+            "Target": "/.clusterctl/volumes/" + name,
+            "ReadOnly": True,
+            "VolumeOptions": {"NoCopy": True},
+        }
+        for name in volumes
+    ]
+    body = {
+        "Image": image,
+        "Entrypoint": sleep["command"],
+        "Cmd": [],
+        "User": "65534:65534",
+        "WorkingDir": "/",
+        "Labels": {PROBE_LABEL: HOLDER},
+        "Healthcheck": {"Test": ["NONE"]},
+        "StopSignal": "SIGKILL",
+        "HostConfig": {
+            "Mounts": sleep["mounts"] + mounts,
+            "NetworkMode": "none",
+            "CapDrop": ["ALL"],
+            "Init": False,
+            "RestartPolicy": {"Name": "always"},
+            "LogConfig": {"Type": "none"},
+        },
+    }
     created = engine.post("/containers/create", body, {"name": "clusterctl-keeps-data-" + os.urandom(3).hex()})
     engine.post("/containers/%s/start" % created["Id"])
 
 
 def hold(engine: Any, storage: JsonObject) -> None:
-    """`storage` is the node's answer, with its `needs`. If a holder does not start, the check at the return still counts."""
-    tasks = [one for one in engine.get("/containers/json", {"all": "true"}) if SERVICE_LABEL in (one.get("Labels") or {})]
+    """`storage` is the node's answer, with its `needs`.
+
+    If a holder does not start, the check at the return still counts.
+    """
+    tasks = [
+        one for one in engine.get("/containers/json", {"all": "true"}) if SERVICE_LABEL in (one.get("Labels") or {})
+    ]
     held = [one for one in holders(engine) if one["State"] == "running"]
     free = {name for name, seen in storage["volumes"].items() if seen.get("filled") and not ANONYMOUS.match(name)}
     free -= {mount.get("Name") for one in held for mount in one.get("Mounts") or []}
     rare = {name for name, needs in storage.get("needs", {}).items() if any(one.startswith("image ") for one in needs)}
-    images: Dict[str, None] = {one["ImageID"]: None for one in tasks
-                               if one["State"] == "running" and one["Labels"][SERVICE_LABEL] in rare}
-    used = {mount["Name"]: one["ImageID"] for one in tasks for mount in one.get("Mounts") or [] if mount.get("Name") in free}
+    images: Dict[str, None] = {
+        one["ImageID"]: None for one in tasks if one["State"] == "running" and one["Labels"][SERVICE_LABEL] in rare
+    }
+    used = {
+        mount["Name"]: one["ImageID"] for one in tasks for mount in one.get("Mounts") or [] if mount.get("Name") in free
+    }
     due = [one for one in images if one not in {holder["ImageID"] for holder in held}][:MOST_IMAGES]
     sleep = sleep_from_the_node() if due or used else {}
     for number, image in enumerate((due or list(used.values())[:1]) if sleep else []):

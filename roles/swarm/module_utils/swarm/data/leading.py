@@ -8,7 +8,17 @@ from typing import Callable, Dict, List, NamedTuple, Set
 from ansible.module_utils.clusterctl_tasks import WANTED, is_live, state_of
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
 from ansible.module_utils.swarm.base.placement import at
-from ansible.module_utils.swarm.base.service import CHANGE_LABEL, SHORT_DELAY, JsonObject, Service, changed_at, has_no_node, hit_guard, is_job, seconds_of
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    SHORT_DELAY,
+    JsonObject,
+    Service,
+    changed_at,
+    has_no_node,
+    hit_guard,
+    is_job,
+    seconds_of,
+)
 from ansible.module_utils.swarm.base.temporary_changes import Changes, kept_off
 from ansible.module_utils.swarm.data.rule import DataRule, is_allowed_on, tasks_at_once
 
@@ -38,21 +48,38 @@ def was_turned_away(task: JsonObject, homes: Set[str]) -> bool:
 
     Swarm also calls a task rejected that has long ended, if its node loses a label. That one has had a container.
     """
-    return hit_guard(task) or (state_of(task) == "rejected" and task.get("NodeID") not in homes and not at(task, "Status.ContainerStatus.ContainerID"))
+    return hit_guard(task) or (
+        state_of(task) == "rejected"
+        and task.get("NodeID") not in homes
+        and not at(task, "Status.ContainerStatus.ContainerID")
+    )
 
 
 def died_with_node(rule: DataRule, service: Service, task: JsonObject) -> bool:
     """Swarm counts a power cut as a restart attempt, which may have been the last."""
     since = rule.volumes.last_absent.get(task.get("NodeID", ""), 0)
-    may_run_again = service.replicated and service.restart_condition != "none" and state_of(task) in ("failed", "shutdown")
-    return bool(may_run_again and task["DesiredState"] == "shutdown" and seconds_of(task["CreatedAt"]) < since <= changed_at(task))
+    may_run_again = (
+        service.replicated and service.restart_condition != "none" and state_of(task) in ("failed", "shutdown")
+    )
+    return bool(
+        may_run_again
+        and task["DesiredState"] == "shutdown"
+        and seconds_of(task["CreatedAt"]) < since <= changed_at(task)
+    )
 
 
 def lost_attempts_to_guards(service: Service, tasks: List[JsonObject]) -> bool:
-    """Swarm has given the slot up earlier than its owner wants, because it counts each task that hits a guard as an attempt."""
+    """Swarm has given the slot up earlier than its owner wants, because it counts each task that hits a guard as an
+    attempt.
+    """
     is_given_up = tasks[-1]["DesiredState"] == "shutdown" and state_of(tasks[-1]) in ("failed", "shutdown")
-    return (is_given_up and service.replicated and service.restart_condition != "none" and bool(at(service.spec, "TaskTemplate.RestartPolicy.MaxAttempts"))
-            and any(hit_guard(task) and not service.outdated([task]) for task in tasks))
+    return (
+        is_given_up
+        and service.replicated
+        and service.restart_condition != "none"
+        and bool(at(service.spec, "TaskTemplate.RestartPolicy.MaxAttempts"))
+        and any(hit_guard(task) and not service.outdated([task]) for task in tasks)
+    )
 
 
 def may_restart(service: Service, tasks: List[JsonObject], now: float) -> bool:
@@ -72,7 +99,9 @@ def may_restart(service: Service, tasks: List[JsonObject], now: float) -> bool:
 
 def action_for(service: Service, tasks: List[JsonObject], homes: Set[str], now: float) -> str:
     """Returns what the slot with these tasks needs to reach its data, or ""."""
-    last, running = tasks[-1], [task for task in tasks if state_of(task) == "running" and task["DesiredState"] != "shutdown"]
+    last, running = tasks[-1], [
+        task for task in tasks if state_of(task) == "running" and task["DesiredState"] != "shutdown"
+    ]
     has_hit = any(was_turned_away(task, homes) for task in tasks[-2:])
     is_astray = last["NodeID"] not in homes if last.get("NodeID") else has_hit and not has_no_node(last)
     if running:
@@ -93,12 +122,19 @@ def open_homes(rule: DataRule, service: Service) -> Dict[int, str]:
     for use, volume in rule.mapped(service):  # An added replica goes where the guard has been lifted for it.
         if use.has_copy_per_replica and len(volume.homes) == len(service.healthy) < tasks_at_once(service):
             homes.update(zip((slot for slot in tasks_by_slot(service) if slot not in homes), volume.missing))
-    return {slot: node for slot, node in homes.items()
-            if is_open(rule.nodes.get(node)) and is_allowed_on(service, rule.nodes[node]) and not rule.has_lost(service, node)}
+    return {
+        slot: node
+        for slot, node in homes.items()
+        if is_open(rule.nodes.get(node))
+        and is_allowed_on(service, rule.nodes[node])
+        and not rule.has_lost(service, node)
+    }
 
 
 def has_second_task(service: Service, tasks: List[JsonObject]) -> bool:
-    """A start-first update adds a task to a waiting slot, and never ends the other one after a guard has made it fail."""
+    """A start-first update adds a task to a waiting slot, and never ends the other one after a guard has made
+    it fail.
+    """
     states = [state_of(task) for task in tasks if task["DesiredState"] in WANTED]
     is_stuck = "running" not in states or (states.count("running") > 1 and not service.updating)
     return len(states) > 1 and is_stuck and any(map(hit_guard, tasks))
@@ -106,12 +142,21 @@ def has_second_task(service: Service, tasks: List[JsonObject]) -> bool:
 
 def has_survived_scaling(service: Service, tasks: List[JsonObject]) -> bool:
     is_surplus = len({task["Slot"] for task in service.current}) > service.wanted and tasks[-1] in service.current
-    return is_surplus and any(map(hit_guard, tasks)) and seconds_of(tasks[-1]["CreatedAt"]) > seconds_of(service.raw["UpdatedAt"])
+    return (
+        is_surplus
+        and any(map(hit_guard, tasks))
+        and seconds_of(tasks[-1]["CreatedAt"]) > seconds_of(service.raw["UpdatedAt"])
+    )
 
 
 def surplus_tasks(rule: DataRule) -> List[Lead]:
-    return [Lead(service, slot, "", END_SURPLUS, tasks[-1]) for service in rule.services if service.replicated and not service.wait and rule.mapped(service)
-            for slot, tasks in tasks_by_slot(service).items() if has_second_task(service, tasks) or has_survived_scaling(service, tasks)]
+    return [
+        Lead(service, slot, "", END_SURPLUS, tasks[-1])
+        for service in rule.services
+        if service.replicated and not service.wait and rule.mapped(service)
+        for slot, tasks in tasks_by_slot(service).items()
+        if has_second_task(service, tasks) or has_survived_scaling(service, tasks)
+    ]
 
 
 def due_leads(rule: DataRule, now: float) -> List[Lead]:
@@ -121,7 +166,11 @@ def due_leads(rule: DataRule, now: float) -> List[Lead]:
         for slot, home in homes.items():
             others = set() if service.uses_slots() else set(homes.values())
             action = action_for(service, slots[slot], {home} | others, now) if slot in slots else ""
-            if slot in slots and died_with_node(rule, service, slots[slot][-1]) and may_restart(service, slots[slot], now):
+            if (
+                slot in slots
+                and died_with_node(rule, service, slots[slot][-1])
+                and may_restart(service, slots[slot], now)
+            ):
                 action = RESTART
             found += [Lead(service, slot, home, action, slots[slot][-1])] if action else []
     return found
@@ -153,7 +202,9 @@ class Leader:
             leads = surplus_tasks(self.read() if attempt else rule)
             if not leads:
                 return attempt > 0
-            for fresh in filter(None, map(self.changes.unchanged, {lead.service.id: lead.service for lead in leads}.values())):
+            for fresh in filter(
+                None, map(self.changes.unchanged, {lead.service.id: lead.service for lead in leads}.values())
+            ):
                 self.changes.apply(fresh, fresh.raw["Spec"])
             comes_true(lambda: not surplus_tasks(self.read()), 2)
         return True
@@ -168,9 +219,14 @@ class Leader:
             comes_true(lambda: not any(state_of(task) == "running" for task in self.tasks(lead)), PLACING_SECONDS)
 
     def lead_to(self, rule: DataRule, home: str, leads: List[Lead]) -> None:
-        others = {key for key, node in rule.nodes.items()
-                  if key != home and at(node, "Spec.Availability") == "active" and at(node, "Status.State") != "down"
-                  and any(is_allowed_on(lead.service, node) for lead in leads)}
+        others = {
+            key
+            for key, node in rule.nodes.items()
+            if key != home
+            and at(node, "Spec.Availability") == "active"
+            and at(node, "Status.State") != "down"
+            and any(is_allowed_on(lead.service, node) for lead in leads)
+        }
         try:
             self.changes.nodes.pause_if_harmless(others)
             self.changes.nodes.unpause({home})

@@ -1,4 +1,5 @@
-"""Remembers, on a node, the file systems that its tasks use, so that none starts on an empty mount point after a boot."""
+"""Remembers, on a node, the file systems that its tasks use, so that none starts on an empty mount point after a boot.
+"""
 
 import contextlib
 import os

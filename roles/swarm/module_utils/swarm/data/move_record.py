@@ -1,4 +1,5 @@
-"""The record of a move of data. It is a label of a config in the swarm, which outlasts the controller, a deploy and both nodes.
+"""The record of a move of data. It is a label of a config in the swarm, which outlasts the controller, a deploy and
+both nodes.
 
 Its `phase` alone says which copy is the true one:
 
@@ -47,11 +48,17 @@ def recorded_moves(engine: Any) -> List[Move]:
 
 
 def moving_services(engine: Any) -> Set[str]:
-    """Returns the ids of the services that must keep their constraint, because a node may have a stale copy under the real name."""
+    """Returns the ids of the services that must keep their constraint, because a node may have a stale copy under the
+    real name.
+    """
     moves = recorded_moves(engine)
     members = {node["ID"] for node in engine.get("/nodes")} if moves else set()
-    return {service["id"] for move in moves for service in move["services"]
-            if "left" not in move or any(side != true_side(move) and move[side]["id"] in members for side in move["left"])}
+    return {
+        service["id"]
+        for move in moves
+        for service in move["services"]
+        if "left" not in move or any(side != true_side(move) and move[side]["id"] in members for side in move["left"])
+    }
 
 
 def name_of(move: Move) -> str:
@@ -59,7 +66,10 @@ def name_of(move: Move) -> str:
 
 
 def create_record(engine: Any, move: Move) -> None:
-    engine.post("/configs/create", {"Name": name_of(move), "Labels": {LABEL: json.dumps(move)}, "Data": base64.b64encode(EXPLANATION).decode()})
+    engine.post(
+        "/configs/create",
+        {"Name": name_of(move), "Labels": {LABEL: json.dumps(move)}, "Data": base64.b64encode(EXPLANATION).decode()},
+    )
 
 
 def change_record(engine: Any, move: Move, **fields: Any) -> None:

@@ -1,4 +1,5 @@
-"""Places and lifts the guards of one node. A guard is a volume that cannot be mounted, so no task starts empty there."""
+"""Places and lifts the guards of one node. A guard is a volume that cannot be mounted, so no task starts empty there.
+"""
 
 import os
 import re
@@ -10,9 +11,22 @@ from ansible.module_utils.clusterctl_engine import EngineError, is_probe
 from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.service import GUARD_PATH
-from ansible.module_utils.swarm.base.storage import GUARD_LABEL, JsonObject, file_systems, guard_text, has_copied_files, survey
-from ansible.module_utils.swarm.base.volumes import (ENDED, OLD_COPY_LABEL, create_volume, find_volume, remove_volume,
-                                                     service_of)
+from ansible.module_utils.swarm.base.storage import (
+    GUARD_LABEL,
+    JsonObject,
+    file_systems,
+    guard_text,
+    has_copied_files,
+    survey,
+)
+from ansible.module_utils.swarm.base.volumes import (
+    ENDED,
+    OLD_COPY_LABEL,
+    create_volume,
+    find_volume,
+    remove_volume,
+    service_of,
+)
 from ansible.module_utils.swarm.data.holders import release_holders
 
 
@@ -32,11 +46,17 @@ def has_files(volume: JsonObject) -> bool:
 
 def is_unused_folder(engine: Any, volume: JsonObject) -> bool:
     """Returns True for a plain volume to which only the containers of ended tasks and clusterctl's own refer."""
-    if volume.get("Driver") != "local" or volume.get("Options") or os.path.realpath(volume["Mountpoint"]) in file_systems():
+    if (
+        volume.get("Driver") != "local"
+        or volume.get("Options")
+        or os.path.realpath(volume["Mountpoint"]) in file_systems()
+    ):
         return False
-    return all(is_probe(one) or (service_of(one) and one["State"] in ENDED and one["State"] != "created")
-               for one in engine.get("/containers/json", {"all": "true"})
-               if any(mount.get("Name") == volume["Name"] for mount in one.get("Mounts") or []))
+    return all(
+        is_probe(one) or (service_of(one) and one["State"] in ENDED and one["State"] != "created")
+        for one in engine.get("/containers/json", {"all": "true"})
+        if any(mount.get("Name") == volume["Name"] for mount in one.get("Mounts") or [])
+    )
 
 
 def place_guard(engine: Any, name: str, where: str) -> bool:
@@ -73,8 +93,11 @@ def lift_guard(engine: Any, name: str) -> bool:
 def lift_all(engine: Any) -> List[str]:
     """Removes all that guards and holds on this node, and returns the names of the guards."""
     release_holders(engine)
-    ours = [one["Name"] for one in (engine.get("/volumes") or {}).get("Volumes") or []
-            if GUARD_LABEL in (one.get("Labels") or {})]
+    ours = [
+        one["Name"]
+        for one in (engine.get("/volumes") or {}).get("Volumes") or []
+        if GUARD_LABEL in (one.get("Labels") or {})
+    ]
     return [name for name in ours if lift_keeping_files(engine, name)]
 
 
@@ -115,12 +138,18 @@ def set_aside(engine: Any, name: str) -> str:
 
 
 def take_back(engine: Any, copies: JsonObject, host: str) -> JsonObject:
-    """Undoes set_aside. `copies` has the present name of each volume's copy, which is its own if the copy lies in the guard's folder."""
+    """Undoes set_aside.
+
+    `copies` has the present name of each volume's copy, which is its own if the copy lies in the guard's folder.
+    """
     for name, aside in copies.items():
         if not (lift_keeping_files(engine, name) if aside == name else give_name_back(engine, name, aside)):
             raise Problem("the copy %s on %s cannot get its name back; repeat the command" % (aside, host))
-    notices = [{"code": "old_copy", "hint": "", "message": "the copy %s on %s is the volume %s again" % (aside, host, name)}
-               for name, aside in copies.items() if aside != name]
+    notices = [
+        {"code": "old_copy", "hint": "", "message": "the copy %s on %s is the volume %s again" % (aside, host, name)}
+        for name, aside in copies.items()
+        if aside != name
+    ]
     return {"changes": ["lifted the guard " + name for name in copies], "notices": notices, "storage": survey(engine)}
 
 
@@ -132,9 +161,18 @@ def carry_out(engine: Any, order: JsonObject, host: str) -> JsonObject:
     for name in order["aside"]:
         aside = set_aside(engine, name)
         if aside:
-            notices.append({"code": "old_copy", "hint": "keep it until you are sure that it has nothing that you need",
-                            "message": "the other copy of the volume %s stays on %s as %s" % (name, host, aside)})
-    changes += ["lifted the guard " + name for name in order["lift"] if name not in order["place"] and lift_keeping_files(engine, name)]
+            notices.append(
+                {
+                    "code": "old_copy",
+                    "hint": "keep it until you are sure that it has nothing that you need",
+                    "message": "the other copy of the volume %s stays on %s as %s" % (name, host, aside),
+                }
+            )
+    changes += [
+        "lifted the guard " + name
+        for name in order["lift"]
+        if name not in order["place"] and lift_keeping_files(engine, name)
+    ]
     for name, where in sorted(order["place"].items()):
         try:
             if name in order["lift"]:  # Its text is out of date.

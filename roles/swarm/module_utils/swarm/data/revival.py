@@ -1,6 +1,7 @@
 """Gives a new task to a slot whose restart attempts a job has used up.
 
-Swarm replaces an ended task if its node breaks a new constraint. Unlike a forced update, that restarts none of the other tasks.
+Swarm replaces an ended task if its node breaks a new constraint. Unlike a forced update, that restarts none of the
+other tasks.
 """
 
 import json
@@ -10,7 +11,17 @@ from typing import Dict, List, Set
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm.base.nodes import comes_true
 from ansible.module_utils.swarm.base.placement import at
-from ansible.module_utils.swarm.base.service import DATA_LABEL, SHORT_DELAY, JsonObject, Service, changed_at, has_failed, has_no_place, seconds_of, services_of
+from ansible.module_utils.swarm.base.service import (
+    DATA_LABEL,
+    SHORT_DELAY,
+    JsonObject,
+    Service,
+    changed_at,
+    has_failed,
+    has_no_place,
+    seconds_of,
+    services_of,
+)
 from ansible.module_utils.swarm.base.temporary_changes import kept_off
 from ansible.module_utils.swarm.data.rule import DataRule, has_data_per_slot, may_call
 from ansible.module_utils.swarm.data.volume_map import VolumeMap, read_map
@@ -23,25 +34,54 @@ STOP_SECONDS = 60  # A program may refuse its clients so long before its task ha
 
 def read_service(waits: Waits, service_id: str) -> List[Service]:
     """The list is empty if the service has been removed."""
-    listed = [one for one in waits.engine.get("/services", {"filters": json.dumps({"id": [service_id]})}) if one["ID"] == service_id]
-    return services_of(listed, waits.engine.get("/tasks", {"filters": json.dumps({"service": [service_id]})}, timeout=60) if listed else [], set())
+    listed = [
+        one
+        for one in waits.engine.get("/services", {"filters": json.dumps({"id": [service_id]})})
+        if one["ID"] == service_id
+    ]
+    return services_of(
+        listed,
+        waits.engine.get("/tasks", {"filters": json.dumps({"service": [service_id]})}, timeout=60) if listed else [],
+        set(),
+    )
 
 
 def revive(waits: Waits, service: Service, slots: List[List[JsonObject]]) -> bool:
     """Returns False if that is not safe or not allowed. A task with the restart condition none must never run twice."""
-    dead = {slot[-1]["Slot"]: slot[-1]["NodeID"] for slot in slots if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]})}
-    if not dead or service.record or service.restart_condition == "none" or service.why_not_changed(not service.lacks_placement):
+    dead = {
+        slot[-1]["Slot"]: slot[-1]["NodeID"]
+        for slot in slots
+        if slot[-1].get("NodeID") and not service.on({slot[-1]["NodeID"]})
+    }
+    if (
+        not dead
+        or service.record
+        or service.restart_condition == "none"
+        or service.why_not_changed(not service.lacks_placement)
+    ):
         return False
     rule = waits.read_unmoved()
-    dead = {slot: node for slot, node in dead.items() if rule.mapped_homes(service).get(slot, node) == node}  # The others are led to their data.
-    if not dead or service.name in waits.moving or not set(dead.values()) <= set(rule.nodes) or (has_data_per_slot(service) and service.missing() > 1):
+    dead = {
+        slot: node for slot, node in dead.items() if rule.mapped_homes(service).get(slot, node) == node
+    }  # The others are led to their data.
+    if (
+        not dead
+        or service.name in waits.moving
+        or not set(dead.values()) <= set(rule.nodes)
+        or (has_data_per_slot(service) and service.missing() > 1)
+    ):
         return False
 
     def await_tasks() -> None:
-        comes_true(lambda: all(set(dead) <= {task["Slot"] for task in one.current} for one in read_service(waits, service.id)), SCHEDULER_PATIENCE)
+        comes_true(
+            lambda: all(set(dead) <= {task["Slot"] for task in one.current} for one in read_service(waits, service.id)),
+            SCHEDULER_PATIENCE,
+        )
 
     waits.use_newest_api()
-    if service.wait or (not rule.may_leave(service) and any(rule.places(service, node, slot) for slot, node in dead.items())):
+    if service.wait or (
+        not rule.may_leave(service) and any(rule.places(service, node, slot) for slot, node in dead.items())
+    ):
         waits.hold(rule, service, {**dead, **rule.homes(service)}, set(dead.values()))
         for held in read_service(waits, service.id):
             set_labels(waits, service, list(dead.values()), False)
@@ -63,41 +103,81 @@ def set_labels(waits: Waits, service: Service, nodes: List[str], present: bool) 
 
 
 def was_stopped(task: JsonObject) -> bool:
-    """Swarm calls a stopped task failed if the engine has trouble with the cleanup, as when two tasks remove their network at once."""
+    """Swarm calls a stopped task failed if the engine has trouble with the cleanup, as when two tasks remove their
+    network at once.
+    """
     had_started = at(task, "Status.Message") == "started"
-    return bool(state_of(task) == "shutdown" or (state_of(task) == "failed" and had_started and "non-zero exit" not in reason_of(task)))
+    return bool(
+        state_of(task) == "shutdown"
+        or (state_of(task) == "failed" and had_started and "non-zero exit" not in reason_of(task))
+    )
 
 
 def stopped_at(service: Service, task: JsonObject) -> float:
-    """A node that boots reports its stopped tasks again with a new time, so the creation of a successor counts if it is earlier."""
+    """A node that boots reports its stopped tasks again with a new time, so the creation of a successor counts if it is
+    earlier.
+    """
     slot = service.slots().get(service.slot(task), [])
-    successors = slot[slot.index(task) + 1:] if task in slot else []
+    successors = slot[slot.index(task) + 1 :] if task in slot else []
     return float(min([changed_at(task)] + [seconds_of(one["CreatedAt"]) for one in successors]))
 
 
 def revive_drained(waits: Waits, node_id: str) -> None:
     """Revives the slots whose last task a drain of this node has stopped."""
-    ended = waits.engine.get("/tasks", {"filters": json.dumps({"node": [node_id], "desired-state": ["shutdown"]})}, timeout=60)
-    limited = [task for task in ended if was_stopped(task) and task.get("Slot") and at(task, "Spec.RestartPolicy.MaxAttempts")]
+    ended = waits.engine.get(
+        "/tasks", {"filters": json.dumps({"node": [node_id], "desired-state": ["shutdown"]})}, timeout=60
+    )
+    limited = [
+        task for task in ended if was_stopped(task) and task.get("Slot") and at(task, "Spec.RestartPolicy.MaxAttempts")
+    ]
     for service in (one for key in sorted({task["ServiceID"] for task in limited}) for one in read_service(waits, key)):
-        revive(waits, service, [slot for slot in service.dead_slots() if slot[-1]["ID"] in {task["ID"] for task in limited}])
+        revive(
+            waits,
+            service,
+            [slot for slot in service.dead_slots() if slot[-1]["ID"] in {task["ID"] for task in limited}],
+        )
 
 
 def given_up_in_outage(rule: DataRule) -> Dict[Service, List[List[JsonObject]]]:
-    """Returns the slots that have used up their attempts while a service that they may call was down with its node, and is back."""
+    """Returns the slots that have used up their attempts while a service that they may call was down with its node, and
+    is back.
+    """
     began = rule.volumes.last_absent
-    back = [(one, began[task["NodeID"]] - STOP_SECONDS, seconds_of(task["CreatedAt"]) + SHORT_DELAY) for one in rule.services if rule.mapped(one)
-            for task in one.healthy if task["NodeID"] in began and seconds_of(task["CreatedAt"]) < began[task["NodeID"]] + LONGEST_OUTAGE]
-    found = {service: [slot for slot in service.dead_slots() if has_failed(slot[-1]) and any(
-        one is not service and may_call(service, one) and since <= changed_at(slot[-1]) and seconds_of(slot[-1]["CreatedAt"]) <= until
-        for one, since, until in back)] for service in rule.services if back and service.restart_condition != "none"}
-    return {service: slots for service, slots in found.items() if slots and not service.why_not_changed(not service.lacks_placement)}
+    back = [
+        (one, began[task["NodeID"]] - STOP_SECONDS, seconds_of(task["CreatedAt"]) + SHORT_DELAY)
+        for one in rule.services
+        if rule.mapped(one)
+        for task in one.healthy
+        if task["NodeID"] in began and seconds_of(task["CreatedAt"]) < began[task["NodeID"]] + LONGEST_OUTAGE
+    ]
+    found = {
+        service: [
+            slot
+            for slot in service.dead_slots()
+            if has_failed(slot[-1])
+            and any(
+                one is not service
+                and may_call(service, one)
+                and since <= changed_at(slot[-1])
+                and seconds_of(slot[-1]["CreatedAt"]) <= until
+                for one, since, until in back
+            )
+        ]
+        for service in rule.services
+        if back and service.restart_condition != "none"
+    }
+    return {
+        service: slots
+        for service, slots in found.items()
+        if slots and not service.why_not_changed(not service.lacks_placement)
+    }
 
 
 class Dependants:
     """These services have failed while one that they may call was down with its node.
 
-    The constructor has to run before the `nodes` are activated and their waits end. Unless they are `drained`, they have come back by themselves.
+    The constructor has to run before the `nodes` are activated and their waits end. Unless they are `drained`, they
+    have come back by themselves.
     """
 
     def __init__(self, waits: Waits, nodes: Set[str], drained: bool = True) -> None:
@@ -106,11 +186,21 @@ class Dependants:
         services = self.read()
         volumes = read_map(waits.engine) if services else VolumeMap()
         for service in services:
-            ends = [stopped_at(service, task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)]
+            ends = [
+                stopped_at(service, task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)
+            ]
             # The tasks that hit guards push the stopped one out of the history.
-            ends += [volumes.absent[node].since for volume in volumes.volumes.values() if service.name in volume.users
-                     for node in set(volume.homes) & nodes & set(volumes.absent)]
-            if ends and (service.missing() if drained else service.wait and any(task.get("NodeID") in nodes for task in service.current)):
+            ends += [
+                volumes.absent[node].since
+                for volume in volumes.volumes.values()
+                if service.name in volume.users
+                for node in set(volume.homes) & nodes & set(volumes.absent)
+            ]
+            if ends and (
+                service.missing()
+                if drained
+                else service.wait and any(task.get("NodeID") in nodes for task in service.current)
+            ):
                 self.down_since[service.id] = max(ends) - STOP_SECONDS
 
     def read(self) -> List[Service]:
@@ -125,17 +215,26 @@ class Dependants:
         services, found = self.read() if self.down_since else [], {}
         for service in (one for one in services if at(one.spec, "TaskTemplate.RestartPolicy.MaxAttempts")):
             failed = max((changed_at(task) for task in service.tasks if has_failed(task)), default=0.0)
-            needs = [one for one in services if one is not service and self.down_since.get(one.id, float("inf")) <= failed and may_call(service, one)]
+            needs = [
+                one
+                for one in services
+                if one is not service and self.down_since.get(one.id, float("inf")) <= failed and may_call(service, one)
+            ]
             if needs:
                 found[service] = needs
         return found
 
     def have_settled(self) -> bool:
         """A task that has found no node is waited for only while none of the needed services is back."""
-        return all(any(one.healthy for one in needs)
-                   and all(has_no_place(one.slots()[one.slot(task)]) or (task in one.healthy and one.is_steady(task))
-                           for one in [service, *needs] for task in one.current)
-                   for service, needs in self.with_needs().items())
+        return all(
+            any(one.healthy for one in needs)
+            and all(
+                has_no_place(one.slots()[one.slot(task)]) or (task in one.healthy and one.is_steady(task))
+                for one in [service, *needs]
+                for task in one.current
+            )
+            for service, needs in self.with_needs().items()
+        )
 
     def revive(self, seconds: float) -> bool:
         """Returns True if any of them got another try."""
@@ -143,7 +242,11 @@ class Dependants:
         revived = False
         for service, needs in self.with_needs().items():
             since = min((self.down_since[one.id] for one in needs if one.healthy), default=float("inf"))
-            revived |= revive(self.waits, service, [slot for slot in service.dead_slots() if has_failed(slot[-1]) and changed_at(slot[-1]) >= since])
+            revived |= revive(
+                self.waits,
+                service,
+                [slot for slot in service.dead_slots() if has_failed(slot[-1]) and changed_at(slot[-1]) >= since],
+            )
         if revived:
             self.waits.settle(patience=seconds)
             comes_true(self.have_settled, seconds, pause=1)

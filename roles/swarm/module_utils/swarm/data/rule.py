@@ -1,7 +1,7 @@
 """The rule for the data of services, which every kind of job follows.
 
-A task never starts away from what it has written, and two tasks of one slot never write the same data. Only the owner of a service can
-lift either. A mount that no node has described counts as data.
+A task never starts away from what it has written, and two tasks of one slot never write the same data. Only the owner
+of a service can lift either. A mount that no node has described counts as data.
 """
 
 import collections
@@ -14,7 +14,16 @@ from typing import Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 from ansible.module_utils.clusterctl_tasks import state_of
 from ansible.module_utils.swarm.base.nodes import labels_of
 from ansible.module_utils.swarm.base.placement import at, driver_of, lasting_mounts, satisfies
-from ansible.module_utils.swarm.base.service import CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, UNGUARDED_LABEL, JsonObject, Service, hit_guard, is_job
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    LEAVE_LABEL,
+    SHARED_LABEL,
+    UNGUARDED_LABEL,
+    JsonObject,
+    Service,
+    hit_guard,
+    is_job,
+)
 from ansible.module_utils.swarm.base.storage import STACK_LABEL, SYSTEM_PATH, is_network_type, is_within, share_at
 from ansible.module_utils.swarm.data.volume_map import Volume, VolumeMap
 
@@ -27,17 +36,23 @@ ANY_SLOT = 987654321  # It stands in a name for the number of the slot.
 
 class LocalMount(NamedTuple):
     """A mount whose data other nodes lack."""
+
     kind: str  # "volume" or "bind"
     source: str  # the name of the volume, or the path on the node
     empty: bool = False  # The node has seen that it holds nothing.
     doubt: str = ""  # why it does not count as shared, although it is on a network file system
 
     def __str__(self) -> str:
-        return "%s %s%s" % ("bind mount" if self.kind == "bind" else "volume", self.source, " (%s)" % self.doubt if self.doubt else "")
+        return "%s %s%s" % (
+            "bind mount" if self.kind == "bind" else "volume",
+            self.source,
+            " (%s)" % self.doubt if self.doubt else "",
+        )
 
 
 class Use(NamedTuple):
     """A service mounts a named volume."""
+
     service: Service
     volume: str
     slot: int  # the slot that has this name for itself, or 0 if all tasks use it
@@ -45,12 +60,18 @@ class Use(NamedTuple):
 
     @property
     def has_copy_per_replica(self) -> bool:
-        return not self.slot and self.service.replicated and at(self.service.spec, "TaskTemplate.Placement.MaxReplicas") == 1
+        return (
+            not self.slot
+            and self.service.replicated
+            and at(self.service.spec, "TaskTemplate.Placement.MaxReplicas") == 1
+        )
 
 
 def tasks_at_once(service: Service) -> int:
     job = at(service.spec, "Mode.ReplicatedJob")
-    return int(service.wanted if job is None else min(job.get("MaxConcurrent") or 1, job.get("TotalCompletions") or 1 << 30))
+    return int(
+        service.wanted if job is None else min(job.get("MaxConcurrent") or 1, job.get("TotalCompletions") or 1 << 30)
+    )
 
 
 def consent_for(service: Service) -> str:
@@ -70,11 +91,16 @@ def has_data_per_slot(service: Service) -> bool:
 
 
 def is_the_same_everywhere(service: Service) -> bool:
-    """Returns True if the definition alone shows that a task finds the same files on each node, or if its owner does not mind."""
+    """Returns True if the definition alone shows that a task finds the same files on each node, or if its owner does
+    not mind.
+    """
+
     def is_shared(mount: JsonObject) -> bool:
         if mount.get("Type") == "bind":
             return bool(SYSTEM_PATH.match(mount["Source"]))
-        return mount.get("Type") != "volume" or bool(is_network_type(at(mount, "VolumeOptions.DriverConfig.Options.type") or ""))
+        return mount.get("Type") != "volume" or bool(
+            is_network_type(at(mount, "VolumeOptions.DriverConfig.Options.type") or "")
+        )
 
     mounts = at(service.spec, "TaskTemplate.ContainerSpec.Mounts") or []
     return "true" in (service.label(LEAVE_LABEL), service.label(SHARED_LABEL)) or all(map(is_shared, mounts))
@@ -92,17 +118,32 @@ def may_call(one: Service, other: Service) -> bool:
 class DataRule:
     """Says which data each service has on which node, and what keeps the service there.
 
-    `storage` has the answers of read_storage by node id, and `leave_data` the services that the job may start without their data.
-    `jobs` are the services that run jobs, and `volumes` is the map of the guarded volumes.
+    `storage` has the answers of read_storage by node id, and `leave_data` the services that the job may start without
+    their data. `jobs` are the services that run jobs, and `volumes` is the map of the guarded volumes.
     """
 
-    def __init__(self, nodes: List[JsonObject], services: List[Service], storage: Optional[Dict[str, JsonObject]] = None, leave_data: Iterable[str] = (),
-                 jobs: Iterable[Service] = (), volumes: VolumeMap = VolumeMap()) -> None:
+    def __init__(
+        self,
+        nodes: List[JsonObject],
+        services: List[Service],
+        storage: Optional[Dict[str, JsonObject]] = None,
+        leave_data: Iterable[str] = (),
+        jobs: Iterable[Service] = (),
+        volumes: VolumeMap = VolumeMap(),
+    ) -> None:
         self.nodes, self.jobs, self.volumes = {node["ID"]: node for node in nodes}, list(jobs), volumes
         self._mapped: Dict[str, List[Tuple[Use, Volume]]] = {}
         self.services, self.storage, self.leave_data = services, storage or {}, set(leave_data)
-        self._written = {mount["Source"] for service in services if service.replicated for mount in lasting_mounts(service.spec["TaskTemplate"])
-                         if mount["Type"] == "bind" and not mount.get("ReadOnly") and mount["Source"] != "/" and not SYSTEM_PATH.match(mount["Source"])}
+        self._written = {
+            mount["Source"]
+            for service in services
+            if service.replicated
+            for mount in lasting_mounts(service.spec["TaskTemplate"])
+            if mount["Type"] == "bind"
+            and not mount.get("ReadOnly")
+            and mount["Source"] != "/"
+            and not SYSTEM_PATH.match(mount["Source"])
+        }
         self._data: Dict[str, Dict[str, List[LocalMount]]] = {}
         self._loose: Dict[str, List[Service]] = {}  # the services with data that are not pinned, by stack
         for service in services:
@@ -120,34 +161,67 @@ class DataRule:
         return service.name in self.leave_data or service.label(LEAVE_LABEL) == "true"
 
     def homes(self, service: Service) -> Dict[int, str]:
-        """Returns the node on which each slot runs, or has run last. A node that has left the swarm stands there with its name."""
+        """Returns the node on which each slot runs, or has run last.
+
+        A node that has left the swarm stands there with its name.
+        """
         found = {}
         for tasks in service.slots().values() if service.replicated else []:
-            placed = [task for task in tasks if task.get("NodeID") and (state_of(task) in STARTED or task["DesiredState"] == "running") and not hit_guard(task)]
+            placed = [
+                task
+                for task in tasks
+                if task.get("NodeID")
+                and (state_of(task) in STARTED or task["DesiredState"] == "running")
+                and not hit_guard(task)
+            ]
             healthy = [task for task in placed if task in service.healthy]
             if placed and any(task in service.current for task in tasks):
                 found[tasks[0]["Slot"]] = (healthy[0] if healthy else placed[-1])["NodeID"]
         running = {task.get("Slot") for task in service.healthy}
-        if any(not use.slot for use, _volume in self.mapped(service)):  # A task that was stopped on a guard has left nothing there.
+        if any(
+            not use.slot for use, _volume in self.mapped(service)
+        ):  # A task that was stopped on a guard has left nothing there.
             found = {slot: node for slot, node in found.items() if slot in running}
         found.update({slot: node for slot, node in self.mapped_homes(service).items() if slot not in running})
         slots = {task["Slot"] for task in service.current} if service.wait else set()
         recorded = service.wait.get("waits", {})
-        added = [node for slot, node in found.items() if slot in running and str(slot) not in recorded and not has_data_per_slot(service)]
+        added = [
+            node
+            for slot, node in found.items()
+            if slot in running and str(slot) not in recorded and not has_data_per_slot(service)
+        ]
         for slot, (node_id, name) in recorded.items():
-            if int(slot) not in running and node_id in added:  # A replica that was added during the wait has taken its place.
+            if (
+                int(slot) not in running and node_id in added
+            ):  # A replica that was added during the wait has taken its place.
                 added.remove(node_id)
                 found.pop(int(slot), None)
             elif int(slot) in slots or "replicas" in service.wait or not slots:
-                found[int(slot)] = node_id if node_id in self.nodes else next((one for one in self.nodes if self.name_of(one) == name), name)
+                found[int(slot)] = (
+                    node_id
+                    if node_id in self.nodes
+                    else next((one for one in self.nodes if self.name_of(one) == name), name)
+                )
         return found
 
     def uses(self, service: Service, known: Iterable[str]) -> List[Use]:
-        """Returns the service's named volumes, also the `known` ones of slots that it lacks now. A name that depends on the node is left out."""
+        """Returns the service's named volumes, also the `known` ones of slots that it lacks now.
+
+        A name that depends on the node is left out.
+        """
         found = []
-        for mount in (one for one in lasting_mounts(service.spec["TaskTemplate"]) if one["Type"] == "volume" and ".Node." not in one["Source"]):
-            name, kind = self.source_of(service, mount, "", ANY_SLOT), at(mount, "VolumeOptions.DriverConfig.Options.type") or ""
-            is_local = driver_of(mount) == "local" and not is_network_type(kind) and service.label(SHARED_LABEL) != "true"
+        for mount in (
+            one
+            for one in lasting_mounts(service.spec["TaskTemplate"])
+            if one["Type"] == "volume" and ".Node." not in one["Source"]
+        ):
+            name, kind = (
+                self.source_of(service, mount, "", ANY_SLOT),
+                at(mount, "VolumeOptions.DriverConfig.Options.type") or "",
+            )
+            is_local = (
+                driver_of(mount) == "local" and not is_network_type(kind) and service.label(SHARED_LABEL) != "true"
+            )
             if name.startswith(VENDOR_VOLUMES):
                 continue
             if str(ANY_SLOT) not in name and "{{" not in name:
@@ -155,20 +229,36 @@ class DataRule:
             elif service.replicated and "{{" not in name:
                 matches = map(re.compile(re.escape(name).replace(str(ANY_SLOT), r"([1-9]\d{0,5})")).fullmatch, known)
                 slots = {int(one.group(1)) for one in matches if one} | {task["Slot"] for task in service.current}
-                found += [Use(service, name.replace(str(ANY_SLOT), str(slot)), slot, is_local) for slot in sorted(slots)]
+                found += [
+                    Use(service, name.replace(str(ANY_SLOT), str(slot)), slot, is_local) for slot in sorted(slots)
+                ]
         return found
 
     def mapped(self, service: Service) -> List[Tuple[Use, Volume]]:
-        """Returns the volumes of the service's slots that have a home in the map. A service without tasks has all its slots."""
+        """Returns the volumes of the service's slots that have a home in the map.
+
+        A service without tasks has all its slots.
+        """
         if service.id not in self._mapped:
-            volumes, slots = self.volumes.volumes, {task.get("Slot") for task in service.tasks if task["DesiredState"] != "remove"}
+            volumes, slots = self.volumes.volumes, {
+                task.get("Slot") for task in service.tasks if task["DesiredState"] != "remove"
+            }
             uses = self.uses(service, volumes) if volumes and not service.runs_everywhere else []
-            self._mapped[service.id] = [(use, volumes[use.volume]) for use in uses if use.is_local and use.volume in volumes
-                                        and volumes[use.volume].homes and (not use.slot or not slots or use.slot in slots)]
+            self._mapped[service.id] = [
+                (use, volumes[use.volume])
+                for use in uses
+                if use.is_local
+                and use.volume in volumes
+                and volumes[use.volume].homes
+                and (not use.slot or not slots or use.slot in slots)
+            ]
         return self._mapped[service.id]
 
     def mapped_homes(self, service: Service) -> Dict[int, str]:
-        """Returns the node with the data of each slot, as far as the map has it. Replicas that share a name take the homes that are free."""
+        """Returns the node with the data of each slot, as far as the map has it.
+
+        Replicas that share a name take the homes that are free.
+        """
         found: Dict[int, str] = {}
         running = {task["Slot"]: task["NodeID"] for task in service.healthy if service.replicated}
         slots = sorted({task.get("Slot", 0) for task in service.tasks if task["DesiredState"] != "remove"}) or [1]
@@ -178,7 +268,10 @@ class DataRule:
                 found = {**dict.fromkeys([use.slot] if use.slot else slots, homes[0]), **found}
                 continue
             at_home = {slot: node for slot, node in running.items() if node in homes}
-            free = zip((slot for slot in slots if slot not in at_home), (node for node in homes if node not in at_home.values()))
+            free = zip(
+                (slot for slot in slots if slot not in at_home),
+                (node for node in homes if node not in at_home.values()),
+            )
             found = {**dict(free), **at_home, **found}
         return found
 
@@ -189,22 +282,43 @@ class DataRule:
         """Returns True if guards would drive several tasks to one copy of the volume."""
         if use.slot or use.has_copy_per_replica or tasks_at_once(use.service) < 2:
             return False
-        return len(homes) > 1 or any(key not in homes and is_allowed_on(use.service, node) for key, node in self.nodes.items())
+        return len(homes) > 1 or any(
+            key not in homes and is_allowed_on(use.service, node) for key, node in self.nodes.items()
+        )
 
     def unguarded(self, service: Service, volume: Volume) -> List[str]:
-        """Returns the nodes on which a task could start without this volume's data. One that is paused or drained gets its guard first."""
+        """Returns the nodes on which a task could start without this volume's data.
+
+        One that is paused or drained gets its guard first.
+        """
+
         def takes_tasks(node: JsonObject) -> bool:
             is_closed = at(node, "Status.State") == "down" and at(node, "Spec.Availability") != "active"
             return not is_closed and UNGUARDED_LABEL not in labels_of(node)
 
-        return [key for key, node in self.nodes.items() if key not in volume.homes and is_allowed_on(service, node)
-                and (key in volume.blocked or ((volume.lacks_guard(key) or key not in self.volumes.nodes) and takes_tasks(node)))]
+        return [
+            key
+            for key, node in self.nodes.items()
+            if key not in volume.homes
+            and is_allowed_on(service, node)
+            and (
+                key in volume.blocked
+                or ((volume.lacks_guard(key) or key not in self.volumes.nodes) and takes_tasks(node))
+            )
+        ]
 
     def is_guarded(self, service: Service) -> bool:
-        """Returns True if guards keep each task with its data. One guarded volume of a slot does that for all its mounts."""
+        """Returns True if guards keep each task with its data.
+
+        One guarded volume of a slot does that for all its mounts.
+        """
         if not self.mapped(service) or (service.label(CHANGE_LABEL) == "false" and not service.tries_again_soon):
             return False
-        slots = {use.slot for use, volume in self.mapped(service) if not self.is_crowded(use, set(volume.homes)) and not self.unguarded(service, volume)}
+        slots = {
+            use.slot
+            for use, volume in self.mapped(service)
+            if not self.is_crowded(use, set(volume.homes)) and not self.unguarded(service, volume)
+        }
         return 0 in slots or (bool(slots) and set(self.homes(service)) <= slots)
 
     def data(self, service: Service) -> Dict[str, List[LocalMount]]:
@@ -212,7 +326,11 @@ class DataRule:
         if service.id not in self._data:
             found: Dict[str, Set[LocalMount]] = {}
             if lasting_mounts(service.spec["TaskTemplate"]):
-                homes = list(self.homes(service).items()) if not service.runs_everywhere else [(0, task.get("NodeID", "")) for task in service.current]
+                homes = (
+                    list(self.homes(service).items())
+                    if not service.runs_everywhere
+                    else [(0, task.get("NodeID", "")) for task in service.current]
+                )
                 for slot, node_id in homes:
                     found.setdefault(node_id, set()).update(self.places(service, node_id, slot))
             self._data[service.id] = {node_id: sorted(places) for node_id, places in found.items() if places}
@@ -226,51 +344,94 @@ class DataRule:
 
     def is_pinned(self, service: Service) -> bool:
         """Returns True if the owner's definition lets no task start on another node than its own."""
-        pins, counts = list(filter(PIN.match, constraints_of(service))), collections.Counter(self.homes(service).values())
-        if not pins or any(all(satisfies(node, one) for one in pins) for node_id, node in self.nodes.items() if node_id not in counts):
+        pins, counts = list(filter(PIN.match, constraints_of(service))), collections.Counter(
+            self.homes(service).values()
+        )
+        if not pins or any(
+            all(satisfies(node, one) for one in pins) for node_id, node in self.nodes.items() if node_id not in counts
+        ):
             return False
         return len(counts) < 2 or min(counts.values()) == at(service.spec, "TaskTemplate.Placement.MaxReplicas")
 
     def companions(self, waiting: List[Service]) -> List[Service]:
-        """Returns the unguarded services of the same stack that have data, and may fail while these wait. Swarm would restart them on any node."""
+        """Returns the unguarded services of the same stack that have data, and may fail while these wait.
+
+        Swarm would restart them on any node.
+        """
         if waiting and not self._loose:
             self._loose[""] = []
-            for service in (one for one in self.services if self.stays(one, set(self.data(one))) and not self.is_pinned(one) and not self.is_guarded(one)):
+            for service in (
+                one
+                for one in self.services
+                if self.stays(one, set(self.data(one))) and not self.is_pinned(one) and not self.is_guarded(one)
+            ):
                 self._loose.setdefault(service.label(STACK_LABEL), []).append(service)
-        found = {one for other in waiting for one in self._loose.get(other.label(STACK_LABEL), []) if networks_of(one) & networks_of(other)}
+        found = {
+            one
+            for other in waiting
+            for one in self._loose.get(other.label(STACK_LABEL), [])
+            if networks_of(one) & networks_of(other)
+        }
         return sorted(found - set(waiting), key=lambda service: str(service.name))
 
     def source_of(self, service: Service, mount: JsonObject, node_id: str, slot: int) -> str:
-        values = {"Task.Slot": slot or node_id, "Service.Name": service.name, "Service.ID": service.id, "Node.ID": node_id,
-                  "Node.Hostname": self.name_of(node_id)}
-        source = re.sub(r"\{\{-?\s*\.([\w.]+)\s*-?\}\}", lambda word: str(values.get(word.group(1), word.group())), mount["Source"])
+        values = {
+            "Task.Slot": slot or node_id,
+            "Service.Name": service.name,
+            "Service.ID": service.id,
+            "Node.ID": node_id,
+            "Node.Hostname": self.name_of(node_id),
+        }
+        source = re.sub(
+            r"\{\{-?\s*\.([\w.]+)\s*-?\}\}", lambda word: str(values.get(word.group(1), word.group())), mount["Source"]
+        )
         return str(os.path.normpath(source) if mount["Type"] == "bind" else source)
 
     def seen(self, node_id: str, kind: str, source: str) -> JsonObject:
         """Returns what the node has said about a volume or a path, or {}."""
-        return dict((self.storage.get(node_id, {}).get("binds" if kind == "bind" else "volumes") or {}).get(source) or {})
+        return dict(
+            (self.storage.get(node_id, {}).get("binds" if kind == "bind" else "volumes") or {}).get(source) or {}
+        )
 
     def places(self, service: Service, node_id: str, slot: int) -> List[LocalMount]:
         """Returns the mounts whose data a task of this slot would not find on another node."""
         mounts = lasting_mounts(service.spec["TaskTemplate"]) if service.label(SHARED_LABEL) != "true" else []
-        return [place for place in (self._place(service, mount, node_id, self.source_of(service, mount, node_id, slot)) for mount in mounts) if place]
+        return [
+            place
+            for place in (
+                self._place(service, mount, node_id, self.source_of(service, mount, node_id, slot)) for mount in mounts
+            )
+            if place
+        ]
 
     def _place(self, service: Service, mount: JsonObject, node_id: str, source: str) -> Optional[LocalMount]:
         kind, seen = mount["Type"], self.seen(node_id, mount["Type"], source)
-        if kind == "cluster" or not seen.get("data", kind != "bind" or not (SYSTEM_PATH.match(source) or source.endswith(".sock"))):
+        if kind == "cluster" or not seen.get(
+            "data", kind != "bind" or not (SYSTEM_PATH.match(source) or source.endswith(".sock"))
+        ):
             return None
         if mount.get("ReadOnly") and kind == "bind" and not any(is_within(source, folder) for folder in self._written):
             return None
         driver = driver_of(mount)
-        declared = is_network_type(at(mount, "VolumeOptions.DriverConfig.Options.type") or "") if driver == "local" else "local" not in driver
+        declared = (
+            is_network_type(at(mount, "VolumeOptions.DriverConfig.Options.type") or "")
+            if driver == "local"
+            else "local" not in driver
+        )
         if not seen.get("share"):
             return None if declared and not seen else LocalMount(kind, source, bool(seen.get("empty")))
-        others = sorted(key for key, node in self.nodes.items() if key != node_id and at(node, "Status.State") != "down" and is_allowed_on(service, node))
+        others = sorted(
+            key
+            for key, node in self.nodes.items()
+            if key != node_id and at(node, "Status.State") != "down" and is_allowed_on(service, node)
+        )
         doubts = (self._doubt(other, mount, source, seen, declared) for other in others)
         return next((LocalMount(kind, source, False, doubt) for doubt in doubts if doubt), None)
 
     def _doubt(self, other: str, mount: JsonObject, source: str, here: JsonObject, declared: bool) -> str:
-        """Returns why the other node may lack the shared files, or "". `declared` means that the engine mounts them by itself."""
+        """Returns why the other node may lack the shared files, or "". `declared` means that the engine mounts them by
+        itself.
+        """
         there = self.seen(other, mount["Type"], source)
         if declared and (not there or driver_of(mount) != "local"):
             return ""
@@ -282,9 +443,19 @@ class DataRule:
 
     def _writes_for_other_nodes(self, service: Service) -> bool:
         """A local folder may be exported or synchronised, so only a plain volume is known to be private."""
+
         def is_harmless(mount: JsonObject, task: JsonObject) -> bool:
-            seen = self.seen(task["NodeID"], mount["Type"], self.source_of(service, mount, task["NodeID"], task.get("Slot", 0)))
-            private = not seen.get("share") and not seen.get("path") and driver_of(mount) == "local" and service.label(SHARED_LABEL) != "true"
+            seen = self.seen(
+                task["NodeID"], mount["Type"], self.source_of(service, mount, task["NodeID"], task.get("Slot", 0))
+            )
+            private = (
+                not seen.get("share")
+                and not seen.get("path")
+                and driver_of(mount) == "local"
+                and service.label(SHARED_LABEL) != "true"
+            )
             return bool(seen) and (not seen["data"] or private)
 
-        return not service.healthy or not all(is_harmless(mount, task) for mount in service.written_mounts() for task in service.healthy)
+        return not service.healthy or not all(
+            is_harmless(mount, task) for mount in service.written_mounts() for task in service.healthy
+        )

@@ -1,4 +1,7 @@
-"""Finds the services that run without their data, and the volumes that are lost. It compares the end, whatever the cause."""
+"""Finds the services that run without their data, and the volumes that are lost.
+
+It compares the end, whatever the cause.
+"""
 
 import time
 
@@ -16,6 +19,7 @@ FIRST_SECONDS = 20  # A new service that changes its node so soon has only been 
 
 class Stray(NamedTuple):
     """A task that runs away from its data."""
+
     service: Service
     node: str
     home: str  # the member id of the node with the data, or its name if it has left the swarm
@@ -39,16 +43,26 @@ def unused_copies(rule: DataRule) -> Dict[str, Set[str]]:
     used = set()
     for service in (one for one in rule.services if lasting_mounts(one.spec["TaskTemplate"])):
         homes = rule.homes(service).items() if service.replicated else [(0, node) for node in rule.nodes]
-        used |= {(node, rule.source_of(service, mount, node, slot)) for slot, node in homes
-                 for mount in lasting_mounts(service.spec["TaskTemplate"]) if service.replicated or not mount.get("ReadOnly")}
+        used |= {
+            (node, rule.source_of(service, mount, node, slot))
+            for slot, node in homes
+            for mount in lasting_mounts(service.spec["TaskTemplate"])
+            if service.replicated or not mount.get("ReadOnly")
+        }
     found: Dict[str, Set[str]] = {}
     for node in set(rule.storage) & set(rule.nodes):
         used |= {(node, name) for container in rule.storage[node].get("containers", []) for name in container["writes"]}
-        is_outdated = 0 < rule.storage[node].get("changed", 0) < rule.volumes.nodes.get(node, 0)  # The copy may have been renamed since.
+        is_outdated = (
+            0 < rule.storage[node].get("changed", 0) < rule.volumes.nodes.get(node, 0)
+        )  # The copy may have been renamed since.
         for name, seen in rule.storage[node].get("volumes", {}).items():
             volume = rule.volumes.volumes.get(name)
-            is_given_up = volume and (node in volume.former or (is_outdated and node not in volume.homes and not volume.lacks_guard(node)))
-            if seen["data"] and not (seen["empty"] or seen["share"] or seen["path"] or (node, name) in used or is_given_up):
+            is_given_up = volume and (
+                node in volume.former or (is_outdated and node not in volume.homes and not volume.lacks_guard(node))
+            )
+            if seen["data"] and not (
+                seen["empty"] or seen["share"] or seen["path"] or (node, name) in used or is_given_up
+            ):
                 found.setdefault(name, set()).add(node)
     return found
 
@@ -73,21 +87,32 @@ def by_the_labels(rule: DataRule, service: Service, task: JsonObject) -> Optiona
         return None
     for node in (one for one in marked if not service.on({one}) and is_allowed_on(service, rule.nodes[one])):
         places = rule.places(service, node, task["Slot"])
-        if any(node not in rule.storage or one.kind == "bind" or (rule.seen(node, one.kind, one.source) and not one.empty)
-               for one in places):
+        if any(
+            node not in rule.storage or one.kind == "bind" or (rule.seen(node, one.kind, one.source) and not one.empty)
+            for one in places
+        ):
             return Stray(service, task["NodeID"], node, seconds_of(task["CreatedAt"]), task)
     return None
 
 
 def by_the_copies(rule: DataRule, service: Service, task: JsonObject, unused: Dict[str, Set[str]]) -> Optional[Stray]:
     """The engine has made the volume for a task, although an older copy lay on another node."""
-    dead = [one for one in service.slots()[service.slot(task)] if state_of(one) in ("running", "orphaned") and one is not task
-            and at(rule.nodes.get(one.get("NodeID", "")), "Status.State") == "down" and one["NodeID"] not in rule.storage]
+    dead = [
+        one
+        for one in service.slots()[service.slot(task)]
+        if state_of(one) in ("running", "orphaned")
+        and one is not task
+        and at(rule.nodes.get(one.get("NodeID", "")), "Status.State") == "down"
+        and one["NodeID"] not in rule.storage
+    ]
     for place in (one for one in rule.places(service, task["NodeID"], task["Slot"]) if one.kind == "volume"):
         here, volume = rule.seen(task["NodeID"], "volume", place.source), rule.volumes.volumes.get(place.source)
         if not here.get("for_task") or (volume and (volume.former or not volume.homes)):
             continue
-        ages = {node: rule.seen(node, "volume", place.source).get("born", here["born"]) for node in unused.get(place.source, ())}
+        ages = {
+            node: rule.seen(node, "volume", place.source).get("born", here["born"])
+            for node in unused.get(place.source, ())
+        }
         ages.update({one["NodeID"]: seconds_of(one["CreatedAt"]) for one in dead})
         older = [node for node, born in ages.items() if born < here["born"] - FIRST_SECONDS]
         if older:
@@ -100,21 +125,34 @@ def strays(rule: DataRule) -> List[Stray]:
     unused, found = unused_copies(rule), []
     for service in (one for one in rule.services if one.replicated and not rule.may_leave(one)):
         tasks = service.healthy if lasting_mounts(service.spec["TaskTemplate"]) else []
-        each = (by_the_map(rule, service, task) or by_the_labels(rule, service, task) or by_the_copies(rule, service, task, unused)
-                for task in tasks)
+        each = (
+            by_the_map(rule, service, task)
+            or by_the_labels(rule, service, task)
+            or by_the_copies(rule, service, task, unused)
+            for task in tasks
+        )
         found += [one for one in each if one][:1]
     return found
 
 
 def losses(rule: DataRule) -> List[Loss]:
-    return [Loss(service, use.volume, node, home.lost) for service in rule.services + rule.jobs if not rule.may_leave(service)
-            for use, volume in rule.mapped(service) for node, home in volume.homes.items() if home.lost]
+    return [
+        Loss(service, use.volume, node, home.lost)
+        for service in rule.services + rule.jobs
+        if not rule.may_leave(service)
+        for use, volume in rule.mapped(service)
+        for node, home in volume.homes.items()
+        if home.lost
+    ]
 
 
 def places_of_local(rule: DataRule) -> Dict[str, Dict[str, str]]:
     """Returns the node of each slot of the services that have local data and no guard."""
-    return {service.name: {str(task["Slot"]): task["NodeID"] for task in service.healthy}
-            for service in rule.services if service.name in rule.volumes.local and service.replicated and service.healthy}
+    return {
+        service.name: {str(task["Slot"]): task["NodeID"] for task in service.healthy}
+        for service in rule.services
+        if service.name in rule.volumes.local and service.replicated and service.healthy
+    }
 
 
 def moved_since(rule: DataRule, before: Dict[str, Dict[str, str]]) -> List[Stray]:
@@ -125,7 +163,12 @@ def moved_since(rule: DataRule, before: Dict[str, Dict[str, str]]) -> List[Stray
         for task in service.healthy if lasting_mounts(service.spec["TaskTemplate"]) else []:
             home = homes.get(str(task["Slot"]), task["NodeID"])
             is_deserted = has_data_per_slot(service) or len(service.on({home})) < list(homes.values()).count(home)
-            if home != task["NodeID"] and is_deserted and home in rule.nodes and is_allowed_on(service, rule.nodes[home]):
+            if (
+                home != task["NodeID"]
+                and is_deserted
+                and home in rule.nodes
+                and is_allowed_on(service, rule.nodes[home])
+            ):
                 found.append(Stray(service, task["NodeID"], home, seconds_of(task["CreatedAt"]), task))
     return found
 
@@ -145,22 +188,41 @@ class Words:
     def of_stray(self, stray: Stray) -> JsonObject:
         name, several = stray.service.name, stray.service.wanted > 1
         message = "%s%s started empty on %s at %s; its data is on %s" % (
-            "a replica of " if several else "", name, self.name(stray.node), in_utc(stray.since), self.name(stray.home))
+            "a replica of " if several else "",
+            name,
+            self.name(stray.node),
+            in_utc(stray.since),
+            self.name(stray.home),
+        )
         keep = "clusterctl workload start-empty " + name if several else self.pin(stray.service, stray.node)
-        return {"message": message, "command": "clusterctl workload pin " + name if several else self.pin(stray.service, stray.home),
-                "otherwise": "to keep the new copy instead, run " + keep}
+        return {
+            "message": message,
+            "command": "clusterctl workload pin " + name if several else self.pin(stray.service, stray.home),
+            "otherwise": "to keep the new copy instead, run " + keep,
+        }
 
     def of_loss(self, loss: Loss) -> JsonObject:
         name, node = loss.service.name, self.name(loss.node)
         if loss.service.on({loss.node}):
-            return {"message": "%s started empty on %s, where its volume %s was found to be new at %s"
-                               % (name, node, loss.volume, in_utc(loss.since)),
-                    "first": "restore its data from a backup, unless it may go on as it is", "command": self.pin(loss.service, loss.node)}
+            return {
+                "message": "%s started empty on %s, where its volume %s was found to be new at %s"
+                % (name, node, loss.volume, in_utc(loss.since)),
+                "first": "restore its data from a backup, unless it may go on as it is",
+                "command": self.pin(loss.service, loss.node),
+            }
         message = "%s stays down, because its volume %s on %s is gone, empty or new" % (name, loss.volume, node)
         empty = "to start it without its data, run clusterctl workload start-empty " + name
         if self.rule.seen(loss.node, "volume", loss.volume).get("empty", True):
-            return {"message": message, "first": "if it has a backup, run clusterctl workload restore %s --to %s" % (name, node), "otherwise": empty}
-        return {"message": message, "first": "make sure that the volume has the right data", "command": self.pin(loss.service, loss.node)}
+            return {
+                "message": message,
+                "first": "if it has a backup, run clusterctl workload restore %s --to %s" % (name, node),
+                "otherwise": empty,
+            }
+        return {
+            "message": message,
+            "first": "make sure that the volume has the right data",
+            "command": self.pin(loss.service, loss.node),
+        }
 
 
 def as_warning(code: str, words: JsonObject) -> JsonObject:
@@ -171,8 +233,12 @@ def as_warning(code: str, words: JsonObject) -> JsonObject:
 def as_warnings(rule: DataRule, left: List[Stray], lost: List[Loss]) -> List[JsonObject]:
     """Returns one for each service."""
     words = Words(rule)
-    return list({**{one.service.name: as_warning("left_data", words.of_stray(one)) for one in left},
-                 **{one.service.name: as_warning("volume_lost", words.of_loss(one)) for one in lost}}.values())
+    return list(
+        {
+            **{one.service.name: as_warning("left_data", words.of_stray(one)) for one in left},
+            **{one.service.name: as_warning("volume_lost", words.of_loss(one)) for one in lost},
+        }.values()
+    )
 
 
 def check_batch(rule: DataRule, began: float, before: Dict[str, Dict[str, str]]) -> List[JsonObject]:
@@ -183,15 +249,30 @@ def check_batch(rule: DataRule, began: float, before: Dict[str, Dict[str, str]])
 
 def check_return(rule: DataRule, back: Dict[str, Absence]) -> List[JsonObject]:
     """Returns a warning for each service that has left or lost its data on these nodes while they were away."""
-    return as_warnings(rule, [one for one in strays(rule) if one.home in back and seconds_of(one.task["CreatedAt"]) >= back[one.home].since],
-                       [one for one in losses(rule) if one.node in back and one.since >= back[one.node].since])
+    return as_warnings(
+        rule,
+        [one for one in strays(rule) if one.home in back and seconds_of(one.task["CreatedAt"]) >= back[one.home].since],
+        [one for one in losses(rule) if one.node in back and one.since >= back[one.node].since],
+    )
 
 
 def unguarded_losses(rule: DataRule, node: str) -> str:
-    """Returns why the node must take no tasks, or "". A guard cannot stand in place of a new volume that has content."""
-    found = [one for one in losses(rule) if one.node == node and "guard" not in rule.seen(node, "volume", one.volume)
-             and not rule.seen(node, "volume", one.volume).get("empty", True) and not one.service.on({node})]
+    """Returns why the node must take no tasks, or "". A guard cannot stand in place of a new volume that has
+    content.
+    """
+    found = [
+        one
+        for one in losses(rule)
+        if one.node == node
+        and "guard" not in rule.seen(node, "volume", one.volume)
+        and not rule.seen(node, "volume", one.volume).get("empty", True)
+        and not one.service.on({node})
+    ]
     if not found:
         return ""
     return "the volume %s on %s is not the one that %s had before the work; if it has the right data, run %s" % (
-        listing([one.volume for one in found]), rule.name_of(node), found[0].service.name, Words(rule).pin(found[0].service, node))
+        listing([one.volume for one in found]),
+        rule.name_of(node),
+        found[0].service.name,
+        Words(rule).pin(found[0].service, node),
+    )

@@ -22,6 +22,7 @@ ALL = "*"  # It stands for a long list of members.
 
 class Home(NamedTuple):
     """A node that has the data of a volume."""
+
     name: str  # its host name
     born: int = 0  # when the volume was created there, or 0 if that has not been seen
     filled: bool = False  # The volume has been seen with files that outlast a task.
@@ -42,6 +43,7 @@ class Volume(NamedTuple):
 
 class Absence(NamedTuple):
     """A node with data is out of service or down. What happens to its volumes meanwhile is not their owner's wish."""
+
     since: int
     until: int = 0  # For so long it counts as absent even if it seems to be in service.
 
@@ -65,6 +67,7 @@ def encoded(value: Any) -> Any:
 
 def decoded(text: str) -> VolumeMap:
     """A map that cannot be read counts as empty, and the next survey of the nodes replaces it."""
+
     def known(kind: Any, fields: JsonObject) -> Any:
         return kind(**{key: one for key, one in fields.items() if key in kind._fields})
 
@@ -107,11 +110,15 @@ def change_map(engine: Any, change: Callable[[VolumeMap], VolumeMap]) -> bool:
         labels = {LABEL: json.dumps(dict(encoded(new._replace(exists=False)), v=1), separators=(",", ":"))}
         try:
             if not config:
-                engine.post("/configs/create",
-                            {"Name": NAME, "Labels": labels, "Data": base64.b64encode(EXPLANATION).decode()})
+                engine.post(
+                    "/configs/create", {"Name": NAME, "Labels": labels, "Data": base64.b64encode(EXPLANATION).decode()}
+                )
             elif new.exists:
-                engine.post("/configs/%s/update" % config["ID"], dict(config["Spec"], Labels=labels),
-                            {"version": config["Version"]["Index"]})
+                engine.post(
+                    "/configs/%s/update" % config["ID"],
+                    dict(config["Spec"], Labels=labels),
+                    {"version": config["Version"]["Index"]},
+                )
             else:
                 engine.delete("/configs/" + config["ID"])
             return True
@@ -128,20 +135,28 @@ def remove_map(engine: Any) -> bool:
 def change_volumes(engine: Any, names: Iterable[str], change: Callable[[Volume], Volume]) -> None:
     """Leaves out the names that the map lacks."""
     chosen = set(names)
-    change_map(engine, lambda old: old._replace(
-        volumes={name: change(one) if name in chosen else one for name, one in old.volumes.items()}))
+    change_map(
+        engine,
+        lambda old: old._replace(
+            volumes={name: change(one) if name in chosen else one for name, one in old.volumes.items()}
+        ),
+    )
 
 
 def with_homes(volume: Volume, homes: Dict[str, Home], give_up: bool) -> Volume:
     """The former homes count as unguarded until a survey has seen their guards."""
     left = set(volume.homes) - set(homes)
-    return volume._replace(homes=homes, missing=sorted((set(volume.missing) | left) - set(homes)),
-                           blocked=sorted(set(volume.blocked) - set(homes)),
-                           former=sorted((set(volume.former) | (left if give_up else set())) - set(homes)))
+    return volume._replace(
+        homes=homes,
+        missing=sorted((set(volume.missing) | left) - set(homes)),
+        blocked=sorted(set(volume.blocked) - set(homes)),
+        former=sorted((set(volume.former) | (left if give_up else set())) - set(homes)),
+    )
 
 
 def move_home(engine: Any, volume_names: Iterable[str], source_id: str, target_id: str, target_name: str) -> None:
     """Notes that a move has made the target's copy the true one. It can be repeated."""
+
     def moved(volume: Volume) -> Volume:
         others = {node: home for node, home in volume.homes.items() if node != source_id}
         return with_homes(volume, {target_id: Home(target_name), **others}, False)
@@ -151,16 +166,24 @@ def move_home(engine: Any, volume_names: Iterable[str], source_id: str, target_i
 
 def begin_absence(engine: Any, node_ids: Iterable[str], storage: Dict[str, JsonObject], seconds: int = 0) -> None:
     """Notes what the volumes of these nodes are like before the work. `storage` is what the nodes have just said."""
+
     def as_seen(name: str, node: str, home: Home) -> Home:
         seen = (storage.get(node, {}).get("volumes") or {}).get(name) or {}
         return home._replace(born=seen["born"], filled=seen.get("filled", False)) if seen.get("born") else home
 
     def change(old: VolumeMap) -> VolumeMap:
         now, due = int(time.time()), set(node_ids) & {node for one in old.volumes.values() for node in one.homes}
-        volumes = {name: one._replace(homes={node: as_seen(name, node, home)
-                                             if node in due and node not in old.absent and not home.lost else home
-                                             for node, home in one.homes.items()})
-                   for name, one in old.volumes.items()}
+        volumes = {
+            name: one._replace(
+                homes={
+                    node: (
+                        as_seen(name, node, home) if node in due and node not in old.absent and not home.lost else home
+                    )
+                    for node, home in one.homes.items()
+                }
+            )
+            for name, one in old.volumes.items()
+        }
         absent = {node: old.absent.get(node, Absence(now)) for node in due}
         absent = {node: one._replace(until=now + seconds) if seconds else one for node, one in absent.items()}
         return old._replace(volumes=volumes, absent={**old.absent, **absent})
@@ -170,4 +193,6 @@ def begin_absence(engine: Any, node_ids: Iterable[str], storage: Dict[str, JsonO
 
 def end_absence(engine: Any, node_ids: Iterable[str]) -> None:
     back = set(node_ids)
-    change_map(engine, lambda old: old._replace(absent={key: one for key, one in old.absent.items() if key not in back}))
+    change_map(
+        engine, lambda old: old._replace(absent={key: one for key, one in old.absent.items() if key not in back})
+    )

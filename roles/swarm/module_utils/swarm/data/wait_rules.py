@@ -11,8 +11,17 @@ from typing import Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 from ansible.module_utils.swarm.base.nodes import is_open, labels_of
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.records import Wait
-from ansible.module_utils.swarm.base.service import (CHANGE_LABEL, DATA_LABEL, NO_PLACEMENT, JsonObject, Service, constraint_against,
-                                                data_constraint, record_of, seconds_of)
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    DATA_LABEL,
+    NO_PLACEMENT,
+    JsonObject,
+    Service,
+    constraint_against,
+    data_constraint,
+    record_of,
+    seconds_of,
+)
 from ansible.module_utils.swarm.base.temporary_changes import with_record
 from ansible.module_utils.swarm.data.rule import DataRule, consent_for, has_data_per_slot
 
@@ -23,6 +32,7 @@ Homes = Dict[int, str]  # the node of each slot
 
 class Step(NamedTuple):
     """Only these nodes are active until the service has `total` tasks."""
+
     nodes: Set[str]
     total: int
     most: int = 0  # the limit of tasks on a node; without it, the service is scaled to `total`
@@ -33,7 +43,7 @@ def marked_nodes(nodes: Iterable[JsonObject]) -> Dict[str, List[JsonObject]]:
     found: Dict[str, List[JsonObject]] = {}
     for node in nodes:
         for label in (one for one in labels_of(node) if one.startswith(DATA_LABEL)):
-            found.setdefault(label[len(DATA_LABEL):], []).append(node)
+            found.setdefault(label[len(DATA_LABEL) :], []).append(node)
     return found
 
 
@@ -76,36 +86,55 @@ def why_not_held(rule: DataRule, service: Service, absent: Set[str]) -> Optional
     if may_swap(rule, service, absent) and not can_wait_in_order(service, homes, absent):
         unused = set(homes.values()) - used_nodes(service) - absent
         late = sorted(rule.name_of(node) for node in unused if not is_open(rule.nodes.get(node)))
-        return {"why": "each replica has data of its own, and swarm may swap two that wait",
-                "cure": "bring back %s first" % listing(late) if late else "take its nodes one at a time"}
+        return {
+            "why": "each replica has data of its own, and swarm may swap two that wait",
+            "cure": "bring back %s first" % listing(late) if late else "take its nodes one at a time",
+        }
     if service.wait or not needs_constraint(rule, service, absent):
         return None
     if service.label(CHANGE_LABEL) == "false":
-        return {"why": "its label %s=false forbids the change with which it would wait" % CHANGE_LABEL,
-                "cure": "pin it to its node, or remove that label"}
+        return {
+            "why": "its label %s=false forbids the change with which it would wait" % CHANGE_LABEL,
+            "cure": "pin it to its node, or remove that label",
+        }
     if service.lacks_placement and not service.may_lose_history(False):
-        return {"why": "it needs a constraint to wait, but " + NO_PLACEMENT,
-                "cure": "pin it to its node in the program that has created it"}
+        return {
+            "why": "it needs a constraint to wait, but " + NO_PLACEMENT,
+            "cure": "pin it to its node in the program that has created it",
+        }
     if any(task["NodeID"] not in absent for task in service.outdated(service.healthy)) and not service.updating:
-        return {"why": "the constraint with which it would wait would continue its unfinished update",
-                "cure": "finish or roll back that update"}
+        return {
+            "why": "the constraint with which it would wait would continue its unfinished update",
+            "cure": "finish or roll back that update",
+        }
     return None
 
 
 def refusal(service: Service, obstacle: JsonObject) -> Tuple[str, str]:
     """Returns the message and the hint."""
-    return ("%s would start without its data, because %s" % (service.name, obstacle["why"]),
-            "%s; %s" % (obstacle["cure"], consent_for(service)))
+    return (
+        "%s would start without its data, because %s" % (service.name, obstacle["why"]),
+        "%s; %s" % (obstacle["cure"], consent_for(service)),
+    )
 
 
 def crowded_services(rule: DataRule) -> List[Service]:
     """Returns those that were scaled up behind guards. All their tasks would end up on the one copy when it is back."""
-    return [service for service in rule.services if not service.wait and not why_not_held(rule, service, set())
-            and any(rule.is_crowded(use, set(volume.homes)) and not service.on(set(volume.homes))
-                    for use, volume in rule.mapped(service))]
+    return [
+        service
+        for service in rule.services
+        if not service.wait
+        and not why_not_held(rule, service, set())
+        and any(
+            rule.is_crowded(use, set(volume.homes)) and not service.on(set(volume.homes))
+            for use, volume in rule.mapped(service)
+        )
+    ]
 
 
-def waiting_spec(service: Service, wait: Wait, most: int = 0, replicas: Optional[int] = None, parallelism: int = 0) -> JsonObject:
+def waiting_spec(
+    service: Service, wait: Wait, most: int = 0, replicas: Optional[int] = None, parallelism: int = 0
+) -> JsonObject:
     """`most` limits the tasks on a node, and `parallelism` replaces the owner's settings for updates.
 
     With start-first, swarm would give a waiting slot a second task at the next update.
@@ -119,8 +148,11 @@ def waiting_spec(service: Service, wait: Wait, most: int = 0, replicas: Optional
     if replicas is not None:
         record["replicas"], spec["Mode"]["Replicated"]["Replicas"] = [service.wanted, replicas], replicas
     if parallelism or at(spec, "UpdateConfig.Order") == "start-first":
-        ours = {"Parallelism": parallelism, "FailureAction": "pause", "Monitor": 5 * 10 ** 9, "MaxFailureRatio": 0}
-        record["update"] = [spec.get("UpdateConfig"), dict(ours if parallelism else spec["UpdateConfig"], Order="stop-first")]
+        ours = {"Parallelism": parallelism, "FailureAction": "pause", "Monitor": 5 * 10**9, "MaxFailureRatio": 0}
+        record["update"] = [
+            spec.get("UpdateConfig"),
+            dict(ours if parallelism else spec["UpdateConfig"], Order="stop-first"),
+        ]
         spec["UpdateConfig"] = record["update"][1]
     return with_record(spec, service.spec, record)
 
@@ -160,21 +192,31 @@ def steps_home(rule: DataRule, service: Service) -> List[Step]:
     counts = collections.Counter(homes.values())
     if not all(is_open(rule.nodes.get(node)) for node in counts) or all(task.get("NodeID") for task in service.current):
         return []
-    return [Step({node for node in counts if counts[node] >= most}, sum(min(one, most) for one in counts.values()), most)
-            for most in sorted(set(counts.values()))[1:]]
+    return [
+        Step({node for node in counts if counts[node] >= most}, sum(min(one, most) for one in counts.values()), most)
+        for most in sorted(set(counts.values()))[1:]
+    ]
 
 
 def is_starting(rule: DataRule, service: Service, waited: float) -> bool:
     homes = rule.homes(service)
     if any(task["NodeID"] not in homes.values() for task in service.healthy):
         return True
-    slots = [slot for slot in service.empty_slots().values()
-             if is_open(rule.nodes.get(homes.get(slot[0]["Slot"], ""))) and not service.rests(slot)]
-    return not is_at_home(service, homes) and any(waited < SCHEDULER_PATIENCE or not service.is_hopeless(one) for one in slots)
+    slots = [
+        slot
+        for slot in service.empty_slots().values()
+        if is_open(rule.nodes.get(homes.get(slot[0]["Slot"], ""))) and not service.rests(slot)
+    ]
+    return not is_at_home(service, homes) and any(
+        waited < SCHEDULER_PATIENCE or not service.is_hopeless(one) for one in slots
+    )
 
 
 def is_at_home(service: Service, homes: Homes) -> bool:
-    """Returns True if a steady task runs for each slot of the wait. Slots that share their data stand in for each other."""
+    """Returns True if a steady task runs for each slot of the wait.
+
+    Slots that share their data stand in for each other.
+    """
     tasks = [task for task in service.healthy if service.is_steady(task)]
     tasks += [slot[-1] for slot in service.slots().values() if service.rests(slot)]
     running = {task["Slot"] for task in tasks if task.get("NodeID") in homes.values()}

@@ -14,8 +14,19 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.nodes import TRIES, comes_true, is_open, labels_of
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing
 from ansible.module_utils.swarm.base.records import Wait
-from ansible.module_utils.swarm.base.service import (AFTER_FAILURE, CHANGE_LABEL, DATA_LABEL, LONGEST_WATCH, RECORD_LABEL, JsonObject,
-                                                Service, idle_nodes, jobs_of, services_of, wait_of)
+from ansible.module_utils.swarm.base.service import (
+    AFTER_FAILURE,
+    CHANGE_LABEL,
+    DATA_LABEL,
+    LONGEST_WATCH,
+    RECORD_LABEL,
+    JsonObject,
+    Service,
+    idle_nodes,
+    jobs_of,
+    services_of,
+    wait_of,
+)
 from ansible.module_utils.swarm.base.temporary_changes import Changes
 from ansible.module_utils.swarm.data.leading import Leader
 from ansible.module_utils.swarm.data.move_record import moving_services
@@ -23,10 +34,27 @@ from ansible.module_utils.swarm.data.reservation import are_placed_at_home, is_r
 from ansible.module_utils.swarm.data.rule import DataRule, is_allowed_on
 from ansible.module_utils.swarm.data.strays import strays
 from ansible.module_utils.swarm.data.volume_map import begin_absence, read_map
-from ansible.module_utils.swarm.data.wait_rules import (SCHEDULER_PATIENCE, Homes, Step, crowded_services, has_older_pending_task,
-                                                   is_loosened, is_over, is_starting, later_homes, limit_per_node,
-                                                   marked_nodes, may_swap, needs_constraint, refusal, steps_home, used_nodes,
-                                                   waiting_spec, why_not_held, with_new_placement)
+from ansible.module_utils.swarm.data.wait_rules import (
+    SCHEDULER_PATIENCE,
+    Homes,
+    Step,
+    crowded_services,
+    has_older_pending_task,
+    is_loosened,
+    is_over,
+    is_starting,
+    later_homes,
+    limit_per_node,
+    marked_nodes,
+    may_swap,
+    needs_constraint,
+    refusal,
+    steps_home,
+    used_nodes,
+    waiting_spec,
+    why_not_held,
+    with_new_placement,
+)
 
 MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 FORGOTTEN_SECONDS = 3  # The scheduler takes about one for a task that it has not forgotten.
@@ -35,15 +63,23 @@ FORGOTTEN_SECONDS = 3  # The scheduler takes about one for a task that it has no
 def may_be_concerned(service: JsonObject) -> bool:
     """A service with a limit of restarts may use that up while another one waits."""
     template = at(service, "Spec.TaskTemplate")
-    return bool(lasting_mounts(template) or at(template, "RestartPolicy.MaxAttempts")
-                or RECORD_LABEL in (at(service, "Spec.Labels") or {}))
+    return bool(
+        lasting_mounts(template)
+        or at(template, "RestartPolicy.MaxAttempts")
+        or RECORD_LABEL in (at(service, "Spec.Labels") or {})
+    )
 
 
 class Waits(Changes):
     """`storage` and `leave_data` are those of the DataRule."""
 
-    def __init__(self, engine: Any, changes: List[str], storage: Optional[Dict[str, JsonObject]] = None,
-                 leave_data: Iterable[str] = ()) -> None:
+    def __init__(
+        self,
+        engine: Any,
+        changes: List[str],
+        storage: Optional[Dict[str, JsonObject]] = None,
+        leave_data: Iterable[str] = (),
+    ) -> None:
         super().__init__(engine, changes)
         self.storage, self.leave_data = storage, leave_data
         self.moving: Set[str] = set()
@@ -59,11 +95,19 @@ class Waits(Changes):
                 raise
             tasks = self.engine.get("/tasks", timeout=60)
         nodes = self.engine.get("/nodes", timeout=20)
-        return DataRule(nodes, services_of(listed, tasks, idle_nodes(nodes)), self.storage, self.leave_data,
-                    jobs_of(listed, tasks), read_map(self.engine))
+        return DataRule(
+            nodes,
+            services_of(listed, tasks, idle_nodes(nodes)),
+            self.storage,
+            self.leave_data,
+            jobs_of(listed, tasks),
+            read_map(self.engine),
+        )
 
     def read_unmoved(self) -> DataRule:
-        """Leaves out the services whose data is being moved, because only that move knows which copy is the true one."""
+        """Leaves out the services whose data is being moved, because only that move knows which copy is the
+        true one.
+        """
         rule = self.read()
         ids = moving_services(self.engine) if rule.services or rule.jobs else set()
         self.moving = {service.name for service in rule.services + rule.jobs if service.id in ids} - rule.leave_data
@@ -81,8 +125,9 @@ class Waits(Changes):
             obstacle = obstacles[service.id]
             if obstacle and any(task.get("NodeID") in absent for task in service.current):
                 raise Problem("; ".join(refusal(service, obstacle)), "leaves_data")
-        return ([one for one in staying if not obstacles[one.id] and (one.wait or needs_constraint(rule, one, absent))]
-                + [one for one in rule.companions(staying) if not why_not_held(rule, one, absent)])
+        return [
+            one for one in staying if not obstacles[one.id] and (one.wait or needs_constraint(rule, one, absent))
+        ] + [one for one in rule.companions(staying) if not why_not_held(rule, one, absent)]
 
     def keep(self, absent: Set[str], seconds: int = 0) -> None:
         """Lets all services with data on these nodes wait for them. For `seconds`, only a run about them ends that."""
@@ -101,10 +146,15 @@ class Waits(Changes):
             self.hold(rule, service, rule.mapped_homes(service), set(rule.mapped_homes(service).values()))
 
     def hold(self, rule: DataRule, service: Service, homes: Homes, absent: Set[str], seconds: int = 0) -> None:
-        """The wait lasts until all slots run and the `absent` nodes are active. A former member is given by its name."""
+        """The wait lasts until all slots run and the `absent` nodes are active.
+
+        A former member is given by its name.
+        """
         self.mark(rule, service, set(homes.values()))
-        wait: Wait = {"waits": {str(slot): [node, rule.name_of(node)] for slot, node in homes.items()},
-                      "for": sorted(absent | set(service.wait.get("for", [])))}
+        wait: Wait = {
+            "waits": {str(slot): [node, rule.name_of(node)] for slot, node in homes.items()},
+            "for": sorted(absent | set(service.wait.get("for", []))),
+        }
         if seconds or "until" in service.wait:
             wait["until"] = int(time.time()) + seconds if seconds else service.wait["until"]
         numbered_in_order = sorted(homes) == list(range(1, len(homes) + 1))  # Scaling up from 0 gives only these slots.
@@ -121,12 +171,18 @@ class Waits(Changes):
     def warn_of_lost_rollback(self, name: str) -> None:
         """The services of one run share a warning."""
         if not any("services" in one for one in self.warnings):
-            self.warnings.append({"code": "rollback_lost", "services": [],
-                                  "hint": "to go back, deploy the former definition; a pinned service keeps it"})
+            self.warnings.append(
+                {
+                    "code": "rollback_lost",
+                    "services": [],
+                    "hint": "to go back, deploy the former definition; a pinned service keeps it",
+                }
+            )
         warning = next(one for one in self.warnings if "services" in one)
         warning["services"].append(name)
-        warning["message"] = ("these services have lost their rollback version to stay with their data: "
-                              + listing(warning["services"]))
+        warning["message"] = "these services have lost their rollback version to stay with their data: " + listing(
+            warning["services"]
+        )
 
     def mark(self, rule: DataRule, service: Service, homes: Set[str]) -> None:
         label = DATA_LABEL + service.name
@@ -135,8 +191,15 @@ class Waits(Changes):
                 self.nodes.require_changeable(node_id)
                 self.nodes.edit(node_id, {label: "true" if node_id in homes else None})
 
-    def rewrite(self, service: Service, wait: Wait, most: int = 0, replicas: Optional[int] = None, parallelism: int = 0,
-                times: int = 2) -> None:
+    def rewrite(
+        self,
+        service: Service,
+        wait: Wait,
+        most: int = 0,
+        replicas: Optional[int] = None,
+        parallelism: int = 0,
+        times: int = 2,
+    ) -> None:
         """Writes the definition, by default twice, so that docker service rollback does not end the wait."""
         self.use_newest_api()
         written = 0
@@ -146,8 +209,12 @@ class Waits(Changes):
             if not fresh or written == times:
                 return
             spec = waiting_spec(fresh, wait, most, replicas, parallelism)
-            written += self.write(fresh.raw, with_new_placement(fresh, spec, later_homes(wait, replicas) if replicas else ()))
-        raise Problem("the service %s keeps changing, so it cannot be kept on the nodes that have its data" % service.name)
+            written += self.write(
+                fresh.raw, with_new_placement(fresh, spec, later_homes(wait, replicas) if replicas else ())
+            )
+        raise Problem(
+            "the service %s keeps changing, so it cannot be kept on the nodes that have its data" % service.name
+        )
 
     def renew_old_waits(self) -> None:
         """An earlier release let a service wait after a shutdown by a constraint against each other node."""
@@ -156,7 +223,9 @@ class Waits(Changes):
         rule = self.read_unmoved()
         for service in (one for one in rule.services if "nodes" in one.record and one.missing()):
             homes = rule.homes(service)
-            is_kept_at_home = rule.stays(service, set(homes.values())) and not set(homes.values()) & set(service.record["nodes"])
+            is_kept_at_home = rule.stays(service, set(homes.values())) and not set(homes.values()) & set(
+                service.record["nodes"]
+            )
             if is_kept_at_home and not rule.is_guarded(service):
                 self.hold(rule, service, homes, set())
 
@@ -174,7 +243,11 @@ class Waits(Changes):
         return bool(Leader(self, self.read_unmoved).lead(rule or self.read_unmoved()))
 
     def settle(self, back: Iterable[str] = (), patience: float = 0, only_mapped: bool = False) -> List[Service]:
-        """Ends each wait that is over, and returns the others. The tasks of the nodes that are `back`, or else all, get time."""
+        """Ends each wait that is over, and returns the others.
+
+        The tasks of the nodes that are `back`, or else all, get time.
+        """
+
         def waiting(rule: DataRule) -> List[Service]:
             return [one for one in rule.services if one.wait and (not only_mapped or rule.mapped(one))]
 
@@ -182,10 +255,14 @@ class Waits(Changes):
         if any(map(is_reserving, rule.nodes.values())):
             comes_true(lambda: are_placed_at_home(self.read_unmoved(), set(back)), FORGOTTEN_SECONDS, pause=0.05)
             rule = self.read_unmoved()
-        if not only_mapped and [service for service in rule.services if self.renew_forgotten_tasks(rule, service, back)]:
+        if not only_mapped and [
+            service for service in rule.services if self.renew_forgotten_tasks(rule, service, back)
+        ]:
             rule = self.read_unmoved()
         for service in (one for one in waiting(rule) if not rule.may_leave(one) and rule.homes(one)):
-            self.mark(rule, service, set(rule.homes(service).values()))  # A machine that has joined anew lacks the label.
+            self.mark(
+                rule, service, set(rule.homes(service).values())
+            )  # A machine that has joined anew lacks the label.
             self.place_waiting_tasks(rule, service)
         self.nodes.unpause()
         self.lead(rule)
@@ -202,12 +279,19 @@ class Waits(Changes):
         return [service for service in waiting(rule) if service not in over]
 
     def renew_forgotten_tasks(self, rule: DataRule, service: Service, back: Set[str]) -> bool:
-        """Its owner may have updated the service during the wait, without a change of its tasks (see with_new_placement)."""
+        """Its owner may have updated the service during the wait, without a change of its tasks (see
+        with_new_placement).
+        """
         if not has_older_pending_task(service) or "replicas" in service.wait or service.label(CHANGE_LABEL) == "false":
             return False
         homes, used = rule.homes(service), [task["NodeID"] for task in service.current if task.get("NodeID")]
-        free = {node for node in set(homes.values()) - set(used)
-                if (service.wait or node in back) and is_open(rule.nodes.get(node)) and is_allowed_on(service, rule.nodes[node])}
+        free = {
+            node
+            for node in set(homes.values()) - set(used)
+            if (service.wait or node in back)
+            and is_open(rule.nodes.get(node))
+            and is_allowed_on(service, rule.nodes[node])
+        }
         if not rule.stays(service, free) or self.await_placed(service, len(used) + len(free), FORGOTTEN_SECONDS):
             return False
         self.hold(rule, service, homes, free)
@@ -244,7 +328,9 @@ class Waits(Changes):
 
     def place(self, service: Service, homes: Set[str], step: Step) -> bool:
         """Takes the step back and returns False if swarm has not placed the tasks."""
-        active = {one["ID"] for one in self.engine.get("/nodes", timeout=20) if at(one, "Spec.Availability") == "active"}
+        active = {
+            one["ID"] for one in self.engine.get("/nodes", timeout=20) if at(one, "Spec.Availability") == "active"
+        }
         options: JsonObject = {"most": step.most, "parallelism": len(homes)} if step.most else {"replicas": step.total}
         self.nodes.pause((homes - step.nodes) & active)
         self.nodes.unpause(step.nodes)

@@ -36,8 +36,14 @@ class Evacuation(Mover):
         nodes = self.nodes()
         hosts = self.hosts(nodes)
         leaving = set(hosts) - idle_nodes(nodes)
-        here = [task for task in self.tasks(node=sorted(leaving)) if task.get("ServiceID") and task.get("NodeID") in leaving]
-        services = self.services(nodes, {task["ServiceID"] for task in here if task["DesiredState"] in WANTED} | set(self.state.get("services", {})))
+        here = [
+            task for task in self.tasks(node=sorted(leaving)) if task.get("ServiceID") and task.get("NodeID") in leaving
+        ]
+        services = self.services(
+            nodes,
+            {task["ServiceID"] for task in here if task["DesiredState"] in WANTED}
+            | set(self.state.get("services", {})),
+        )
         if "slots" not in self.state:
             if self.awaits_jobs(nodes, {node: hosts[node] for node in leaving}, here, services):
                 return False
@@ -51,7 +57,9 @@ class Evacuation(Mover):
             self.note_progress()
         paused = {node["ID"] for node in nodes if at(node, "Spec.Availability") != "active"}
         # All nodes are paused first, so that no task moves to one that is drained next.
-        if leaving - paused and (unheld or (not self.params["abrupt"] and (len(leaving) > 1 or not self.is_empty_at_once(services, leaving)))):
+        if leaving - paused and (
+            unheld or (not self.params["abrupt"] and (len(leaving) > 1 or not self.is_empty_at_once(services, leaving)))
+        ):
             for node in sorted(leaving - paused):
                 self.set_spec(node, Availability="pause")
             return False
@@ -60,7 +68,9 @@ class Evacuation(Mover):
         moving = [one for one in services if one.replicated and self.has_limit(one)]
         self.steering = Steering(self, rule, [one for one in moving if one.on(leaving)], leaving)
         for service in moving:
-            self.refusal = self.refusal or why_rejected(rule, service, leaving, set(service.slots()) - set(self.known(service)["ill"]))
+            self.refusal = self.refusal or why_rejected(
+                rule, service, leaving, set(service.slots()) - set(self.known(service)["ill"])
+            )
         if self.refusal:
             return False
         rooms = {service.id: self.prepare(service, leaving, hosts) for service in services if self.has_limit(service)}
@@ -71,11 +81,22 @@ class Evacuation(Mover):
             end_steering(self)
         return not leaving and not any(service.record for service in services)
 
-    def awaits_jobs(self, nodes: List[JsonObject], hosts: Dict[str, str], here: List[JsonObject], services: List[Service]) -> bool:
-        """Returns True while a task runs on the hosts that will end by itself. They are paused, so that they get no further one."""
+    def awaits_jobs(
+        self, nodes: List[JsonObject], hosts: Dict[str, str], here: List[JsonObject], services: List[Service]
+    ) -> bool:
+        """Returns True while a task runs on the hosts that will end by itself.
+
+        They are paused, so that they get no further one.
+        """
         ids = sorted({task["ServiceID"] for task in here if task["DesiredState"] == "complete" and is_live(task)})
-        jobs = running_jobs(self.engine.get("/services", {"filters": json.dumps({"id": ids})}) if ids else [], here, services)
-        lines = ["job %s still runs on %s" % (name, hosts[node]) for name, places in sorted(jobs.items()) for node in sorted(set(places) & set(hosts))]
+        jobs = running_jobs(
+            self.engine.get("/services", {"filters": json.dumps({"id": ids})}) if ids else [], here, services
+        )
+        lines = [
+            "job %s still runs on %s" % (name, hosts[node])
+            for name, places in sorted(jobs.items())
+            for node in sorted(set(places) & set(hosts))
+        ]
         if lines:
             self.lines.update(dict.fromkeys(hosts.values(), lines))
             for node in (one for one in nodes if one["ID"] in hosts and at(one, "Spec.Availability") == "active"):
@@ -83,7 +104,10 @@ class Evacuation(Mover):
         return bool(lines)
 
     def note_data(self, rule: DataRule, leaving: Set[str]) -> bool:
-        """Notes which services wait for their node. Returns True if one lacks its constraint, which a deploy may wipe at any time."""
+        """Notes which services wait for their node.
+
+        Returns True if one lacks its constraint, which a deploy may wipe at any time.
+        """
         staying = [service for service in rule.services if rule.stays(service, leaving)]
         bound = [service for service in rule.services if service not in staying and unmet_need(rule, service, leaving)]
         for service in rule.services:
@@ -95,10 +119,16 @@ class Evacuation(Mover):
                 self.known(service).update({"ahead": True, "follows": True})
             elif service.replicated and any(other.on(leaving) and other.replicated for other in staying):
                 self.known(service)["ahead"] = True
-        return any(not service.wait and not rule.is_pinned(service) and not rule.is_guarded(service) for service in staying)
+        return any(
+            not service.wait and not rule.is_pinned(service) and not rule.is_guarded(service) for service in staying
+        )
 
     def has_limit(self, service: Service) -> bool:
-        stays = self.known(service).get("waits") or service.is_periodic or (service.id in self.params["stranded"] and not service.may_overlap)
+        stays = (
+            self.known(service).get("waits")
+            or service.is_periodic
+            or (service.id in self.params["stranded"] and not service.may_overlap)
+        )
         return not self.params["abrupt"] and not stays
 
     def known(self, service: Service) -> Watched:
@@ -106,16 +136,27 @@ class Evacuation(Mover):
 
     def way(self, service: Service, leaving: Set[str], excused: int) -> Way:
         known = self.known(service)
-        return way_of(service, leaving, excused, self.params["change_services"], tuple(known["closed"]), known.get("ahead", False))
+        return way_of(
+            service, leaving, excused, self.params["change_services"], tuple(known["closed"]), known.get("ahead", False)
+        )
 
     def watch(self, service: Service, leaving: Set[str], hosts: Dict[str, str]) -> None:
         """Notes how the service was before the drain, and when it has no task."""
         if service.id not in self.state.setdefault("services", {}):
             slots = service.slots()
-            ill = sorted(set(service.empty_slots()) | {slot for slot, tasks in slots.items() if service.keeps_failing(tasks) or service.is_periodic})
+            ill = sorted(
+                set(service.empty_slots())
+                | {slot for slot, tasks in slots.items() if service.keeps_failing(tasks) or service.is_periodic}
+            )
             self.state["services"][service.id] = {
-                "name": service.name, "ill": ill, "gap": max(0, service.missing() - len(service.empty_slots())), "closed": [], "changes": 0,
-                "ran": 0 if service.is_periodic else len(service.healthy), "hosts": sorted({hosts[task["NodeID"]] for task in service.on(leaving)})}
+                "name": service.name,
+                "ill": ill,
+                "gap": max(0, service.missing() - len(service.empty_slots())),
+                "closed": [],
+                "changes": 0,
+                "ran": 0 if service.is_periodic else len(service.healthy),
+                "hosts": sorted({hosts[task["NodeID"]] for task in service.on(leaving)}),
+            }
         known = self.known(service)
         if known["ran"] and service.wanted and not service.healthy:
             known.setdefault("down", time.time())
@@ -126,8 +167,11 @@ class Evacuation(Mover):
         """Returns the empty slots that the drain does not wait for."""
         known, late = self.known(service), time.time() - self.state["began"] > START_PATIENCE
         accepted = self.params["accept_downtime"] or self.params["stranded"]
-        return {slot for slot, tasks in service.empty_slots().items()
-                if (slot in known["ill"] and (late or service.is_hopeless(tasks))) or (accepted and has_no_node(tasks[-1]))}
+        return {
+            slot
+            for slot, tasks in service.empty_slots().items()
+            if (slot in known["ill"] and (late or service.is_hopeless(tasks))) or (accepted and has_no_node(tasks[-1]))
+        }
 
     def excused(self, service: Service) -> int:
         return min(service.missing(), len(self.excused_slots(service)) + int(self.known(service)["gap"]))
@@ -142,13 +186,22 @@ class Evacuation(Mover):
 
     def is_empty_at_once(self, services: List[Service], leaving: Set[str]) -> bool:
         """Returns True if a plain drain keeps all limits."""
-        return all(not service.missing() and not service.updating and
-                   (not service.replicated or self.way(service, leaving, 0).name not in (CHANGE, STOP))
-                   for service in services if self.has_limit(service))
+        return all(
+            not service.missing()
+            and not service.updating
+            and (not service.replicated or self.way(service, leaving, 0).name not in (CHANGE, STOP))
+            for service in services
+            if self.has_limit(service)
+        )
 
     def wait_on(self, service: Service, hosts: List[str], more: List[str]) -> None:
         excused = self.excused_slots(service)
-        lines = lines_about_missing(service, {slot: tasks for slot, tasks in service.empty_slots().items() if slot not in excused}) + more
+        lines = (
+            lines_about_missing(
+                service, {slot: tasks for slot, tasks in service.empty_slots().items() if slot not in excused}
+            )
+            + more
+        )
         for host in hosts:
             self.lines.setdefault(host, []).extend(lines)
 
@@ -157,9 +210,15 @@ class Evacuation(Mover):
         known, excused = self.known(service), self.excused(service)
         short = service.missing() - excused
         if not service.replicated:  # A global service only has to keep one task.
-            return 0 if short and not set(map(service.slot, service.healthy)) - set(map(service.slot, service.on(leaving))) else len(service.healthy)
+            return (
+                0
+                if short and not set(map(service.slot, service.healthy)) - set(map(service.slot, service.on(leaving)))
+                else len(service.healthy)
+            )
         if service.record or known.get("changed"):
-            self.follow_change(service, excused, [hosts[node] for node in service.record.get("nodes", []) if node in hosts])
+            self.follow_change(
+                service, excused, [hosts[node] for node in service.record.get("nodes", []) if node in hosts]
+            )
             return 0
         if not service.on(leaving) or self.is_being_updated(service):
             return 0
@@ -186,10 +245,13 @@ class Evacuation(Mover):
     def stop_some(self, service: Service, leaving: Set[str], hosts: Dict[str, str], room: int, short: int) -> None:
         known = self.known(service)
         if STOP in known["closed"]:  # Only a service that may overlap has no other way.
-            self.refusal = "not drained, because two tasks of %s might write its data at once; repair SSH and Docker on its node" % service.name
+            self.refusal = (
+                "not drained, because two tasks of %s might write its data at once; repair SSH and Docker on its node"
+                % service.name
+            )
             return
         left = 0 if known.get("ahead") or service.may_overlap else room
-        tasks = [task for node in sorted(leaving) for task in service.on({node})[left:]][:max(0, room - short)]
+        tasks = [task for node in sorted(leaving) for task in service.on({node})[left:]][: max(0, room - short)]
         if tasks and self.ask_to_stop(service, tasks, hosts):
             self.steering.before_moving([service])
             known["taken"] = time.time()
@@ -199,17 +261,24 @@ class Evacuation(Mover):
     def is_on_its_way(self, service: Service, node: str) -> bool:
         """Returns True while the drain has to wait for a task that has left ahead of it."""
         known = self.known(service)
-        if service.may_overlap and any(task.get("NodeID") == node and task["ID"] in service.away for task in service.current):
+        if service.may_overlap and any(
+            task.get("NodeID") == node and task["ID"] in service.away for task in service.current
+        ):
             return True
         return bool(known.get("ahead") and self.has_limit(service) and service.missing() > self.excused(service))
 
     def room_for_all(self, service: Service, way: Way, count: int) -> int:
-        """The plan has relied on stopping the containers one by one, so nobody has agreed that the service goes down."""
+        """The plan has relied on stopping the containers one by one, so nobody has agreed that the service goes
+        down.
+        """
         accepted = self.params["accept_downtime"] or service.label(DOWNTIME_LABEL) == "true"
         if STOP not in self.known(service)["closed"] or count < len(service.healthy) or accepted:
             return count
-        self.refusal = ("not drained, because all replicas of %s would stop at once: their containers could not be stopped one by one; "
-                        "repair SSH and Docker on their node, or pass --accept-downtime, or %s" % (service.name, setting_for(service, way)))
+        self.refusal = (
+            "not drained, because all replicas of %s would stop at once: their containers could not be stopped one by"
+            " one; repair SSH and Docker on their node, or pass --accept-downtime, or %s"
+            % (service.name, setting_for(service, way))
+        )
         return 0
 
     def is_late(self) -> bool:
@@ -217,33 +286,52 @@ class Evacuation(Mover):
 
     def follow_change(self, service: Service, excused: int, hosts: List[str]) -> None:
         """Swarm pauses the change when a new task fails. It is made again once the service is whole."""
-        paused = service.update_state == "paused" and service.missing() <= excused and len(service.current) <= service.wanted
+        paused = (
+            service.update_state == "paused" and service.missing() <= excused and len(service.current) <= service.wanted
+        )
         recovered = service.update_state == "paused" and len(service.healthy) == len(service.current)
         if not service.record or has_had_its_effect(service, excused) or paused or recovered:
             self.changer.undo(service.id)
             self.known(service)["changed"] = False
             return
         healthy = {task["ID"] for task in service.healthy}
-        beside = {service.slot(task) for task in service.current if task["ID"] not in healthy} - set(service.empty_slots())
-        starting = lines_about_missing(service, {slot: tasks for slot, tasks in service.slots().items() if slot in beside})
+        beside = {service.slot(task) for task in service.current if task["ID"] not in healthy} - set(
+            service.empty_slots()
+        )
+        starting = lines_about_missing(
+            service, {slot: tasks for slot, tasks in service.slots().items() if slot in beside}
+        )
         self.wait_on(service, hosts, starting)
 
     def drain_if_ready(self, node: str, host: str, services: List[Service], rooms: Dict[str, int]) -> bool:
         taken = [service for service in services if service.on({node})]
         blocking = [service for service in taken if service.id in rooms and len(service.on({node})) > rooms[service.id]]
         for service in blocking:
-            turn = ["service %s: task %s still runs on %s, and waits for %s" % (
-                service.name, "%s.%s" % (service.name, task["Slot"]) if task.get("Slot") else service.name, host,
-                "the service's update" if service.updating and not service.record else "its turn") for task in service.on({node})]
+            turn = [
+                "service %s: task %s still runs on %s, and waits for %s"
+                % (
+                    service.name,
+                    "%s.%s" % (service.name, task["Slot"]) if task.get("Slot") else service.name,
+                    host,
+                    "the service's update" if service.updating and not service.record else "its turn",
+                )
+                for task in service.on({node})
+            ]
             if service.record:
                 self.lines.setdefault(host, []).extend(turn)
             else:
                 self.wait_on(service, [host], turn)
-        ahead = [service for service in services if service not in blocking and not service.record and self.is_on_its_way(service, node)]
+        ahead = [
+            service
+            for service in services
+            if service not in blocking and not service.record and self.is_on_its_way(service, node)
+        ]
         for service in ahead:
             self.wait_on(service, [host], [])
         moving = bool(self.stops or self.tune) or any(self.known(service).get("changed") for service in services)
-        if moving and any(self.known(service).get("waits") for service in taken):  # Tasks are still leaving another node of the batch.
+        if moving and any(
+            self.known(service).get("waits") for service in taken
+        ):  # Tasks are still leaving another node of the batch.
             return False
         if blocking or ahead or any(node in service.record.get("nodes", []) for service in services):
             return False
@@ -260,9 +348,15 @@ class Evacuation(Mover):
         return True
 
     def drain(self, node: str, taken: List[Service], is_last: bool) -> None:
-        """Before a short restart the other nodes are paused, as soon as the tasks that leave with the drain have their places."""
+        """Before a short restart the other nodes are paused, as soon as the tasks that leave with the drain have their
+        places.
+        """
         waiting = [service for service in taken if self.known(service).get("waits")]
-        moving = [service for service in taken if service.replicated and service not in waiting and service.id not in self.params["stranded"]]
+        moving = [
+            service
+            for service in taken
+            if service.replicated and service not in waiting and service.id not in self.params["stranded"]
+        ]
         reserves = is_last and waiting and self.params.get("returns_soon")
         if reserves and not moving and "steered" not in self.state:
             self.reserve(node, waiting)
@@ -274,15 +368,29 @@ class Evacuation(Mover):
                 self.reserve(node, waiting)
 
     def have_new_places(self, moving: List[Service], node: str) -> bool:
-        return all(len(one.current) >= one.wanted and all(task.get("NodeID") not in (None, "", node) for task in one.current)
-                   for one in self.services(self.nodes(), {service.id for service in moving}))
+        return all(
+            len(one.current) >= one.wanted and all(task.get("NodeID") not in (None, "", node) for task in one.current)
+            for one in self.services(self.nodes(), {service.id for service in moving})
+        )
 
     def reserve(self, node: str, waiting: List[Service]) -> None:
-        reserve(self.changer.nodes, places_of_strays(self.steering.rule, self.nodes(), waiting, node), self.params["socket"])
+        reserve(
+            self.changer.nodes, places_of_strays(self.steering.rule, self.nodes(), waiting, node), self.params["socket"]
+        )
 
     def give_up(self) -> JsonObject:
         if self.refusal:
-            return {"blocked": dict.fromkeys(self.lines or [one["name"] for one in self.params["members"]], self.refusal)}
-        return {"blocked": {host: "not drained after %d s: %s" % (self.params["wait"], in_one_line(lines or ["its tasks have not moved"]))
-                            for host, lines in self.lines.items()} or
-                           {one["name"]: "not drained after %d s: its tasks have not moved" % self.params["wait"] for one in self.params["members"]}}
+            return {
+                "blocked": dict.fromkeys(self.lines or [one["name"] for one in self.params["members"]], self.refusal)
+            }
+        return {
+            "blocked": {
+                host: "not drained after %d s: %s"
+                % (self.params["wait"], in_one_line(lines or ["its tasks have not moved"]))
+                for host, lines in self.lines.items()
+            }
+            or {
+                one["name"]: "not drained after %d s: its tasks have not moved" % self.params["wait"]
+                for one in self.params["members"]
+            }
+        }

@@ -37,7 +37,11 @@ class Rebalance(Mover):
         result = self.work()
         moved = ["%s of %s" % (counted(number), name) for name, number in sorted(self.state.get("moved", {}).items())]
         if result.get("done"):
-            result["notices"] = [{"code": "rebalanced", "message": "the rebalance has moved " + listing(moved), "hint": ""}] if moved else []
+            result["notices"] = (
+                [{"code": "rebalanced", "message": "the rebalance has moved " + listing(moved), "hint": ""}]
+                if moved
+                else []
+            )
         return result
 
     def undo(self) -> JsonObject:
@@ -55,11 +59,25 @@ class Rebalance(Mover):
             return {"prediction": {"v": 1, "error": str(error)}}
         names = {node["ID"]: at(node, "Description.Hostname") for node in nodes}
         counts = collections.Counter((move.service.name, names[move.task["NodeID"]], names[move.to]) for move in moves)
-        told = [{"code": "move", "message": "%s of %s from %s to %s" % (counted(number), *key)} for key, number in sorted(counts.items())]
-        losing = sorted({move.service.name for move in moves if move.way in (CHANGE, SCALE) and move.service.loses_rollback_unasked()})
+        told = [
+            {"code": "move", "message": "%s of %s from %s to %s" % (counted(number), *key)}
+            for key, number in sorted(counts.items())
+        ]
+        losing = sorted(
+            {
+                move.service.name
+                for move in moves
+                if move.way in (CHANGE, SCALE) and move.service.loses_rollback_unasked()
+            }
+        )
         if losing:
-            told.append({"code": "loses_rollback", "message": "the rebalance overwrites the target of docker service rollback for " + listing(losing),
-                         "hint": "to keep that target, leave out --change-services"})
+            told.append(
+                {
+                    "code": "loses_rollback",
+                    "message": "the rebalance overwrites the target of docker service rollback for " + listing(losing),
+                    "hint": "to keep that target, leave out --change-services",
+                }
+            )
         return {"prediction": {"v": 1, "findings": told + findings}}
 
     def plan(self, nodes: List[JsonObject], reachable: Set[str]) -> Tuple[List[Move], List[JsonObject]]:
@@ -70,9 +88,19 @@ class Rebalance(Mover):
         to = {node for node, host in hosts.items() if host in self.params["to"]} if self.params["to"] else None
         given_up = set(self.state.get("given_up", []))
         spread = Spread(nodes, services)
-        moves = spread.moves({service.name for service in services if names is None or service.name in names} - given_up, to, reachable,
-                             self.params["change_services"])
-        strangers = [{"code": "no_such_workload", "message": "the swarm has no service " + listing(unknown), "hint": "clusterctl workload ls lists them"}]
+        moves = spread.moves(
+            {service.name for service in services if names is None or service.name in names} - given_up,
+            to,
+            reachable,
+            self.params["change_services"],
+        )
+        strangers = [
+            {
+                "code": "no_such_workload",
+                "message": "the swarm has no service " + listing(unknown),
+                "hint": "clusterctl workload ls lists them",
+            }
+        ]
         return moves, spread.findings + (strangers if unknown and to is None else [])
 
     def step(self) -> bool:
@@ -88,21 +116,26 @@ class Rebalance(Mover):
             return False
         moves, findings = self.plan(nodes, set(hosts))
         self.state["findings"] = findings
-        # No service moves more tasks than the first plan has named, so the work ends even if the scheduler chooses other nodes.
+        # No service moves more tasks than the first plan has named, so the work ends even if the scheduler chooses
+        # other nodes.
         planned = self.state.setdefault("planned", dict(collections.Counter(move.service.id for move in moves)))
         by_service: Dict[str, List[Move]] = {}
         for move in moves:
             by_service.setdefault(move.service.id, []).append(move)
-        due = [some[:planned[key]] for key, some in by_service.items() if planned.get(key)]
+        due = [some[: planned[key]] for key, some in by_service.items() if planned.get(key)]
         for some in due:
             self.begin(some, hosts)
         return not due
 
     def begin(self, moves: List[Move], hosts: Dict[str, str]) -> None:
         service, way = moves[0].service, moves[0].way
-        moves = list(itertools.takewhile(lambda move: move.way == way, moves))[:service.limit if service.starts_first else room_of(service, 0)]
+        moves = list(itertools.takewhile(lambda move: move.way == way, moves))[
+            : service.limit if service.starts_first else room_of(service, 0)
+        ]
         if way == CHANGE:
-            begun = self.changer.apply(service, kept_off(service, sorted({move.task["NodeID"] for move in moves}), len(moves)))
+            begun = self.changer.apply(
+                service, kept_off(service, sorted({move.task["NodeID"] for move in moves}), len(moves))
+            )
         elif way == SCALE:
             begun = self.changer.apply(service, scaled(service, len(moves) if service.starts_first else -len(moves)))
         else:
@@ -121,7 +154,9 @@ class Rebalance(Mover):
         if not failed and (service.record or service.missing() or len(service.current) != service.wanted):
             healthy = {task["ID"] for task in service.healthy}
             starting = {service.slot(task) for task in service.current if task["ID"] not in healthy}
-            lines = lines_about_missing(service, {slot: tasks for slot, tasks in service.slots().items() if slot in starting})
+            lines = lines_about_missing(
+                service, {slot: tasks for slot, tasks in service.slots().items() if slot in starting}
+            )
             self.lines.setdefault(host, []).extend(lines or ["service %s: a task is stopping" % service.name])
             return False
         gained = sum((collections.Counter(places_of(service)) - collections.Counter(before["places"])).values())
@@ -130,8 +165,14 @@ class Rebalance(Mover):
             moved[service.name] = moved.get(service.name, 0) + gained
         else:
             self.state.setdefault("given_up", []).append(service.name)
-            reason = "its container could not be stopped" if failed else "the scheduler has put its task on the same node again"
-            self.state["warnings"].append({"code": "not_spread", "message": "%s stays unevenly spread: %s" % (service.name, reason), "hint": ""})
+            reason = (
+                "its container could not be stopped"
+                if failed
+                else "the scheduler has put its task on the same node again"
+            )
+            self.state["warnings"].append(
+                {"code": "not_spread", "message": "%s stays unevenly spread: %s" % (service.name, reason), "hint": ""}
+            )
         return True
 
     def give_up(self) -> JsonObject:

@@ -39,11 +39,27 @@ def needs_paused_node(service: Service, nodes: List[JsonObject]) -> bool:
 
 
 def staying_down(services: List[Service], nodes: List[JsonObject]) -> List[JsonObject]:
-    ending = [one.name for one in services if one.replicated and one.healthy and at(one.spec, "TaskTemplate.RestartPolicy.Condition") == "none"]
+    ending = [
+        one.name
+        for one in services
+        if one.replicated and one.healthy and at(one.spec, "TaskTemplate.RestartPolicy.Condition") == "none"
+    ]
     held = [one.name for one in services if needs_paused_node(one, nodes)]
-    rows = ((ending, "these services have the restart condition none, so they will not start again: ",
-             "docker service update --force starts each afterwards; first pin one that has data with clusterctl workload pin"),
-            (held, "these services have a task that needs a paused node, so it will not start again: ", "clusterctl node activate lets it start"))
+    rows = (
+        (
+            ending,
+            "these services have the restart condition none, so they will not start again: ",
+            (
+                "docker service update --force starts each afterwards; first pin one that has data with clusterctl"
+                " workload pin"
+            ),
+        ),
+        (
+            held,
+            "these services have a task that needs a paused node, so it will not start again: ",
+            "clusterctl node activate lets it start",
+        ),
+    )
     return [finding("stays_down", text + listing(names), hint) for names, text, hint in rows if names]
 
 
@@ -57,13 +73,22 @@ class Shutdown(Manager):
     def known_members(self) -> List[Tuple[JsonObject, JsonObject]]:
         """Returns each entry of the swarm that is a node of the cluster, with that node."""
         listed = self.members()
-        return [(entry, node) for node in self.params["members"] for entry in entries_of(dict(node, ids=[node["ids"].get("swarm")]), listed)]
+        return [
+            (entry, node)
+            for node in self.params["members"]
+            for entry in entries_of(dict(node, ids=[node["ids"].get("swarm")]), listed)
+        ]
 
     def set_all(self, wanted: Dict[str, str]) -> None:
         """The scheduler waits up to a second while changes keep coming, so it sees all of these together."""
         now = {entry["id"]: entry["availability"] for entry in self.members()}
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
-            list(pool.map(lambda node: self.set_spec(node, Availability=wanted[node]), [node for node in wanted if now.get(node) != wanted[node]]))
+            list(
+                pool.map(
+                    lambda node: self.set_spec(node, Availability=wanted[node]),
+                    [node for node in wanted if now.get(node) != wanted[node]],
+                )
+            )
 
     def await_leader(self) -> JsonObject:
         self.wait_for("a majority of the managers", self.members)
@@ -71,8 +96,16 @@ class Shutdown(Manager):
 
     def obstacles(self) -> List[str]:
         ours = {entry["id"] for entry, _node in self.known_members()}
-        strangers = [entry["name"] for entry in self.members() if entry["id"] not in ours and (entry["state"], entry["availability"]) == ("ready", "active")]
-        return ["the tasks would move to %s, which clusterctl does not manage (adopt or drain that)" % listing(strangers)] if strangers else []
+        strangers = [
+            entry["name"]
+            for entry in self.members()
+            if entry["id"] not in ours and (entry["state"], entry["availability"]) == ("ready", "active")
+        ]
+        return (
+            ["the tasks would move to %s, which clusterctl does not manage (adopt or drain that)" % listing(strangers)]
+            if strangers
+            else []
+        )
 
     def waiting_services(self) -> List[Service]:
         """Fails if a service can neither wait for its data nor leave it."""
@@ -80,13 +113,20 @@ class Shutdown(Manager):
         return list(waits.needed(waits.read(), {entry["id"] for entry, _node in self.known_members()}))
 
     def examine(self) -> JsonObject:
-        services, losing = self.services(), [one.name for one in self.waiting_services() if one.loses_rollback_unasked()]
+        services, losing = self.services(), [
+            one.name for one in self.waiting_services() if one.loses_rollback_unasked()
+        ]
         lock = restart_problem(self.engine, self.params["unlock_key"].strip(), "each manager")
         found = (["%s (%s)" % (lock["message"], lock["hint"])] if lock else []) + self.obstacles()
         if found:
             raise Problem("%s; --force shuts the cluster down anyway" % "; ".join(found[:5]))
-        cost = "the constraint that keeps these services with their data overwrites their rollback version: " + listing(losing)
-        return {"findings": staying_down(services, self.nodes()) + ([finding("loses_rollback", cost, "pin a service to keep that")] if losing else [])}
+        cost = "the constraint that keeps these services with their data overwrites their rollback version: " + listing(
+            losing
+        )
+        return {
+            "findings": staying_down(services, self.nodes())
+            + ([finding("loses_rollback", cost, "pin a service to keep that")] if losing else [])
+        }
 
     def stop(self) -> JsonObject:
         """All nodes are paused first, so that the tasks of a drained one find no other."""
@@ -97,26 +137,45 @@ class Shutdown(Manager):
         waits = self.waits()
         waits.keep({entry["id"] for entry in ours})
         self.set_all({entry["id"]: "drain" for entry in ours})
-        grace = max([(at(one.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 for one in services] + [DEFAULT_GRACE])
-        left = self.await_end({entry["id"] for entry in ours}, self.params["deadline"] if self.params["deadline"] >= 0 else grace + MARGIN)
+        grace = max(
+            [(at(one.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 for one in services]
+            + [DEFAULT_GRACE]
+        )
+        left = self.await_end(
+            {entry["id"] for entry in ours}, self.params["deadline"] if self.params["deadline"] >= 0 else grace + MARGIN
+        )
         names = sorted({service.name for service in services if service.id in left})
         if names:
-            findings.append(finding("not_drained", "tasks of %s have not ended in time, and stop with their engine" % listing(names)))
+            findings.append(
+                finding(
+                    "not_drained", "tasks of %s have not ended in time, and stop with their engine" % listing(names)
+                )
+            )
         return {"findings": findings + [dict(finding("", ""), **one) for one in waits.warnings]}
 
     def await_end(self, nodes: Set[str], seconds: float) -> Set[str]:
-        """Returns the services whose tasks still run. Those of a dead node never end, nor do those that wait out a restart delay."""
+        """Returns the services whose tasks still run.
+
+        Those of a dead node never end, nor do those that wait out a restart delay.
+        """
         until = time.monotonic() + seconds
         while True:
             alive = nodes & {entry["id"] for entry in self.members() if entry["state"] == "ready"}
-            left = {task["ServiceID"] for task in self.tasks()
-                    if task.get("ServiceID") and task.get("NodeID") in alive and is_live(task) and task["DesiredState"] != "ready"}
+            left = {
+                task["ServiceID"]
+                for task in self.tasks()
+                if task.get("ServiceID")
+                and task.get("NodeID") in alive
+                and is_live(task)
+                and task["DesiredState"] != "ready"
+            }
             if not left or time.monotonic() >= until:
                 return left
             time.sleep(1)
 
     def start(self) -> JsonObject:
         """A node that has not registered yet would get none of the waiting tasks."""
+
         def late() -> List[str]:
             ready = {node["name"] for entry, node in self.known_members() if entry["state"] == "ready"}
             return sorted(set(self.params["awaited"]) - ready)
@@ -130,8 +189,13 @@ class Shutdown(Manager):
         waits.hold_crowded(rule)
         absent = rule.volumes.absent
         dependants = Dependants(waits, {entry["id"] for entry in self.members()})
-        self.set_all({entry["id"]: node["availability"] for entry, node in self.known_members()
-                      if node["name"] not in self.params["unfit"] and not unguarded_losses(rule, entry["id"])})
+        self.set_all(
+            {
+                entry["id"]: node["availability"]
+                for entry, node in self.known_members()
+                if node["name"] not in self.params["unfit"] and not unguarded_losses(rule, entry["id"])
+            }
+        )
         for service in self.services():
             revive(waits, service, [slot for slot in service.dead_slots() if was_stopped(slot[-1])])
         waits.settle()
@@ -142,14 +206,37 @@ class Shutdown(Manager):
         waiting = [service for service in waits.settle() if service.missing()]
         rule = waits.read_unmoved()
         back = {node for node in absent if is_open(rule.nodes.get(node))}
-        waiting += [one for one in rule.services if one.missing() and not one.wait and not rule.is_pinned(one)
-                    and not all(is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values())]
+        waiting += [
+            one
+            for one in rule.services
+            if one.missing()
+            and not one.wait
+            and not rule.is_pinned(one)
+            and not all(is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values())
+        ]
         end_absence(self.engine, back)
-        findings = [finding("not_back", "these services lack tasks after the start: " + listing([one.name for one in short]),
-                            "clusterctl workload ps says why")] if short else []
+        findings = (
+            [
+                finding(
+                    "not_back",
+                    "these services lack tasks after the start: " + listing([one.name for one in short]),
+                    "clusterctl workload ps says why",
+                )
+            ]
+            if short
+            else []
+        )
         if waiting:
-            findings.append(finding("data_stays", "these services wait for the nodes that have their data: " + listing([one.name for one in waiting]),
-                                    "run clusterctl workload rebalance when those are back; clusterctl workload start-empty SERVICE starts one empty"))
+            findings.append(
+                finding(
+                    "data_stays",
+                    "these services wait for the nodes that have their data: " + listing([one.name for one in waiting]),
+                    (
+                        "run clusterctl workload rebalance when those are back; clusterctl workload start-empty SERVICE"
+                        " starts one empty"
+                    ),
+                )
+            )
         findings += [finding(**one) for one in check_return(rule, absent)]
         return {"findings": findings, "waits_for_data": bool(waiting)}
 
@@ -164,7 +251,12 @@ class Shutdown(Manager):
                     raise
                 continue
             waited = time.monotonic() - began
-            coming = [slot for service in services if not service.is_periodic for slot in service.empty_slots().values()
-                      if not service.keeps_failing(slot) and not (has_no_place(slot) and waited >= HOPELESS_SECONDS)]
+            coming = [
+                slot
+                for service in services
+                if not service.is_periodic
+                for slot in service.empty_slots().values()
+                if not service.keeps_failing(slot) and not (has_no_place(slot) and waited >= HOPELESS_SECONDS)
+            ]
             if not coming or waited >= START_SECONDS:
                 return services

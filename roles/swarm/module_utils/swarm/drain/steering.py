@@ -1,4 +1,5 @@
-"""Pauses nodes for the moment in which swarm places the moved tasks, because a service's definition cannot always be changed.
+"""Pauses nodes for the moment in which swarm places the moved tasks, because a service's definition cannot always be
+changed.
 
 Each paused node has a label, so that any later run activates it again.
 """
@@ -26,7 +27,12 @@ class Steering:
             return set()
         due = set(self.mover.hosts(list(self.rule.nodes.values()), members))
         finished = {key for key, node in self.rule.nodes.items() if is_open(node)} - due - self.leaving
-        return due if finished and has_room(self.rule, self.mover.tasks(**{"desired-state": ["running"]}), self.leaving, finished) else set()
+        return (
+            due
+            if finished
+            and has_room(self.rule, self.mover.tasks(**{"desired-state": ["running"]}), self.leaving, finished)
+            else set()
+        )
 
     def before_moving(self, services: List[Service]) -> None:
         state, ports = self.mover.state, self.mover.params.get("ports", [])
@@ -36,19 +42,30 @@ class Steering:
             if not nodes_to_avoid(self.rule, services, self.leaving, due, ports):
                 return
             self.mover.changer.nodes.pause_if_harmless(nodes_to_avoid(self.rule, self.moving, self.leaving, due, ports))
-        state.setdefault("steered", {}).update({service.id: [task["ID"] for task in service.tasks] for service in services})
+        state.setdefault("steered", {}).update(
+            {service.id: [task["ID"] for task in service.tasks] for service in services}
+        )
 
 
 def end_steering(mover: Mover) -> None:
-    """A task that has found no node meanwhile gets one afterwards. Until then the drain would take it for one that cannot move."""
+    """A task that has found no node meanwhile gets one afterwards.
+
+    Until then the drain would take it for one that cannot move.
+    """
     known = mover.state.get("steered", {})
     if not known:
         return
 
     def new_tasks() -> List[List[JsonObject]]:
-        return [[task for task in service.tasks if task["ID"] not in known[service.id]] for service in mover.services(mover.nodes(), set(known))]
+        return [
+            [task for task in service.tasks if task["ID"] not in known[service.id]]
+            for service in mover.services(mover.nodes(), set(known))
+        ]
 
-    comes_true(lambda: all(tasks and all(task.get("NodeID") or has_no_node(task) for task in tasks) for tasks in new_tasks()), PLACING_SECONDS)
+    comes_true(
+        lambda: all(tasks and all(task.get("NodeID") or has_no_node(task) for task in tasks) for tasks in new_tasks()),
+        PLACING_SECONDS,
+    )
     mover.changer.nodes.unpause()
     comes_true(lambda: all(task.get("NodeID") for tasks in new_tasks() for task in tasks), PLACING_SECONDS)
     del mover.state["steered"]

@@ -1,6 +1,8 @@
-"""Adds what the rule for data says to the workloads of a quick look. One DataWatch lasts as long as the session with a manager.
+"""Adds what the rule for data says to the workloads of a quick look. One DataWatch lasts as long as the session with a
+manager.
 
-The services with mounts are judged in the first look after a change. The table of all services is made in a thread that may outlast the look.
+The services with mounts are judged in the first look after a change. The table of all services is made in a thread that
+may outlast the look.
 """
 
 import json
@@ -24,20 +26,44 @@ REST = 20  # In a swarm that keeps changing, the thread rests so many times as l
 SHORT_SECONDS, LONGEST_REST = 0.1, 120
 
 
-def rule_for(swarm: Listing, services: List[JsonObject], storage: Dict[str, JsonObject], leave_data: Optional[List[str]] = None) -> DataRule:
+def rule_for(
+    swarm: Listing, services: List[JsonObject], storage: Dict[str, JsonObject], leave_data: Optional[List[str]] = None
+) -> DataRule:
     tasks = [task for one in services for task in swarm.tasks[one["ID"]]]
-    return DataRule(swarm.nodes, services_of(services, tasks, idle_nodes(swarm.nodes)), storage, leave_data or (), jobs_of(services, tasks), swarm.volumes)
+    return DataRule(
+        swarm.nodes,
+        services_of(services, tasks, idle_nodes(swarm.nodes)),
+        storage,
+        leave_data or (),
+        jobs_of(services, tasks),
+        swarm.volumes,
+    )
 
 
 def stamp_of(swarm: Listing, services: List[JsonObject], members: Dict[str, JsonObject]) -> Any:
-    tasks = frozenset((task["ID"], task.get("NodeID"), task["DesiredState"], task["Status"]["State"]) for one in services for task in swarm.tasks[one["ID"]])
+    tasks = frozenset(
+        (task["ID"], task.get("NodeID"), task["DesiredState"], task["Status"]["State"])
+        for one in services
+        for task in swarm.tasks[one["ID"]]
+    )
     nodes = {one["ID"]: (at(one, "Version.Index"), at(one, "Status.State")) for one in swarm.nodes}
-    return hash(tasks), {one["ID"]: at(one, "Version.Index") for one in services}, nodes, members, swarm.volumes, swarm.moving
+    return (
+        hash(tasks),
+        {one["ID"]: at(one, "Version.Index") for one in services},
+        nodes,
+        members,
+        swarm.volumes,
+        swarm.moving,
+    )
 
 
 def places_of(swarm: Listing) -> Dict[str, List[str]]:
-    return {one["Spec"]["Name"]: sorted(task.get("NodeID", "") for task in swarm.tasks[one["ID"]] if task["DesiredState"] == "running")
-            for one in swarm.services}
+    return {
+        one["Spec"]["Name"]: sorted(
+            task.get("NodeID", "") for task in swarm.tasks[one["ID"]] if task["DesiredState"] == "running"
+        )
+        for one in swarm.services
+    }
 
 
 def names_of(members: Dict[str, JsonObject]) -> Dict[str, str]:
@@ -45,7 +71,9 @@ def names_of(members: Dict[str, JsonObject]) -> Dict[str, str]:
 
 
 def failure(error: Exception) -> JsonObject:
-    return {"data_failure": "the look at the services' data failed with %s: %s" % (type(error).__name__, str(error)[:150])}
+    return {
+        "data_failure": "the look at the services' data failed with %s: %s" % (type(error).__name__, str(error)[:150])
+    }
 
 
 def with_wait(row: JsonObject, wait: Optional[JsonObject]) -> JsonObject:
@@ -64,32 +92,60 @@ class DataWatch:
 
     def storage(self, members: Dict[str, JsonObject]) -> Dict[str, JsonObject]:
         known = self.parsed
-        self.parsed = {key: known[key] if key in known and known[key][0] == one["storage"] else (one["storage"], json.loads(one["storage"]))
-                       for key, one in members.items() if one.get("storage")}
+        self.parsed = {
+            key: (
+                known[key]
+                if key in known and known[key][0] == one["storage"]
+                else (one["storage"], json.loads(one["storage"]))
+            )
+            for key, one in members.items()
+            if one.get("storage")
+        }
         return {key: pair[1] for key, pair in self.parsed.items()}
 
     def judge_data(self, swarm: Listing, members: Dict[str, JsonObject], request: JsonObject) -> JsonObject:
         """Returns the waits, the alarms, the services to back up, and what is due for the guards."""
         services = list(filter(may_be_concerned, swarm.services))
-        mode, leave_data, needed = request.get("guards") or OFF, request.get("leave_data"), swarm.volumes.exists or may_have_data(services)
+        mode, leave_data, needed = (
+            request.get("guards") or OFF,
+            request.get("leave_data"),
+            swarm.volumes.exists or may_have_data(services),
+        )
         stamp = stamp_of(swarm, services, members), mode, leave_data, swarm.volumes.absent and time.time() // 60
         if not self.urgent or self.urgent[0] != stamp:
             rule = rule_for(swarm, services, self.storage(members), leave_data)
             survey = due_survey(rule, set(members), set(swarm.moving), mode) if needed else ""
             saved = to_back_up(rule)
-            rule.services, rule.jobs = ([one for one in some if one.id not in swarm.moving] for some in (rule.services, rule.jobs))
+            rule.services, rule.jobs = (
+                [one for one in some if one.id not in swarm.moving] for some in (rule.services, rule.jobs)
+            )
             risks = Risks(rule, names_of(members))
             self.urgent = stamp, rule, {"waits": risks.waits(), "risks": risks.alarms(), "to_back_up": saved}, survey
         _stamp, rule, found, survey = self.urgent
-        return dict(found, guards={"needed": needed, "survey": bool(survey), "due": survey + (due_leading(rule) if swarm.volumes.exists else "")})
+        return dict(
+            found,
+            guards={
+                "needed": needed,
+                "survey": bool(survey),
+                "due": survey + (due_leading(rule) if swarm.volumes.exists else ""),
+            },
+        )
 
     def judge_all(self, swarm: Listing, members: Dict[str, JsonObject]) -> JsonObject:
         rule = rule_for(swarm, swarm.services, self.storage(members))
-        containers = [{"name": one["name"], "node": node, "restarts": one["restarts"]} for node, seen in rule.storage.items() for one in seen["containers"]]
+        containers = [
+            {"name": one["name"], "node": node, "restarts": one["restarts"]}
+            for node, seen in rule.storage.items()
+            for one in seen["containers"]
+        ]
         risks, outlook = Risks(rule, names_of(members)), of_reboots(rule, names_of(members))
-        return {"reboot": outlook.rows(), "risks": risks.lasting(outlook.rule),
-                "started": {task: when for seen in rule.storage.values() for task, when in seen.get("started", {}).items()},
-                "containers": sorted(containers, key=lambda one: str(one["name"]))[:MOST_ROWS], "unseen": risks.names(set(rule.nodes) - set(rule.storage))}
+        return {
+            "reboot": outlook.rows(),
+            "risks": risks.lasting(outlook.rule),
+            "started": {task: when for seen in rule.storage.values() for task, when in seen.get("started", {}).items()},
+            "containers": sorted(containers, key=lambda one: str(one["name"]))[:MOST_ROWS],
+            "unseen": risks.names(set(rule.nodes) - set(rule.storage)),
+        }
 
     def judge(self, swarm: Listing, members: Dict[str, JsonObject]) -> None:
         began = time.monotonic()
@@ -101,21 +157,53 @@ class DataWatch:
         spent = time.monotonic() - began
         self.rests_until = began + min(spent * REST, LONGEST_REST) if spent > SHORT_SECONDS else 0
 
-    def added_to(self, workloads: JsonObject, swarm: Listing, members: Dict[str, JsonObject], patience: float, request: Optional[JsonObject] = None) -> JsonObject:
+    def added_to(
+        self,
+        workloads: JsonObject,
+        swarm: Listing,
+        members: Dict[str, JsonObject],
+        patience: float,
+        request: Optional[JsonObject] = None,
+    ) -> JsonObject:
         """If the thread takes more than `patience` seconds, its last result stands in."""
         try:
             urgent = self.judge_data(swarm, members, request or {})
         except Exception as error:  # pylint: disable=broad-except
             urgent = failure(error)
         stamp = stamp_of(swarm, swarm.services, members)
-        if stamp != self.stamp and time.monotonic() >= self.rests_until and not (self.thread and self.thread.is_alive()):
+        if (
+            stamp != self.stamp
+            and time.monotonic() >= self.rests_until
+            and not (self.thread and self.thread.is_alive())
+        ):
             self.stamp, self.thread = stamp, threading.Thread(target=self.judge, args=(swarm, members), daemon=True)
             self.thread.start()
             self.thread.join(patience)
-        judged, waits, now, alarms = dict(self.judged), urgent.pop("waits", {}), places_of(swarm), urgent.get("risks", [])
-        before, started, alarming = judged.pop("places", {}), judged.pop("started", {}), {one["service"] for one in alarms}
+        judged, waits, now, alarms = (
+            dict(self.judged),
+            urgent.pop("waits", {}),
+            places_of(swarm),
+            urgent.get("risks", []),
+        )
+        before, started, alarming = (
+            judged.pop("places", {}),
+            judged.pop("started", {}),
+            {one["service"] for one in alarms},
+        )
         # The command of an older result would name the wrong node if the service has moved since.
-        valid = [one for one in judged.get("risks", []) if before[one["service"]] == now.get(one["service"]) and one["service"] not in alarming]
-        return {**workloads, **judged, **urgent, "risks": alarms + valid[:MOST_ROWS],
-                "tasks": [dict(row, since=started.get(row["id"], row["since"])) if row["state"] == "running" else row for row in workloads["tasks"]],
-                "services": [with_wait(row, waits.get(row["name"])) for row in workloads["services"]]}
+        valid = [
+            one
+            for one in judged.get("risks", [])
+            if before[one["service"]] == now.get(one["service"]) and one["service"] not in alarming
+        ]
+        return {
+            **workloads,
+            **judged,
+            **urgent,
+            "risks": alarms + valid[:MOST_ROWS],
+            "tasks": [
+                dict(row, since=started.get(row["id"], row["since"])) if row["state"] == "running" else row
+                for row in workloads["tasks"]
+            ],
+            "services": [with_wait(row, waits.get(row["name"])) for row in workloads["services"]],
+        }

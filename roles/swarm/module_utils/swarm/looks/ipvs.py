@@ -1,7 +1,8 @@
 """Reads and sets the one IPVS setting that a drain relies on, in the namespaces in which the engine balances services.
 
-Without expire_nodest_conn, IPVS keeps sending a client's repeated SYN to a task that is gone, and the client times out. The engine wants the setting too,
-but fails to make it in a namespace that is older than the module ip_vs. After a boot, that is the case for the routing mesh.
+Without expire_nodest_conn, IPVS keeps sending a client's repeated SYN to a task that is gone, and the client times out.
+The engine wants the setting too, but fails to make it in a namespace that is older than the module ip_vs. After a boot,
+that is the case for the routing mesh.
 """
 
 import re
@@ -17,9 +18,14 @@ SETTING = "/proc/sys/net/ipv4/vs/expire_nodest_conn"
 
 
 def sandboxes_of(engine_pid: object) -> Dict[str, str]:
-    """Returns the namespaces by the key of their network, which is INGRESS or the start of its id. The engine may have mounts of its own."""
+    """Returns the namespaces by the key of their network, which is INGRESS or the start of its id.
+
+    The engine may have mounts of its own.
+    """
     process = "/proc/%s" % engine_pid
-    return {key or INGRESS: process + "/root" + path for path, key in SANDBOX.findall(read_text(process + "/mountinfo"))}
+    return {
+        key or INGRESS: process + "/root" + path for path, key in SANDBOX.findall(read_text(process + "/mountinfo"))
+    }
 
 
 def is_untuned(sandbox: str) -> bool:

@@ -1,6 +1,7 @@
 """Tries the overlay networks in a quick look (docs/look-contract.md).
 
-For each overlay network that it takes part in, the engine keeps a namespace with an address of the node, in which it balances the services.
+For each overlay network that it takes part in, the engine keeps a namespace with an address of the node, in which it
+balances the services.
 """
 
 import glob
@@ -31,18 +32,27 @@ Entry = Dict[str, Any]
 
 def cannot_load_ipvs(node: Node) -> bool:
     code, steps, _error = node.run_command(["modprobe", "--dry-run", "--verbose", "ip_vs"])
-    return code != 0 or bool(re.search(r"^install \S*\b(true|false)\b", steps, re.M)) or read_text(MODULES_DISABLED).strip() == "1"
+    return (
+        code != 0
+        or bool(re.search(r"^install \S*\b(true|false)\b", steps, re.M))
+        or read_text(MODULES_DISABLED).strip() == "1"
+    )
 
 
 def lacks_ipvs(node: Node) -> bool:
-    """The engine loads the module for the first service that needs it. It tries only once, so a failure lasts until it restarts."""
+    """The engine loads the module for the first service that needs it.
+
+    It tries only once, so a failure lasts until it restarts.
+    """
     is_loaded = os.path.exists(IPVS_TABLE)
     if is_loaded and "ipvs" not in node.memory:
         return False
     start = node.states.get(UNIT, {}).get("InvocationID", "")
     is_blocked = not is_loaded and cannot_load_ipvs(node)
     search = ["journalctl", "--quiet", "--output", "cat", "--grep", NO_IPVS, "_SYSTEMD_INVOCATION_ID=" + start]
-    return bool(node.remembered("ipvs", (start, is_blocked), lambda: is_blocked or NO_IPVS in node.run_command(search)[1]))
+    return bool(
+        node.remembered("ipvs", (start, is_blocked), lambda: is_blocked or NO_IPVS in node.run_command(search)[1])
+    )
 
 
 def network_of(node: Node, key: str) -> Entry:
@@ -54,26 +64,41 @@ def network_of(node: Node, key: str) -> Entry:
 
 
 def explained(node: Node, key: str, sandbox: str, lost: Dict[str, str]) -> Dict[str, Entry]:
-    """Returns the network's name for each address, and what has to pass between the nodes. The tunnel has a namespace of its own."""
+    """Returns the network's name for each address, and what has to pass between the nodes.
+
+    The tunnel has a namespace of its own.
+    """
     network, given = network_of(node, key), node.variables(DEFAULTS)
     links, neighbours = "", ""
     for tunnel in glob.glob("%s/*-%s*" % (os.path.dirname(sandbox), network.get("Id", key)[:8]))[:1]:
-        links, neighbours = in_namespace(tunnel, lambda: (node.run_command(["ip", "-details", "link"])[1], read_text("/proc/thread-self/net/arp")))
+        links, neighbours = in_namespace(
+            tunnel, lambda: (node.run_command(["ip", "-details", "link"])[1], read_text("/proc/thread-self/net/arp"))
+        )
     port = (re.findall(r"dstport (\d+)", links) or [given["swarm_data_port"]])[0]
     data = "%sUDP port %s" % ("ESP and " if "encrypted" in (network.get("Options") or {}) else "", port)
     gossip = "TCP and UDP port %s, by which the nodes find each other" % given["swarm_gossip_port"]
-    return {address: {"name": network.get("Name", key), "path": gossip if neighbours and address not in neighbours.split() else data} for address in lost}
+    return {
+        address: {
+            "name": network.get("Name", key),
+            "path": gossip if neighbours and address not in neighbours.split() else data,
+        }
+        for address in lost
+    }
 
 
 def tries_in(node: Node, places: Dict[str, str], key: str) -> List[Entry]:
-    addresses = [str(ipaddress.IPv4Address(peer["address"])) for peer in node.request["overlay"] if peer["network"] == key]
+    addresses = [
+        str(ipaddress.IPv4Address(peer["address"])) for peer in node.request["overlay"] if peer["network"] == key
+    ]
     try:
         results = in_namespace(places[key], partial(losses, addresses, SECONDS))
         lost = {address: which for address, which in results.items() if which}
         words = explained(node, key, places[key], lost) if lost else {}
     except FileNotFoundError:  # The node has just left the network.
         return []
-    return [dict(words.get(address, {}), network=key, address=address, lost=which) for address, which in results.items()]
+    return [
+        dict(words.get(address, {}), network=key, address=address, lost=which) for address, which in results.items()
+    ]
 
 
 def endpoint(node: Node, key: str, path: str) -> Entry:
@@ -98,7 +123,11 @@ def try_overlay(node: Node) -> Entry:
         keys = sorted({peer["network"] for peer in node.request["overlay"]} & {one["network"] for one in endpoints})
         attempt = partial(tries_in, node, places)
         tries = side_by_side(attempt, keys) if len(keys) > 1 else map(attempt, keys)
-        seen = {"endpoints": endpoints, "tries": [one for some in tries for one in some], "lacks_ipvs": lacks_ipvs(node)}
+        seen = {
+            "endpoints": endpoints,
+            "tries": [one for some in tries for one in some],
+            "lacks_ipvs": lacks_ipvs(node),
+        }
         return dict(seen, untuned_ipvs=not seen["lacks_ipvs"] and any(map(is_untuned, found.values())))
     except Fault:
         return {}  # The look at the engine says why.

@@ -1,4 +1,7 @@
-"""Sends packets from a network namespace of the engine to the same namespace on other nodes. Their kernels answer, so no program sees them."""
+"""Sends packets from a network namespace of the engine to the same namespace on other nodes.
+
+Their kernels answer, so no program sees them.
+"""
 
 import contextlib
 import ctypes
@@ -20,7 +23,10 @@ REPEAT_SECONDS = 0.5
 
 
 def in_namespace(path: str, work: Callable[[], Any]) -> Any:
-    """Returns the result of the work, or raises its error. It runs in a thread of its own, so nothing stays in the namespace."""
+    """Returns the result of the work, or raises its error.
+
+    It runs in a thread of its own, so nothing stays in the namespace.
+    """
     outcome: Dict[str, Any] = {}
 
     def enter_and_work() -> None:
@@ -56,13 +62,15 @@ def own_address() -> str:
 def full_echo(mark: int) -> bytes:
     """Returns a request for an echo that is as large as the interface allows."""
     total = (ECHO << 8) + mark
-    checksum = ~((total & 0xffff) + (total >> 16)) & 0xffff
-    return struct.pack("!BBHHH", ECHO, 0, checksum, mark, 0).ljust(struct.unpack("i", ask_interface(SIOCGIFMTU)[:4])[0] - IP_HEADER, b"\0")
+    checksum = ~((total & 0xFFFF) + (total >> 16)) & 0xFFFF
+    return struct.pack("!BBHHH", ECHO, 0, checksum, mark, 0).ljust(
+        struct.unpack("i", ask_interface(SIOCGIFMTU)[:4])[0] - IP_HEADER, b"\0"
+    )
 
 
 def echoing(addresses: List[str], seconds: float) -> Set[str]:
     """Returns the addresses that send a packet of full size back."""
-    mark, until, found = os.getpid() & 0xffff, time.monotonic() + seconds, set()
+    mark, until, found = os.getpid() & 0xFFFF, time.monotonic() + seconds, set()
     with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP) as channel:
         channel.setblocking(False)
         request, missing = full_echo(mark), set(addresses)
@@ -71,16 +79,26 @@ def echoing(addresses: List[str], seconds: float) -> Set[str]:
                 with contextlib.suppress(OSError):
                     channel.sendto(request, (address, 0))
             again = min(until, time.monotonic() + REPEAT_SECONDS)
-            while missing and time.monotonic() < again and select.select([channel], [], [], max(0, again - time.monotonic()))[0]:
+            while (
+                missing
+                and time.monotonic() < again
+                and select.select([channel], [], [], max(0, again - time.monotonic()))[0]
+            ):
                 packet, (sender, _port) = channel.recvfrom(64)
-                if packet[IP_HEADER:IP_HEADER + 1] == bytes([ECHO_REPLY]) and packet[IP_HEADER + 4:IP_HEADER + 6] == request[4:6]:
+                if (
+                    packet[IP_HEADER : IP_HEADER + 1] == bytes([ECHO_REPLY])
+                    and packet[IP_HEADER + 4 : IP_HEADER + 6] == request[4:6]
+                ):
                     missing.discard(sender)
                     found.add(sender)
     return found
 
 
 def refusing(addresses: List[str], seconds: float) -> Set[str]:
-    """Returns the addresses that refuse a connection to port 0, which no service can have. Some broken network cards lose TCP, but no echo."""
+    """Returns the addresses that refuse a connection to port 0, which no service can have.
+
+    Some broken network cards lose TCP, but no echo.
+    """
     until, found = time.monotonic() + seconds, set()
     with contextlib.ExitStack() as stack:
         waiting = {stack.enter_context(socket.socket()): address for address in addresses}

@@ -22,7 +22,9 @@ WANTED = ("ready", "accepted", "running", "complete")  # The tasks of a job are 
 FAILED = ("failed", "rejected")
 ENDED = FAILED + ("complete", "shutdown", "orphaned", "remove")
 KEPT = ("ID", "ServiceID", "Slot", "NodeID", "DesiredState", "CreatedAt", "UpdatedAt", "JobIteration")
-NO_IMAGE = re.compile(r"No such image|pull access denied|manifest unknown|failed to resolve reference")  # the words of the engine
+NO_IMAGE = re.compile(
+    r"No such image|pull access denied|manifest unknown|failed to resolve reference"
+)  # the words of the engine
 
 Task = Dict[str, Any]
 
@@ -44,7 +46,10 @@ def slim(value: Dict[str, Any]) -> Dict[str, Any]:
 
 
 def list_tasks(engine: Any, desired: Any, **filters: List[str]) -> List[Task]:
-    answer, text = engine.exchange("GET", "/v%s/tasks?%s" % (engine.api, urlencode({"filters": json.dumps(dict(filters, **{"desired-state": desired}))})))
+    answer, text = engine.exchange(
+        "GET",
+        "/v%s/tasks?%s" % (engine.api, urlencode({"filters": json.dumps(dict(filters, **{"desired-state": desired}))})),
+    )
     if answer.status != 200:
         raise EngineError(text, answer.status)
     return list(json.loads(text, object_hook=slim) or [])
@@ -53,7 +58,9 @@ def list_tasks(engine: Any, desired: Any, **filters: List[str]) -> List[Task]:
 def by_service(tasks: List[Task]) -> Dict[str, List[Task]]:
     """The tasks of each service stand in the order of their age."""
     found = collections.defaultdict(list)
-    for task in sorted({task["ID"]: task for task in tasks}.values(), key=lambda task: (task.get("CreatedAt", ""), task["ID"])):
+    for task in sorted(
+        {task["ID"]: task for task in tasks}.values(), key=lambda task: (task.get("CreatedAt", ""), task["ID"])
+    ):
         found[task.get("ServiceID", "")].append(task)
     return found
 
@@ -68,7 +75,11 @@ def last_words(tasks: List[Task]) -> List[Task]:
     for task in tasks:
         if task["DesiredState"] != "remove":
             slots.setdefault(place_of(task), []).append(task)
-    idle = (slot for slot in slots.values() if not any(state_of(task) == "running" and task["DesiredState"] in WANTED for task in slot))
+    idle = (
+        slot
+        for slot in slots.values()
+        if not any(state_of(task) == "running" and task["DesiredState"] in WANTED for task in slot)
+    )
     ended = ((slot, [task for task in slot if state_of(task) in ENDED]) for slot in idle)
     return [dict(past[-1], replaced=past[-1] is not slot[-1]) for slot, past in ended if past]
 
@@ -81,18 +92,44 @@ def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[
     past = last_words(tasks)
     wanted = len(due)
     if mode == "replicated":  # A replica that has done its work and is not to be restarted is not missing.
-        wanted = max(0, spec["Mode"]["Replicated"].get("Replicas", 0) - sum(state_of(task) == "complete" and not task["replaced"] for task in past))
+        wanted = max(
+            0,
+            spec["Mode"]["Replicated"].get("Replicas", 0)
+            - sum(state_of(task) == "complete" and not task["replaced"] for task in past),
+        )
     # Nor is a task that waits out its restart delay after a clean exit, even if swarm has replaced it since.
-    done = {place_of(task) for task in last_words([task for task in tasks if state_of(task) != "shutdown"]) if state_of(task) == "complete"}
-    resting = [task for task in due if task["DesiredState"] == "ready" and place_of(task) in done and task.get("NodeID") not in down]
+    done = {
+        place_of(task)
+        for task in last_words([task for task in tasks if state_of(task) != "shutdown"])
+        if state_of(task) == "complete"
+    }
+    resting = [
+        task
+        for task in due
+        if task["DesiredState"] == "ready" and place_of(task) in done and task.get("NodeID") not in down
+    ]
     waiting = [task for task in due if state_of(task) != "running" and task not in resting]
-    telling = [task for task in waiting if task["Status"]["Err"]] or [task for task in past if state_of(task) in FAILED] or waiting
-    row = {"name": spec.get("Name", ""), "mode": mode, "running": running, "wanted": max(0, wanted - len(resting)),
-           "image": ((spec.get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "").partition("@")[0],
-           "updating": (service.get("UpdateStatus") or {}).get("State") in ("updating", "rollback_started"),
-           "reason": "", "failing": any(map(has_failed, past))}
+    telling = (
+        [task for task in waiting if task["Status"]["Err"]]
+        or [task for task in past if state_of(task) in FAILED]
+        or waiting
+    )
+    row = {
+        "name": spec.get("Name", ""),
+        "mode": mode,
+        "running": running,
+        "wanted": max(0, wanted - len(resting)),
+        "image": ((spec.get("TaskTemplate") or {}).get("ContainerSpec") or {}).get("Image", "").partition("@")[0],
+        "updating": (service.get("UpdateStatus") or {}).get("State") in ("updating", "rollback_started"),
+        "reason": "",
+        "failing": any(map(has_failed, past)),
+    }
     given_up = len(due) < wanted and len(tasks) > len(due) and not row["updating"]
-    return dict(row, **why_short(reason_of(telling[0])[:LONGEST_MESSAGE] if telling else "", given_up)) if running < row["wanted"] else row
+    return (
+        dict(row, **why_short(reason_of(telling[0])[:LONGEST_MESSAGE] if telling else "", given_up))
+        if running < row["wanted"]
+        else row
+    )
 
 
 def why_short(reason: str, given_up: bool) -> Dict[str, str]:
@@ -102,11 +139,17 @@ def why_short(reason: str, given_up: bool) -> Dict[str, str]:
 
 
 def awaited_nodes(service: Dict[str, Any], tasks: List[Task], nodes: List[Dict[str, Any]]) -> Dict[str, List[str]]:
-    """If all missing tasks lack a node, they wait for the closed nodes on which the service has run, or to which it is pinned."""
+    """If all missing tasks lack a node, they wait for the closed nodes on which the service has run, or to which it is
+    pinned.
+    """
     missing = [task for task in tasks if task["DesiredState"] in WANTED and state_of(task) not in ENDED + ("running",)]
     if not missing or not all(map(has_no_node, missing)):
         return {}
-    allowed = [node for node in nodes if all(satisfies(node, one) for one in at(service, "Spec.TaskTemplate.Placement.Constraints") or [])]
+    allowed = [
+        node
+        for node in nodes
+        if all(satisfies(node, one) for one in at(service, "Spec.TaskTemplate.Placement.Constraints") or [])
+    ]
     closed = {node["ID"] for node in allowed if not is_open(node)}
     awaited = closed if len(closed) == len(allowed) else closed & {task.get("NodeID") for task in tasks}
     return {"waits_for": sorted(awaited)} if awaited else {}
@@ -115,22 +158,34 @@ def awaited_nodes(service: Dict[str, Any], tasks: List[Task], nodes: List[Dict[s
 def balancing(service: Dict[str, Any]) -> Dict[str, bool]:
     """Returns what the service needs of the kernel's load balancer."""
     endpoint = service.get("Endpoint") or {}
-    needs = {"balanced": endpoint.get("VirtualIPs"), "published": any(port.get("PublishMode") == "ingress" for port in endpoint.get("Ports") or [])}
+    needs = {
+        "balanced": endpoint.get("VirtualIPs"),
+        "published": any(port.get("PublishMode") == "ingress" for port in endpoint.get("Ports") or []),
+    }
     return {name: True for name, is_needed in needs.items() if is_needed}
 
 
 def heaped_services(nodes: List[Task], services: List[Task], tasks: Dict[str, List[Task]]) -> Dict[str, str]:
     """Returns the id of the node for each service whose replicas all run there, although they need not."""
-    places = {key: [task.get("NodeID", "") for task in own if task["DesiredState"] == "running"] for key, own in tasks.items()}
+    places = {
+        key: [task.get("NodeID", "") for task in own if task["DesiredState"] == "running"] for key, own in tasks.items()
+    }
     suspects = {key: ids[0] for key, ids in places.items() if len(ids) > 1 and len(set(ids)) == 1}
     if not suspects:
         return {}
     spread = Spread(nodes, services_of(services, [task for own in tasks.values() for task in own], idle_nodes(nodes)))
-    return {service.name: suspects[service.id] for service in spread.services if service.id in suspects and spread.is_heaped(service)}
+    return {
+        service.name: suspects[service.id]
+        for service in spread.services
+        if service.id in suspects and spread.is_heaped(service)
+    }
 
 
 def needs_history(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> bool:
-    """Returns whether tasks that are meant to shut down may tell something. The manager's own count includes those that still run."""
+    """Returns whether tasks that are meant to shut down may tell something.
+
+    The manager's own count includes those that still run.
+    """
     row = summary(service, tasks, down)
     counted = (service.get("ServiceStatus") or {}).get("RunningTasks", 0)
     return bool(row["updating"] or not row["running"] or row["running"] < row["wanted"] or counted > row["running"])
@@ -139,7 +194,11 @@ def needs_history(service: Dict[str, Any], tasks: List[Task], down: Set[str]) ->
 def history(engine: Any, **filters: List[str]) -> List[Task]:
     """Most of a swarm's tasks are history, so only that of the named services or nodes is read."""
     try:
-        return list_tasks(engine, ["shutdown"], **{key: ids[:MOST_FILTERED] for key, ids in filters.items()}) if all(filters.values()) else []
+        return (
+            list_tasks(engine, ["shutdown"], **{key: ids[:MOST_FILTERED] for key, ids in filters.items()})
+            if all(filters.values())
+            else []
+        )
     except EngineError as error:
         if error.status != 404:  # One of them has just been removed.
             raise
@@ -148,10 +207,21 @@ def history(engine: Any, **filters: List[str]) -> List[Task]:
 
 def whole_tasks(engine: Any, services: List[Dict[str, Any]]) -> List[Task]:
     """What a drain does to a few services depends on the definitions of their tasks, also of those that have ended."""
-    ids = [one["ID"] for one in services
-           if at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts") or (at(one, "UpdateStatus.State") or "").endswith("paused")][:MOST_FILTERED]
+    ids = [
+        one["ID"]
+        for one in services
+        if at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts")
+        or (at(one, "UpdateStatus.State") or "").endswith("paused")
+    ][:MOST_FILTERED]
     try:
-        return [dict(slim(task), Spec=task["Spec"]) for task in engine.get("/tasks", {"filters": json.dumps({"service": ids})})] if ids else []
+        return (
+            [
+                dict(slim(task), Spec=task["Spec"])
+                for task in engine.get("/tasks", {"filters": json.dumps({"service": ids})})
+            ]
+            if ids
+            else []
+        )
     except EngineError as error:
         if error.status != 404:
             raise
@@ -159,8 +229,16 @@ def whole_tasks(engine: Any, services: List[Dict[str, Any]]) -> List[Task]:
 
 
 def task_row(task: Task, service: str) -> Dict[str, Any]:
-    return {"id": task["ID"], "service": service, "slot": task.get("Slot", 0), "node": task.get("NodeID", ""), "state": state_of(task),
-            "desired": task["DesiredState"], "message": reason_of(task)[:LONGEST_MESSAGE], "since": re.sub(r"\.\d+", "", task["Status"]["Timestamp"])}
+    return {
+        "id": task["ID"],
+        "service": service,
+        "slot": task.get("Slot", 0),
+        "node": task.get("NodeID", ""),
+        "state": state_of(task),
+        "desired": task["DesiredState"],
+        "message": reason_of(task)[:LONGEST_MESSAGE],
+        "since": re.sub(r"\.\d+", "", task["Status"]["Timestamp"]),
+    }
 
 
 def down_nodes(nodes: List[Dict[str, Any]]) -> Set[str]:
@@ -173,10 +251,20 @@ def list_swarm(engine: Any) -> Listing:
     down = down_nodes(nodes)
     tasks = list_tasks(engine, WANTED + ("remove",))
     current = by_service(tasks)
-    tasks += history(engine, service=[service["ID"] for service in services if needs_history(service, current[service["ID"]], down)])
-    tasks += history(engine, node=[node["ID"] for node in nodes if node["Spec"].get("Availability") == "drain"] + sorted(down))
+    tasks += history(
+        engine, service=[service["ID"] for service in services if needs_history(service, current[service["ID"]], down)]
+    )
+    tasks += history(
+        engine, node=[node["ID"] for node in nodes if node["Spec"].get("Availability") == "drain"] + sorted(down)
+    )
     volumes = read_map(engine)
-    return Listing(nodes, services, by_service(tasks + whole_tasks(engine, services)), volumes, frozenset(moving_services(engine) if volumes.exists else ()))
+    return Listing(
+        nodes,
+        services,
+        by_service(tasks + whole_tasks(engine, services)),
+        volumes,
+        frozenset(moving_services(engine) if volumes.exists else ()),
+    )
 
 
 def workloads_of(swarm: Listing) -> Dict[str, Any]:
@@ -185,13 +273,23 @@ def workloads_of(swarm: Listing) -> Dict[str, Any]:
     rows = [dict(summary(service, current[service["ID"]], down), **settings_of(service)) for service in services]
     rows = [dict(row, **balancing(service)) if row["running"] else row for row, service in zip(rows, services)]
     short = {service["ID"] for row, service in zip(rows, services) if row["running"] < row["wanted"]}
-    rows = [dict(row, **awaited_nodes(service, current[service["ID"]], nodes)) if service["ID"] in short else row for row, service in zip(rows, services)]
+    rows = [
+        dict(row, **awaited_nodes(service, current[service["ID"]], nodes)) if service["ID"] in short else row
+        for row, service in zip(rows, services)
+    ]
     heaped = heaped_services(nodes, services, current)
     rows = [dict(row, heaped_on=heaped[row["name"]]) if row["name"] in heaped else row for row in rows]
-    listed = [task_row(task, names.get(key, key)) for key, own in current.items()
-              for task in [one for one in own if state_of(one) not in ENDED] + [one for one in last_words(own) if key in short or state_of(one) in FAILED]]
+    listed = [
+        task_row(task, names.get(key, key))
+        for key, own in current.items()
+        for task in [one for one in own if state_of(one) not in ENDED]
+        + [one for one in last_words(own) if key in short or state_of(one) in FAILED]
+    ]
     # Services that have all their replicas are left out first.
     kept_rows = sorted(rows, key=lambda row: row["running"] >= row["wanted"])[:MOST_SERVICES]
     kept_tasks = sorted(listed, key=lambda row: row["state"] == row["desired"])[:MOST_TASKS]
-    return {"services": sorted(kept_rows, key=lambda row: row["name"]), "truncated": len(rows) > MOST_SERVICES or len(listed) > MOST_TASKS,
-            "tasks": sorted(kept_tasks, key=lambda row: (row["service"], row["slot"], row["node"], row["id"]))}
+    return {
+        "services": sorted(kept_rows, key=lambda row: row["name"]),
+        "truncated": len(rows) > MOST_SERVICES or len(listed) > MOST_TASKS,
+        "tasks": sorted(kept_tasks, key=lambda row: (row["service"], row["slot"], row["node"], row["id"])),
+    }

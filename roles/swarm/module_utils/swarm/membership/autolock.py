@@ -14,20 +14,33 @@ UNLOCK_SECONDS = 20
 
 
 def restart_problem(engine: Any, key: str, name: str) -> Dict[str, Any]:
-    """Returns why the manager `name` would not come back from a restart, or {}. `engine` is that of any manager of its swarm."""
+    """Returns why the manager `name` would not come back from a restart, or {}. `engine` is that of any manager of its
+    swarm.
+    """
     try:
         swarm = engine.info().get("Swarm") or {}
         locked = swarm.get("LocalNodeState") == "locked"
         autolock = has_autolock(swarm)
-        if key and (not autolock or hmac.compare_digest(key.encode(), engine.get("/swarm/unlockkey")["UnlockKey"].encode())):
+        if key and (
+            not autolock or hmac.compare_digest(key.encode(), engine.get("/swarm/unlockkey")["UnlockKey"].encode())
+        ):
             return {}
     except EngineError:
         return {}  # A broken engine has to be repaired first.
     if not locked and not autolock:
         return {}
-    state = "%s is locked" % name if locked else "the swarm has autolock on, so %s would come back locked from a restart of its engine" % name
-    return {"service": "swarm", "code": "autolock", "locked": locked, "hint": HINT,
-            "message": "%s, and swarm_unlock_key is %s" % (state, "not the current key" if key else "not set")}
+    state = (
+        "%s is locked" % name
+        if locked
+        else "the swarm has autolock on, so %s would come back locked from a restart of its engine" % name
+    )
+    return {
+        "service": "swarm",
+        "code": "autolock",
+        "locked": locked,
+        "hint": HINT,
+        "message": "%s, and swarm_unlock_key is %s" % (state, "not the current key" if key else "not set"),
+    }
 
 
 class Lock(Swarm):

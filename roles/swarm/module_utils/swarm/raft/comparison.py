@@ -1,7 +1,7 @@
 """Compares the objects in a manager's own files with those that the leader lists, while the swarm may be changing.
 
-The leader is asked first, so the files of a sound manager soon have everything in its answer. An object's version is a position in the log,
-which tells whether a difference is newer than that answer.
+The leader is asked first, so the files of a sound manager soon have everything in its answer. An object's version is a
+position in the log, which tells whether a difference is newer than that answer.
 """
 
 from typing import Any, Dict, List, Set, Tuple
@@ -27,7 +27,9 @@ def stored_versions(store: Store, kind: str) -> Dict[str, int]:
     with decoding("one of the " + kind):
         for object_id, encoded in store.objects[kind].items():
             fields = protobuf(encoded)
-            if not (kind == "secrets" and fields.get(4) or kind == "networks" and b"com.docker.swarm.predefined" in encoded):
+            if not (
+                kind == "secrets" and fields.get(4) or kind == "networks" and b"com.docker.swarm.predefined" in encoded
+            ):
                 found[object_id] = protobuf(protobuf(fields[2])[1]).get(1, 0)
     return found
 
@@ -48,7 +50,9 @@ class Listing:
             else:
                 self.versions[kind] = {one["ID"]: one["Version"]["Index"] for one in listed}
             if kind == "services":
-                self.used_networks = {network["Target"] for one in listed for network in one["Spec"]["TaskTemplate"].get("Networks") or []}
+                self.used_networks = {
+                    network["Target"] for one in listed for network in one["Spec"]["TaskTemplate"].get("Networks") or []
+                }
             self.index = self.known_up_to[kind] = max([self.index, *self.versions[kind].values()])
 
     def differences(self, store: Store, later: "Listing") -> List[Tuple[int, str, str]]:
@@ -58,9 +62,15 @@ class Listing:
             stored = stored_versions(store, kind)
             missing = (listed.keys() & later.versions[kind].keys()) - stored.keys()
             if kind == "networks":
-                missing &= self.used_networks  # The engine also lists its local remains of networks that the swarm has removed.
+                missing &= (
+                    self.used_networks
+                )  # The engine also lists its local remains of networks that the swarm has removed.
             older = [one for one, version in stored.items() if version < listed.get(one, 0)]
-            removed = [one for one in stored.keys() - listed.keys() - later.versions[kind].keys() if stored[one] <= self.known_up_to[kind]]
+            removed = [
+                one
+                for one in stored.keys() - listed.keys() - later.versions[kind].keys()
+                if stored[one] <= self.known_up_to[kind]
+            ]
             found += [(len(missing), "missing", kind), (len(older), "outdated", kind), (len(removed), "surplus", kind)]
         return [difference for difference in found if difference[0]]
 
@@ -70,6 +80,8 @@ class Listing:
             raise Behind("the manager has the swarm's log only up to entry %d of %d" % (store.index, self.index + 1))
         found = self.differences(store, self) and self.differences(store, Listing(self.engine))
         if found:
-            raise Differs("compared with the leader, it has " + ", ".join("%d %s %s" % (count, how, kind if count > 1 else kind[:-1])
-                                                                          for count, how, kind in found))
+            raise Differs(
+                "compared with the leader, it has "
+                + ", ".join("%d %s %s" % (count, how, kind if count > 1 else kind[:-1]) for count, how, kind in found)
+            )
         return {kind: len(stored_versions(store, kind)) for kind in KINDS}

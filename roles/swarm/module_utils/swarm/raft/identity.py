@@ -22,7 +22,9 @@ def subject_part(folder: str, part: str) -> str:
 
 
 def swarm_id_in(folder: str) -> str:
-    """Returns the id of the swarm that has issued the node's certificate, or "". A manager without a majority does not tell it."""
+    """Returns the id of the swarm that has issued the node's certificate, or "". A manager without a majority does not
+    tell it.
+    """
     return subject_part(folder, "O")
 
 
@@ -36,7 +38,12 @@ def for_openssl(key: bytes) -> bytes:
 
 
 def has_expired(certificate: str) -> bool:
-    done = subprocess.run(X509 + ["-in", certificate, "-noout", "-checkend", "0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False)
+    done = subprocess.run(
+        X509 + ["-in", certificate, "-noout", "-checkend", "0"],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        check=False,
+    )
     return b"will expire" in done.stdout
 
 
@@ -45,7 +52,9 @@ def check_authority(folder: str) -> None:
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(os.path.join(folder, AUTHORITY))
     except OSError as error:
-        raise Problem("%s is missing or damaged: copy it from another node" % os.path.join(folder, AUTHORITY)) from error
+        raise Problem(
+            "%s is missing or damaged: copy it from another node" % os.path.join(folder, AUTHORITY)
+        ) from error
 
 
 def passphrase_of(unlock_key: str) -> bytes:
@@ -64,6 +73,8 @@ def check_key(folder: str, key: bytes, unlock_key: str) -> None:
             handle.write(for_openssl(key))
         context.load_cert_chain(os.path.join(folder, CERTIFICATE), path, lambda: passphrase_of(unlock_key))
     except ssl.SSLError as error:
-        raise Problem("the manager's key does not fit its certificate or the unlock key (%s)" % (error.reason or error)) from error
+        raise Problem(
+            "the manager's key does not fit its certificate or the unlock key (%s)" % (error.reason or error)
+        ) from error
     finally:
         discard(path)

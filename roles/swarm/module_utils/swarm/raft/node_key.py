@@ -1,7 +1,7 @@
 """Takes the lock of autolock off a manager's key file.
 
-The engine forgets the unlock key when it forces a new cluster, and then cannot read its own key (moby #36852). Once the manager has a leader
-again, it locks the file by itself with the same unlock key.
+The engine forgets the unlock key when it forces a new cluster, and then cannot read its own key (moby #36852). Once the
+manager has a leader again, it locks the file by itself with the same unlock key.
 """
 
 import base64
@@ -23,7 +23,10 @@ SEQUENCE = 0x30
 SECRETBOX = 1
 RAFT_KEYS = ("raft-dek", "raft-dek-pending")
 WRONG_KEY = "the swarm has autolock on, and swarm_unlock_key is not the key of this manager"
-UNKNOWN_LOCK = "the swarm has autolock on, and this manager's key is locked in a way that clusterctl cannot open (FIPS mode, or Docker before 18.06)"
+UNKNOWN_LOCK = (
+    "the swarm has autolock on, and this manager's key is locked in a way that clusterctl cannot open (FIPS mode, or"
+    " Docker before 18.06)"
+)
 
 
 class UnknownCipher(Problem):
@@ -44,7 +47,7 @@ def der_leaves(data: bytes) -> List[bytes]:
             size = int.from_bytes(data[2:start], "big")
         if start + size > len(data):
             raise ValueError("a value is cut off")
-        value, data = data[start:start + size], data[start + size:]
+        value, data = data[start : start + size], data[start + size :]
         leaves += der_leaves(value) if tag == SEQUENCE else [value]
     return leaves
 
@@ -64,10 +67,12 @@ def private_key(locked: bytes, secret: bytes) -> bytes:
         raise UnknownCipher(UNKNOWN_LOCK) from None
     if cipher != AES_256_CBC:
         raise UnknownCipher(UNKNOWN_LOCK)
-    key = hashlib.pbkdf2_hmac("sha256" if HMAC_SHA256 in leaves else "sha1", secret, salt, int.from_bytes(rounds, "big"), 32)
+    key = hashlib.pbkdf2_hmac(
+        "sha256" if HMAC_SHA256 in leaves else "sha1", secret, salt, int.from_bytes(rounds, "big"), 32
+    )
     padded = aes_cbc_decrypt(key, vector, data)
     try:
-        plain = padded[:-padded[-1]]
+        plain = padded[: -padded[-1]]
         if plain[0] == SEQUENCE and der_leaves(plain)[0] == b"\0":
             return bytes(plain)
     except (IndexError, ValueError):
@@ -95,7 +100,7 @@ def without_lock(pem: str, unlock_key: str) -> str:
         raise Problem("the swarm has autolock on, and swarm_unlock_key is not set")
     if not re.fullmatch(KEY_PREFIX + r"[A-Za-z0-9+/]{43}", unlock_key):
         raise Problem(WRONG_KEY)
-    secret = base64.b64decode(unlock_key[len(KEY_PREFIX):] + "=")
+    secret = base64.b64decode(unlock_key[len(KEY_PREFIX) :] + "=")
     headers, locked = pem_parts(pem)
     body = base64.b64encode(private_key(locked, secret)).decode()
     headers.update({name: open_raft_key(headers[name], secret) for name in RAFT_KEYS if name in headers})

@@ -1,4 +1,7 @@
-"""Tells whether a manager has the swarm's data itself. Its answers prove nothing, because it passes every query on to the leader."""
+"""Tells whether a manager has the swarm's data itself.
+
+Its answers prove nothing, because it passes every query on to the leader.
+"""
 
 import contextlib
 import os
@@ -59,7 +62,10 @@ class OwnData:
         return {}
 
     def fault(self, seconds: float) -> Dict[str, Any]:
-        """Returns {}, or a `message` and perhaps a `cause`, or why the data is `unread`. A manager that is behind gets `seconds` to catch up."""
+        """Returns {}, or a `message` and perhaps a `cause`, or why the data is `unread`.
+
+        A manager that is behind gets `seconds` to catch up.
+        """
         found = self.look()
         began = time.monotonic()
         while found and time.monotonic() - began < max(SETTLING_SECONDS, seconds if list(found) == ["message"] else 0):

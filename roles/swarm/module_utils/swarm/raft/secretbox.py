@@ -1,6 +1,7 @@
 """Implements NaCl's secretbox (XSalsa20 and Poly1305), with which a swarm encrypts its log and the key of its log.
 
-Neither Python nor OpenSSL has this cipher. For speed, one long integer holds the same word of many blocks, each in 64 bits of its own.
+Neither Python nor OpenSSL has this cipher. For speed, one long integer holds the same word of many blocks, each in 64
+bits of its own.
 """
 
 import hmac
@@ -12,10 +13,19 @@ from array import array
 from typing import Iterator, List, Optional, Tuple
 
 # Each row names the four words of a quarter round: first the columns of the state, then its rows.
-QUARTERS = ((0, 4, 8, 12), (5, 9, 13, 1), (10, 14, 2, 6), (15, 3, 7, 11), (0, 1, 2, 3), (5, 6, 7, 4), (10, 11, 8, 9), (15, 12, 13, 14))
+QUARTERS = (
+    (0, 4, 8, 12),
+    (5, 9, 13, 1),
+    (10, 14, 2, 6),
+    (15, 3, 7, 11),
+    (0, 1, 2, 3),
+    (5, 6, 7, 4),
+    (10, 11, 8, 9),
+    (15, 12, 13, 14),
+)
 BLOCK = 64
 BLOCKS_AT_ONCE = 1024
-PRIME = 2 ** 130 - 5
+PRIME = 2**130 - 5
 
 
 def state_of(key: bytes, middle: bytes) -> bytes:
@@ -46,6 +56,7 @@ def all_stirred(states: Iterator[bytes], adds_input: bool) -> io.BytesIO:
 
 def key_streams(key: bytes, wanted: List[Tuple[bytes, int]]) -> List[bytes]:
     """Returns a stream for each nonce, of at least the size beside it."""
+
     def states() -> Iterator[bytes]:
         seeds = all_stirred((state_of(key, nonce[:16]) for nonce, _size in wanted), False)
         for nonce, size in wanted:
@@ -61,15 +72,20 @@ def key_streams(key: bytes, wanted: List[Tuple[bytes, int]]) -> List[bytes]:
 def tag_of(key: bytes, text: bytes) -> bytes:
     factor, total = int.from_bytes(key[:16], "little") & 0x0FFFFFFC0FFFFFFC0FFFFFFC0FFFFFFF, 0
     for at in range(0, len(text), 16):
-        total = (total + int.from_bytes(text[at:at + 16] + b"\x01", "little")) * factor % PRIME
+        total = (total + int.from_bytes(text[at : at + 16] + b"\x01", "little")) * factor % PRIME
     return ((total + int.from_bytes(key[16:32], "little")) % (1 << 128)).to_bytes(16, "little")
 
 
 def masked(text: bytes, stream: bytes) -> bytes:
     """The first 32 bytes of the stream are the key of the tag."""
     step = BLOCK * BLOCKS_AT_ONCE
-    parts = ((text[at:at + step], 32 + at) for at in range(0, len(text), step))
-    return b"".join((int.from_bytes(part, "little") ^ int.from_bytes(stream[at:at + len(part)], "little")).to_bytes(len(part), "little") for part, at in parts)
+    parts = ((text[at : at + step], 32 + at) for at in range(0, len(text), step))
+    return b"".join(
+        (int.from_bytes(part, "little") ^ int.from_bytes(stream[at : at + len(part)], "little")).to_bytes(
+            len(part), "little"
+        )
+        for part, at in parts
+    )
 
 
 def seal(key: bytes, nonce: bytes, plain: bytes) -> bytes:
@@ -83,7 +99,10 @@ def unseal_all(key: bytes, boxes: List[Tuple[bytes, bytes]]) -> List[Optional[by
     if len(key) != 32 or any(len(nonce) != 24 for nonce, _box in boxes):
         raise ValueError("the key or the nonce has a wrong length")
     streams = key_streams(key, [(nonce, 16 + len(box)) for nonce, box in boxes])
-    return [masked(box[16:], stream) if hmac.compare_digest(box[:16], tag_of(stream, box[16:])) else None for (_nonce, box), stream in zip(boxes, streams)]
+    return [
+        masked(box[16:], stream) if hmac.compare_digest(box[:16], tag_of(stream, box[16:])) else None
+        for (_nonce, box), stream in zip(boxes, streams)
+    ]
 
 
 def unseal(key: bytes, nonce: bytes, box: bytes) -> bytes:

@@ -1,6 +1,8 @@
-"""Decodes the objects in a manager's files as a starting engine does: it loads the newest snapshot and replays the log behind it.
+"""Decodes the objects in a manager's files as a starting engine does: it loads the newest snapshot and replays the log
+behind it.
 
-etcd_wal.py describes the log. The numbers of the fields are those of swarmkit's snapshot.proto, raft.proto and objects.proto.
+etcd_wal.py describes the log. The numbers of the fields are those of swarmkit's snapshot.proto, raft.proto and
+objects.proto.
 """
 
 import base64
@@ -23,7 +25,10 @@ SEGMENTS, SNAPSHOTS = "raft/wal-v3-encrypted/*.wal", "raft/snap-v3-encrypted/*.s
 IN_SNAPSHOT = {1: "nodes", 2: "services", 3: "networks", 4: "tasks", 5: "clusters", 6: "secrets", 9: "configs"}
 IN_ACTION = {2: "nodes", 3: "services", 4: "tasks", 5: "networks", 6: "clusters", 7: "secrets", 10: "configs"}
 CREATE, REMOVE = 1, 3
-FIRST_CHECKSUM, LAST_TYPE = 4, 5  # These are types of records. The first one continues the checksum of the segment before.
+FIRST_CHECKSUM, LAST_TYPE = (
+    4,
+    5,
+)  # These are types of records. The first one continues the checksum of the segment before.
 FERNET = 2
 LONGEST_RECORD = 1 << 27
 ENTRIES_AT_ONCE = 64
@@ -37,8 +42,12 @@ class Damaged(Problem):
 
 
 def files_in(folder: str) -> Files:
-    paths = [path for pattern in (SEGMENTS, SNAPSHOTS) for path in glob.glob(os.path.join(glob.escape(folder), pattern))]
-    return Files([os.path.relpath(path, folder) for path in paths], lambda name: open(os.path.join(folder, name), "rb"))  # pylint: disable=consider-using-with
+    paths = [
+        path for pattern in (SEGMENTS, SNAPSHOTS) for path in glob.glob(os.path.join(glob.escape(folder), pattern))
+    ]
+    return Files(
+        [os.path.relpath(path, folder) for path in paths], lambda name: open(os.path.join(folder, name), "rb")
+    )  # pylint: disable=consider-using-with
 
 
 def newest_snapshot(files: Files) -> str:
@@ -76,7 +85,10 @@ def records_in(stream: Any, name: str, is_last: bool) -> Iterator[Dict[int, Any]
 
 
 class Store:
-    """`objects` maps each kind and id to the encoded object, as it is after the entry `index`. `key` is the manager's key file without its lock."""
+    """`objects` maps each kind and id to the encoded object, as it is after the entry `index`.
+
+    `key` is the manager's key file without its lock.
+    """
 
     def __init__(self, files: Files, key: str) -> None:
         self.files, self.index = files, 0
@@ -120,7 +132,8 @@ class Store:
             for number, one in protobuf_fields(protobuf(self.decrypted([sealed])[0])[3]):
                 if number in IN_SNAPSHOT:
                     self.apply(CREATE, IN_SNAPSHOT[number], one)
-        # A manager that could not load a snapshot goes on without objects, and later writes that down as a snapshot of its own.
+        # A manager that could not load a snapshot goes on without objects, and later writes that down as a snapshot of
+        # its own.
         if not self.objects["clusters"]:
             raise Damaged("%s holds no swarm" % name)
 
@@ -131,10 +144,16 @@ class Store:
         found: List[Dict[int, Any]] = []
         for name in names[first:]:
             with self.files.open(name) as stream:
-                for entry in (protobuf(record[DATA]) for record in records_in(stream, name, name == names[-1]) if record[TYPE] == ENTRY):
+                for entry in (
+                    protobuf(record[DATA])
+                    for record in records_in(stream, name, name == names[-1])
+                    if record[TYPE] == ENTRY
+                ):
                     place = entry[INDEX] - self.index - 1
                     if place > len(found):
-                        raise Damaged("the log lacks the entries %d to %d" % (self.index + len(found) + 1, entry[INDEX] - 1))
+                        raise Damaged(
+                            "the log lacks the entries %d to %d" % (self.index + len(found) + 1, entry[INDEX] - 1)
+                        )
                     if place >= 0:
                         found[place:] = [entry]  # A new leader overwrites what the old one had not committed.
         return found
@@ -143,7 +162,7 @@ class Store:
         with decoding("the log"):
             entries = self.entries()
             for at in range(0, len(entries), ENTRIES_AT_ONCE):
-                batch = entries[at:at + ENTRIES_AT_ONCE]
+                batch = entries[at : at + ENTRIES_AT_ONCE]
                 for entry, request in zip(batch, self.decrypted([entry[4] for entry in batch])):
                     if entry.get(1) != MEMBERSHIP:
                         self.apply_request(request)
@@ -158,7 +177,9 @@ class Store:
         object_id = protobuf(encoded)[1].decode()
         if action == REMOVE:
             self.objects[kind].pop(object_id, None)
-        elif action == CREATE or object_id in self.objects[kind]:  # The engine drops the update of an object that it lacks.
+        elif (
+            action == CREATE or object_id in self.objects[kind]
+        ):  # The engine drops the update of an object that it lacks.
             self.objects[kind][object_id] = encoded
 
 

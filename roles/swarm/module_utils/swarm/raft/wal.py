@@ -10,11 +10,25 @@ from typing import Any, BinaryIO, Dict, List, NamedTuple, Tuple, Union
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.etcd_data import protobuf
-from ansible.module_utils.etcd_wal import CHECKSUM, COMMIT, DATA, ENTRY, INDEX, METADATA, STATE, TERM, TYPE, Frame, frames_of, record_of
+from ansible.module_utils.etcd_wal import (
+    CHECKSUM,
+    COMMIT,
+    DATA,
+    ENTRY,
+    INDEX,
+    METADATA,
+    STATE,
+    TERM,
+    TYPE,
+    Frame,
+    frames_of,
+    record_of,
+)
 
 ORDINARY, MEMBERSHIP = 0, 1  # the types of entries
 
-# The first `size` bytes of the segment and then `ending` make a log in which all entries up to `last_index` are committed.
+# The first `size` bytes of the segment and then `ending` make a log in which all entries up to `last_index` are
+# committed.
 Tail = NamedTuple("Tail", [("size", int), ("ending", bytes), ("last_index", int)])
 
 
@@ -40,8 +54,14 @@ def varint(number: int) -> bytes:
 
 def message(fields: Dict[int, Union[int, bytes]]) -> bytes:
     """Encodes numbers and bytes as a protobuf message."""
-    return b"".join(varint(number << 3) + varint(value) if isinstance(value, int) else varint(number << 3 | 2) + varint(len(value)) + value
-                    for number, value in sorted(fields.items()))
+    return b"".join(
+        (
+            varint(number << 3) + varint(value)
+            if isinstance(value, int)
+            else varint(number << 3 | 2) + varint(len(value)) + value
+        )
+        for number, value in sorted(fields.items())
+    )
 
 
 def framed(kind: int, before: int, data: bytes) -> bytes:
@@ -72,9 +92,11 @@ def last_state_and_index(descriptor: int, frames: List[Frame]) -> Tuple[Dict[int
 
 
 def tail_of(descriptor: int) -> Tail:
-    """A manager writes down that an entry is committed only together with the next entry, and a restore drops what is not committed.
+    """A manager writes down that an entry is committed only together with the next entry, and a restore drops what is
+    not committed.
 
-    So a plain copy would lose the swarm's latest change. The ending commits it, as this manager would if it became the leader.
+    So a plain copy would lose the swarm's latest change. The ending commits it, as this manager would if it became the
+    leader.
     """
     frames = whole_frames(descriptor)
     state, index = last_state_and_index(descriptor, frames)
@@ -113,6 +135,8 @@ def append_entry(handle: BinaryIO, kind: int, payload: bytes) -> None:
     checksum = record_of(handle.fileno(), frames[-1]).get(CHECKSUM, 0)
     handle.truncate(frames[-1].end)
     handle.seek(frames[-1].end)
-    handle.write(framed(ENTRY, checksum, entry) + framed(STATE, crc32c(checksum, entry), message({**state, COMMIT: index})))
+    handle.write(
+        framed(ENTRY, checksum, entry) + framed(STATE, crc32c(checksum, entry), message({**state, COMMIT: index}))
+    )
     handle.flush()
     os.fsync(handle.fileno())

@@ -1,6 +1,8 @@
-"""Compares the members of a restored swarm with the controller's records, which know what has happened since the backup.
+"""Compares the members of a restored swarm with the controller's records, which know what has happened since the
+backup.
 
-A label may have moved to another machine together with the data. If it came back, a pinned service would start on an old volume.
+A label may have moved to another machine together with the data. If it came back, a pinned service would start on an
+old volume.
 """
 
 from typing import Any, Dict, Optional
@@ -12,13 +14,24 @@ JsonObject = Dict[str, Any]
 
 
 def saved_records(records: JsonObject) -> JsonObject:
-    """Returns what an archive keeps of `clusterctl_records`: the record of each member id, and the labels that the controller has given."""
-    return {"term": records.get("term", ""), "members": {record["member_id"]: {"node": key, "labels": record["labels"]}
-                                                         for key, record in records.get("nodes", {}).items() if record["member_id"]}}
+    """Returns what an archive keeps of `clusterctl_records`: the record of each member id, and the labels that the
+    controller has given.
+    """
+    return {
+        "term": records.get("term", ""),
+        "members": {
+            record["member_id"]: {"node": key, "labels": record["labels"]}
+            for key, record in records.get("nodes", {}).items()
+            if record["member_id"]
+        },
+    }
 
 
 class Records:
-    """`saved` comes from the archive, and is empty in those of earlier releases. The methods take a node as the engine describes it."""
+    """`saved` comes from the archive, and is empty in those of earlier releases.
+
+    The methods take a node as the engine describes it.
+    """
 
     def __init__(self, saved: JsonObject, present: JsonObject) -> None:
         self.saved: JsonObject = saved.get("members", {})
@@ -30,7 +43,11 @@ class Records:
 
     def record_of(self, node: JsonObject) -> Optional[JsonObject]:
         entry = member(node)
-        return self.by_id.get(entry["id"]) or self.nodes.get(self.saved.get(entry["id"], {}).get("node")) or self.by_place.get((entry["name"], entry["addr"]))
+        return (
+            self.by_id.get(entry["id"])
+            or self.nodes.get(self.saved.get(entry["id"], {}).get("node"))
+            or self.by_place.get((entry["name"], entry["addr"]))
+        )
 
     def labels_of(self, node: JsonObject) -> Labels:
         """Returns the labels that the controller gives the machine today, and those that somebody else had set."""
@@ -42,7 +59,9 @@ class Records:
         return {**theirs, **record["labels"]} if record["member"] or self.are_newer else theirs
 
     def revived_labels(self, node: JsonObject) -> Labels:
-        """Returns labels that the controller had given and gives no longer, if nothing shows which of the two states is newer."""
+        """Returns labels that the controller had given and gives no longer, if nothing shows which of the two states is
+        newer.
+        """
         record = self.record_of(node)
         given = self.saved.get(node["ID"], {}).get("labels", {}) if record and not self.are_newer else {}
         return {key: value for key, value in given.items() if record and key not in record["labels"]}

@@ -1,6 +1,7 @@
 """Makes the files of a saved manager those of the machine that they are restored on, before its engine reads them.
 
-Another machine needs a member id of its own. With the saved one, the saved machine would get its tasks as soon as it boots again.
+Another machine needs a member id of its own. With the saved one, the saved machine would get its tasks as soon as it
+boots again.
 """
 
 import base64
@@ -39,15 +40,22 @@ keyUsage = critical, digitalSignature, keyEncipherment
 extendedKeyUsage = serverAuth, clientAuth
 subjectAltName = DNS:swarm-manager, DNS:{member}, DNS:swarm-ca
 """
-SIGNING = ("req -new -config settings -key node.key -out request",
-           "x509 -req -in request -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 90 -extfile settings -extensions manager -out node.crt")
+SIGNING = (
+    "req -new -config settings -key node.key -out request",
+    (
+        "x509 -req -in request -CA ca.crt -CAkey ca.key -CAcreateserial -sha256 -days 90 -extfile settings -extensions"
+        " manager -out node.crt"
+    ),
+)
 
 
 class SavedManager:
     """`key` is the content of the key file in `folder`, without its lock."""
 
     def __init__(self, folder: str, key: str) -> None:
-        header, segments = re.search(r"(?m)^raft-dek: (.*)$", key), glob.glob(os.path.join(glob.escape(folder), SEGMENTS))
+        header, segments = re.search(r"(?m)^raft-dek: (.*)$", key), glob.glob(
+            os.path.join(glob.escape(folder), SEGMENTS)
+        )
         if not header or not segments:
             raise Problem("the archive of the swarm lacks the log or its key")
         self.folder, self.key, self.segment = folder, key, max(segments)
@@ -68,14 +76,17 @@ class SavedManager:
 
     def cluster(self) -> Dict[int, Any]:
         try:
-            return dict(protobuf(next(iter(read_store(files_in(self.folder), self.key).objects["clusters"].values()), b"")))
+            return dict(
+                protobuf(next(iter(read_store(files_in(self.folder), self.key).objects["clusters"].values()), b""))
+            )
         except (Damaged, UnknownCipher):
             return {}
 
     def add_member(self) -> str:
         """Returns the id of a new, drained manager, or "" if the swarm's data has no usable key of its CA.
 
-        The engine would make the entry itself, but then also a default ingress network. ROTATE lets it replace the saved machine's key.
+        The engine would make the entry itself, but then also a default ingress network. ROTATE lets it replace the
+        saved machine's key.
         """
         cluster = self.cluster()
         authority = protobuf(cluster.get(ROOT_CA, b""))
@@ -91,15 +102,30 @@ class SavedManager:
         return member_id
 
     def sign(self, member_id: str, authority: Dict[int, Any]) -> None:
-        files = {"settings": SETTINGS.format(swarm=swarm_id_in(self.folder), member=member_id).encode(), "node.key": for_openssl(self.key.encode()),
-                 "ca.key": authority[CA_KEY], "ca.crt": authority[CA_CERTIFICATE]}
+        files = {
+            "settings": SETTINGS.format(swarm=swarm_id_in(self.folder), member=member_id).encode(),
+            "node.key": for_openssl(self.key.encode()),
+            "ca.key": authority[CA_KEY],
+            "ca.crt": authority[CA_CERTIFICATE],
+        }
         with tempfile.TemporaryDirectory(dir=self.folder) as work:
             for name, content in files.items():
                 with open(os.path.join(work, name), "wb") as handle:
                     handle.write(content)
             for command in SIGNING:
-                done = subprocess.run(["openssl", *command.split()], cwd=work, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, check=False)
+                done = subprocess.run(
+                    ["openssl", *command.split()],
+                    cwd=work,
+                    stdin=subprocess.DEVNULL,
+                    stderr=subprocess.PIPE,
+                    check=False,
+                )
                 if done.returncode:
-                    raise Problem("openssl cannot make the new manager's certificate: " + " ".join(done.stderr.decode(errors="replace").split()))
+                    raise Problem(
+                        "openssl cannot make the new manager's certificate: "
+                        + " ".join(done.stderr.decode(errors="replace").split())
+                    )
             os.replace(os.path.join(work, "node.crt"), os.path.join(self.folder, CERTIFICATE))
-            os.replace(os.path.join(work, "ca.crt"), os.path.join(self.folder, AUTHORITY))  # The saved file may lag behind a rotation.
+            os.replace(
+                os.path.join(work, "ca.crt"), os.path.join(self.folder, AUTHORITY)
+            )  # The saved file may lag behind a rotation.

@@ -1,7 +1,8 @@
 """Sends a node's connections to dead managers on to a living one, for the time of a recovery or a restore.
 
-A node tries the managers that it knows at random, and the new leader gives it only 30 s before it replaces its tasks. For the gossip of the
-overlay networks, it only ever calls the managers that it knew when it joined. The engine can be told neither without a restart.
+A node tries the managers that it knows at random, and the new leader gives it only 30 s before it replaces its tasks.
+For the gossip of the overlay networks, it only ever calls the managers that it knew when it joined. The engine can be
+told neither without a restart.
 """
 
 import os
@@ -18,8 +19,23 @@ LIFETIME = "15min"  # The rules of a recovery that is never finished end by them
 
 
 def rule(address: str, port: int, target: str) -> List[str]:
-    return ["OUTPUT", "-p", "tcp", "-d", address, "--dport", str(port), "-m", "comment", "--comment", "clusterctl-recover",
-            "-j", "DNAT", "--to-destination", with_port(target, port)]
+    return [
+        "OUTPUT",
+        "-p",
+        "tcp",
+        "-d",
+        address,
+        "--dport",
+        str(port),
+        "-m",
+        "comment",
+        "--comment",
+        "clusterctl-recover",
+        "-j",
+        "DNAT",
+        "--to-destination",
+        with_port(target, port),
+    ]
 
 
 class Redirects:
@@ -42,7 +58,10 @@ class Redirects:
         undo = [[program, "-w", "-t", "nat", "-D"] + one for one in rules]
         write_note(NOTE, {"addresses": addresses, "undo": undo})
         for number, command in enumerate(undo + [["rm", "-f", NOTE]]):
-            self.module.run_command(["systemd-run", "--quiet", "--collect", "--unit", "%s%d" % (TIMERS, number), "--on-active", LIFETIME] + command)
+            self.module.run_command(
+                ["systemd-run", "--quiet", "--collect", "--unit", "%s%d" % (TIMERS, number), "--on-active", LIFETIME]
+                + command
+            )
         for one in rules:
             code, _out, error = self.module.run_command([program, "-w", "-t", "nat", "-I"] + one)
             if code != 0:

@@ -1,7 +1,7 @@
 """Starts a swarm of one manager from an archive of save.py.
 
-The files go to an engine that runs and is in no swarm, which then forces a new cluster from them. Unlike a start of the engine on those files,
-that needs no restart and accepts an expired certificate.
+The files go to an engine that runs and is in no swarm, which then forces a new cluster from them. Unlike a start of the
+engine on those files, that needs no restart and accepts an expired certificate.
 """
 
 import contextlib
@@ -36,7 +36,9 @@ from ansible.module_utils.swarm.recovery.survivor import force_with_same_setting
 
 # The note lies in the swarm's folder, so it goes when the node leaves the swarm.
 NOTE = "clusterctl-restored.json"
-RESTORED = re.compile(r"certificates/swarm-(node\.crt|root-ca\.crt)|raft/(wal|snap)-v3-encrypted/[0-9a-f-]+\.(wal|snap)")
+RESTORED = re.compile(
+    r"certificates/swarm-(node\.crt|root-ca\.crt)|raft/(wal|snap)-v3-encrypted/[0-9a-f-]+\.(wal|snap)"
+)
 
 
 def description(path: str) -> Dict[str, Any]:
@@ -96,12 +98,16 @@ class Restorer(Manager):
             discard(self.params["archive"])
 
     def restore_from(self, archive: str) -> Dict[str, Any]:
-        about, folder = description(archive), os.path.join(self.engine.info(self.params["wait"])["DockerRootDir"], "swarm")
+        about, folder = description(archive), os.path.join(
+            self.engine.info(self.params["wait"])["DockerRootDir"], "swarm"
+        )
         note = read_note(os.path.join(folder, NOTE))
         if note.get("done") and note.get("sha256") == self.params["sha256"]:
             self.changes.extend(self.unlocked(about))
             return {"notices": note.get("notices", [])}
-        if note.get("done") or (not note and (self.status_now()["state"] != "inactive" or os.path.exists(os.path.join(folder, "raft")))):
+        if note.get("done") or (
+            not note and (self.status_now()["state"] != "inactive" or os.path.exists(os.path.join(folder, "raft")))
+        ):
             raise Problem("this machine holds another swarm; `docker swarm leave --force` on it deletes that")
         self.refuse_rivals(about)
         key = opened_key(archive, about.get("unlock_key") or self.params["unlock_key"])
@@ -115,7 +121,11 @@ class Restorer(Manager):
             with contextlib.suppress(Problem, EngineError, OSError):
                 self.start_over(folder)
             raise
-        write_note(os.path.join(folder, NOTE), {"sha256": self.params["sha256"], "done": True, "notices": notices}, durable=True)
+        write_note(
+            os.path.join(folder, NOTE),
+            {"sha256": self.params["sha256"], "done": True, "notices": notices},
+            durable=True,
+        )
         return {"notices": notices}
 
     def unlocked(self, about: Dict[str, Any]) -> List[str]:
@@ -126,14 +136,26 @@ class Restorer(Manager):
     def refuse_rivals(self, about: Dict[str, Any]) -> None:
         p, version = self.params, self.status_now()["version"]
         if p["begun"]:
-            raise Problem("%s is in a swarm already; if an earlier restore began there, name that node first" % ", ".join(p["begun"]))
+            raise Problem(
+                "%s is in a swarm already; if an earlier restore began there, name that node first"
+                % ", ".join(p["begun"])
+            )
         old = {member["addr"] for member in p["members"]} | set([] if p["force"] else about.get("managers", []))
-        alive = [address for address in sorted(old - set(p["managers"]) - {"", p["address"]}) if answers_tls(address, str(p["port"]))]
+        alive = [
+            address
+            for address in sorted(old - set(p["managers"]) - {"", p["address"]})
+            if answers_tls(address, str(p["port"]))
+        ]
         if alive:
-            raise Problem("a manager still answers at %s: switch it off, or use `clusterctl cluster recover --from`" % ", ".join(alive))
+            raise Problem(
+                "a manager still answers at %s: switch it off, or use `clusterctl cluster recover --from`"
+                % ", ".join(alive)
+            )
         if major(version) < major(about["version"]) and not p["force"]:
-            raise Problem("the backup comes from Docker %s, and %s would drop the settings that it does not know: set docker_version, or add --force"
-                          % (about["version"], version))
+            raise Problem(
+                "the backup comes from Docker %s, and %s would drop the settings that it does not know: set"
+                " docker_version, or add --force" % (about["version"], version)
+            )
 
     def refuse_unusable(self, archive: str, key: str) -> None:
         try:
@@ -143,9 +165,17 @@ class Restorer(Manager):
         except Damaged as problem:
             if self.params["force"]:
                 return
-            raise Problem("the swarm's data in this backup is unusable: %s; restore an older backup, or let the engine try with --force" % problem) from None
+            raise Problem(
+                "the swarm's data in this backup is unusable: %s; restore an older backup, or let the engine try with"
+                " --force" % problem
+            ) from None
         if len(self.params["new_managers"]) > 1:
-            refuse_loss(self.params["faults"], self.status_now()["version"], size, "set docker_version to %s or later, or restore on one manager only")
+            refuse_loss(
+                self.params["faults"],
+                self.status_now()["version"],
+                size,
+                "set docker_version to %s or later, or restore on one manager only",
+            )
 
     def start_over(self, folder: str) -> None:
         if self.status_now()["state"] != "inactive":
@@ -163,10 +193,20 @@ class Restorer(Manager):
         force_with_same_settings(self.engine, Node(self.engine, self.params).addresses(), self.params["wait"] + 60)
         succession.disown()
         succession.renew_workers()
-        self.wait_for("this manager to lead at its own address", lambda: any(
-            member["id"] == own_id and member["leader"] and member["reachable"] and member["addr"] == self.params["address"] for member in self.members()))
+        self.wait_for(
+            "this manager to lead at its own address",
+            lambda: any(
+                member["id"] == own_id
+                and member["leader"]
+                and member["reachable"]
+                and member["addr"] == self.params["address"]
+                for member in self.members()
+            ),
+        )
         succession.drop_dead_authorities()
-        self.wait_for("the manager to renew its certificate", lambda: not has_expired(os.path.join(folder, CERTIFICATE)))
+        self.wait_for(
+            "the manager to renew its certificate", lambda: not has_expired(os.path.join(folder, CERTIFICATE))
+        )
         if about["autolock"]:
             self.wait_for("the manager to lock its key again", lambda: is_locked(read_text(os.path.join(folder, KEY))))
         succession.drop_old_managers()
@@ -177,7 +217,9 @@ class Restorer(Manager):
         return [dict(notice, service="swarm", once=True) for notice in succession.notices]
 
     def compact_log(self, folder: str) -> None:
-        """A joining manager that replayed the log would answer to the saved manager's address, and the swarm would lose its majority."""
+        """A joining manager that replayed the log would answer to the saved manager's address, and the swarm would lose
+        its majority.
+        """
         snapshots = os.path.join(glob.escape(folder), "raft/snap-v3-encrypted/*.snap")
         before, usual = set(glob.glob(snapshots)), self.engine.get("/swarm")["Spec"]["Raft"]
 

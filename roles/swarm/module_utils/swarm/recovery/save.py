@@ -1,7 +1,8 @@
 """Copies the data of a manager into an archive without stopping it.
 
-The copy is a state in which a power cut could have left the disk. Snapshots, keys and full segments of the log never change in place, so it is
-enough that the same files are there before and after, and that the newest segment is cut behind a complete record.
+The copy is a state in which a power cut could have left the disk. Snapshots, keys and full segments of the log never
+change in place, so it is enough that the same files are there before and after, and that the newest segment is cut
+behind a complete record.
 """
 
 import contextlib
@@ -41,7 +42,9 @@ class Moved(Problem):
 
 def listing(folder: str) -> Dict[str, Any]:
     """Maps each file of a backup to what must be the same after the copy."""
-    found: Dict[str, Any] = {os.path.relpath(path, folder): None for path in glob.glob(os.path.join(glob.escape(folder), SEGMENTS))}
+    found: Dict[str, Any] = {
+        os.path.relpath(path, folder): None for path in glob.glob(os.path.join(glob.escape(folder), SEGMENTS))
+    }
     for pattern in SETTLED:
         for path in glob.glob(os.path.join(glob.escape(folder), pattern)):
             seen = os.stat(path)
@@ -71,7 +74,8 @@ def copy_once(folder: str, path: str, about: Dict[str, Any]) -> None:
     before = listing(folder)
     newest = max(name for name in before if name.endswith(".wal"))
     with contextlib.ExitStack() as stack:
-        # Open files stay readable when the manager removes or replaces them, so nothing has to hold still during the copy itself.
+        # Open files stay readable when the manager removes or replaces them, so nothing has to hold still during the
+        # copy itself.
         files = {name: stack.enter_context(open(os.path.join(folder, name), "rb")) for name in sorted(before)}
         tail = tail_of(files[newest].fileno())
         if listing(folder) != before:
@@ -110,13 +114,17 @@ class Saver(Swarm):
                 except (Damaged, Differs) as error:
                     if doubted:
                         write_note(DAMAGE_NOTE, incomplete(error))
-                        raise Problem("the copy of this manager's data would not restore the swarm: %s; `clusterctl node verify` finds the managers "
-                                      "that have the data" % error) from error
+                        raise Problem(
+                            "the copy of this manager's data would not restore the swarm: %s; `clusterctl node verify`"
+                            " finds the managers that have the data" % error
+                        ) from error
                     doubted = True
                     time.sleep(min(SETTLING_SECONDS, self.params["wait"]))
                 except (Moved, Behind, FileNotFoundError) as error:
                     if time.time() >= until:
-                        raise Problem("no consistent copy was made in %d s: %s" % (self.params["wait"], error)) from error
+                        raise Problem(
+                            "no consistent copy was made in %d s: %s" % (self.params["wait"], error)
+                        ) from error
                 time.sleep(0.3)
 
     def folder(self) -> Optional[str]:
@@ -141,7 +149,9 @@ class Saver(Swarm):
         copy_once(folder, path, about)
         if read_bytes(os.path.join(folder, KEY)) != key:
             raise Moved("the manager keeps replacing its key")
-        public = {name: about[name] for name in ("version", "cluster_id", "node_id", "addr", "autolock") if name in about}
+        public = {
+            name: about[name] for name in ("version", "cluster_id", "node_id", "addr", "autolock") if name in about
+        }
         if self.listed:
             with contextlib.suppress(UnknownCipher):
                 store = store_in(path, without_lock(key.decode(), about["unlock_key"]))
@@ -149,7 +159,13 @@ class Saver(Swarm):
         return dict(public, files=["swarm.tar.gz"])
 
     def ask_disk(self, folder: str) -> Dict[str, Any]:
-        about = {"v": 1, "version": "", "cluster_id": swarm_id_in(folder), "name": socket.gethostname(), "unlock_key": self.params["unlock_key"].strip()}
+        about = {
+            "v": 1,
+            "version": "",
+            "cluster_id": swarm_id_in(folder),
+            "name": socket.gethostname(),
+            "unlock_key": self.params["unlock_key"].strip(),
+        }
         with contextlib.suppress(EngineError):
             about["version"] = self.engine.request("GET", "/version", timeout=3)["Version"]
         return about
@@ -158,9 +174,17 @@ class Saver(Swarm):
         """The leader answers these questions, so `index` is a change that the copy must contain."""
         now, swarm = self.status_now(), self.engine.get("/swarm")
         self.listed = self.listed or Listing(self.engine)
-        return {"v": 1, "version": now["version"], "cluster_id": swarm["ID"], "node_id": now["node_id"], "addr": now["addr"], "name": now["name"],
-                "autolock": now["autolock"], "unlock_key": self.engine.get("/swarm/unlockkey")["UnlockKey"] if now["autolock"] else "",
-                # Only an earlier release of clusterctl reads this.
-                "ca_rotations": (swarm["Spec"].get("CAConfig") or {}).get("ForceRotate", 0),
-                "managers": [member["addr"] for member in now["members"] if member["voter"]],
-                "index": max(self.listed.index, swarm["Version"]["Index"])}
+        return {
+            "v": 1,
+            "version": now["version"],
+            "cluster_id": swarm["ID"],
+            "node_id": now["node_id"],
+            "addr": now["addr"],
+            "name": now["name"],
+            "autolock": now["autolock"],
+            "unlock_key": self.engine.get("/swarm/unlockkey")["UnlockKey"] if now["autolock"] else "",
+            # Only an earlier release of clusterctl reads this.
+            "ca_rotations": (swarm["Spec"].get("CAConfig") or {}).get("ForceRotate", 0),
+            "managers": [member["addr"] for member in now["members"] if member["voter"]],
+            "index": max(self.listed.index, swarm["Version"]["Index"]),
+        }

@@ -1,6 +1,8 @@
-"""Removes the old managers from a restored swarm, and takes from the new manager what belongs to the machine that was saved.
+"""Removes the old managers from a restored swarm, and takes from the new manager what belongs to the machine that was
+saved.
 
-On another machine, the new manager has a new member id. Only without the key of the swarm's CA does it have to take over the saved one.
+On another machine, the new manager has a new member id. Only without the key of the swarm's CA does it have to take
+over the saved one.
 """
 
 import re
@@ -38,7 +40,9 @@ class Succession(Manager):
         return next((str(lost["name"]) for lost in self.params["members"] if node_id in lost["ids"]), "")
 
     def is_saved_machine(self) -> bool:
-        return bool(self.saved_name in self.own_names if self.saved_name else self.about.get("addr") == self.params["address"])
+        return bool(
+            self.saved_name in self.own_names if self.saved_name else self.about.get("addr") == self.params["address"]
+        )
 
     def shares_its_id(self) -> bool:
         return self.own_id == self.saved_id and not self.is_saved_machine()
@@ -48,10 +52,15 @@ class Succession(Manager):
         return str(self.saved_name or self.about.get("addr") or self.own_id)
 
     def name_of(self, node: JsonObject) -> str:
-        return str((self.saved_name if node["ID"] == self.saved_id else self.recorded_name(node["ID"])) or member(node)["name"])
+        return str(
+            (self.saved_name if node["ID"] == self.saved_id else self.recorded_name(node["ID"])) or member(node)["name"]
+        )
 
     def disown(self) -> None:
-        """This has to come first, because swarm replaces the saved manager's tasks within seconds. A later stage ends the drain."""
+        """This has to come first, because swarm replaces the saved manager's tasks within seconds.
+
+        A later stage ends the drain.
+        """
         path = "/nodes/" + segment(self.own_id)
 
         def changed() -> bool:
@@ -59,7 +68,11 @@ class Succession(Manager):
             if self.is_saved_machine():
                 return self.renew(node)
             self.kept.setdefault(self.saved_key(), self.records.labels_of(node))
-            self.engine.post(path + "/update", dict(node["Spec"], Labels={}, Availability="drain"), {"version": node["Version"]["Index"]})
+            self.engine.post(
+                path + "/update",
+                dict(node["Spec"], Labels={}, Availability="drain"),
+                {"version": node["Version"]["Index"]},
+            )
             return True
 
         if self.own_id == self.saved_id:
@@ -73,7 +86,11 @@ class Succession(Manager):
         return True
 
     def workers(self) -> List[JsonObject]:
-        return [node for node in self.nodes() if node["ID"] != self.own_id and member(node)["role"] == "worker" and not self.recorded_name(node["ID"])]
+        return [
+            node
+            for node in self.nodes()
+            if node["ID"] != self.own_id and member(node)["role"] == "worker" and not self.recorded_name(node["ID"])
+        ]
 
     def renew_workers(self) -> None:
         """This has to follow at once, because a worker that connects gets the tasks of the backup."""
@@ -84,10 +101,18 @@ class Succession(Manager):
 
     def drop_former_workers(self) -> None:
         """A machine that has joined anew since the backup gets the labels of its former entry when it joins again."""
-        stale = sorted((node for node in self.workers() if self.records.is_stale(node)), key=lambda node: str(node["CreatedAt"]))
+        stale = sorted(
+            (node for node in self.workers() if self.records.is_stale(node)), key=lambda node: str(node["CreatedAt"])
+        )
         returning = [(self.records.record_of(node), self.records.labels_of(node)) for node in stale]
-        keep_labels(self.engine, {record["name"]: labels for record, labels in returning
-                                  if record and (record["member"] or record["name"] in self.params["new_managers"])})
+        keep_labels(
+            self.engine,
+            {
+                record["name"]: labels
+                for record, labels in returning
+                if record and (record["member"] or record["name"] in self.params["new_managers"])
+            },
+        )
         for node in stale:
             self.drop(member(node))
 
@@ -95,18 +120,46 @@ class Succession(Manager):
         if not self.records.nodes:
             return
         workers = self.workers()
-        unknown = ["%s (%s)" % (member(node)["name"], node["ID"]) for node in workers if not self.records.record_of(node)]
+        unknown = [
+            "%s (%s)" % (member(node)["name"], node["ID"]) for node in workers if not self.records.record_of(node)
+        ]
         if unknown:
-            self.notices.append({"code": "unknown_workers", "message": "the backup lists workers of which this controller has no record: " + listing(unknown),
-                                 "hint": "remove those that are gone with docker node rm ID; add the others, and commission them with --keep-existing"})
-        revived = ["%s (%s=%s)" % (member(node)["name"], *label) for node in workers for label in sorted(self.records.revived_labels(node).items())]
+            self.notices.append(
+                {
+                    "code": "unknown_workers",
+                    "message": "the backup lists workers of which this controller has no record: " + listing(unknown),
+                    "hint": (
+                        "remove those that are gone with docker node rm ID; add the others, and commission them with"
+                        " --keep-existing"
+                    ),
+                }
+            )
+        revived = [
+            "%s (%s=%s)" % (member(node)["name"], *label)
+            for node in workers
+            for label in sorted(self.records.revived_labels(node).items())
+        ]
         if revived:
-            self.notices.append({"code": "labels_revived", "message": "these labels come from the backup, and the records lack them: " + listing(revived),
-                                 "hint": "if the data of a service has moved since, remove its old label with docker node update --label-rm"})
+            self.notices.append(
+                {
+                    "code": "labels_revived",
+                    "message": "these labels come from the backup, and the records lack them: " + listing(revived),
+                    "hint": (
+                        "if the data of a service has moved since, remove its old label with docker node update"
+                        " --label-rm"
+                    ),
+                }
+            )
 
     def drop_dead_authorities(self) -> None:
-        """UCP makes each manager an external CA. While the swarm lists one, it signs no certificate itself, and no node can join."""
-        old = {self.about.get("addr"), *self.about.get("managers", []), *(lost["addr"] for lost in self.params["members"])}
+        """UCP makes each manager an external CA. While the swarm lists one, it signs no certificate itself, and no node
+        can join.
+        """
+        old = {
+            self.about.get("addr"),
+            *self.about.get("managers", []),
+            *(lost["addr"] for lost in self.params["members"]),
+        }
         old |= {entry["addr"] for entry in self.members() if entry["role"] != "worker" and entry["id"] != self.own_id}
         settings = self.engine.get("/swarm")["Spec"].get("CAConfig") or {}
         dead = [one for one in settings.get("ExternalCAs") or [] if urlsplit(one["URL"]).hostname in old]
@@ -114,12 +167,17 @@ class Succession(Manager):
             return
         addresses = listing([one["URL"] for one in dead])
         try:
-            self.update("/swarm", {"CAConfig": dict(settings, ExternalCAs=[one for one in settings["ExternalCAs"] if one not in dead])})
+            self.update(
+                "/swarm",
+                {"CAConfig": dict(settings, ExternalCAs=[one for one in settings["ExternalCAs"] if one not in dead])},
+            )
         except EngineError as error:
             if "external CA" not in str(error):
                 raise
-            raise Problem("only the external CA on the lost managers (%s) has the key of this swarm's CA, so no node could join; "
-                          "restore that CA at another address, or make a new cluster" % addresses) from error
+            raise Problem(
+                "only the external CA on the lost managers (%s) has the key of this swarm's CA, so no node could join; "
+                "restore that CA at another address, or make a new cluster" % addresses
+            ) from error
         self.changes.append("removed the external CA " + addresses)
 
     def drop_old_managers(self) -> None:
@@ -127,27 +185,54 @@ class Succession(Manager):
         self.renew_tokens()
         old = self.old_managers()
         if self.shares_its_id() and old:
-            self.notices.append({"code": "same_member_id",
-                                 "hint": "boot it without a network and run docker swarm leave --force, which deletes its copy of the old swarm",
-                                 "message": "if %s boots, it may start the tasks of %s on its own volumes, because both have one member id"
-                                            % (self.saved_name or "the saved manager", self.params["name"])})
+            self.notices.append(
+                {
+                    "code": "same_member_id",
+                    "hint": (
+                        "boot it without a network and run docker swarm leave --force, which deletes its copy of the"
+                        " old swarm"
+                    ),
+                    "message": (
+                        "if %s boots, it may start the tasks of %s on its own volumes, because both have one member id"
+                        % (self.saved_name or "the saved manager", self.params["name"])
+                    ),
+                }
+            )
         for node in sorted(old, key=lambda node: str(node["CreatedAt"])):
             self.kept[self.name_of(node)] = self.records.labels_of(node)
         keep_labels(self.engine, dict(self.kept))
         for node in old:
             self.drop(member(node))
         lost = {one["name"] for one in self.params["members"]}
-        present = {*self.own_names, *self.params["new_managers"], *({record["name"] for record in self.records.by_id.values()} - lost)}
-        chosen = {name: sorted(one for one in owners_labels(labels).items() if not one[0].startswith("com.docker.ucp."))
-                  for name, labels in self.kept.items()}
+        present = {
+            *self.own_names,
+            *self.params["new_managers"],
+            *({record["name"] for record in self.records.by_id.values()} - lost),
+        }
+        chosen = {
+            name: sorted(one for one in owners_labels(labels).items() if not one[0].startswith("com.docker.ucp."))
+            for name, labels in self.kept.items()
+        }
         waiting = sorted(name for name, labels in chosen.items() if labels and name not in present)
         if waiting:
             shown = ["%s (%s)" % (name, ", ".join("%s=%s" % label for label in chosen[name])) for name in waiting]
-            self.notices.append({"code": "labels_wait", "message": "services that need the labels of these lost managers wait for them: " + listing(shown),
-                                 "hint": "commission the machine again with --keep-existing, or copy its volumes to another node and give that one the labels"})
+            self.notices.append(
+                {
+                    "code": "labels_wait",
+                    "message": "services that need the labels of these lost managers wait for them: " + listing(shown),
+                    "hint": (
+                        "commission the machine again with --keep-existing, or copy its volumes to another node and"
+                        " give that one the labels"
+                    ),
+                }
+            )
 
     def old_managers(self) -> List[JsonObject]:
-        return [node for node in self.nodes() if node["ID"] != self.own_id and (member(node)["role"] != "worker" or self.recorded_name(node["ID"]))]
+        return [
+            node
+            for node in self.nodes()
+            if node["ID"] != self.own_id and (member(node)["role"] != "worker" or self.recorded_name(node["ID"]))
+        ]
 
     def keep_data(self) -> List[JsonObject]:
         if self.is_saved_machine() and len(self.nodes()) == 1:
@@ -175,10 +260,17 @@ class Succession(Manager):
             def written(path: str = "/services/" + segment(service["ID"])) -> bool:
                 now = self.engine.get(path)
                 placement = now["Spec"]["TaskTemplate"]["Placement"]
-                placement["Constraints"] = [by_name if by_id.fullmatch(one) else one for one in placement["Constraints"]]
+                placement["Constraints"] = [
+                    by_name if by_id.fullmatch(one) else one for one in placement["Constraints"]
+                ]
                 return bool(changer.write(now, now["Spec"]))
 
             self.wait_for("the swarm to change the service " + service["Spec"]["Name"], written)
-            self.notices.append({"code": "pinned_by_name", "hint": "change its stack file too, or the next deploy undoes that",
-                                 "message": "%s was pinned to the member id of the lost manager, and now has the constraint %s"
-                                            % (service["Spec"]["Name"], by_name)})
+            self.notices.append(
+                {
+                    "code": "pinned_by_name",
+                    "hint": "change its stack file too, or the next deploy undoes that",
+                    "message": "%s was pinned to the member id of the lost manager, and now has the constraint %s"
+                    % (service["Spec"]["Name"], by_name),
+                }
+            )

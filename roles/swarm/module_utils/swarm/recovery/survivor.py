@@ -22,12 +22,14 @@ from ansible.module_utils.swarm.recovery.redirect import Redirects
 
 UNIT = "docker.service"
 ASK_SECONDS = 4  # A manager that still believes in its dead leader answers nothing for 20 s, not even /info.
-FORCE_SECONDS = 60  # The engine waits up to 20 s for other requests, 15 s for its manager to stop, and 20 s for the election.
+FORCE_SECONDS = (
+    60  # The engine waits up to 20 s for other requests, 15 s for its manager to stop, and 20 s for the election.
+)
 STOP_SECONDS = 25
 GOSSIP_PORT, GOSSIP_SECONDS = 7946, 30
 KEY_HINT = "set the variable swarm_unlock_key to the swarm's unlock key"
-# After it has forced the cluster, the engine merges the request's settings into the swarm's. Empty ones would switch autolock off and could
-# rotate the swarm's authority, whereas these cannot be merged, so all settings stay as they are.
+# After it has forced the cluster, the engine merges the request's settings into the swarm's. Empty ones would switch
+# autolock off and could rotate the swarm's authority, whereas these cannot be merged, so all settings stay as they are.
 KEEP_SETTINGS = "keep-the-settings"
 UNMERGEABLE = {"CAConfig": {"ExternalCAs": [{"Protocol": KEEP_SETTINGS}]}}
 
@@ -49,8 +51,15 @@ def gossip_sockets() -> Set[str]:
 
 
 def has_lost_its_networks(before: Set[str]) -> bool:
-    """A busy engine may end the networking of its old swarm after the new one has begun. It then starts no task on an overlay until a restart."""
-    return bool(before and still_wrong(lambda: "" if gossip_sockets() - before else "closed", GOSSIP_SECONDS, 0.2) and not gossip_sockets())
+    """A busy engine may end the networking of its old swarm after the new one has begun.
+
+    It then starts no task on an overlay until a restart.
+    """
+    return bool(
+        before
+        and still_wrong(lambda: "" if gossip_sockets() - before else "closed", GOSSIP_SECONDS, 0.2)
+        and not gossip_sockets()
+    )
 
 
 class Survivor:
@@ -85,16 +94,25 @@ class Survivor:
 
     def addresses(self) -> Dict[str, str]:
         started = self.folder.start_settings()
-        return {"ListenAddr": started.get("ListenAddr") or with_port("::" if ":" in self.params["address"] else "0.0.0.0", self.params["port"]),
-                "AdvertiseAddr": started.get("AdvertiseAddr") or with_port(self.params["address"], self.params["port"]),
-                "DataPathAddr": started.get("DataPathAddr") or ""}
+        return {
+            "ListenAddr": started.get("ListenAddr")
+            or with_port("::" if ":" in self.params["address"] else "0.0.0.0", self.params["port"]),
+            "AdvertiseAddr": started.get("AdvertiseAddr") or with_port(self.params["address"], self.params["port"]),
+            "DataPathAddr": started.get("DataPathAddr") or "",
+        }
 
     def assess(self) -> Dict[str, Any]:
         state, listed = self.ask()
         voters = listed or self.folder.managers()
         running = self.running([voter["addr"] for voter in voters] + self.params["addresses"])
-        standing = dict(position(self.folder.log_folder), state=state, voters=voters, running=running, leader=self.has_majority(listed, running),
-                        address=host_of(self.addresses()["AdvertiseAddr"]))
+        standing = dict(
+            position(self.folder.log_folder),
+            state=state,
+            voters=voters,
+            running=running,
+            leader=self.has_majority(listed, running),
+            address=host_of(self.addresses()["AdvertiseAddr"]),
+        )
         if not listed and self.has_expired():
             standing["state"] = "expired"
         try:
@@ -129,7 +147,10 @@ class Survivor:
             return False
 
     def would_drop_a_change(self) -> bool:
-        """A manager that has lost power no longer knows that its last entry was committed. It has been pending ever since its start."""
+        """A manager that has lost power no longer knows that its last entry was committed.
+
+        It has been pending ever since its start.
+        """
         if not self.has_uncommitted_entries():
             return False
         try:
@@ -138,9 +159,14 @@ class Survivor:
             return True
 
     def force_new_cluster(self, addresses: Dict[str, str], restart: bool) -> None:
-        """Makes a swarm with one manager from the folder. Without `restart`, the engine is only restarted if it does not get there otherwise."""
+        """Makes a swarm with one manager from the folder.
+
+        Without `restart`, the engine is only restarted if it does not get there otherwise.
+        """
         if not position(self.folder.log_folder)["has_data"]:
-            raise Problem("%s holds no data of a manager: recover from another manager, or from a backup" % self.folder.path)
+            raise Problem(
+                "%s holds no data of a manager: recover from another manager, or from a backup" % self.folder.path
+            )
         with self.unlocked_key():
             listening = gossip_sockets()
             if not restart and not self.initialise(addresses) and not has_lost_its_networks(listening):
@@ -152,7 +178,10 @@ class Survivor:
             with self.unlocked_key():  # The engine has locked it again if the first attempt got as far as a leader.
                 wrong = self.initialise(addresses)
                 if wrong:
-                    raise Problem("the engine does not make a new swarm, even after a restart (%s): see `journalctl -u docker`" % wrong)
+                    raise Problem(
+                        "the engine does not make a new swarm, even after a restart (%s): see `journalctl -u docker`"
+                        % wrong
+                    )
 
     @contextlib.contextmanager
     def unlocked_key(self) -> Iterator[None]:
@@ -177,7 +206,9 @@ class Survivor:
         return str(still_wrong(lambda: "" if self.ask()[1] else "it has elected no leader", self.params["wait"], 0.2))
 
     def restart_outside_swarm(self) -> None:
-        """An engine that starts outside its swarm neither waits for a majority nor asks for the unlock key, and has no manager to stop."""
+        """An engine that starts outside its swarm neither waits for a majority nor asks for the unlock key, and has no
+        manager to stop.
+        """
         before, began = self.unit(), time.monotonic()
 
         def not_yet() -> str:

@@ -18,20 +18,30 @@ SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node 
 def interruption(service: Service, since: float) -> JsonObject:
     """The service has a healthy task again."""
     seconds = max(1, round((running_since(service) or since) - since))
-    return {"code": "interrupted", "message": "%s had no running task for about %d s" % (service.name, seconds), "hint": ""}
+    return {
+        "code": "interrupted",
+        "message": "%s had no running task for about %d s" % (service.name, seconds),
+        "hint": "",
+    }
 
 
 def shortage(service: Service, what: str) -> JsonObject:
     reasons = lines_about_missing(service, service.empty_slots()) or ["swarm starts no further task"]
-    return {"code": "not_back", "message": "%s %s: %s" % (service.name, what, in_one_line(reasons, 1)), "hint": "clusterctl workload ps " + service.name}
+    return {
+        "code": "not_back",
+        "message": "%s %s: %s" % (service.name, what, in_one_line(reasons, 1)),
+        "hint": "clusterctl workload ps " + service.name,
+    }
 
 
 class Aftermath(Mover):
     def account(self) -> JsonObject:
         """Returns the warnings and the report of each drained host. The state is that of the drain."""
         known = {key: one for key, one in self.state.get("services", {}).items() if one["hosts"]}
-        services, = self.wait_for("the list of tasks", lambda: [self.services(self.nodes(), set(known))])
-        hosts: Dict[str, JsonObject] = {one["name"]: {"warnings": [], "moved": [], "awaits": {}, "downtimes": []} for one in self.params["members"]}
+        (services,) = self.wait_for("the list of tasks", lambda: [self.services(self.nodes(), set(known))])
+        hosts: Dict[str, JsonObject] = {
+            one["name"]: {"warnings": [], "moved": [], "awaits": {}, "downtimes": []} for one in self.params["members"]
+        }
         for service in services:
             before = known[service.id]
             own = [hosts[name] for name in before["hosts"] if name in hosts]
@@ -52,9 +62,17 @@ class Aftermath(Mover):
         if "down" in before and service.healthy:
             return [interruption(service, before["down"])]
         if "down" in before and returns:
-            down = {"code": "interrupted", "message": "%s has no running task until a node can run it again" % service.name, "hint": ""}
+            down = {
+                "code": "interrupted",
+                "message": "%s has no running task until a node can run it again" % service.name,
+                "hint": "",
+            }
             return [] if self.params["returns"] else [down]
-        if not returns and not self.params["returns"] and len(service.healthy) < min(before["ran"] - len(before["ill"]), service.wanted):
+        if (
+            not returns
+            and not self.params["returns"]
+            and len(service.healthy) < min(before["ran"] - len(before["ill"]), service.wanted)
+        ):
             return [shortage(service, "runs %d of %d tasks after the drain" % (len(service.healthy), service.wanted))]
         return []
 
@@ -63,7 +81,12 @@ class Aftermath(Mover):
         if not any(one.replicated and one.healthy for one in short):
             return short
         rule = self.changer.read()
-        away = {one.id: sum(not is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values() if node not in own) for one in rule.services}
+        away = {
+            one.id: sum(
+                not is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values() if node not in own
+            )
+            for one in rule.services
+        }
         return [one for one in short if not one.replicated or one.missing() > away.get(one.id, 0)]
 
     def await_rejected(self) -> JsonObject:
@@ -71,14 +94,25 @@ class Aftermath(Mover):
         own = set(self.hosts(self.nodes()))
 
         def is_due(slot: List[JsonObject]) -> bool:
-            rejected = [task for task in slot[-3:] if state_of(task) == "rejected" and not hit_guard(task) and time.time() - changed_at(task) < 60]
+            rejected = [
+                task
+                for task in slot[-3:]
+                if state_of(task) == "rejected" and not hit_guard(task) and time.time() - changed_at(task) < 60
+            ]
             is_hopeless = any(task.get("NodeID") in own for task in rejected)
-            return bool(rejected) and not is_hopeless and slot[-1]["DesiredState"] in WANTED and state_of(slot[-1]) != "running"
+            return (
+                bool(rejected)
+                and not is_hopeless
+                and slot[-1]["DesiredState"] in WANTED
+                and state_of(slot[-1]) != "running"
+            )
 
         def is_back() -> bool:
             listed = self.engine.get("/services", timeout=60)
             services = self.services(self.nodes(), {one["ID"] for one in listed})
-            return not any(is_due(slot) for service in services if service.replicated for slot in service.slots().values())
+            return not any(
+                is_due(slot) for service in services if service.replicated for slot in service.slots().values()
+            )
 
         return {"back": self.check or comes_true(is_back, self.params["wait"], PAUSE)}
 
@@ -96,7 +130,11 @@ class Aftermath(Mover):
                     raise
                 time.sleep(PAUSE)
                 continue
-            short = [one for one in services if not one.is_periodic and (one.missing() if one.replicated else not one.on(own))]
+            short = [
+                one
+                for one in services
+                if not one.is_periodic and (one.missing() if one.replicated else not one.on(own))
+            ]
             short = self.without_waits_for_others(short, own)
             if self.leads(short):
                 continue
@@ -104,7 +142,13 @@ class Aftermath(Mover):
             if late or not coming:
                 self.changer.settle(own)
                 back = [interruption(one, awaits[one.id]) for one in services if awaits[one.id] and one.healthy]
-                return {"warnings_about_services": back + [shortage(one, "has not come back") for one in short],
-                        "downtimes": [downtime(one.name, awaits[one.id], running_since(one)) for one in services if awaits[one.id] and not one.is_periodic]}
+                return {
+                    "warnings_about_services": back + [shortage(one, "has not come back") for one in short],
+                    "downtimes": [
+                        downtime(one.name, awaits[one.id], running_since(one))
+                        for one in services
+                        if awaits[one.id] and not one.is_periodic
+                    ],
+                }
             time.sleep(PAUSE)
         return {"warnings_about_services": []}

@@ -38,15 +38,26 @@ def age_of(container: JsonObject) -> float:
 
 def list_plain(engine: Any) -> List[JsonObject]:
     """`works` marks those that have to come back. `fleeting` ones are removed when they stop."""
-    listed = [one for one in engine.get("/containers/json") if SERVICE_LABEL not in (one.get("Labels") or {}) and not is_probe(one)]
+    listed = [
+        one
+        for one in engine.get("/containers/json")
+        if SERVICE_LABEL not in (one.get("Labels") or {}) and not is_probe(one)
+    ]
     found = []
     for one in listed[:MOST_CONTAINERS]:
         whole = inspect(engine, one["Id"])
         if whole:
             ill = at(whole, "State.Status") != "running" or at(whole, "State.Health.Status") == "unhealthy"
             loops = whole.get("RestartCount") and age_of(whole) < WATCH_SECONDS
-            found.append({"id": one["Id"][:12], "name": whole["Name"].lstrip("/"), "fleeting": bool(at(whole, "HostConfig.AutoRemove")),
-                          "works": is_plain(one) and runs_by_itself(whole) and not ill and not loops, "seen": time.time()})
+            found.append(
+                {
+                    "id": one["Id"][:12],
+                    "name": whole["Name"].lstrip("/"),
+                    "fleeting": bool(at(whole, "HostConfig.AutoRemove")),
+                    "works": is_plain(one) and runs_by_itself(whole) and not ill and not loops,
+                    "seen": time.time(),
+                }
+            )
     return found
 
 
@@ -60,7 +71,9 @@ def was_stopped_by_hand(engine: Any, container: JsonObject, in_doubt: bool = Fal
 
 
 def start(engine: Any, container_id: str, until: float) -> str:
-    """Returns the error, or "". An overlay network is not found while the engine's own attempt from the boot still waits for it."""
+    """Returns the error, or "". An overlay network is not found while the engine's own attempt from the boot still
+    waits for it.
+    """
     while True:
         try:
             engine.post("/containers/%s/start" % container_id, timeout=90)
@@ -76,7 +89,9 @@ def why_not_running(engine: Any, container: JsonObject, attended: bool, until: f
     found = inspect(engine, container["name"])
     if not found or at(found, "State.Running"):
         return "" if found else "it was removed"
-    if at(found, "HostConfig.RestartPolicy.Name") not in ("always", "unless-stopped") and not is_a_server(container, found):
+    if at(found, "HostConfig.RestartPolicy.Name") not in ("always", "unless-stopped") and not is_a_server(
+        container, found
+    ):
         return "its restart policy does not start it"
     if not at(found, "State.Error") and was_stopped_by_hand(engine, found, attended):
         return "it was stopped"
@@ -95,8 +110,11 @@ def resume_plain(engine: Any, containers: List[JsonObject], attended: bool, awai
     until = time.monotonic() + NETWORK_PATIENCE
     reasons = [(one, why_not_running(engine, one, attended, until, changes)) for one in containers]
     stopped = ["%s (%s)" % (one["name"], why) for one, why in reasons if why and not (awaited and one.get("works"))]
-    finding = {"code": "containers_stopped", "message": "containers that ran before the work do not run: " + listing(stopped),
-               "hint": "start those that you need with docker start on the node"}
+    finding = {
+        "code": "containers_stopped",
+        "message": "containers that ran before the work do not run: " + listing(stopped),
+        "hint": "start those that you need with docker start on the node",
+    }
     return {"changed": bool(changes), "changes": changes, "findings": [finding] if stopped else []}
 
 
@@ -104,28 +122,57 @@ def trouble_of(engine: Any, container: JsonObject) -> Optional[Trouble]:
     """One that its owner has stopped, removed or made anew is in order."""
     found = inspect(engine, container["name"])
     if not found or not found["Id"].startswith(container["id"]):
-        return Trouble("it was started with --rm, so Docker has removed it") if container["fleeting"] and not found else None
+        return (
+            Trouble("it was started with --rm, so Docker has removed it")
+            if container["fleeting"] and not found
+            else None
+        )
     state, health = found["State"], at(found, "State.Health.Status")
     if state.get("Restarting"):
         return Trouble("it keeps ending with the exit code %d" % state["ExitCode"], True)
     if not state["Running"]:
-        return None if not state.get("Error") and was_stopped_by_hand(engine, found) else Trouble(state.get("Error") or "it is stopped")
+        return (
+            None
+            if not state.get("Error") and was_stopped_by_hand(engine, found)
+            else Trouble(state.get("Error") or "it is stopped")
+        )
     if health in ("starting", "unhealthy"):
         return Trouble("it is " + health, True)
-    return Trouble("it keeps ending", True) if age_of(found) < WATCH_SECONDS * (3 if found.get("RestartCount") else 1) else None
+    return (
+        Trouble("it keeps ending", True)
+        if age_of(found) < WATCH_SECONDS * (3 if found.get("RestartCount") else 1)
+        else None
+    )
 
 
 def await_plain(engine: Any, containers: List[JsonObject], host: str, wait: int) -> JsonObject:
     """Returns the findings as `not_back`, and as `missing` the containers that a resume has to ask for again."""
     until = time.monotonic() + wait
     while True:
-        found = [(one, trouble) for one, trouble in ((one, trouble_of(engine, one)) for one in containers if one.get("works")) if trouble]
+        found = [
+            (one, trouble)
+            for one, trouble in ((one, trouble_of(engine, one)) for one in containers if one.get("works"))
+            if trouble
+        ]
         if time.monotonic() >= until or not any(trouble.may_pass for _one, trouble in found):
             break
         time.sleep(0.5)
     hint = "on {0}, see `docker logs {1}`, and run `docker start {1}` or remove it"
     missing = [one for one, _trouble in found]
-    downtimes = [container_downtime(one, inspect(engine, one["name"]), one not in missing) for one in containers if one.get("works") and "seen" in one]
-    return {"missing": [one for one in missing if not one["fleeting"]], "downtimes": [one for one in downtimes if one], "not_back": [
-        {"code": "not_back", "message": "the container %s has not come back on %s: %s" % (one["name"], host, trouble.why),
-         "hint": "run it again if you need it" if one["fleeting"] else hint.format(host, one["name"])} for one, trouble in found]}
+    downtimes = [
+        container_downtime(one, inspect(engine, one["name"]), one not in missing)
+        for one in containers
+        if one.get("works") and "seen" in one
+    ]
+    return {
+        "missing": [one for one in missing if not one["fleeting"]],
+        "downtimes": [one for one in downtimes if one],
+        "not_back": [
+            {
+                "code": "not_back",
+                "message": "the container %s has not come back on %s: %s" % (one["name"], host, trouble.why),
+                "hint": "run it again if you need it" if one["fleeting"] else hint.format(host, one["name"]),
+            }
+            for one, trouble in found
+        ],
+    }
