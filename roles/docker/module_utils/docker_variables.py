@@ -35,7 +35,7 @@ def options_by_hand(present: Settings, flags: Settings) -> Settings:
 
 
 def variables_of_role(present: Settings, given: Sources) -> Dict[str, Any]:
-    """Returns the variables with which the role has written this file. `given` holds no variables but the data folder."""
+    """Returns the variables with which the role has written this file. `given` has only the data folder."""
     limits = present.get("log-opts") if present.get("log-driver", "json-file") in FILE_DRIVERS else None
     found: Dict[str, Any] = {}
     if (
@@ -58,7 +58,7 @@ def variables_of_role(present: Settings, given: Sources) -> Dict[str, Any]:
 
 
 def proxy_variables(drop_in: str) -> Dict[str, str]:
-    """Returns the variable `env` from which the role has made this drop-in, without the exclusions that the role adds."""
+    """Returns the variable `env` from which the role has made this drop-in, without the role's own exclusions."""
     found = {
         name: value.replace("%%", "%")
         for name, value in re.findall(r'^Environment="([a-z]+_proxy)=(.*)"$', drop_in, re.M)
