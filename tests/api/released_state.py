@@ -12,6 +12,8 @@ import sys
 import tempfile
 from typing import Any, Dict
 
+import volume_backups
+from copying import settled
 from harness import TOP, Daemon, wait_for
 
 ROUTES = [
@@ -44,7 +46,7 @@ def save(daemon: Daemon, folder: pathlib.Path) -> None:
     version = database.execute("PRAGMA user_version").fetchone()[0]
     application = database.execute("PRAGMA application_id").fetchone()[0]
     lines = ["PRAGMA user_version = %d;" % version, "PRAGMA application_id = %d;" % application, *database.iterdump()]
-    (folder / "store.sql").write_text("\n".join(lines) + "\n")
+    (folder / "store.sql").write_text("\n".join(lines).replace(str(daemon.directory), "/DIRECTORY") + "\n")
     for key in daemon.directory.glob("sealing.key"):
         shutil.copy(key, folder)
     runs: Dict[str, Dict[str, str]] = {}
@@ -60,7 +62,7 @@ def restore(folder: pathlib.Path, daemon: Daemon) -> None:
     """Gives them to a daemon that has never run."""
     daemon.state_dir.mkdir(mode=0o700)
     database = sqlite3.connect(daemon.state_dir / "clusterctl.db")
-    database.executescript((folder / "store.sql").read_text())
+    database.executescript((folder / "store.sql").read_text().replace("/DIRECTORY", str(daemon.directory)))
     database.close()
     os.chmod(daemon.state_dir / "clusterctl.db", 0o600)
     for key in folder.glob("sealing.key"):
@@ -161,5 +163,31 @@ def make_paused(folder: pathlib.Path) -> None:
     shutil.rmtree(daemon.directory)
 
 
+def make_volumes(folder: pathlib.Path) -> None:
+    """db has three backups of its volume, the last of new data. wiki has one, and its last try has failed."""
+    daemon = Daemon(pathlib.Path(tempfile.mkdtemp(prefix="d")))
+    del daemon.config["ssh"]["private_key"], daemon.config["listen"]["tcp"], daemon.config["auth"]
+    daemon.start()
+    daemon.add("m1", "service-master")
+    daemon.add("w1", "service-worker")
+    daemon.commission("m1", "w1")
+    volume_backups.turn_on(daemon, keep=5, max_pause="30s")
+    for data in (["w1:db", "m1:wiki"], ["w1:db"], ["w1:db:4096:anew"]):
+        volume_backups.save(daemon, *data)
+    daemon.double.orders(backup_volumes=["data:m1:wiki", "unsaved:wiki"])
+    daemon.wait(daemon.submit("backup", workloads=["wiki"])["id"], "failed")
+    daemon.double.orders()
+    settled(daemon)
+    found = {route: daemon.get(route).ok() for route in ("/v1/backups/volumes", "/v1/backups/policy")}
+    text = json.dumps(found, indent=1, sort_keys=True).replace(str(daemon.directory), "/DIRECTORY")
+    (folder / "answers.json").write_text(text + "\n")
+    daemon.stop()
+    save(daemon, folder)
+    for name in ("cluster.json", "repository.json"):
+        shutil.copy2(daemon.double.directory / name, folder)
+    daemon.end()
+    shutil.rmtree(daemon.directory)
+
+
 if __name__ == "__main__":
-    {"make": make, "make-paused": make_paused}[sys.argv[1]](pathlib.Path(sys.argv[2]))
+    {"make": make, "make-paused": make_paused, "make-volumes": make_volumes}[sys.argv[1]](pathlib.Path(sys.argv[2]))

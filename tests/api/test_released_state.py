@@ -123,6 +123,22 @@ def test_a_released_backup_of_the_cluster_is_restored(archive, stopped):
     assert [stopped.lifecycle(name) for name in ("m1", "n1", "w1")] == ["Decommissioned", "Allocated", "Allocated"]
 
 
+@pytest.mark.parametrize("volumes", sorted(STATES[0].parent.glob("*/volumes")), ids=lambda path: path.parent.name)
+def test_released_backups_of_volumes_stay_listed_and_restorable(volumes, stopped):
+    released_state.restore(volumes, stopped)
+    shutil.copy(volumes / "repository.json", stopped.double.directory)
+    old = json.loads((volumes / "answers.json").read_text().replace("/DIRECTORY", str(stopped.directory)))
+    policy, listed = old["/v1/backups/policy"], old["/v1/backups/volumes"]
+    there = pathlib.Path(policy["to"], policy.pop("copy")["folder"], listed["backups"][0]["repository"])
+    there.mkdir(parents=True)
+    (there / "config").touch()
+    del listed["summary"]  # a sentence for people
+    stopped.start()
+    assert missing(old, {route: stopped.get(route).ok() for route in old}) == []
+    oldest = listed["backups"][-1]["id"]
+    stopped.wait(stopped.submit("workload-restore", workloads=["db"], to="m1", backup=oldest)["id"], "succeeded")
+
+
 def test_a_key_that_was_stored_without_its_caller_still_replays(stopped):
     folder = STATES[0].with_name("0e5f9b48")
     released_state.restore(folder, stopped)

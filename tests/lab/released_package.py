@@ -8,7 +8,7 @@ import pytest
 
 from product import ROOT
 
-COMMIT, VERSION = "367425e8", "1.0.0"
+COMMIT, VERSION = "2640e146", "1.1.0"
 TREE = ROOT / "build" / "released" / COMMIT
 
 

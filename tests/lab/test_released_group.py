@@ -128,10 +128,6 @@ def test_upgrading_the_controllers_restarts_no_service_and_no_container(lab, job
                 180,
                 "a report of the unfinished upgrade",
             )
-            for new_command in ("cluster update --guards on", "workload pin shop --yes"):
-                assert f"the daemon {VERSION} (API 1): use the same version" in complaint(
-                    lab, node, "clusterctl " + new_command
-                )
     assert ask(lab, "job inspect " + job)["state"] == "paused"
     assert restarted_since(lab, before) == set() and containers(lab) == running
 
