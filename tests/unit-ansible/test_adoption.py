@@ -122,6 +122,17 @@ def test_a_secret_setting_of_a_lost_controller_stays_until_a_variable_sets_it(fo
     assert docker_settings.wanted(service.sources())["proxies"] == {}
 
 
+@pytest.mark.parametrize("options, mode", [({"mtu": 1400}, 0o644), ({"log-opts": {"splunk-token": "abc"}}, 0o600)])
+def test_only_root_reads_a_secret_in_daemon_json_and_that_restarts_nothing(folder, monkeypatch, options, mode):
+    recorded(dict(MADE, files={str(folder / "daemon.json"): None}))
+    service, _flags = engine_with(folder, monkeypatch, options, options)
+    (folder / "daemon.json").chmod(0o644)
+    [item] = service.settings_files(options)
+    files = docker_service.Files(types.SimpleNamespace(check_mode=False), pytest.fail)
+    files.file(dict(item, owner=str(folder.stat().st_uid), group=str(folder.stat().st_gid)))
+    assert (folder / "daemon.json").stat().st_mode & 0o777 == mode and item["mode"] == "0644"
+
+
 def test_the_proxy_of_a_lost_controller_gives_the_same_drop_in(plugin):
     hostvars = {"n1": {"clusterctl_node": {"address": "10.0.0.1", "subnet": "10.0.0.0/24"}}}
     for env in (

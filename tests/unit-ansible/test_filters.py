@@ -319,6 +319,27 @@ def test_a_list_with_managers_stays_and_restarts_nothing(plugin, excluded, stays
     assert bool(re.fullmatch(docker.docker_proxy_accepts(known, "w1", env), text.replace(wanted, excluded))) is stays
 
 
+def proxy_files(plugin, proxy, unasked=False):
+    known = hosts(w1={"clusterctl_node": {"address": "10.0.0.4", "subnet": "10.0.0.0/24"}})
+    return plugin("filter", "clusterctl_docker").docker_proxy_files(known, "w1", {"ftp_proxy": proxy}, "/u.conf", "/u.env", unasked)
+
+
+def test_the_password_of_a_proxy_is_not_in_the_unit_and_a_new_one_restarts_the_engine(plugin):
+    private, drop_in = proxy_files(plugin, 'http://ops:a%40"b\nX=y@proxy')
+    assert (private["path"], private["mode"]) == ("/u.env", "0600")
+    assert 'FTP_PROXY="http://ops:a%40\\"bX=y@proxy"' in private["content"].splitlines()
+    assert "EnvironmentFile=/u.env\n" in drop_in["content"] and "ops" not in drop_in["content"]
+    assert proxy_files(plugin, "http://ops:other@proxy")[1]["content"] != drop_in["content"]
+
+
+def test_a_proxy_without_a_login_keeps_its_drop_in_and_one_with_it_waits_for_an_update_by_hand(plugin):
+    [plain] = proxy_files(plugin, "http://proxy")
+    assert 'Environment="ftp_proxy=http://proxy"\n' in plain["content"]
+    released = plain["content"].replace("//proxy", "//ops:pw@proxy")
+    assert re.fullmatch(proxy_files(plugin, "http://ops:pw@proxy", unasked=True)[1]["accepts"], released)
+    assert not proxy_files(plugin, "http://ops:pw@proxy")[1]["accepts"]
+
+
 @pytest.mark.parametrize("options, store", [
     ({}, ""), ({"features": {"containerd-snapshotter": True}}, "containerd"), ({"features": {"containerd-snapshotter": False}}, "engine"),
     ({"features": {"other": True}}, ""), ({"storage-driver": "overlay2"}, "engine"),

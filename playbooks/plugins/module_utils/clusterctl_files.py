@@ -120,6 +120,8 @@ class Files(object):
 
     def file(self, item):
         path, mode, data = item["path"], int(item["mode"], 8), to_bytes(item["content"])
+        if item.get("private"):  # Unlike another `mode`, this is no reason for a restart.
+            mode &= 0o700
         if os.path.isdir(path):
             raise Problem("%s is a directory, a file was wanted" % path)
         if self.read(path) != data:

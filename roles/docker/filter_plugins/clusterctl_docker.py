@@ -4,6 +4,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import hashlib
 import ipaddress
 import os
 import re
@@ -72,6 +73,31 @@ def docker_proxy_accepts(hostvars, host, env):
     patterns["no_proxy"] = re.escape(quoted(settings["no_proxy"][:common])) + "".join('(,[^,"]+)*,' + re.escape(quoted(part)) for part in own)
     first, second, *lines = proxy_lines(patterns)
     return "\n".join([re.escape(first), re.escape(second)] + lines) + "\n"
+
+
+def docker_proxy_files(hostvars: dict, host: str, env: dict, drop_in: str, private: str, unasked: bool = False) -> list:
+    """Returns the files that give the engine its proxies.
+
+    `systemctl show` tells every user the Environment= of a unit, so proxies with a login go to the file `private`.
+    The drop-in then has that file's digest, by which another password restarts the engine.
+    """
+    settings, _common = proxy_settings(hostvars, host, env)
+    if not settings:
+        return []
+    item = {"path": drop_in, "mode": "0600", "accepts": docker_proxy_accepts(hostvars, host, env)}
+    if not any("@" in value for value in settings.values()):
+        return [dict(item, content="\n".join(docker_proxy(hostvars, host, env)) + "\n")]
+    text = "".join(
+        '%s="%s"\n' % (spelling, quoted(value).replace("%%", "%"))
+        for name, value in settings.items()
+        for spelling in (name, name.upper())
+    )
+    digest = hashlib.sha256(text.encode()).hexdigest()
+    lines = proxy_lines({}) + ["# " + digest, "EnvironmentFile=" + private, ""]
+    return [
+        {"path": private, "mode": "0600", "content": text, "restart": False},
+        dict(item, content="\n".join(lines), accepts=item["accepts"] if unasked else ""),
+    ]
 
 
 def docker_log_problems(size: str, files: int) -> list:
@@ -143,7 +169,7 @@ def docker_problems(answer, data_root, min_free_mb=0, edition="distribution", wa
 class FilterModule(object):
     def filters(self):
         return {
-            "docker_proxy": docker_proxy, "docker_proxy_accepts": docker_proxy_accepts, "docker_problems": docker_problems,
+            "docker_proxy": docker_proxy, "docker_proxy_files": docker_proxy_files, "docker_problems": docker_problems,
             "docker_image_store": docker_image_store,
             "docker_source_problems": docker_source_problems,
             "clusterctl_no_proxy": clusterctl_no_proxy, "docker_log_problems": docker_log_problems,

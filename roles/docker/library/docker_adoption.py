@@ -114,8 +114,9 @@ def describe_settings(service: Service, told: Description, present: Settings) ->
 
 
 def describe_surroundings(module: Any, told: Description) -> None:
-    env = variables.proxy_variables(read_text(module.params["proxy_file"]))
-    if variables.secret_keys(env):
+    drop_in = read_text(module.params["proxy_file"])
+    env = variables.proxy_variables(drop_in)
+    if variables.secret_keys(env) or "\nEnvironmentFile=" in drop_in:
         told.need("env", "the engine's proxy has a password; this node keeps it, but a new machine needs the variable")
     elif env:
         told.vars["env"] = env

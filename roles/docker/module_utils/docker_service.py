@@ -34,6 +34,7 @@ from ansible.module_utils.docker_restart import (
     running_ones,
     standalone_containers,
 )
+from ansible.module_utils.docker_variables import secret_keys
 
 # Holds the digest of the daemon.json that the role wrote last. Any other text has been edited by hand.
 WRITTEN = FOLDER + "/units/daemon.json.json"
@@ -207,7 +208,10 @@ class Service:
         ]
 
     def settings_files(self, wanted: settings.Settings) -> List[Dict[str, Any]]:
-        """A file that says the same in other words stays as it is, and so does the mode of the operator's file."""
+        """A file that says the same in other words stays as it is, and so does the mode of the operator's file.
+
+        Only root may read a secret that a variable has put there.
+        """
         same = self.present() == wanted
         if same and not os.path.exists(self.path):
             return []
@@ -215,7 +219,7 @@ class Service:
         if (self.operators_text() or self.before.last.get("adopted")) and os.path.exists(self.path):
             had = attributes_of(self.path)
             item.update(mode="%04o" % had["mode"], owner=str(had["uid"]), group=str(had["gid"]))
-        return [item]
+        return [dict(item, private=bool(secret_keys(self.params["options"])))]
 
     def kept_files(self, absent: List[str]) -> List[Dict[str, Any]]:
         """Returns the drop-in that an adoption has found and that no variable describes."""
@@ -360,8 +364,8 @@ class Service:
             raise restart_refusal(names)
 
     def apply(self, parts: Parts, runs: bool, with_containerd: bool = False) -> None:
-        paths = [item["path"] for item in parts.wanted["files"] if item["restart"]] + [
-            path for path in self.params["absent"] if path.endswith(".conf")
+        paths = [item["path"] for item in parts.wanted["files"] if item["path"] != self.params["marker"]] + [
+            path for path in self.params["absent"] if path.endswith((".conf", ".env"))
         ]
         old = {path: (Files.read(path), attributes_of(path) if os.path.isfile(path) else {}) for path in paths}
         containers = Containers(runs)

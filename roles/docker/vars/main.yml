@@ -7,13 +7,9 @@ docker_runtime_packages: [runc, containerd]
 docker_wanted: "{{ ['docker'] | clusterctl_packages(clusterctl_node.family, hostvars[inventory_hostname]) | map('regex_replace', '[?=].*', '') | list }}"
 docker_left: /var/lib/clusterctl-node/services/docker.left
 docker_proxy_file: /etc/systemd/system/docker.service.d/clusterctl-proxy.conf
+docker_proxy_logins: /etc/systemd/system/docker.service.d/clusterctl-proxy.env
 docker_log_options: {max-size: "{{ docker_log_max_size }}", max-file: "{{ docker_log_max_files | string }}"}
-docker_proxy_lines: "{{ hostvars | docker_proxy(inventory_hostname, env) }}"
-docker_proxy_files:
-  - path: "{{ docker_proxy_file }}"
-    mode: "0600"
-    content: "{{ docker_proxy_lines | join('\n') }}\n"
-    accepts: "{{ hostvars | docker_proxy_accepts(inventory_hostname, env) }}"
+docker_proxy_files: "{{ hostvars | docker_proxy_files(inventory_hostname, env, docker_proxy_file, docker_proxy_logins, clusterctl_unasked | default(false)) }}"
 docker_own_files:
   - path: "{{ docker_marker }}"
     content: "configured by clusterctl\n"
@@ -28,7 +24,7 @@ docker_slice_files:
 # This changes the file and so restarts the engine, whereupon the containers of UCP and DTR start in their own slice.
 docker_datacenter_line: "[Unit]\nWants=datacenter.slice\n\n"
 docker_containers_slice: "{{ 'workloads.slice' if docker_in_slices else '' }}"
-docker_files: "{{ docker_own_files + (docker_proxy_files if docker_proxy_lines else []) + (docker_slice_files if docker_in_slices else []) }}"
+docker_files: "{{ docker_own_files + docker_proxy_files + (docker_slice_files if docker_in_slices else []) }}"
 docker_repository_paths:
   - /etc/apt/sources.list.d/clusterctl-docker.list
   - /etc/apt/keyrings/clusterctl-docker.asc
@@ -37,7 +33,8 @@ docker_repository_paths:
   - /var/lib/clusterctl-node/docker-packages
 docker_package_files: "{{ [docker_packages_dir] | clusterctl_files(['.deb', '.rpm']) if docker_packages_dir else [] }}"
 docker_absent: >-
-  {{ ([] if docker_proxy_lines else [docker_proxy_file]) + ([] if docker_repository or docker_packages_dir else docker_repository_paths) + [docker_left]
+  {{ [docker_proxy_file, docker_proxy_logins] | reject('in', docker_proxy_files | map(attribute='path') | list) | list
+  + ([] if docker_repository or docker_packages_dir else docker_repository_paths) + [docker_left]
   + ([] if docker_in_slices else [docker_slice_file]) }}
 docker_units:
   - {name: docker.socket, state: started, enabled: true, restart: false}

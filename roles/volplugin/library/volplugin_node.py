@@ -34,6 +34,7 @@ options:
   existing: {type: str, default: "", description: What the commission does with what the node holds (C(check)).}
   archive: {type: str, default: "", description: "The file that C(save) has written, which is removed afterwards
     (C(restore))."}
+  proxies: {type: dict, default: {}, description: The environment of the download (C(prepare)).}
   level: {type: str, default: state, choices: [membership, state, packages, images]}
 author: [clusterctl]
 """
@@ -44,6 +45,8 @@ upload: {description: "where the archive is wanted, or an empty text", type: str
 has_store: {description: a member of the store is or was on this node, type: bool, returned: C(prepare)}
 has_data: {description: it holds data, type: bool, returned: C(prepare)}
 """
+
+import os
 
 from typing import Any, Dict
 
@@ -156,12 +159,15 @@ ARGUMENTS = {
     "etcd_found": TEXT,
     "existing": TEXT,
     "newcomer": {"type": "bool", "default": False},
+    "proxies": {"type": "dict", "default": {}},
     "level": {"type": "str", "default": "state", "choices": ["membership", "state", "packages", "images"]},
 }
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS)
+    # A task's `environment` would stand on a command line, with the passwords of the proxies.
+    os.environ.update({name: str(value) for name, value in module.params["proxies"].items() if value})
     module.params["settings"] = with_source(module.params["settings"])
     node = Node(module)
     try:

@@ -3,7 +3,7 @@
   volplugin_node: &prepare
     operation: prepare
     settings: "{{ volplugin_settings }}"
-  environment: "{{ env | default({}) }}"
+    proxies: "{{ env | default({}) }}"
   register: volplugin_prepared
 
 # Only when it is a file there, and this node does not have the release.
