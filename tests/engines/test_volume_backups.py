@@ -5,6 +5,7 @@ anything.
 import contextlib
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import threading
@@ -419,3 +420,21 @@ def test_a_container_that_its_owner_has_paused_stays_paused(alone):
     alone.swarm.manager.post(f"/containers/{container['Id']}/pause")
     assert alone.backups.back_up() == {"db": SAVED} and alone.paused() == [container["Id"]]
     alone.swarm.manager.post(f"/containers/{container['Id']}/unpause")
+
+
+def test_the_backups_of_release_1_1_0_are_listed_and_restored_beside_new_ones(alone):
+    """That release has made the repository, with restic 0.14 and the password of these tests."""
+    backups = alone.backups
+    shutil.copytree(pathlib.Path(__file__).with_name("released"), backups.destination / "cluster", dirs_exist_ok=True)
+    backups.ids = iter(["job00003", "job00004", "job00005", "job00006"])
+    assert backups.back_up() == {"db": SAVED} and not backups.notices
+    assert [one["id"] for one in backups.of("db")] == ["job00003", "job00002", "job00001"]
+    (top,) = backups.drill("db", "node1", backups.of("db")[2])
+    assert (top / "second name").read_text() == "first\n" and (top / "second name").samefile(top / "folder/text")
+    assert os.readlink(top / "link") == "/etc/passwd" and os.getxattr(top / "holes", "trusted.note") == b"\0value"
+    assert (4321).to_bytes(4, "little") in os.getxattr(top / "folder/text", "system.posix_acl_access")
+    holes = (top / "holes").stat()
+    assert (holes.st_size, holes.st_uid, holes.st_gid, holes.st_mode) == ((1 << 30) + 3, 1234, 5678, 0o104750)
+    assert holes.st_blocks < 1000 and (top.stat().st_uid, top.stat().st_mode) == (999, 0o40700)
+    backups.restore("db", "node1", backups.of("db")[1])
+    assert (alone.folder("node1", "rows") / "folder/text").read_text() == "second\n"
