@@ -8,6 +8,7 @@ import pathlib
 from typing import Any
 
 from clusterctl_volumes import nodes
+from clusterctl_volumes.closing import Closing
 from clusterctl_volumes.fetching import Fetching
 from clusterctl_volumes.processes import Failure
 from clusterctl_volumes.saving import Saving
@@ -80,7 +81,7 @@ class Backups:
         Saving(store).open()
         for group in choice["groups"]:
             Saving(store).save(as_seen_by_the_controller(self.swarm.nodes[group["host"]]), group)
-        self.notices = Saving(store).close(choice["problems"], choice["left_out"])["notices"]
+        self.notices = Closing(store).close(choice["problems"], choice["left_out"])["notices"]
         self.catalog = store.read("catalog")
         self.settings["repositories"] = self.catalog["repositories"]
         return self.catalog["services"]

@@ -17,6 +17,7 @@ from clusterctl_bundle import internals, ssh
 from clusterctl_bundle.direct import DirectAction
 from clusterctl_bundle.payload import Call
 from clusterctl_bundle.report import Report
+from clusterctl_volumes.closing import Closing
 from clusterctl_volumes.fetching import Fetching
 from clusterctl_volumes.nodes import Node
 from clusterctl_volumes.processes import Failure, Item
@@ -27,7 +28,7 @@ REPORT_SECONDS, REPEAT_SECONDS = 2, 60  # The controller stops a run that stays 
 STEPS: Dict[str, Callable[[Store, Node, Item], Item]] = {
     "open": lambda store, _node, _arguments: Saving(store).open(),
     "save": lambda store, node, arguments: Saving(store).save(node, arguments["group"]),
-    "close": lambda store, _node, arguments: Saving(store).close(arguments["problems"], arguments["left_out"]),
+    "close": lambda store, _node, arguments: Closing(store).close(arguments["problems"], arguments["left_out"]),
     "find": lambda store, _node, arguments: Fetching(store).find(arguments["service"]),
     "fetch": lambda store, node, arguments: Fetching(store).fetch(node, arguments["backup"]),
 }
