@@ -7,19 +7,17 @@ import errno
 import hashlib
 import json
 import os
-import select
-import signal
 import stat
 import subprocess
 import sys
 import time
 
-from typing import Any, Iterator, List, Set
+from typing import List, Set
 
-from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
+from ansible.module_utils.clusterctl_engine import Engine
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.swarm.base.storage import is_within
-from ansible.module_utils.swarm.base.volumes import ENDED, JsonObject, title_of
+from ansible.module_utils.swarm.backup.pause import paused, writers
+from ansible.module_utils.swarm.base.volumes import JsonObject, title_of
 from ansible.module_utils.swarm.copying.control_folder import CopyFolder
 from ansible.module_utils.swarm.copying.receiver import FILES_CHANGED, MOST_PASSES
 from ansible.module_utils.swarm.copying.tree import ATTRIBUTES_OF_THE_NODE, GONE, TICK, mapped_inodes, walk
@@ -39,7 +37,6 @@ RSYNC = [
 BLOCK, LARGE_FILE = 1 << 18, 1 << 20
 SHORT_PASS = 0.5  # seconds
 PAUSES = 3  # A task that starts or ends during a pause spoils it.
-ENGINE_PATIENCE = 3600  # seconds for which the end of a pause waits for an engine that restarts
 
 
 def stamp_of(path: str, found: os.stat_result) -> bytes:
@@ -131,86 +128,6 @@ class Mirror:
             )
 
 
-def writers(engine: Any, places: List[JsonObject]) -> List[JsonObject]:
-    """A container that mounts a folder above a place, as monitoring agents do, does not count."""
-
-    def writes(mount: JsonObject) -> bool:
-        return bool(mount.get("RW")) and any(
-            mount.get("Name") == place["source"] or is_within(mount.get("Source") or "", path)
-            for place in places
-            for path in (place["path"], place["source"])
-        )
-
-    return [
-        one
-        for one in engine.get("/containers/json")
-        if one["State"] not in ENDED and not is_probe(one) and any(map(writes, one.get("Mounts") or []))
-    ]
-
-
-def unpause(engine: Any, containers: List[str]) -> None:
-    until = time.monotonic() + ENGINE_PATIENCE
-    while containers and time.monotonic() < until:
-        for container in list(containers):
-            with contextlib.suppress(EngineError):
-                engine.post("/containers/%s/unpause" % container)
-                containers.remove(container)
-        with contextlib.suppress(EngineError):
-            containers = containers and [
-                one["Id"]
-                for one in engine.get("/containers/json")
-                if one["Id"] in containers and one["State"] == "paused"
-            ]
-        time.sleep(0.2 if containers else 0)
-
-
-def pause(folder: CopyFolder, *containers: str) -> None:
-    """Pauses the containers until its input ends or the limit is reached.
-
-    It is a process of its own, so that it outlives the run.
-    """
-    order = folder.read("order")
-    engine, began = Engine(order["socket"]), time.monotonic()
-    woken, wake = os.pipe()
-    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
-        signal.signal(number, lambda *_details: os.write(wake, b"!"))
-    try:
-        for container in containers:
-            with contextlib.suppress(EngineError):  # The check after the copy finds one that runs.
-                engine.post("/containers/%s/pause" % container, timeout=order["max_pause"])
-        print(flush=True)
-        in_time = 0 in select.select([0, woken], [], [], max(0, began + order["max_pause"] - time.monotonic()))[0]
-    finally:
-        unpause(engine, list(containers))
-    print(json.dumps({"in_time": in_time, "paused_ms": int((time.monotonic() - began) * 1000) if containers else 0}))
-
-
-@contextlib.contextmanager
-def paused(folder: CopyFolder, containers: List[str]) -> Iterator[JsonObject]:
-    """The result has `in_time` and `paused_ms` afterwards.
-
-    The process lacks the marks by which a later run would kill it.
-    """
-    process: Any = subprocess.Popen(
-        folder.command("pause") + containers,
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.DEVNULL,
-        start_new_session=True,
-        cwd="/",
-        env={"PATH": os.environ["PATH"]},
-    )
-    result: JsonObject = {}
-    try:
-        process.stdout.readline()
-        yield result
-    finally:
-        process.stdin.close()
-        result.update(json.loads(process.stdout.read() or "{}"))
-        if process.wait():
-            unpause(Engine(folder.read("order")["socket"]), containers)
-
-
 def copy_while_in_use(mirrors: List[Mirror]) -> None:
     """Another pass is worth its time while the passes get much shorter."""
     previous = float("inf")
@@ -237,11 +154,13 @@ def copy_instant(folder: CopyFolder) -> None:
                 mirror.renew(mapped, in_use=False)
             is_still = all(mirror.fingerprint() == mirror.seen for mirror in mirrors)
             now = {one["Id"]: one["State"] for one in writers(engine, order["places"])}
-        if running and not result.get("in_time"):
+        if result["is_stuck"]:
+            raise Problem("a container cannot be paused, as when it waits for a disk or a share", "cannot_pause")
+        if running and result["is_held"] and not result["in_time"]:
             raise Problem(
                 "the last changes could not be copied within the pause of %g s" % order["max_pause"], "pause_too_short"
             )
-        if is_still and set(running) <= set(now) and set(now.values()) <= {"paused"}:
+        if result["is_held"] and is_still and set(running) <= set(now) and set(now.values()) <= {"paused"}:
             sys.stdout.write(json.dumps({"paused_ms": result.get("paused_ms", 0)}) + "\n")
             return
     raise Problem("its files keep changing while its containers are paused", "keeps_changing")

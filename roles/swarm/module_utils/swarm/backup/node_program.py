@@ -19,7 +19,8 @@ from typing import Callable, Dict, Iterator, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm.backup.instant_copy import copy_instant, pause
+from ansible.module_utils.swarm.backup.instant_copy import copy_instant
+from ansible.module_utils.swarm.backup.pause import pause
 from ansible.module_utils.swarm.backup.space import delete, has_run_low
 from ansible.module_utils.swarm.base.volumes import title_of
 from ansible.module_utils.swarm.copying.control_folder import CopyFolder, is_locked
