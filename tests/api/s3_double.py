@@ -1,4 +1,4 @@
-"""A small S3 server on loopback, for the copies of backups.
+"""A small S3 server on loopback, for the copies of backups and for restic.
 
 It checks signatures and digests, and demands Content-MD5 as a bucket with Object Lock does.
 It has one bucket in memory, and knows no policies, versions, multipart uploads or limits of time.
@@ -35,8 +35,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self, status, body=b""):
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
+        self.send_header("Last-Modified", self.date_time_string(0))
+        self.send_header("ETag", '"0"')
         self.end_headers()
-        self.wfile.write(body)
+        self.wfile.write(body * (self.command != "HEAD"))
 
     def refuse(self, status, code):
         self.answer(
@@ -68,14 +70,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "InvalidAccessKeyId": key != ACCESS_KEY,
             "AuthorizationHeaderMalformed": scope.split("/")[1] != self.server.region,
             "SignatureDoesNotMatch": hmac.new(signing, text.encode(), "sha256").hexdigest() != signature,
-            "XAmzContentSHA256Mismatch": digest != hashlib.sha256(body).hexdigest(),
+            "XAmzContentSHA256Mismatch": digest not in (hashlib.sha256(body).hexdigest(), "UNSIGNED-PAYLOAD"),
         }
         return next((code for code, found in faults.items() if found), "")
 
     def listing(self, query):
         prefix = query.get("prefix", "")
         names = {
-            prefix + "".join(key[len(prefix) :].partition("/")[:2])
+            prefix + "".join(key[len(prefix) :].partition("/")[:2]) if query.get("delimiter") else key
             for key in list(self.server.objects)
             if key.startswith(prefix)
         }
@@ -123,10 +125,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(204)
         elif key and key not in objects:
             self.refuse(404, "NoSuchKey")
+        elif wanted := re.fullmatch(r"bytes=(\d+)-(\d*)", self.headers.get("Range", "")):
+            self.answer(206, objects[key][int(wanted[1]) : int(wanted[2]) + 1 if wanted[2] else None])
         else:
             self.answer(200, objects[key] if key else self.listing(query))
 
-    do_GET = do_PUT = do_DELETE = serve
+    do_GET = do_HEAD = do_PUT = do_DELETE = serve
 
 
 class Server(http.server.ThreadingHTTPServer):

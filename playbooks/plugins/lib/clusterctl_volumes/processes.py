@@ -54,8 +54,9 @@ class Process(contextlib.AbstractContextManager):  # type: ignore[type-arg]
             file.close()
 
     def complaints(self) -> List[str]:
-        self.errors.seek(max(0, self.errors.seek(0, os.SEEK_END) - 20000))
-        return [line.strip() for line in self.errors.read().decode(errors="replace").splitlines() if line.strip()]
+        """The process shares the position in the file, which therefore stays as it is."""
+        text = os.pread(self.errors.fileno(), 20000, max(0, os.fstat(self.errors.fileno()).st_size - 20000))
+        return [line.strip() for line in text.decode(errors="replace").splitlines() if line.strip()]
 
     def succeeds(self, tick: Callable[[], None], seconds: float = float("inf")) -> bool:
         """Ends its input, and waits for its end."""

@@ -4,13 +4,15 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
 import time
 
-from typing import Any, Callable, Iterator, List
+from typing import Any, Callable, Iterator, List, Set
 
+from clusterctl_volumes.listing import names_in
 from clusterctl_volumes.processes import STALL_SECONDS, Failure, Item, Process, Relay, Say
 
 OPEN_SECONDS = 60  # Newer versions would try for a quarter of an hour.
@@ -29,7 +31,11 @@ KEPT_VARIABLES = (
 CAUSES = {
     "wrong password": ("wrong_key", "the key does not open it"),
     "no space left": ("destination_full", "its disk is full"),
+    "read-only file system": ("destination_failed", "it is read-only"),
 }
+# restic would repeat a write that fails in this way for minutes.
+HOPELESS = re.compile(r"Save\(.*(no space left|read-only file system|permission denied|access ?denied)", re.IGNORECASE)
+LOCKED = re.compile(r"already locked (?:exclusively )?by PID (\d+) on (\S*)")
 
 
 class Repository:
@@ -39,6 +45,7 @@ class Repository:
 
     def __init__(self, store: Item, folder: pathlib.Path, name: str, say: Say) -> None:
         self.name, self.say, self.is_local = name, say, store["url"].startswith("/")
+        self.store = store
         self.parent = "%s/%s" % (store["url"].rstrip("/"), store["folder"])
         self.place = "%s/%s" % (self.parent, name)
         self.words = ["restic", "--no-cache", "--repo", self.place if self.is_local else "s3:" + self.place]
@@ -61,6 +68,10 @@ class Repository:
 
     def failure(self, process: Process) -> Failure:
         lines = process.complaints()
+        for holder in filter(None, map(LOCKED.search, lines)):
+            return Failure(
+                "%s is locked by the restic with PID %s on %s" % (self.place, *holder.groups()), "repository_locked"
+            )
         for pattern, (code, text) in CAUSES.items():
             if any(pattern in line.lower() for line in lines):
                 return Failure("%s cannot be used: %s" % (self.place, text), code)
@@ -75,28 +86,44 @@ class Repository:
             yield process, output
 
     def run(self, doing: str, *words: str, seconds: float = float("inf")) -> bytes:
+        def tick() -> None:
+            self.say(doing)
+            if any(map(HOPELESS.match, process.complaints())):
+                raise self.failure(process)
+
         with self.started(list(words)) as (process, output):
-            if not process.succeeds(lambda: self.say(doing), seconds):
+            if not process.succeeds(tick, seconds):
                 raise self.failure(process)
             output.seek(0)
             return bytes(output.read())
 
-    def check(self) -> None:
+    def require_mounted(self) -> None:
         if self.is_local and not os.path.isdir(self.parent):
             raise Failure("%s is missing; is its disk mounted?" % self.parent, "destination_failed")
+
+    def check(self) -> None:
+        self.require_mounted()
         self.run("opening the repository", "--no-lock", "cat", "config", seconds=OPEN_SECONDS)
 
-    def open(self) -> None:
-        """Makes the repository if there is none. restic refuses that if there is one."""
-        try:
-            self.check()
-        except Failure as failure:
-            if failure.code == "wrong_key" or (self.is_local and not os.path.isdir(self.parent)):
-                raise
-            try:
-                self.run("making the repository", "init", "--repository-version", "2", seconds=OPEN_SECONDS)
-            except Failure as second:
-                raise (second if second.code == "destination_full" else failure) from None
+    def entries(self) -> Set[str]:
+        """Returns the names in its folder, and so none if it is missing."""
+        self.require_mounted()
+        return names_in(self.store, self.place)
+
+    def open(self) -> bool:
+        """Fails unless a backup can be written. Returns True if it has made the repository.
+
+        restic 0.14 would make a new one over any that it cannot read, so only an empty listing counts.
+        """
+        entries = self.entries()
+        if not entries:
+            self.run("making the repository", "init", "--repository-version", "2", seconds=OPEN_SECONDS)
+        elif not {"config", "keys"} <= entries:
+            lost = " and ".join(sorted({"config", "keys"} - entries))
+            raise Failure("%s has lost its %s, as by a rule that expires files" % (self.place, lost), "backup_damaged")
+        else:
+            self.change("opening the repository", "cat", "config", seconds=OPEN_SECONDS)
+        return not entries
 
     def snapshots(self, *filters: str) -> List[Item]:
         return list(
@@ -106,19 +133,15 @@ class Repository:
             or []
         )
 
-    def change(self, doing: str, *words: str) -> None:
-        """Runs a command that needs the repository to itself. A killed restic may have left its lock."""
+    def change(self, doing: str, *words: str, seconds: float = float("inf")) -> bytes:
+        """Runs a command that locks the repository. `unlock` removes only the locks of processes that have ended."""
         try:
-            self.run(doing, *words)
+            return self.run(doing, *words, seconds=seconds)
         except Failure as failure:
-            if failure.code != "destination_failed":
+            if failure.code != "repository_locked":
                 raise
-            self.unlock()
-            self.run(doing, *words)
-
-    def unlock(self) -> None:
-        """Only the locks of processes that have ended go."""
         self.run("removing stale locks", "unlock", seconds=OPEN_SECONDS)
+        return self.run(doing, *words, seconds=seconds)
 
     def require_room(self, more: int = 0) -> None:
         if self.is_local and shutil.disk_usage(self.parent).free < FREE_BYTES + more:

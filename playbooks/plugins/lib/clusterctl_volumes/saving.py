@@ -14,15 +14,17 @@ from clusterctl_volumes.processes import Failure, Item
 from clusterctl_volumes.repository import Repository
 from clusterctl_volumes.store import Store
 
-OF_THE_DESTINATION = ("destination_failed", "destination_full", "wrong_key")
+OF_THE_DESTINATION = ("destination_failed", "destination_full", "wrong_key", "repository_locked")
 HINTS = {
     "no_room": "free that room, or give the service the label clusterctl.backup=false",
     "cannot_copy": "back it up yourself, and give the service the label clusterctl.backup=false",
     "pause_too_short": "allow more with clusterctl cluster backup-policy --max-pause DURATION",
+    "cannot_pause": "check the disks and shares that the service uses, and repeat the backup",
     "keeps_changing": (
         "stop the other program that writes there, or repeat the backup when the service has stopped restarting"
     ),
     "destination_full": "free some room there, or lower --keep-copies",
+    "repository_locked": "end that restic; the lock of one that has died lapses after 30 minutes",
     "wrong_key": "restore the repository's folder keys, or move the repository away so that a new one is made",
 }
 
@@ -53,7 +55,6 @@ class Saving:
             repository = self.store.repository(self.settings["repositories"][-1])
             repository.open()
             repository.require_room()
-            repository.unlock()
         self.store.write(
             "state", {"repositories": self.settings["repositories"], "groups": [], "notices": [], "trouble": None}
         )

@@ -1,0 +1,60 @@
+"""The real restic opens a repository in a folder or a bucket, and never makes a new one over it."""
+
+import pathlib
+import subprocess
+import sys
+
+import pytest
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(TOP / "playbooks/plugins/lib"), str(TOP / "tests/api")]
+import s3_double
+from clusterctl_volumes.processes import Failure
+from clusterctl_volumes.repository import Repository
+
+
+def repository_at(url, folder, **more):
+    store = {"url": url, "folder": "cluster", "password": "secret", **more}
+    return Repository(store, folder, "volumes-0a", lambda _line: None)
+
+
+@pytest.fixture
+def bucket(tmp_path):
+    with s3_double.Server(tmp_path) as server:
+        keys = {"access_key": s3_double.ACCESS_KEY, "secret_key": s3_double.SECRET_KEY}
+        yield server, repository_at(server.url + "/prefix", tmp_path, ca=server.ca_file.read_text(), **keys)
+        server.shutdown()
+
+
+def test_a_bucket_that_refuses_reads_or_writes_keeps_its_repository(bucket):
+    server, repository = bucket
+    assert repository.open() and not repository.open()
+    before = dict(server.objects)
+    for methods in (("GET", "HEAD"), ("PUT",)):
+        server.refuses = dict.fromkeys(methods, "AccessDenied")
+        with pytest.raises(Failure) as failure:
+            repository.open()
+        assert failure.value.code == "destination_failed" and server.objects == before
+    server.refuses, server.secret_key = {}, "another"
+    with pytest.raises(Failure, match="volumes-0a cannot be listed: it answers 403 SignatureDoesNotMatch"):
+        repository.open()
+    server.secret_key = s3_double.SECRET_KEY
+    del server.objects["prefix/cluster/volumes-0a/config"]
+    with pytest.raises(Failure, match="has lost its config, as by a rule that expires files"):
+        repository.open()
+
+
+def test_a_restic_that_reads_holds_off_only_the_removal_of_backups(tmp_path):
+    (tmp_path / "cluster").mkdir()
+    repository = repository_at(str(tmp_path), tmp_path)
+    repository.open()
+    words = repository.words + ["backup", "--stdin"]
+    with subprocess.Popen(words, env=repository.environment, stdin=subprocess.PIPE) as other:
+        other.stdin.write(bytes(1 << 20))  # It reads once it has its lock.
+        assert not repository.open()
+        with pytest.raises(Failure, match=f"is locked by the restic with PID {other.pid} on ") as failure:
+            repository.change("", "prune")
+        assert failure.value.code == "repository_locked"
+        other.kill()
+        other.wait()
+    repository.change("", "prune")
