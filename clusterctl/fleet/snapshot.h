@@ -30,10 +30,9 @@ struct Cluster {
   uint64_t term = 1;
   std::string term_holder = "";  // random for each raised term, to tell equal ones apart
   std::string renamed_to = "";   // the name that it was given while nodes depended on `name`
-  // Says if guards stay between jobs. It is "on" or "off" once an operator has chosen. Until
-  // then it is "founded" if this release has founded the swarm, which counts as on, or else empty.
+  // Says if guards stay between jobs. It is "on" or "off" once an operator has chosen.
   std::string guards = "";
-  bool keeps_guards() const { return guards == "on" || guards == "founded"; }
+  bool keeps_guards() const { return guards != "off"; }
   std::string guards_word() const { return keeps_guards() ? "on" : "off"; }
   const std::string& shown_name() const { return renamed_to.empty() ? name : renamed_to; }
   bool operator==(const Cluster&) const = default;

@@ -2,13 +2,14 @@
 
 import json
 import pathlib
+import re
 from typing import Any, Dict, List
 
 import pytest
 import released_state
 from adopting import look, member, put_members
 from harness import Daemon, wait_for
-from looking import looks, start_looking, wait_for_checks, wait_for_looks
+from looking import looks, start_looking, turn_looks_on, wait_for_checks, wait_for_looks
 from test_maintenance import ok
 from working import do
 
@@ -78,12 +79,11 @@ def guarded_cluster_with_looks(cluster: Daemon) -> Daemon:
     return cluster
 
 
-def test_the_first_commission_turns_the_setting_on_and_guards_the_new_nodes(fleet: Daemon) -> None:
-    assert setting(fleet) == "off"
-    fleet.commission("m1", "w1")
+def test_the_setting_is_on_by_default_and_the_first_commission_guards_the_new_nodes(fleet: Daemon) -> None:
     assert setting(fleet) == "on"
+    fleet.commission("m1", "w1")
     assert wait_for(lambda: runs(fleet), "the run after the job")[0]["targets"] == ["m1", "w1"]
-    assert setting(fleet.restart()) == "on" and "always" in ok(fleet.cli("cluster", "info"))
+    assert setting(fleet.restart()) == "on" and re.search(r"Guards:? +on\n", ok(fleet.cli("cluster", "info")))
 
 
 def test_the_first_commission_keeps_the_choice_of_an_operator(fleet: Daemon) -> None:
@@ -92,10 +92,12 @@ def test_the_first_commission_keeps_the_choice_of_an_operator(fleet: Daemon) -> 
     assert setting(fleet) == "off"
 
 
-def test_a_cluster_of_an_earlier_release_stays_off_also_when_it_grows(stopped: Daemon) -> None:
-    released_state.restore(pathlib.Path(__file__).with_name("released") / "367425e8", stopped)
-    stopped.start().commission("w2")
-    assert setting(stopped) == "off" and not runs(stopped)
+@pytest.mark.parametrize("release", ["367425e8", "2640e146"])
+def test_a_cluster_of_an_earlier_release_is_guarded_without_a_command(stopped: Daemon, release: str) -> None:
+    released_state.restore(pathlib.Path(__file__).with_name("released") / release, stopped)
+    stopped.double.orders(volumes=DB)
+    assert setting(turn_looks_on(stopped).start()) == "on"
+    wait_for(lambda: standing(stopped) == DB, "the first guards")
 
 
 def test_an_unknown_value_is_refused_and_a_change_is_in_the_audit(cluster: Daemon) -> None:
@@ -106,16 +108,19 @@ def test_an_unknown_value_is_refused_and_a_change_is_in_the_audit(cluster: Daemo
     assert "guards: on → off" in json.dumps(cluster.get("/v1/audit").ok(), ensure_ascii=False)
 
 
-def test_an_adoption_leaves_the_setting_off_and_offers_it_even_after_a_swarm_of_our_own(cluster: Daemon) -> None:
-    do(cluster, "release", all=True)
-    (cluster.double.directory / "cluster.json").unlink()
-    job = by_hand(cluster)
-    assert setting(cluster) == "off" and OFFER in ok(cluster.cli("job", "inspect", job["id"]))
-
-
-def test_an_adoption_keeps_the_choice_of_an_operator(daemon: Daemon) -> None:
-    ok(daemon.cli("cluster", "update", "--guards", "on"))
+def test_an_adoption_by_a_new_controller_lifts_no_guard_and_places_the_missing_ones(daemon: Daemon) -> None:
+    (daemon.double.directory / "guards.json").write_text(json.dumps(DB))
     assert "guards_off" not in warnings(by_hand(daemon)) and setting(daemon) == "on"
+    daemon.double.orders(volumes=DB + ["shop"])
+    start_looking(daemon)
+    wait_for(lambda: standing(daemon) == ["db", "shop"], "the new guard")
+    assert set(modes(daemon)) == {"on"}
+
+
+def test_an_adoption_keeps_the_choice_of_an_operator_and_offers_the_guards(daemon: Daemon) -> None:
+    ok(daemon.cli("cluster", "update", "--guards", "off"))
+    job = by_hand(daemon)
+    assert setting(daemon) == "off" and OFFER in ok(daemon.cli("job", "inspect", job["id"]))
 
 
 def test_the_patch_policy_offers_the_setting_while_it_is_off(cluster: Daemon) -> None:

@@ -143,11 +143,8 @@ def test_a_decommission_leaves_the_engine_and_all_volumes(lab, c):
         "systemctl show -p MainPID docker; docker inspect -f '{{.State.Pid}}' cron newer; docker volume ls -q; md5sum"
         " /etc/docker/daemon.json"
     )
-    c.until(
-        lambda: not lab.sh("node5", "docker volume ls -qf label=clusterctl.guard"),
-        120,
-        "the guards of the reboot are lifted",
-    )
+    c.cli("cluster", "update", "--guards", "off")
+    c.until(lambda: not lab.sh("node5", "docker volume ls -qf label=clusterctl.guard"), 120, "the guards are lifted")
     before = lab.sh("node5", kept)
     c.do("decommission", ["node5"], accept_downtime=True)
     assert lab.sh("node5", kept) == before and {"later", "spool"} <= set(before.split())

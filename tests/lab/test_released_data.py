@@ -68,7 +68,8 @@ def start_this_release(c):
 
 
 def await_no_guards_or_records(lab, c):
-    """The daemon lifts a job's guards after the job has ended."""
+    """While guards are off, the daemon lifts those of a job after it has ended."""
+    c.cli("cluster", "update", "--guards", "off")
     c.until(
         lambda: not lab.sh("node1", "docker config ls -q")
         and not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES),

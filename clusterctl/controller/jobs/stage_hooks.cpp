@@ -8,7 +8,6 @@
 #include "controller/backup/folder.h"
 #include "controller/backup/hooks.h"
 #include "controller/backup/volume_hooks.h"
-#include "controller/guards/founding.h"
 #include "controller/power/bmc_results.h"
 #include "controller/rotate/ssh_key_hooks.h"
 #include "controller/rotate/swarm_key_hooks.h"
@@ -63,7 +62,6 @@ std::span<const ProposalHook> proposal_hooks() {
       {.at_end = remove_backup_work, .before_nodes = note_failed_backup},
       {.before_nodes = note_volume_results},
       {.after_nodes = put_bmc_results},
-      {.after_nodes = choose_guards_at_founding},
       {.after_nodes = end_schedules_after_release},
   };
   return kHooks;

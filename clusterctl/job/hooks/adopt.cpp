@@ -33,11 +33,7 @@ void tolerate_unhealthy_members(const Job& job, const StageStatus& stage, StageO
 
 void offer_guards(Job& job, const fleet::Snapshot& fleet) {
   if (!plan::kind_of(job.kind).only_records || job.state != State::kSucceeded) return;
-  const auto is_member = [](const auto& entry) { return entry.second.status.applied.has_value(); };
-  // The first adopted node ends what the founding of an earlier swarm has set.
-  if (fleet.cluster.guards == "on" ||
-      (fleet.cluster.keeps_guards() && std::ranges::any_of(fleet.nodes, is_member)))
-    return;
+  if (fleet.cluster.keeps_guards()) return;
   job.warnings.push_back(
       {"guards_off", "a service with a local volume starts empty elsewhere if its node dies",
        "`clusterctl cluster update --guards on` makes it wait for its node", ""});

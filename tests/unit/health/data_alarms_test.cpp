@@ -203,6 +203,7 @@ TEST_F(DataAlarmTest, GuardsAreOfferedOnceWhileTheyAreOffAndNoNoteIsTold) {
   workloads_->risks = {
       {kUnpinned, "a", "", "pin"}, {kUnpinned, "b", "", "pin"}, {kLed, "c", "", ""}};
   workloads_->risks[0].guardable = workloads_->risks[1].guardable = true;
+  fleet_.snapshot().cluster.guards = "off";
   look_for(700);
   ASSERT_EQ(report_.notes.size(), 4U);
   EXPECT_EQ(report_.notes[0].title(), "no guards protect the data of services: a and b");

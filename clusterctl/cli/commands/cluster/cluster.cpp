@@ -188,8 +188,7 @@ class ClusterInfo final : public Command {
     out += line("Acceptance", text(*cluster, "accept_policy")) +
            line("Unavailable", "at most " + text(*cluster, "max_unavailable") + " of the workers");
     out += line("CA SHA-256", ca);
-    if (const std::string guards = text(*cluster, "guards"); !guards.empty())
-      out += line("Guards", guards == "on" ? "always" : "only during jobs");
+    out += line("Guards", text(*cluster, "guards"));
     session.terminal.out(out);
     return kExitOk;
   }

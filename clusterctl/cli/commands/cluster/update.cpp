@@ -14,9 +14,9 @@ class ClusterUpdate final : public Command {
         "  never  only mark the node\n"
         "  ask    also report it in clusterctl status\n"
         "  auto   start an update or verify job, within --max-unavailable\n\n"
-        "A guard keeps a service from starting on a node that lacks its local volume. Jobs place "
-        "guards before they disturb a node. With --guards on they always stand, so the service "
-        "waits for a dead node instead of starting empty.\n\n"
+        "A guard keeps a service from starting on a node that lacks its local volume. So the "
+        "service waits for a dead node instead of starting empty. Guards are on by default; with "
+        "--guards off they stand only during jobs.\n\n"
         "Example:\n"
         "  clusterctl cluster update --drift-policy auto --max-unavailable 10%";
   }
