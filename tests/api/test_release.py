@@ -3,7 +3,7 @@ to a machine.
 """
 
 from test_maintenance import ok
-from working import do
+from working import do, told
 
 REFUSES_THE_KEY = "unreachable:w1:Permission denied (publickey)."
 
@@ -26,6 +26,7 @@ def test_the_schedules_end_with_the_last_node_and_the_swarm_stays(cluster):
     assert names(cluster) == ["m1", "m2", "m3", "spare"] and cluster.get("/v1/patch-policy").ok()["next"]
     assert "The patch policy is switched off" in ok(cluster.cli("node", "release", "--all", "--plan"))
     ok(cluster.cli("node", "release", "--all", "--yes"))
+    assert told(cluster, "release_node")["clusterctl_release"]["whole"], "a manager removes the map of volumes"
     cluster.restart()
     assert not names(cluster) and {name: one["services"] for name, one in members.items()} == {
         name: one["services"] for name, one in cluster.double.members().items()

@@ -119,7 +119,6 @@ class ReleasePlanner {
                                       {"forced", request_.force}};
     add(stage_name::kCheckRelease, targets_, vars);
     vars.peer.clear();
-    vars.own = Json::object();
     NodeList first, last;
     for (const Node* node : targets_)
       (std::ranges::count(managers, node) > 0 ? last : first).push_back(node);
