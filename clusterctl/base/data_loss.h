@@ -9,15 +9,14 @@ namespace clusterctl {
 // Completes a hint that advises `node decommission`.
 inline std::string with_decommission_loss(const std::string& hint) {
   return hint +
-         " (a decommission deletes the node's containers and volumes; --level membership keeps "
-         "the volumes)";
+         " (a decommission deletes the node's containers, and keeps its volumes with content)";
 }
 
 // Completes a hint that advises `--force --i-have-powered-it-off`, which never reaches the machine.
 inline std::string with_forced_removal_loss(const std::string& hint) {
   return hint +
          " (the node loses its membership for good, and commissioning it again deletes its "
-         "containers and volumes)";
+         "containers)";
 }
 
 }  // namespace clusterctl

@@ -60,7 +60,7 @@ std::span<const ConditionType> condition_types() {
      .cleared_by = {kWorkSucceeded, kApplied, kVerified}},
     {.word = condition::kLeaveRequested, .mark = Mark::kAsk, .title = "asked to leave",
      .meaning = "The machine has asked to leave the cluster.",
-     .advice = "decommission it, which deletes its containers and volumes",
+     .advice = "decommission it, which deletes its containers",
      .remedies = {kDecommission, kRemoveAsDead}},
     {.word = condition::kMaintenanceOverdue, .mark = Mark::kAsk, .title = "maintenance is overdue",
      .meaning = "The node's maintenance should have ended by now.",

@@ -139,6 +139,8 @@ class InputBuilder {
       in.stage_vars["clusterctl_asks_for_updates"] = true;
     if (type_of(stage_.def).gets_records)
       in.stage_vars["clusterctl_records"] = plan::records_variable(*fleet_, context_.catalog);
+    if (cleans(stage_.def) && !stage_.added_to_undo && plan::cleanup_wipes(job_.request, job_.kind))
+      in.stage_vars["clusterctl_wipe"] = true;
     if (job_.request.no_reboot) in.stage_vars["clusterctl_no_reboot"] = true;
     if (job_.request.with_services) in.stage_vars["clusterctl_with_services"] = true;
     if (job_.request.unasked) in.stage_vars["clusterctl_unasked"] = true;
@@ -296,8 +298,10 @@ class InputBuilder {
     if (target) host.in_service = stage_.def.in_service;
     if (target && is_newcomer(node, job_)) {
       const plan::Request& request = job_.request;
-      host.existing = request.wipe ? "wipe" : request.keep_existing ? "keep" : "refuse";
       host.returning = was_decommissioned(node.status);
+      // A restore is for the services whose volumes a former member may still have.
+      const bool keeps = request.keep_existing || (host.returning && !request.from_backup.empty());
+      host.existing = request.wipe ? "wipe" : keeps ? "keep" : "refuse";
     }
     if (target && (converges(stage_.def) || type_of(stage_.def).sends_labels))
       host.labels = plan::labels_variable(node, !converges(stage_.def) || is_newcomer(node, job_));

@@ -75,7 +75,9 @@ Json cleanup_json(const Cleanup& cleanup) {
     }
     nodes.push_back(std::move(node));
   }
-  return {{"level", cleanup.level}, {"nodes", std::move(nodes)}};
+  Json out{{"level", cleanup.level}, {"nodes", std::move(nodes)}};
+  if (cleanup.wipes) out["wipe"] = true;
+  return out;
 }
 
 }  // namespace

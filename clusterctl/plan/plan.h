@@ -57,6 +57,7 @@ struct Request {
   bool controller_host = false;  // commission: allows the controller's own machine as a target
   bool keep_on_failure = false;
   // commission, check: accepts a machine that is in use, and keeps or deletes what it holds.
+  // Only with `wipe` does a decommission delete volumes that have content.
   bool keep_existing = false, wipe = false;
   bool dry_run = false;
   std::string if_busy = "queue";
@@ -95,8 +96,9 @@ struct Request {
   bool drill = false;                 // workload-restore: no service gets the data
   // These services of the swarm may start without their data.
   std::vector<std::string> leave_data;
-  bool move_data = false;   // decommission: the services take their volumes along
-  bool copy_binds = false;  // A move copies the folders of bind mounts too.
+  bool move_data = false;     // decommission: the services take their volumes along
+  bool copy_binds = false;    // A move copies the folders of bind mounts too.
+  bool name_volumes = false;  // workload-pin: its anonymous volumes get names first
   // The maintenance record stores the reason, the owner and (maintenance-enter) the expected end.
   std::string reason, owner;
   std::optional<Time> until;  // Rolling work begins no batch that would end after it.
@@ -240,12 +242,14 @@ struct NodeWork {
 struct Contents {
   std::vector<std::string> containers, volumes;
   size_t container_count = 0, volume_count = 0;
-  std::vector<std::string> kept_volumes = {};  // Services use these, so they are moved or kept.
+  // These have content and stay, unless they are moved. After a wipe, they are those of services.
+  std::vector<std::string> kept_volumes = {};
   bool may_keep_volumes = false;  // No manager has said which of `volumes` the services use.
 };
 struct Cleanup {
   std::string level;
   std::map<std::string, std::optional<Contents>> nodes;  // by name; nullopt: not known
+  bool wipes = false;                                    // It deletes volumes that have content.
 };
 
 struct Plan {

@@ -66,6 +66,18 @@ def test_the_command_plans_and_restores(lost, tmp_path):
     assert_restored(lost)
 
 
+def test_a_former_manager_that_takes_the_restore_keeps_its_volumes(daemon):
+    daemon.add("m1", "service-master")
+    daemon.wait(daemon.submit("commission", nodes=["m1"])["id"], "succeeded")
+    daemon.wait(daemon.submit("backup", vars=KEY)["id"], "succeeded")
+    daemon.double.orders(down=["m1"])
+    daemon.wait(daemon.submit("decommission", nodes=["m1"], force=True, powered_off=True)["id"], "succeeded")
+    daemon.double.orders()
+    daemon.wait(daemon.submit("restore", **dict(REQUEST, nodes=["m1"]))["id"], "succeeded")
+    assert daemon.double.variables("cleanup")["m1"]["clusterctl_existing"] == "keep"
+    assert daemon.double.run_variables("cleanup")["clusterctl_cleanup_level"] == "membership"
+
+
 def resume(daemon, job):
     daemon.double.orders(down=OLD)
     daemon.wait(daemon.send("POST", "/v1/jobs/%s/resume" % job["id"], {}).ok(202)["id"], "succeeded")

@@ -42,7 +42,7 @@ def test_a_decommission_drains_and_names_what_goes(cluster):
         ],
     }
     assert warnings_of(plan) == {
-        "data_loss": "the cleanup (level state) of w1 deletes 1 volume (pgdata) and 1 container (db)",
+        "data_loss": "the cleanup (level state) of w1 deletes 1 empty volume (pgdata) and 1 container (db)",
         "last_worker": "w1 is the last active worker, so only active managers can run tasks afterwards",
     }
     kept = plan_of(cluster, "decommission", nodes=["w1"], look=True, level="membership", drain="never")
@@ -65,7 +65,7 @@ def test_the_question_names_what_goes_within_the_width_of_the_terminal(cluster):
     assert terminal.end() == 65
     terminal.close()
     assert " ".join(said.split()).endswith(
-        "The cleanup (level state) deletes 1 volume (pgdata) and 1 container (db); --level membership keeps them. "
+        "The cleanup (level state) deletes 1 empty volume (pgdata) and 1 container (db); --level membership keeps them. "
         "Decommission w1? [y/N]"
     )
     assert max(map(len, said.splitlines())) <= 80
@@ -88,8 +88,8 @@ def test_a_continued_decommission_looks_again_and_asks(cluster, verb):
     cluster.double.orders(availability="blocked:w1")
     failed = cluster.wait(cluster.submit("decommission", nodes=["w1"])["id"], "failed")
     cluster.double.orders(survey=CONTENTS)
-    assert "1 volume (pgdata)" in cluster.cli("job", verb, "last", "--plan").stdout
-    assert "The cleanup (level state) deletes 1 volume (pgdata)" in declined(cluster, "job", verb, "last")
+    assert "1 empty volume (pgdata)" in cluster.cli("job", verb, "last", "--plan").stdout
+    assert "The cleanup (level state) deletes 1 empty volume (pgdata)" in declined(cluster, "job", verb, "last")
     assert cluster.get("/v1/jobs/last").ok()["id"] == failed["id"]
     assert cluster.cli("job", verb, "last", "--yes").returncode == 0
 
@@ -146,7 +146,7 @@ def test_replace_and_prune_name_what_goes(cluster):
     cluster.double.orders(survey=CONTENTS + ["pinned:w1:any.1"])
     said = cluster.cli("node", "replace", "w1", "--with", "n1", "--plan").stdout
     assert (
-        "1 volume (pgdata)" in said
+        "1 empty volume (pgdata)" in said
         and "--level membership" in said
         and "any.1" in said
         and "last active worker" not in said
@@ -157,7 +157,7 @@ def test_replace_and_prune_name_what_goes(cluster):
     hosts.write_text("service-master:\n  hosts: {m1: {}, m2: {}, m3: {}}\nall:\n  vars: {service_vip: 192.0.2.100}\n")
     prune = ["apply", "-f", str(hosts), "--prune", "--plan"]
     assert "pin.1" in cluster.cli(*prune).stderr
-    assert "1 volume (pgdata)" in cluster.cli(*prune, "--accept-downtime").stdout
+    assert "1 empty volume (pgdata)" in cluster.cli(*prune, "--accept-downtime").stdout
     assert (
         "level membership keeps containers" in cluster.cli(*prune, "--accept-downtime", "--level", "membership").stdout
     )

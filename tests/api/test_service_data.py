@@ -174,9 +174,9 @@ def test_the_removal_of_a_dead_node_names_the_volume_of_a_service_that_has_start
 
 def test_a_plan_does_not_claim_to_delete_a_volume_when_no_manager_has_answered(cluster):
     cluster.double.orders(survey="volume:w1:rows")
-    assert "deletes 1 volume (rows)" in said(cluster.cli("node", "decommission", "w1", "--plan"))
+    assert "deletes 1 volume (rows)" in said(cluster.cli("node", "decommission", "w1", "--wipe", "--plan"))
     cluster.double.orders(survey="volume:w1:rows", down=["m1", "m2", "m3"])
-    shown = said(cluster.cli("node", "decommission", "w1", "--plan"))
+    shown = said(cluster.cli("node", "decommission", "w1", "--wipe", "--plan"))
     assert "deletes up to 1 volume (rows)" in shown and "it keeps the volumes that services use" in shown
 
 

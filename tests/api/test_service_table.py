@@ -110,6 +110,8 @@ def test_the_question_does_not_claim_to_delete_a_volume_that_moves(cluster):
     cluster.add("n1", "service-worker")
     cluster.double.orders(survey=["data:w1:db", "volume:w1:db_data", "volume:w1:scrap"])
     question = declined(cluster, "node", "replace", "w1", "--with", "n1")
-    assert "The cleanup (level state) deletes 1 volume (scrap)" in question
-    assert "Services use 1 volume (db_data), which the job moves or keeps." in question
-    assert "deletes 2 volumes (db_data, scrap)" in declined(cluster, "node", "decommission", "w1", "--leave-data", "db")
+    assert "The cleanup (level state) deletes 1 empty volume (scrap)" in question
+    assert "The job moves or keeps 1 volume (db_data) with content." in question
+    assert "deletes 2 volumes (db_data, scrap)" in declined(
+        cluster, "node", "decommission", "w1", "--leave-data", "db", "--wipe"
+    )

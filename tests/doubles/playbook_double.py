@@ -366,7 +366,7 @@ class Playbook(AdoptionMixin):
             self.wait_at_gate(gate)
         for host in self.begin(self.targets):
             containers, volumes = ([words[1] for words in self.orders.all(kind) if words[0] == host] for kind in ("container", "volume"))
-            self.events.fact(host, "clusterctl_contents", {"v": 1, "containers": containers, "volumes": volumes})
+            self.events.fact(host, "clusterctl_contents", {"v": 1, "containers": containers, "volumes": volumes} | self.filled(host, volumes))
             if self.var(host, "clusterctl_existing") == "wipe":
                 self.events.fact(host, "clusterctl_warnings", [{"code": "wiped", "message": "it holds " + name} for name in containers + volumes])
             elif [host] in self.orders.all("firewall") and self.var(host, "clusterctl_existing"):
@@ -383,6 +383,11 @@ class Playbook(AdoptionMixin):
             if self.orders.has("autolock") and self.var(host, "clusterctl_role") == "manager" and not self.var(host, "swarm_unlock_key"):
                 self.events.fact(host, "clusterctl_restart_problem", {
                     "service": "swarm", "code": "autolock", "message": host + " would come back locked", "hint": "set swarm_unlock_key"})
+
+    def filled(self, host, volumes):
+        """The order filled:HOST:VOLUME stands for a volume with content, which only a wipe deletes."""
+        names = [words[1] for words in self.orders.all("filled") if words[0] == host]
+        return {"volumes": volumes + names} if self.given.vars.get("clusterctl_wipe") else {"kept": names}
 
     def unlock(self):
         self.events.play("Unlock", self.targets)

@@ -55,7 +55,7 @@ def test_a_decommission_names_a_volume_that_was_just_made(lab, c):
     )
     said = c.cli("node", "decommission", "node2", "--plan", "--accept-downtime", "--leave-data", "db").stdout
     assert (
-        "2 volumes (fresh, pgdata)" in said
+        "2 empty volumes (fresh, pgdata)" in said
         and "(mine, " in said
         and "--level membership" in said
         and "1. node2: move-data, drain" in said

@@ -219,7 +219,7 @@ def test_a_decommission_is_refused_until_it_may_move_the_data(lab, c):
     assert_settled(lab, c, "node3")
     c.cli("node", "drain", "node3", "--accept-downtime")
     assert tasks(lab, "db") == []
-    print(c.cli("node", "decommission", "node3", "--yes", "--move-data").stderr)
+    print(c.cli("node", "decommission", "node3", "--yes", "--move-data", "--wipe").stderr)
     assert_settled(lab, c, "node2")
     assert product.leftovers(lab, "node3") == {} and lab.sh("node3", "ls " + VOLUMES, check=False) == ""
 
@@ -244,8 +244,8 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
         >= {"db": "true", "rack": "7"}.items()
     )
     assert_settled(lab, c, "node3")
-    assert spec_of(lab, "db") == before and "agent (agent), idle.old-" in said
-    assert len(lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()) == 2
+    assert spec_of(lab, "db") == before and "agent, db.old-" in said and "idle.old-" in said
+    assert len(lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()) == 3
     lab.sh("node1", "docker service scale -d idle=1")
     assert_has_all_rows(lab, c, "node3", "idle", VOLUMES + "/idle/_data")
 

@@ -99,7 +99,7 @@ def test_an_engine_that_goes_leaves_volumes_of_other_drivers(plugin, tmp_path):
     volumes = [{"Name": "own", "Driver": "local"}, {"Name": "shared/data", "Driver": "volcontiv"}]
     there = Engine(str(tmp_path / "engine.sock"), {
         ("GET", "/containers/json"): [], ("GET", "/networks"): [], ("GET", "/volumes"): {"Volumes": volumes},
-        ("DELETE", "/volumes/own"): {}, ("POST", "/build/prune"): {}})
+        ("GET", "/info"): {"DockerRootDir": str(tmp_path)}, ("DELETE", "/volumes/own"): {}, ("POST", "/build/prune"): {}})
     module = plugin("modules", "clusterctl_engine")
     assert module.empty(module.Engine(str(tmp_path / "engine.sock"))) == ["volume own"]
     assert [path for method, path, _ in there.calls if method == "DELETE"] == ["/volumes/own"]
@@ -109,7 +109,7 @@ def test_a_volume_is_deleted_after_the_container_that_the_engine_is_removing(plu
     answers = [(409, {"message": "removal is already in progress"})] * 2 + [(404, {"message": "no such container"})]
     Engine(str(tmp_path / "engine.sock"), {
         ("GET", "/containers/json"): [{"Id": "task"}], ("GET", "/networks"): [], ("GET", "/volumes"): {"Volumes": [{"Name": "rows", "Driver": "local"}]},
-        ("DELETE", "/containers/task"): lambda _body: answers.pop(0), ("POST", "/build/prune"): {},
+        ("DELETE", "/containers/task"): lambda _body: answers.pop(0), ("POST", "/build/prune"): {}, ("GET", "/info"): {"DockerRootDir": str(tmp_path)},
         ("DELETE", "/volumes/rows"): lambda _body: (409, {"message": "volume is in use"}) if answers else {}})
     module = plugin("modules", "clusterctl_engine")
     assert module.empty(module.Engine(str(tmp_path / "engine.sock"))) == ["container task", "volume rows"]

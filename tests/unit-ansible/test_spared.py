@@ -170,6 +170,7 @@ def test_a_container_that_was_created_again_keeps_its_network_and_image(recorded
                 {"Id": key, "Name": name, "Scope": "local"}
                 for key, name in (("n1", "shop"), ("n2", "other"), ("n3", "later"))
             ],
+            ("GET", "/info"): {"DockerRootDir": str(tmp_path)},
             ("GET", "/volumes"): {},
             ("GET", "/images/json"): [{"Id": "i1"}, {"Id": "i2"}],
         }

@@ -22,10 +22,8 @@ struct CostRule {
 };
 constexpr CostRule kCostRules[] = {
     {"decommission", "powered_off",
-     "the node loses its membership for good, and a new commission deletes its containers and "
-     "volumes",
-     true},
-    {"decommission", "", "it deletes the node's containers and volumes", true},
+     "the node loses its membership for good, and a new commission deletes its containers", true},
+    {"decommission", "", "it deletes the node's containers", true},
     {"", "allow_outage", "the cluster has no majority while a manager is worked on", true},
     {"power-cycle", "", "whatever still runs on the machine stops without warning"},
     {"update", "", "it may drain the nodes and restart their services"},

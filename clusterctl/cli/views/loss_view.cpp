@@ -13,7 +13,7 @@ namespace {
 
 // Returns a text such as "2 volumes (a, b)" for all nodes together. A name that several nodes have
 // is given once.
-std::string deleted(const Json& nodes, const std::string& noun) {
+std::string deleted(const Json& nodes, const std::string& noun, const std::string& kind = "") {
   constexpr size_t kMostNames = 10, kMostColumns = 70;
   std::vector<std::string> names;
   size_t total = 0, named = 0, columns = 0;
@@ -29,7 +29,7 @@ std::string deleted(const Json& nodes, const std::string& noun) {
     }
   }
   if (total == 0) return fmt::format("no {}s", noun);
-  return fmt::format("{} ({}{})", count(total, noun), join(names, ", "),
+  return fmt::format("{} ({}{})", count(total, kind + noun), join(names, ", "),
                      total > named ? fmt::format(" and {} more", total - named) : "");
 }
 
@@ -48,8 +48,14 @@ struct CleanedNodes {
   }
 };
 
+// Returns the word that goes before the volumes that the cleanup deletes.
+std::string kind_of_volumes(const Json& cleanup) {
+  return field(cleanup, "wipe") == true ? "" : "empty ";
+}
+
 // Returns the totals, and for several nodes also on which of them they are.
-std::string all_that_is_deleted(const Json& nodes) {
+std::string all_that_is_deleted(const Json& cleanup) {
+  const Json& nodes = field(cleanup, "nodes");
   const CleanedNodes by(nodes);
   const auto on = [&](const std::vector<std::string>& names) {
     return nodes.size() < 2 || names.empty() ? "" : " on " + brief_names(names, kShortForm.names);
@@ -60,11 +66,12 @@ std::string all_that_is_deleted(const Json& nodes) {
   });
   if (!by.holding.empty() || by.unknown.empty())
     parts.push_back(
-        (is_unsure ? "up to " : "") + deleted(nodes, "volume") + " and " +
+        (is_unsure ? "up to " : "") + deleted(nodes, "volume", kind_of_volumes(cleanup)) + " and " +
         deleted(nodes, "container") + on(by.holding) +
         (is_unsure ? " (it keeps the volumes that services use, which are not known)" : ""));
   if (!by.unknown.empty())
-    parts.push_back("containers and volumes" + on(by.unknown) + " whose names are not known");
+    parts.push_back("containers and " + kind_of_volumes(cleanup) + "volumes" + on(by.unknown) +
+                    " whose names are not known");
   return join(parts, ", and ");
 }
 
@@ -88,7 +95,8 @@ void add_cleanup(FittedText& out, const Json& plan, bool asks) {
   const bool sums_up = nodes.size() > 1 && !by.holding.empty();
   out.add_lines(viewport.paragraph(
       "cleanup: ", fmt::format("level {} deletes {}{}", level,
-                               sums_up ? all_that_is_deleted(nodes) : "containers and volumes",
+                               sums_up ? all_that_is_deleted(cleanup)
+                                       : "containers and " + kind_of_volumes(cleanup) + "volumes",
                                level_advice(plan))));
   if (by.empty.empty() || sums_up) return;
   out.add_essential([&](const Brevity& brevity) {
@@ -104,7 +112,7 @@ Lines deletion_lines(const Json& plan, const Viewport& viewport) {
   const bool harmless = CleanedNodes(nodes).empty.size() == nodes.size();
   return viewport.paragraph(
       "", fmt::format("The cleanup (level {}) deletes {}{}.", text(cleanup, "level"),
-                      all_that_is_deleted(nodes), harmless ? "" : level_advice(plan)));
+                      all_that_is_deleted(cleanup), harmless ? "" : level_advice(plan)));
 }
 
 bool deletes_data(const Json& plan) {

@@ -86,9 +86,10 @@ std::optional<plan::Contents> contents_in(const Json& fact) {
   };
   const size_t container_count = total("container_count", *containers);
   const size_t volume_count = total("volume_count", *volumes);
-  return plan::Contents{
-      std::move(*containers), std::move(*volumes), container_count, volume_count, {},
-      volume_count > 0};
+  auto kept = get_strings(fact, "kept").value_or(std::vector<std::string>());
+  total("kept_count", kept);
+  return plan::Contents{std::move(*containers), std::move(*volumes), container_count,
+                        volume_count,           std::move(kept),     volume_count > 0};
 }
 
 plan::Updates updates_in(const Json& fact) {
@@ -126,6 +127,7 @@ void spare_kept_volumes(const Json& by_node, plan::Survey& survey) {
     if (by_node.contains(node)) contents.may_keep_volumes = false;
     for (std::string& name : get_strings(by_node, node).value_or(std::vector<std::string>())) {
       const bool is_shortened = contents.volume_count > contents.volumes.size();
+      if (contains(contents.kept_volumes, name)) continue;
       if (std::erase(contents.volumes, name) == 0 && !is_shortened) continue;
       --contents.volume_count;
       contents.kept_volumes.push_back(std::move(name));

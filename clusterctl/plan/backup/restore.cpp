@@ -85,6 +85,7 @@ class RestorePlanner {
     joining.host_group = manager_group();
     joining.from_backup.clear();
     joining.powered_off = false;
+    joining.keep_existing = !joining.wipe;  // A returning machine leaves only its memberships.
     auto half = make_plan(fleet_without_lost(), catalog_, joining);
     if (!half) return add_refusal(half.error(), problems_);
     in_ = std::move(*half);

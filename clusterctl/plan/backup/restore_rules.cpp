@@ -198,7 +198,7 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
   } else {
     plan.notes.push_back(fmt::format(
         "The cluster returns to {}. All later changes are lost. The volumes of an old manager are "
-        "not in it, and stay on that machine if it returns with --keep-existing.",
+        "not in it, and stay on that machine unless it returns with --wipe.",
         fleet::describe_backup(backup)));
     plan.notes.push_back(fmt::format(
         "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its "

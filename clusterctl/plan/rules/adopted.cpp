@@ -18,6 +18,10 @@ std::string scheduler_name(const catalog::Catalog& catalog) {
   return it == catalog.services().end() ? "" : it->name;
 }
 
+bool cleanup_wipes(const Request& request, std::string_view kind) {
+  return request.wipe && kind_of(kind).targets != Targets::kPair;
+}
+
 bool wipes_adopted(const Request& request, const Node& node) {
   return node.status.adopted && request.wipe && kind_of(request.kind).leaves;
 }
@@ -30,15 +34,15 @@ bool keeps_adopted_engine(const Request& request, const Plan& plan, const Node& 
 
 std::vector<std::string> notes_on_adopted(const fleet::Snapshot& snapshot, const Request& request,
                                           const Plan& plan) {
-  NodeList kept, wiped, usual;
+  NodeList kept, wiped;
   for (const Stage& stage : plan.stages) {
     if (!cleans(stage)) continue;
     for (const std::string& id : stage.nodes) {
       const Node& node = snapshot.nodes.at(id);
       if (keeps_adopted_engine(request, plan, node)) {
         kept.push_back(&node);
-      } else if (request.wipe && kind_of(plan.kind).leaves) {
-        (node.status.adopted ? wiped : usual).push_back(&node);
+      } else if (wipes_adopted(request, node)) {
+        wiped.push_back(&node);
       }
     }
   }
@@ -52,7 +56,6 @@ std::vector<std::string> notes_on_adopted(const fleet::Snapshot& snapshot, const
       "adopted, so the cleanup ends the membership and leaves the engine, its settings and all "
       "volumes. Only a decommission with --wipe deletes them.");
   say(wiped, "adopted, and --wipe also deletes the containers and volumes from before that.");
-  say(usual, "set up by clusterctl, so --wipe deletes no more there than the level does.");
   return out;
 }
 

@@ -13,6 +13,9 @@ namespace clusterctl::plan {
 // Returns the name of the service that places work on the nodes.
 std::string scheduler_name(const catalog::Catalog& catalog);
 
+// Returns true if the cleanups of such a job delete volumes that have content. Its undo never does.
+bool cleanup_wipes(const Request& request, std::string_view kind);
+
 // Returns true if the request deletes what an adopted node holds. The `wipe` of a replacement is
 // meant for the new machine, so it never does.
 bool wipes_adopted(const Request& request, const Node& node);

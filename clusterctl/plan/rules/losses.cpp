@@ -154,34 +154,36 @@ class Foresight {
   }
 
   void note_cleanup(const std::string& level, const std::string& node) {
-    if (!plan_.cleanup) plan_.cleanup = Cleanup{level, {}};
+    if (!plan_.cleanup) plan_.cleanup = Cleanup{level, {}, cleanup_wipes(request_, plan_.kind)};
     if (level == "membership") return;
+    const bool wipes = plan_.cleanup->wipes;
     const std::string hint =
-        kind_of(plan_.kind).takes.has(&Request::level)
+        wipes ? "without --wipe, the volumes that have content stay"
+        : kind_of(plan_.kind).takes.has(&Request::level)
             ? "`--level membership` takes the node out of the cluster and keeps them"
-            : "an earlier job left the node uncleaned; first copy the data that you need, or pass "
-              "--keep-existing if the node was removed as dead";
+            : "an earlier job left the node uncleaned; --keep-existing keeps them if the node was "
+              "removed as dead";
     std::optional<Contents>& contents = plan_.cleanup->nodes[node];
     if (survey_ && survey_->contents.count(node)) contents = survey_->contents.at(node);
-    // Only a removal asks the managers which volumes it has to keep.
-    if (contents &&
-        std::ranges::none_of(plan_.stages, [](const Stage& s) { return type_of(s).moves_data; }))
-      contents->may_keep_volumes = false;
+    // Only a removal asks the managers which volumes a wipe has to keep.
+    if (contents && !(wipes && kind_of(plan_.kind).leaves)) contents->may_keep_volumes = false;
     if (!contents && (survey_ || request_.dry_run)) {
       warn({"data_unknown",
-            fmt::format("the cleanup (level {}) deletes the containers and volumes of {}, and "
+            fmt::format("the cleanup (level {}) deletes the containers and {}volumes of {}, and "
                         "their names are not known: {}",
-                        level, node, why_unknown(node)),
+                        level, wipes ? "" : "empty ", node, why_unknown(node)),
             hint, node});
     } else if (contents && contents->container_count + contents->volume_count > 0) {
       warn({"data_loss",
-            fmt::format("the cleanup (level {}) of {} deletes {}{} and {}{}", level, node,
-                        contents->may_keep_volumes ? "up to " : "",
-                        counted_names(contents->volumes, contents->volume_count, "volume"),
-                        counted_names(contents->containers, contents->container_count, "container"),
-                        contents->may_keep_volumes
-                            ? "; it keeps the volumes that services use, which are not known"
-                            : ""),
+            fmt::format(
+                "the cleanup (level {}) of {} deletes {}{} and {}{}", level, node,
+                contents->may_keep_volumes ? "up to " : "",
+                counted_names(contents->volumes, contents->volume_count,
+                              wipes || contents->volume_count == 0 ? "volume" : "empty volume"),
+                counted_names(contents->containers, contents->container_count, "container"),
+                contents->may_keep_volumes
+                    ? "; it keeps the volumes that services use, which are not known"
+                    : ""),
             hint, node});
     }
     if (level != "images" || !survey_ || !survey_->images.contains(node)) return;
@@ -272,10 +274,14 @@ class Foresight {
       if (contents) names.insert(contents->kept_volumes.begin(), contents->kept_volumes.end());
     }
     if (names.empty()) return;
+    const std::string volumes = counted_names({names.begin(), names.end()}, names.size(), "volume");
+    const char* fate = std::ranges::any_of(plan_.stages, carries_data) ? "moves or keeps" : "keeps";
     plan_.notes.push_back(
-        fmt::format("Services use {}, which the job {}.",
-                    counted_names({names.begin(), names.end()}, names.size(), "volume"),
-                    std::ranges::any_of(plan_.stages, carries_data) ? "moves or keeps" : "keeps"));
+        plan_.cleanup->wipes
+            ? fmt::format("Services use {}, which the job {}.", volumes, fate)
+            : fmt::format("The job {} {} with content. To commission a machine that has any, pass "
+                          "--keep-existing, or --wipe, which deletes them.",
+                          fate, volumes));
   }
 
   const fleet::Snapshot& snapshot_;
@@ -379,6 +385,8 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
     }
   }
   if (questions.moved) add_destinations_as_peers(*questions.moved, out);
+  if (questions.previewed && type_of(*questions.previewed).begins_shutdown)
+    add_destinations_as_peers(*questions.previewed, out);
   return out;
 }
 

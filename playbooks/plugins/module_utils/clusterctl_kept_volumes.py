@@ -1,4 +1,4 @@
-"""The volumes that a cleanup has to keep, because services name them.
+"""The volumes that a cleanup has to keep: all that have content, and after --wipe only those that services name.
 
 Only a manager knows the services, and a cleanup takes the node out of its swarm first. So an earlier stage leaves the
 names in a note on the node.
@@ -10,6 +10,7 @@ import os
 from typing import Iterable, Set
 
 from ansible.module_utils import clusterctl_before
+from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
 
@@ -18,7 +19,29 @@ def note_path() -> str:
     return os.path.join(clusterctl_before.FOLDER, "kept-volumes.json")
 
 
-def kept_volumes() -> Set[str]:
+def has_files(folder: str) -> bool:
+    """A folder that cannot be read may hold anything."""
+    try:
+        return bool(os.listdir(folder))
+    except OSError:
+        return os.path.lexists(folder)
+
+
+def volumes_with_content(root: str = "") -> Set[str]:
+    """Reads the disk, so that the volumes of a stopped engine are found too. `root` is its data folder."""
+    return {
+        name
+        for folder in dockerd.work_folders(root or dockerd.configured_root())
+        for name in dockerd.entries(folder + "/volumes")
+        if has_files("%s/volumes/%s/_data" % (folder, name))
+    }
+
+
+def kept_volumes(wipe: bool, root: str = "") -> Set[str]:
+    return noted_volumes() if wipe else volumes_with_content(root)
+
+
+def noted_volumes() -> Set[str]:
     names = read_note(note_path()).get("volumes")
     if not isinstance(names, list) and os.path.lexists(note_path()):
         raise Problem(
@@ -28,7 +51,7 @@ def kept_volumes() -> Set[str]:
     return set(names or [])
 
 
-def keep_volumes(names: Iterable[str]) -> None:
+def note_volumes(names: Iterable[str]) -> None:
     """Replaces the note. Without names it removes the note."""
     listed = sorted(names)
     if listed:

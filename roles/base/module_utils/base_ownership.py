@@ -21,7 +21,7 @@ from ansible.module_utils.clusterctl_before import (
 )
 from ansible.module_utils.clusterctl_files import Files
 from ansible.module_utils.clusterctl_installed import installed_by_us, read_record
-from ansible.module_utils.clusterctl_kept_volumes import keep_volumes, kept_volumes
+from ansible.module_utils.clusterctl_kept_volumes import note_volumes, volumes_with_content
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_node_note import remove_note
 from ansible.module_utils.clusterctl_wipe import wipe
@@ -70,7 +70,7 @@ class Ownership:
             for earlier in self.before.commissions:
                 earlier["present"] = [path for path in earlier.get("present", []) if os.path.lexists(path)]
         self.add_entry(held)
-        keep_volumes([])  # The new entry spares what is left of them.
+        note_volumes([])  # The new entry spares what is left of them.
         return {}
 
     def add_entry(self, held: Entry, **more: Any) -> None:
@@ -247,7 +247,8 @@ class Ownership:
         }
 
     def had_engine_data(self) -> bool:
-        stays = self.before.keeps_swarm() or self.before.last.get("engine_stays") or kept_volumes()
+        has_volumes = volumes_with_content() or volumes_with_content(dockerd.DEFAULT_ROOT)
+        stays = self.before.keeps_swarm() or self.before.last.get("engine_stays") or has_volumes
         return bool(stays) or any((self.before.engine.get("entries") or {}).values())
 
     def end_cleanup(self) -> Dict[str, Any]:
@@ -269,7 +270,7 @@ class Ownership:
         if not before.is_in_service():
             remove_note()
         if not before.commissions and not has_traces():
-            keep_volumes([])  # From now on, all that the machine holds counts as the operator's.
+            note_volumes([])  # From now on, all that the machine holds counts as the operator's.
         if not before.commissions:
             self.remove_own_folder()
         return {}

@@ -16,6 +16,7 @@ MOST_NAMES = 10
 UCP_CERTIFICATE = "ucp-controller-server-certs"
 RESTORE = "if clusterctl built this cluster, restore that controller's backup with `clusterctl restore`"
 RETURNING = "this node was removed without a cleanup, and its commission ends the old membership first"
+AFTER_CLEANUP = "a cleanup leaves the volumes that have content, so repeat the command with one of two options"
 ADOPT = "`clusterctl cluster adopt %s` takes over that swarm as it runs"
 
 
@@ -120,7 +121,8 @@ class Examination:
     def workloads(self) -> List[Finding]:
         named = (("container", self.engine["containers"].values()), ("volume", self.engine["volumes"]))
         parts = [counted(noun, names) for noun, names in named if names]
-        return [Finding("docker", "engine_in_use", " and ".join(parts), self.ucp_obstacle())] if parts else []
+        advice = AFTER_CLEANUP if self.params["returning"] and self.engine["volumes"] else ""
+        return [Finding("docker", "engine_in_use", " and ".join(parts), self.ucp_obstacle(), advice)] if parts else []
 
     def ucp_obstacle(self) -> str:
         """Without a swarm these are the remains of another UCP. The volume for the operator's own certificate is meant
@@ -196,7 +198,8 @@ def refusal(finding: Finding, existing: str, option: Dict[str, str]) -> Dict[str
         ways.append(
             "%s deletes %s for good" % (option["wipe"], "its part of the swarm" if finding.service == "swarm" else "it")
         )
-    message = statement(finding) + (", of which this controller has no record" if finding.wipeable else "")
+    is_unknown = finding.wipeable and finding.advice != AFTER_CLEANUP
+    message = statement(finding) + (", of which this controller has no record" if is_unknown else "")
     return {"service": finding.service, "code": finding.code, "message": message, "hint": "; ".join(ways)}
 
 

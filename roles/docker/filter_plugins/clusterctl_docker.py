@@ -148,7 +148,7 @@ def docker_problems(answer, data_root, min_free_mb=0, edition="distribution", wa
             "service": "docker", "code": "engine_edition", "message": "the engine of this machine comes from the package %s, docker_edition is %s" % (
                 ", ".join(others), edition),
             "hint": "set docker_edition to the one that is there, or remove the package, which stops its containers "
-                    "(decommission with --level packages removes what clusterctl installed, and deletes the containers and volumes)",
+                    "(decommission with --level packages removes what clusterctl installed, and deletes the containers)",
         })
     if images and not answer.get("ours") and images["free_mb"] < min_free_mb:
         found.append({

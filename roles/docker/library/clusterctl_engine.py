@@ -11,7 +11,7 @@ short_description: Ask or empty the Docker engine of a node
 description:
   - With O(op=info) the engine's own account; an engine that does not answer is an answer, not a failure.
   - With O(op=empty) every container, volume, network of its own and build cache is removed, unless it was there before the commission.
-    The volumes that services name stay. Images stay, unless O(images) is set.
+    Volumes with content stay, unless O(wipe) is set. Images stay, unless O(images) is set.
   - An engine may keep its images in containerd. They go from there with O(images), and also when the engine does not answer.
   - With O(op=sweep) what a stopped engine leaves in the kernel is removed (bridges, firewall chains).
 options:
@@ -40,6 +40,10 @@ options:
     default: []
   images:
     description: With O(op=empty) remove what the engine keeps in containerd, too.
+    type: bool
+    default: false
+  wipe:
+    description: With O(op=empty) remove the volumes with content, too, unless services name them.
     type: bool
     default: false
   containerd:
@@ -118,12 +122,12 @@ BUILT_IN = ("bridge", "host", "none", "docker_gwbridge", "ingress")
 JOINED_CHAINS = ("FORWARD", "PREROUTING", "POSTROUTING", "OUTPUT")
 
 
-def empty(engine):
+def empty(engine, wipe=False):
     """Removes all that was not there before the commission."""
     changes, before = [], Before()
     if before.keeps_swarm() or before.engine.get("swarm") and (engine.info().get("Swarm") or {}).get("LocalNodeState", "inactive") != "inactive":
         return changes  # The node is still in the operator's swarm, whose tasks come and go.
-    containers, volumes, networks = spared("containers"), spared("volumes") | kept_volumes(), spared("networks") | spared("later_networks")
+    containers, networks = spared("containers"), spared("networks") | spared("later_networks")
     for item in engine.get("/containers/json", {"all": "true"}):
         if is_spared_container(item, containers):
             # The engine would remove the network of a stopped container, which could then not start.
@@ -131,6 +135,7 @@ def empty(engine):
         else:
             remove_container(engine, item["Id"])
             changes.append("container " + (item.get("Names") or [item["Id"]])[0].lstrip("/"))
+    volumes = spared("volumes") | kept_volumes(wipe, engine.info()["DockerRootDir"])
     for item in (engine.get("/volumes") or {}).get("Volumes") or []:
         # Other drivers keep their data elsewhere, and other nodes may use it.
         if item.get("Driver") == "local" and item["Name"] not in volumes:
@@ -311,6 +316,7 @@ def main():
             packages=dict(type="list", elements="str", default=[]),
             left=dict(type="path"),
             images=dict(type="bool", default=False),
+            wipe=dict(type="bool", default=False),
             data_root=dict(type="path"),
             image_store=dict(type="str", default="", choices=["", "engine", "containerd"]),
             family=dict(type="str", default=""),
@@ -332,7 +338,7 @@ def main():
         if module.params["op"] == "empty" and not ours:
             module.exit_json(changed=False, answers=False, ours=False, message="not ours", changes=[])
         if module.params["op"] == "empty" and not module.check_mode:
-            changes = empty(engine)
+            changes = empty(engine, module.params["wipe"])
         info = engine.info(module.params["wait"])
         if module.params["op"] == "empty" and module.params["images"]:
             changes += remove_images(module, engine)

@@ -12,7 +12,7 @@ options:
     type: bool
     default: false
   wipe:
-    description: The cleanup was told to wipe the node.
+    description: The cleanup was told to wipe the node. Otherwise it keeps the volumes that have content.
     type: bool
     default: false
   socket:
@@ -41,6 +41,7 @@ from ansible.module_utils import clusterctl_process  # pylint: disable=unused-im
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
+from ansible.module_utils.clusterctl_kept_volumes import volumes_with_content
 
 MOST_NAMES = 1000  # The size of a fact is limited.
 GUARD_LABELS = {"clusterctl.guard", "clusterctl.moved-to"}
@@ -88,8 +89,11 @@ def contents(engine: Any, root: str, adopted: bool = False, wipe: bool = False) 
         if not kept_containers & {container_id, name.lstrip("/")}
     ]
     volumes = [name for name in all_volumes if name not in kept_volumes]
+    filled = set() if wipe else volumes_with_content(root) & set(volumes)
+    volumes = [name for name in volumes if name not in filled]
     return {
         "v": 1,
+        "kept": chosen_names_first(list(filled)),
         "containers": chosen_names_first(containers),
         "container_count": len(containers),
         "volumes": chosen_names_first(volumes),

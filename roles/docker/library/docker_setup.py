@@ -24,6 +24,7 @@ options:
   absent: {type: list, elements: path, default: [], description: Paths that must not exist.}
   units: {type: list, elements: dict, default: [], description: Units, as for M(clusterctl_unit).}
   level: {type: str, default: state, description: The level of the cleanup.}
+  wipe: {type: bool, default: false, description: Whether the cleanup deletes volumes that have content.}
   answers: {type: bool, default: true, description: Whether the engine answered when it was emptied.}
 author: [clusterctl]
 """
@@ -48,6 +49,7 @@ ARGUMENTS = {
     "keeps": {"type": "bool", "default": True},
     "marker": {"type": "path", "required": True},
     "level": {"type": "str", "default": "state"},
+    "wipe": {"type": "bool", "default": False},
     "answers": {"type": "bool", "default": True},
     **{name: PART_ARGUMENTS[name] for name in ("files", "absent", "units")},
 }

@@ -4,12 +4,12 @@ engine made is removed.
 
 import os
 
-from typing import Any, Dict, List
+from typing import Any, Dict, List, Set
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_before import LEFT, LEFT_TEXT, LEFT_TEXT_WITH_DATA, Before, spared
 from ansible.module_utils.clusterctl_files import Files
-from ansible.module_utils.clusterctl_kept_volumes import kept_volumes
+from ansible.module_utils.clusterctl_kept_volumes import kept_volumes, volumes_with_content
 from ansible.module_utils.clusterctl_late_disks import release_disk
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_units import Units
@@ -17,18 +17,31 @@ from ansible.module_utils.docker_restart import Containers, containers_of_operat
 from ansible.module_utils.docker_service import SERVICE, WRITTEN, Service
 
 UNITS = ["docker.socket", SERVICE, "containerd.service"]
+MOST_NAMES = 10
 
 
-def without_kept_volumes(folder: str, names: List[str]) -> List[str]:
+def without_kept_volumes(folder: str, names: List[str], kept: Set[str]) -> List[str]:
     """Returns the paths to remove for these entries of a data folder. metadata.db has the labels and options of the
     volumes that stay.
     """
-    present, kept = set(dockerd.entries(folder + "/volumes")), kept_volumes()
+    present = set(dockerd.entries(folder + "/volumes"))
     if "volumes" not in names or not present & kept:
         return names
     return [name for name in names if name != "volumes"] + [
         "volumes/" + name for name in sorted(present - kept - {"metadata.db"})
     ]
+
+
+def notices_of_kept(names: Set[str], root: str) -> List[Dict[str, str]]:
+    shown = sorted(names, key=lambda name: (len(name) == 64, name))[:MOST_NAMES]
+    more = " and %d more" % (len(names) - len(shown)) if len(names) > len(shown) else ""
+    notice = {
+        "service": "docker",
+        "code": "volumes_kept",
+        "message": "these volumes have content, and stay in %s/volumes: %s%s" % (root, ", ".join(shown), more),
+        "hint": "the next commission of this machine needs --keep-existing, or --wipe, which deletes them",
+    }
+    return [notice] if names else []
 
 
 class Release:
@@ -51,6 +64,8 @@ class Release:
         if not stays or not self.params["answers"]:
             self.stop(stays)
             self.remove_data()
+        root = dockerd.configured_root()  # The operator's settings may name another one.
+        kept = volumes_with_content(root)
         self.restore_settings()
         for name in UNITS:
             self.units.changes += release_disk(self.module, name)
@@ -60,7 +75,7 @@ class Release:
         if (
             self.params["level"] == "state" and not self.before.commissions
         ):  # With a record, the end of the cleanup writes this file.
-            text = LEFT_TEXT_WITH_DATA if kept_volumes() else LEFT_TEXT
+            text = LEFT_TEXT_WITH_DATA if kept else LEFT_TEXT
             self.files.file(
                 {
                     "path": LEFT,
@@ -73,7 +88,11 @@ class Release:
                 }
             )
         self.files.absent(self.params["marker"])
-        return {"sweep": not stays and not self.before.first.get("firewall"), "restart_put_off_for": put_off}
+        return {
+            "sweep": not stays and not self.before.first.get("firewall"),
+            "restart_put_off_for": put_off,
+            "notices": notices_of_kept(kept - spared("volumes"), root),
+        }
 
     def keep_running(self, containers: Containers) -> str:
         """Returns the names of the containers that a restart would delete. The engine then keeps running as it is."""
@@ -128,14 +147,15 @@ class Release:
             return
         had = recorded.get(root, [])
         everything = self.params["level"] == "images" or not self.params["answers"]
+        kept = kept_volumes(self.params["wipe"], root)
         if set(had) & set(dockerd.own_entries(root)):
-            self.remove_from_used_folder(root)
+            self.remove_from_used_folder(root, kept)
             return
         names = dockerd.STATE_ENTRIES + (dockerd.IMAGE_ENTRIES if everything else ())
         for folder in dockerd.work_folders(root):
             if os.path.basename(folder) in had:
                 continue
-            paths = without_kept_volumes(folder, [name for name in names if folder != root or name not in had])
+            paths = without_kept_volumes(folder, [name for name in names if folder != root or name not in had], kept)
             for path in paths:
                 self.files.absent(os.path.join(folder, path))
             if folder != root and everything and "volumes" in paths:
@@ -147,14 +167,14 @@ class Release:
         if everything and is_ours and is_empty and not self.files.check:
             os.rmdir(root)
 
-    def remove_from_used_folder(self, root: str) -> None:
+    def remove_from_used_folder(self, root: str, volumes: Set[str]) -> None:
         """Removes what the engine could not be asked to remove from a folder that also holds the operator's data."""
         held = dockerd.contents(root)
         if held["swarm"] and self.before.engine.get("swarm"):
             return  # The node is still in the operator's swarm, whose tasks come and go.
         kept = spared("containers")
         paths = ["containers/" + key for key, name in held["containers"].items() if not kept & {key, name}]
-        paths += ["volumes/" + name for name in set(held["volumes"]) - spared("volumes") - kept_volumes()]
+        paths += ["volumes/" + name for name in set(held["volumes"]) - spared("volumes") - volumes]
         for folder in dockerd.work_folders(root):
             for path in paths + (["swarm"] if held["swarm"] else []):
                 self.files.absent(os.path.join(folder, path))

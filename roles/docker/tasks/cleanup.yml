@@ -10,6 +10,7 @@
     markers: "{{ [docker_marker] }}"
     packages: "{{ docker_engine_packages }}"
     images: "{{ clusterctl_cleanup_level == 'images' }}"
+    wipe: "{{ docker_wipes }}"
     left: "{{ omit if clusterctl_cleanup_level == 'images' else docker_left }}"
   register: docker_emptied
   when: clusterctl_cleanup_level != 'membership' and not docker_stays
@@ -20,6 +21,7 @@
     data_root: "{{ docker_data_root }}"
     marker: "{{ docker_marker }}"
     level: "{{ clusterctl_cleanup_level }}"
+    wipe: "{{ docker_wipes }}"
     answers: "{{ docker_emptied.answers }}"
     # At the level `state` its packages stay, and their repository with them.
     absent: >-
@@ -27,6 +29,11 @@
       + ([] if clusterctl_cleanup_level == 'state' else docker_repository_paths) }}
   register: docker_released
   when: clusterctl_cleanup_level != 'membership' and not docker_stays and docker_emptied.ours
+
+- name: Report the volumes that stay
+  ansible.builtin.set_fact:
+    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + docker_released.notices }}"
+  when: docker_released.notices | default([]) | length > 0
 
 - name: Report a restart that was put off
   ansible.builtin.set_fact:

@@ -40,3 +40,5 @@ docker_units:
   - {name: docker.socket, state: started, enabled: true, restart: false}
   - {name: docker.service, state: started, enabled: true, program: true}  # packages are installed without a restart
 docker_stays: "{{ clusterctl_cleanup.engine_stays | default(false) }}"
+# The engine of an adopted node goes only with a wipe.
+docker_wipes: "{{ clusterctl_wipe | default(false) | bool or not clusterctl_cleanup.engine_stays | default(true) }}"

@@ -11,7 +11,7 @@ description:
       those of a dead member.
   - On the source, C(measure) describes the data, C(offer) lets the target read it, and C(close_source) ends that and
     renames the old copy.
-    C(survey) lists its volumes and mounts, and C(keep) makes the cleanup keep O(volumes).
+    C(survey) lists its volumes and mounts, and C(keep) makes a wipe keep O(volumes).
   - On the target, C(examine) checks the space and the names, C(prepare) makes a key, C(copy) and C(copy_rest) fetch the
     data, C(compare) tells whether
     anything has written to the copy, and C(close_target) removes what is left.

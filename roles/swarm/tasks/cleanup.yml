@@ -24,10 +24,6 @@
   register: swarm_now
   when: clusterctl_returning | default(false) and clusterctl_peer | default('') not in ['', inventory_hostname] and not clusterctl_undo | default(false)
 
-- name: Keep the data of services on a machine that returns
-  ansible.builtin.include_tasks: keep_volumes.yml
-  when: swarm_now is not skipped and clusterctl_existing | default('') not in ['keep', 'wipe']
-
 - name: Leave
   clusterctl_swarm:
     op: leave

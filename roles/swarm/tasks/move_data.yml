@@ -48,7 +48,7 @@
       when: swarm_plan.heir_waits | default(false) and clusterctl_workloads | default([]) | length == 0
 
     # If no manager says which ones the services name, all stay.
-    - name: Make the cleanup keep the volumes of services
+    - name: Make even a wipe keep the volumes of services
       swarm_move:
         op: keep
         volumes: "{{ swarm_plan.keep | default(swarm_local.volumes if swarm_local.in_swarm else {}) }}"
@@ -56,7 +56,3 @@
       register: swarm_kept_volumes
       failed_when: swarm_kept_volumes.problem != ''
       when: clusterctl_workloads | default([]) | length == 0 and swarm_local.volumes | length > 0
-
-    - name: Report the volumes that stay
-      ansible.builtin.set_fact:
-        clusterctl_report: {v: 1, warnings: "{{ clusterctl_report.warnings | default([]) + swarm_kept_volumes.notices | default([]) }}"}

@@ -122,7 +122,7 @@ function losses({ cleanup }) {
   ]);
   return [
     h("h3", `What level ${cleanup.level} deletes`),
-    table("losses", ["Node", "Volumes", "Containers"], rows),
+    table("losses", ["Node", cleanup.wipe ? "Volumes" : "Empty volumes", "Containers"], rows),
   ];
 }
 

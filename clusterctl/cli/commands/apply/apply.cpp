@@ -35,10 +35,10 @@ class FleetPlan : public Command {
              "return to the desired state of this revision; see clusterctl revision ls");
     o.flag("--prune", prune_,
            "decommission and remove nodes that are not in the inventory; this deletes their "
-           "containers and volumes, unless you pass --level membership");
+           "containers, and keeps the volumes that have content");
     o.flag("--end-cluster", end_cluster_, "let --prune remove every commissioned node");
     o.value("--level", "LEVEL", level_,
-            "for decommissions: membership keeps containers and volumes; state (default), packages "
+            "for decommissions: membership keeps containers; state (default), packages "
             "and images delete them")
         .choices = {"membership", "state", "packages", "images"};
     o.flag("--accept-downtime", downtime_,

@@ -183,7 +183,7 @@ bool JobCommand::wipes() const {
 
 void JobCommand::removal(Options& o) {
   value(o, "level", "--level", "LEVEL",
-        "how much to remove: membership keeps containers and volumes; state (default), packages "
+        "how much to remove: membership keeps containers; state (default), packages "
         "and images delete them")
       .choices = {"membership", "state", "packages", "images"};
   flag(o, "powered_off", "--i-have-powered-it-off",

@@ -109,9 +109,9 @@ class Decommission final : public JobCommand {
   explicit Decommission(const JobKind& kind)
       : JobCommand(kind, "Take nodes out of the cluster and remove their services") {
     details = job_help(
-        "Drains the nodes and cleans them. The default level, state, DELETES their\n"
-        "containers and volumes, except those from before the commission.\n"
-        "--level membership keeps them. The plan and the question name what goes.\n\n"
+        "Drains the nodes and cleans them. The default level, state, deletes the\n"
+        "containers and empty volumes that are newer than the commission. Volumes with\n"
+        "content stay, unless you pass --wipe. The plan and the question name what goes.\n\n"
         "A service with data on the nodes refuses the job. --move-data takes its volumes\n"
         "along, and --leave-data gives them up.\n\n"
         "A node that was adopted keeps its engine and all volumes, unless you pass --wipe.\n\n"
@@ -125,7 +125,7 @@ class Decommission final : public JobCommand {
     selection(o, "select every commissioned node, which ends the cluster");
     removal(o);
     flag(o, "move_data", "--move-data", "move the services' volumes to nodes that stay");
-    flag(o, "wipe", "--wipe", "also delete the containers and volumes of adopted nodes");
+    flag(o, "wipe", "--wipe", "DELETE the volumes with content too, unless services use them");
     force(o);
     allow_outage(o);
     common(o);
@@ -151,8 +151,8 @@ class Replace final : public JobCommand {
         "The new node inherits the old node's host group, capabilities, availability and\n"
         "labels; its own labels take precedence. The old node leaves once the new one is\n"
         "verified, and its services move there with their volumes. The default level,\n"
-        "state, then DELETES its containers and volumes; --level membership keeps them.\n"
-        "An adopted node always keeps them, since --wipe is meant for the new machine.\n\n"
+        "state, then deletes its containers; --level membership keeps them.\n"
+        "Its volumes with content always stay, since --wipe is meant for the new machine.\n\n"
         "If the old node is permanently unreachable, power it off and pass --force\n"
         "--i-have-powered-it-off; it is then removed first. If the job fails partway, continue\n"
         "with clusterctl job resume or run the same command again.\n\n"

@@ -166,7 +166,7 @@ TEST(StatusView, ACureThatDeletesDataSaysSo) {
   Json row = health_row("LeaveRequested", "asked to leave", {"w1"});
   row["remedies"][0]["request"]["kind"] = "decommission";
   EXPECT_THAT(status_text(status_with({row}), {80, 23}, false),
-              HasSubstr("  cost: it deletes the node's containers and volumes\n"));
+              HasSubstr("  cost: it deletes the node's containers\n"));
 }
 
 TEST(StatusView, WarningsDoNotRepeatARow) {

@@ -9,7 +9,7 @@ from typing import Any, List
 
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_kept_volumes import keep_volumes, kept_volumes
+from ansible.module_utils.clusterctl_kept_volumes import note_volumes, noted_volumes, volumes_with_content
 from ansible.module_utils.clusterctl_key_files import key_files, read, this_connection
 from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
@@ -42,16 +42,6 @@ KEY_PATIENCE = 120  # seconds for which the key stays valid while nobody is logg
 PREVIEW_SECONDS = 5  # A plan counts files for so long.
 
 
-def volumes_with_content() -> List[str]:
-    """Reads the disk, so that the volumes of a stopped engine are found too."""
-    return sorted(
-        name
-        for folder in dockerd.work_folders(dockerd.configured_root())
-        for name in dockerd.entries(folder + "/volumes")
-        if not ANONYMOUS.match(name) and has_content("%s/volumes/%s/_data" % (folder, name))
-    )
-
-
 def outermost(places: List[JsonObject]) -> List[JsonObject]:
     """A folder within another one is copied with that."""
     found: List[JsonObject] = []
@@ -74,7 +64,7 @@ class Source:
 
     def survey(self) -> JsonObject:
         found = {
-            "volumes": dict.fromkeys(volumes_with_content(), ""),
+            "volumes": {name: "" for name in sorted(volumes_with_content()) if not ANONYMOUS.match(name)},
             "in_swarm": bool(dockerd.contents(dockerd.configured_root())["swarm"]),
         }
         try:
@@ -83,19 +73,10 @@ class Source:
             return found
 
     def keep(self) -> JsonObject:
-        """The old copies that an earlier step has noted stay in the note."""
-        named, present = self.params["volumes"], set(volumes_with_content())
-        kept = sorted(
-            present & (set(named) | {name for name in kept_volumes() if self.params["add"] or ".old-" in name})
-        )
-        keep_volumes(kept)
-        listed = listing(["%s (%s)" % (name, named[name]) if named.get(name) else name for name in kept])
-        notice = {
-            "code": "volumes_kept",
-            "message": "these volumes stay on the machine, because services may need them: " + listed,
-            "hint": "they lie in %s/volumes; delete them when you no longer need them" % dockerd.configured_root(),
-        }
-        return {"notices": [notice] if kept else []}
+        """Notes what even a wipe leaves. The old copies that an earlier step has noted stay in the note."""
+        earlier = {name for name in noted_volumes() if self.params["add"] or ".old-" in name}
+        note_volumes(volumes_with_content() & (set(self.params["volumes"]) | earlier))
+        return {}
 
     def locate(self, place: JsonObject) -> JsonObject:
         """A volume that stands for a folder of the node is copied as that folder."""
@@ -137,7 +118,12 @@ class Source:
         return {"measured": found}
 
     def measured(self, move: JsonObject, until: float) -> JsonObject:
-        places = outermost([place for place in map(self.locate, move["places"]) if os.path.exists(place["path"])])
+        places = list(map(self.locate, move["places"]))
+        for place in (one for one in places if not os.path.exists(one["path"])):
+            raise Problem(
+                "the %s cannot be found there; bring it back, or create it if it may be empty" % title_of(place)
+            )
+        places = outermost(places)
         names = [service["name"] for service in move["services"]]
         for place in places:
             for container in users(self.engine, place):
@@ -251,7 +237,7 @@ class Source:
         if self.move["removes"] and (
             not is_proven or any(notice["code"] == "data_split" for notice in self.move["notices"])
         ):
-            keep_volumes(kept_volumes() | {place["source"] + ending})
+            note_volumes(noted_volumes() | {place["source"] + ending})
         return (
             []
             if self.move["removes"]
