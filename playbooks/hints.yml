@@ -357,10 +357,10 @@ causes:
     text:
       ["cluster id mismatch", "holds data of etcd cluster", "belong to different etcd clusters", "member * has already been bootstrapped",
        "holds data of a cluster with another certificate authority"]
-    hint: "{target} holds data of another etcd cluster: find out whose it is and back it up; a decommission deletes the node's etcd data, containers and volumes"
+    hint: "{target} holds data of another etcd cluster: find out whose it is and back it up; a decommission deletes the node's etcd data and containers"
   - code: etcd_authority_lost
     text: "and this controller has no key of its authority"
-    hint: "undo that change on {target}, or decommission it, which deletes its containers and volumes; then run `clusterctl cluster rotate etcd-ca`"
+    hint: "undo that change on {target}, or decommission it, which deletes its containers; then run `clusterctl cluster rotate etcd-ca`"
   - code: etcd_unknown_member
     text: "members that take no part in the rotation"
     hint: "adopt their machines with `clusterctl cluster adopt`, or remove them with `etcdctl member remove`; then repeat the command"
@@ -377,7 +377,7 @@ causes:
     hint: "an etcd member is unhealthy: clusterctl status shows which; repair it first, or run clusterctl cluster recover if most are gone for good"
   - code: leaves_data
     text: ["without its data"]
-    hint: "move the data first with `clusterctl workload move SERVICE --to NODE`, or pass --leave-data SERVICE if it may start empty"
+    hint: "keep the service's data in the way that the message names, or pass --leave-data SERVICE if it may start empty"
   - code: backup_damaged
     text: ["the backup of * is damaged"]
     hint: "it is now marked so, and the next restore takes the newest other one; `clusterctl cluster backups ls --volumes` lists them"

@@ -25,9 +25,19 @@
           {{ clusterctl_begun.facts | default({}) | dict2items | rejectattr('key', 'in', ['clusterctl_node', 'clusterctl_hardware']) | items2dict }}
       when: clusterctl_open | length > 0
 
+    - name: Give its anonymous volumes names
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: name_volumes
+      loop: "{{ clusterctl_services | clusterctl_schedulers if clusterctl_name_volumes | default(false) else [] }}"
+      loop_control: {loop_var: clusterctl_service}
+
     - name: Pin the service
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"
         tasks_from: pin
       loop: "{{ clusterctl_services | clusterctl_schedulers }}"
       loop_control: {loop_var: clusterctl_service}
+      when: >-
+        not clusterctl_name_volumes | default(false)
+        or not hostvars[ansible_play_hosts_all[0]].clusterctl_needs_no_pin | default(true) | bool

@@ -54,7 +54,7 @@ struct PlainContainer {
 
 // A danger to the data of a service, as the scheduler's role has judged and worded it.
 struct DataRisk {
-  enum class Kind { kUnpinned, kSplit, kStrayed, kLost, kLed };
+  enum class Kind { kUnpinned, kSplit, kStrayed, kLost, kLed, kAnonymous };
 
   Kind kind = Kind::kUnpinned;
   std::string service, message, command;

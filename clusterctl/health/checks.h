@@ -109,6 +109,7 @@ inline constexpr std::string_view kDataLeftBehind = "DataLeftBehind";
 inline constexpr std::string_view kDataLost = "DataLost";
 inline constexpr std::string_view kDataNotPinned = "DataNotPinned";
 inline constexpr std::string_view kDataSplit = "DataSplit";
+inline constexpr std::string_view kDataAnonymous = "DataAnonymous";
 inline constexpr std::string_view kDisappeared = "Disappeared";
 inline constexpr std::string_view kDiskFull = "DiskFull";
 inline constexpr std::string_view kDiskLow = "DiskLow";

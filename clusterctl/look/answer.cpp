@@ -78,11 +78,9 @@ std::vector<std::string> settings_of(const Json& object, const char* key) {
 
 std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   using enum fleet::DataRisk::Kind;
-  static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{{"unpinned", kUnpinned},
-                                                                       {"split", kSplit},
-                                                                       {"strayed", kStrayed},
-                                                                       {"lost", kLost},
-                                                                       {"led", kLed}};
+  static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{
+      {"unpinned", kUnpinned}, {"split", kSplit}, {"strayed", kStrayed},
+      {"lost", kLost},         {"led", kLed},     {"anonymous", kAnonymous}};
   std::vector<fleet::DataRisk> out;
   for (const Json* one : objects_of(given, "risks", kMaxRisks)) {
     const auto kind = kRiskKinds.find(line_of(*one, "kind"));

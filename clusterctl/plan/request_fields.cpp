@@ -352,6 +352,7 @@ constexpr RequestField kRequestFields[] = {
     {.name = "backup", .member = &Request::volume_backup},
     {.name = "drill", .member = &Request::drill},
     {.name = "remove_old_kernels", .member = &Request::remove_old_kernels},
+    {.name = "name_volumes", .member = &Request::name_volumes},
 };
 // clang-format on
 

@@ -847,6 +847,11 @@ TABLE = [
         "a deploy has tried other nodes first",
         "it is only a note, and its command is that of DataNotPinned",
     ),
+    Elsewhere(
+        "DataAnonymous",
+        "a task has written to its image's VOLUME",
+        "lab/test_kept_data.py::test_an_anonymous_volume_refuses_jobs_until_it_has_a_name",
+    ),
     Untested("DataSplit", "the service has run on another node", "its command is that of DataLeftBehind"),
     Elsewhere(
         "DataNotPinned",

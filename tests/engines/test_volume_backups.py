@@ -79,6 +79,17 @@ def described(top):
     return [(one.path, one.attributes) for one in entries(str(top))]
 
 
+def test_a_restore_that_would_end_a_task_with_data_in_an_anonymous_volume_is_refused(alone):
+    spec = definition("wiki", "pages")
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"].append({"Type": "volume", "Target": "/uploads"})
+    alone.owner.start(spec)
+    alone.backups.back_up()
+    (unnamed,) = [one for name, one in alone.swarm.nodes["node1"].volumes().items() if len(name) == 64]
+    pathlib.Path(unnamed["Mountpoint"], "picture").write_text("first")
+    with pytest.raises(StepFailed, match="anonymous volume at /uploads; .* pass --leave-data wiki"):
+        alone.backups.restore("wiki", "node1")
+
+
 def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_neither_runs_nor_is_deleted(
     new_swarm, tmp_path
 ):

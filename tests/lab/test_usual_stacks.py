@@ -26,8 +26,8 @@ def health_says(c, code):
     return " ".join(row["title"] for row in health_rows(c, code))
 
 
-def table_of_reboot(c):
-    plan = c.rest("POST", "/v1/jobs", {"kind": "reboot", "all": True, "dry_run": True, "look": True}, status=200)[
+def table_of_reboot(c, status=200):
+    plan = c.rest("POST", "/v1/jobs", {"kind": "reboot", "all": True, "dry_run": True, "look": True}, status=status)[
         "plan"
     ]
     return {row["name"]: row["outcome"] for row in plan["services"]}
@@ -49,7 +49,7 @@ def test_the_table_names_an_anonymous_volume_once_it_holds_data(lab, c, stacks):
     (node,) = stacks.records.places("vote_queue")
     in_queue = "docker exec $(docker ps -q -f name=vote_queue) /busybox "
     lab.sh(node, in_queue + "cp /serve /data/dump")
-    table = table_of_reboot(c)
+    table = table_of_reboot(c, status=409)
     lab.sh(node, in_queue + "rm /data/dump")
     assert [name for name, outcome in table.items() if outcome == "loses_data"] == ["vote_queue"]
 

@@ -44,6 +44,15 @@ def risks(swarm, **storage):
     return {one["kind"]: one for one in found["risks"]}
 
 
+@pytest.mark.parametrize("labels, is_named", [({}, True), ({"clusterctl.leave-data": "true"}, False)])
+def test_data_in_an_anonymous_volume_is_a_risk_until_its_owner_gives_it_up(swarm, labels, is_named):
+    swarm.add("db", "a", volume(""), stays=False, labels=labels)
+    storage = dict(holding(), anonymous={"db": ["/data"]})
+    found = risks(swarm, a=storage).get("anonymous", {})
+    assert found.get("command") == ("clusterctl workload pin db --name-volumes" if is_named else None)
+    assert look(swarm, a=storage)["reboot"][0]["refused"] == is_named
+
+
 def run(swarm, command, **storage):
     """Does what the command of a risk would do on the manager."""
     _clusterctl, _workload, verb, name, *to = command.split()

@@ -237,6 +237,13 @@ def test_a_rebalance_spreads_a_heap_within_the_limit_and_moves_what_it_has_predi
     assert swarm.services["web"]["Spec"] == spec and call(swarm, "rebalance", "a b c")["notices"] == []
 
 
+@pytest.mark.parametrize("leave_data, places", [([], "a a"), (["web"], "a b")])
+def test_a_rebalance_moves_no_task_with_data_in_an_anonymous_volume_unasked(swarm, leave_data, places):
+    swarm.create(definition(replicas=2), "a a")
+    result = call(swarm, "rebalance", "a b", storage={"a": {"anonymous": {"web": ["/data"]}}}, leave_data=leave_data)
+    assert swarm.places("web") == places and ("--name-volumes" in str(result["state"]["findings"])) != bool(leave_data)
+
+
 @pytest.mark.parametrize("posts", [1, 2, 3])
 def test_what_a_killed_rebalance_has_scaled_is_undone(swarm, posts):
     swarm.create(definition(), "a a")

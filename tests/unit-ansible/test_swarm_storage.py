@@ -99,3 +99,17 @@ def test_a_missing_mount_is_a_problem_until_it_is_back_or_its_service_may_start_
     assert mount_points.missing_mounts(["web"]) == "/mnt is not mounted, so db would start on an empty folder"
     mount(*mounted)
     assert mount_points.missing_mounts(names) == "" and not (tmp_path / "note.json").exists()
+
+
+@pytest.mark.usefixtures("mount")
+def test_the_mount_point_of_an_inner_volume_and_a_pid_file_are_no_data_of_an_anonymous_one(tmp_path):
+    (tmp_path / "volume/lib/data").mkdir(parents=True)
+    (tmp_path / "volume/db.pid").touch()
+    volumes = [{"Name": "a" * 64, "Driver": "local", "Mountpoint": str(tmp_path / "volume")}]
+    mounts = [
+        {"Type": "volume", "Name": "a" * 64, "Destination": "/var"},
+        {"Type": "volume", "Name": "rows", "Destination": "/var/lib/data"},
+    ]
+    assert read(mounts, volumes)["anonymous"] == {}
+    (tmp_path / "volume/lib/18").mkdir()
+    assert read(mounts, volumes)["anonymous"] == {"db": ["/var"]}

@@ -126,7 +126,6 @@ def test_an_application_that_fails_without_its_database_restarts_on_its_own_volu
         (volume(ReadOnly=True), {}, {}, "waits", "volume data"),
         (volume(**NFS), {}, {}, "short_gap", "writes data"),
         (volume(**NFS), {"c": {"volumes": {"data": seen()}}}, {}, "waits", "volume data"),
-        (volume(""), {"c": {"anonymous": {"db": ["/data"]}}}, {}, "loses_data", "an empty anonymous volume at /data"),
     ],
 )
 def test_a_mount_is_judged_by_what_the_nodes_have_seen(swarm, mount, storage, labels, outcome, why):

@@ -17,10 +17,12 @@ class PlacingCommand : public JobCommand {
   void options(Options& o) override {
     o.argument("SERVICE", service_, "the name of the swarm's service");
     value(o, "to", "--to", "NODE", help_of_node_);
+    own_options(o);
     limits(o);
     reason(o);
     run_modes(o);
   }
+  virtual void own_options(Options&) {}
   bool asks() const override { return true; }
   Status complete(Json& body) const override {
     body["workloads"] = Json::array({service_});
@@ -46,6 +48,10 @@ class WorkloadPin final : public PlacingCommand {
   }
 
  private:
+  void own_options(Options& o) override {
+    flag(o, "name_volumes", "--name-volumes",
+         "first give its anonymous volumes names, with their files; it restarts the service");
+  }
   std::string question(const std::vector<std::string>&) const override {
     return fmt::format("Pin {} to {}?", service(), given("to") ? given_value("to") : "its data");
   }

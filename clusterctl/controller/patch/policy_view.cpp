@@ -139,7 +139,8 @@ Json patch_policy_preview(Core& core, const Health& health, const fleet::PatchPo
   const auto windows = coming_windows(policy, core.clock().now());
   if (windows.empty()) return out;
   const auto now = health.assess();
-  const auto work = work_of_window(now->facts.fleet, core.catalog(), policy, windows[0].start);
+  auto work = work_of_window(now->facts.fleet, core.catalog(), policy, windows[0].start);
+  if (work) spare_anonymous_data(*now, *work);
   out["refusals"] =
       views_of_each(work ? obstacles_to(*work, windows[0], *now) : obstacles_in(work.error()));
   WindowWarnings warnings;
@@ -147,6 +148,8 @@ Json patch_policy_preview(Core& core, const Health& health, const fleet::PatchPo
   if (look && work && !work->patch.no_reboot && !work->patch.nodes.empty())
     add_services_in_reboots(core, now->facts.looked, work->patch, warnings, out);
   out["warnings"] = warnings.view();
+  if (work && !work->spared.empty() && !work->patch.nodes.empty())
+    out["warnings"].push_back(encode_view(sparing_of_nodes(*work)));
   return out;
 }
 

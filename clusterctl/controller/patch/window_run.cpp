@@ -63,8 +63,9 @@ class WindowRun {
     if (latest_ && job::ran_out_of_time(*latest_)) return end(lack_of_time());
     auto work = work_of_window(*state_->fleet, edit_.core().catalog(), policy_, run_.window.start);
     if (!work) return end(obstacles_in(work.error()).front());
-    choose_nodes(*work);
-    if (!run_.jobs.empty() && work->patch.nodes.empty()) return end_complete(work->absent);
+    choose_nodes(*work, health);
+    if (!run_.jobs.empty() && work->patch.nodes.empty()) return end_complete(*work);
+    if (work->patch.nodes.empty() && !work->spared.empty()) return end(sparing_of_nodes(*work));
     // The clock may also have been set back.
     if (now_ >= run_.window.end || now_ < run_.window.start - std::chrono::hours(1))
       return end_unfinished(*work);
@@ -100,9 +101,10 @@ class WindowRun {
 
   // The nodes that the last window has left get a job of their own first. Otherwise new updates
   // for the first nodes could keep the last ones from ever having their turn.
-  void choose_nodes(WindowWork& work) const {
+  void choose_nodes(WindowWork& work, const Assessment* health) const {
     std::vector<std::string>& names = work.patch.nodes.edit();
     std::erase_if(names, [&](const std::string& name) { return outcomes_.contains(id_of(name)); });
+    if (health) spare_anonymous_data(*health, work);
     const std::set<std::string> left(policy_.left.begin(), policy_.left.end());
     const auto can_wait = [&](const std::string& name) { return !left.contains(id_of(name)); };
     if (!std::ranges::all_of(names, can_wait)) std::erase_if(names, can_wait);
@@ -171,7 +173,8 @@ class WindowRun {
     close(fleet::PatchResult::kFailed, {job.reason, job.error, policy_.hold ? hint : job.hint});
   }
 
-  void end_complete(std::vector<std::string> absent) {
+  void end_complete(const WindowWork& work) {
+    std::vector<std::string> absent = work.absent;
     std::erase_if(absent, [&](const std::string& name) { return outcomes_.contains(id_of(name)); });
     std::vector<std::string> unfetched;
     bool has_succeeded = false;
@@ -186,10 +189,16 @@ class WindowRun {
     if (!unfetched.empty()) {
       fleet::PatchObstacle why = failed_fetch_obstacle(unfetched);
       if (!absent.empty()) why.message += ", and " + absence_of_nodes(absent).message;
+      if (!work.spared.empty()) why.message += ", and " + sparing_of_nodes(work).message;
       return close(has_succeeded ? fleet::PatchResult::kPartlyDone : fleet::PatchResult::kFailed,
                    std::move(why));
     }
-    const auto why = absent.empty() ? lack_of_updates() : absence_of_nodes(absent);
+    auto why = absent.empty() ? lack_of_updates() : absence_of_nodes(absent);
+    if (!work.spared.empty()) {
+      const std::string other = why.code.empty() ? "" : ", and " + why.message;
+      why = sparing_of_nodes(work);
+      why.message += other;
+    }
     close(why.code.empty() ? fleet::PatchResult::kDone : fleet::PatchResult::kPartlyDone, why);
   }
 

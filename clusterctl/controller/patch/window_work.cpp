@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/name_lists.h"
+#include "base/strings.h"
 #include "base/time.h"
 #include "fleet/backup/policy.h"
 #include "job/rolling/time_gate.h"
@@ -53,7 +54,7 @@ Result<WindowWork> work_of_window(const fleet::Snapshot& fleet, const catalog::C
   if (!problems.empty()) return problems.refuse("nothing is patched");
   plan::put_leaders_last(context, nodes);
 
-  WindowWork out{*choice, {}, {}};
+  WindowWork out{*choice, {}, {}, {}};
   out.patch.selector = out.patch.host_group = "";
   out.patch.skip_dead = out.patch.unasked = true;
   for (const fleet::Node* node : nodes) {
@@ -67,6 +68,38 @@ Result<WindowWork> work_of_window(const fleet::Snapshot& fleet, const catalog::C
         choice->allow_outage || fleet::schedule_allows_outage(backups, start);
   }
   return out;
+}
+
+void spare_anonymous_data(const Assessment& health, WindowWork& work) {
+  if (work.patch.no_reboot || !health.looked->workloads) return;
+  std::map<std::string, std::string> services;  // by member id
+  for (const fleet::DataRisk& risk : health.looked->workloads->risks) {
+    if (risk.kind != fleet::DataRisk::Kind::kAnonymous ||
+        contains(work.patch.leave_data, risk.service))
+      continue;
+    for (const std::string& member : risk.members) services.emplace(member, risk.service);
+  }
+  for (const auto& [id, node] : health.facts.fleet.nodes) {
+    for (const auto& [name, status] : node.status.services) {
+      const auto found = services.find(status.member_id);
+      if (found != services.end() && std::erase(work.patch.nodes.edit(), node.name) > 0)
+        work.spared[node.name] = found->second;
+    }
+  }
+}
+
+fleet::PatchObstacle sparing_of_nodes(const WindowWork& work) {
+  std::vector<std::string> nodes, services;
+  for (const auto& [node, service] : work.spared) {
+    nodes.push_back(node);
+    if (!contains(services, service)) services.push_back(service);
+  }
+  return {"leaves_data",
+          fmt::format("{} {} left out, because a reboot would delete the anonymous volume of {}",
+                      brief_names(nodes), nodes.size() == 1 ? "is" : "are", brief_names(services)),
+          fmt::format("run `clusterctl workload pin {} --name-volumes`, or give the service the "
+                      "label clusterctl.leave-data=true",
+                      services.size() == 1 ? services[0] : "SERVICE")};
 }
 
 fleet::PatchObstacle absence_of_nodes(const std::vector<std::string>& names) {
@@ -97,7 +130,7 @@ std::vector<fleet::PatchObstacle> obstacles_to(const WindowWork& work,
                                row.check->code)});
   }
   if (work.patch.nodes.empty()) {
-    out.push_back(absence_of_nodes(work.absent));
+    out.push_back(work.spared.empty() ? absence_of_nodes(work.absent) : sparing_of_nodes(work));
     return out;
   }
   const auto planned = [&](const plan::Request& request, std::string_view lead) {

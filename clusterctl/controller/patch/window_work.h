@@ -2,6 +2,7 @@
 // The schedule and the preview of a policy both ask here. Pure; any thread.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,8 +14,10 @@
 namespace clusterctl::controller {
 
 struct WindowWork {
-  plan::Request patch;                  // It names the nodes in service, in the order of work.
-  std::vector<std::string> absent;      // These nodes are in maintenance or do not answer.
+  plan::Request patch;              // It names the nodes in service, in the order of work.
+  std::vector<std::string> absent;  // These nodes are in maintenance or do not answer.
+  // These nodes are left out, because a reboot would delete the anonymous volume of this service.
+  std::map<std::string, std::string> spared;
   std::optional<plan::Request> backup;  // It comes first if backups have a schedule.
 };
 
@@ -24,6 +27,11 @@ Result<plan::Request> patch_request_of(Json work);
 // Chooses among the present nodes. Fails if the policy selects none.
 Result<WindowWork> work_of_window(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
                                   const fleet::PatchPolicy& policy, Time start);
+
+// Moves the nodes on which the last look has found data in an anonymous volume to `spared`.
+void spare_anonymous_data(const Assessment& health, WindowWork& work);
+// `work.spared` must not be empty.
+fleet::PatchObstacle sparing_of_nodes(const WindowWork& work);
 
 fleet::PatchObstacle absence_of_nodes(const std::vector<std::string>& names);
 std::vector<fleet::PatchObstacle> obstacles_in(const Error& refusal);

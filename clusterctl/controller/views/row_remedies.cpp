@@ -262,6 +262,12 @@ void add_request_of_pin(Json& remedy, const health::Finding& finding) {
   const std::string pin = "clusterctl workload pin " + finding.item, pin_to = pin + " --to ";
   const std::string to =
       finding.command.starts_with(pin_to) ? finding.command.substr(pin_to.size()) : "";
+  if (finding.command == pin + " --name-volumes") {
+    remedy["label"] = "Name its volumes";
+    remedy["request"] = {{"kind", "workload-pin"},
+                         {"workloads", Json::array({finding.item})},
+                         {"name_volumes", true}};
+  }
   if (finding.command != pin && (to.empty() || ansible::shell_word(to) != to)) return;
   remedy["label"] = to.empty() ? "Pin to its data" : "Pin to " + to;
   remedy["request"] = {{"kind", "workload-pin"}, {"workloads", Json::array({finding.item})}};

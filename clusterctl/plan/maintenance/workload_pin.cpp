@@ -24,6 +24,14 @@ NodeList nodes_to_ask(const Context& context, const Node& manager) {
   return out;
 }
 
+void add_naming(Plan& plan) {
+  plan.stages[0].vars.own["clusterctl_name_volumes"] = true;
+  plan.notes.insert(plan.notes.begin(),
+                    "Each anonymous volume that holds data gets a name first, with all its files. "
+                    "For that, all tasks of the service stop and start again, and its rollback "
+                    "version is overwritten. The job prints the lines for the stack file.");
+}
+
 }  // namespace
 
 Result<const Node*> chosen_node(const Context& context) {
@@ -87,6 +95,7 @@ Result<Plan> plan_workload_pin(const Context& context) {
   if (*to && !can_receive_data(context, **to)) {
     plan->notes.push_back(fmt::format("It stays down until {} takes tasks again.", (*to)->name));
   }
+  if (context.request().name_volumes) add_naming(*plan);
   return plan;
 }
 
@@ -113,6 +122,11 @@ Result<Plan> plan_workload_start_empty(const Context& context) {
 }
 
 Status check_pin_form(const Request& request) {
+  if (request.name_volumes && (request.workloads.size() != 1 || !request.to.empty())) {
+    return fail(Code::kInvalid, "pin_form",
+                "\"name_volumes\" takes one service in \"workloads\", and no \"to\"",
+                "the volumes get their names on the nodes where the service runs");
+  }
   const bool is_complete =
       request.workloads.size() == 1 && request.nodes.empty() && request.selector.empty();
   if (is_complete || !kind_of(request.kind).places_one_service) return {};

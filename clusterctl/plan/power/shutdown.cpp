@@ -102,6 +102,15 @@ bool can_be_shut_down(const Node& node) {
   return !OutagePlanner::is_lost(node) && !fleet::identity_block(node, false);
 }
 
+// Only a task's own node can tell whether it has written to an anonymous volume.
+void add_workers_as_peers(const Context& context, const NodeList& targets, Stage& stage) {
+  for (const Node* node : targets) {
+    if (node->status.presence != fleet::Presence::kDisappeared &&
+        stage.services.emplace(node->id, context.services_of(*node)).second)
+      stage.peers.push_back(node->id);
+  }
+}
+
 void add_stop_of_tasks(const Context& context, const WholeCluster& cluster, const NodeList& targets,
                        Plan& plan) {
   const Request& request = context.request();
@@ -110,6 +119,7 @@ void add_stop_of_tasks(const Context& context, const WholeCluster& cluster, cons
     if (request.change_services) stage.vars.own["clusterctl_change_services"] = true;
     stage.vars.drain_deadline = request.deadline;
     stage.optional = request.force;
+    if (type_of(stage).begins_shutdown) add_workers_as_peers(context, targets, stage);
     plan.stages.push_back(std::move(stage));
   }
   plan.notes.emplace_back(

@@ -2,7 +2,7 @@
 
 from typing import Any, Callable, Dict, List, Union
 
-KEPT = ("volumes", "binds", "shares", "containers", "changed", "truncated", "holders", "anonymous")
+KEPT = ("volumes", "binds", "shares", "containers", "changed", "truncated", "holders", "anonymous", "mounted")
 
 
 def swarm_volumes(hostvars: Dict[str, Any], hosts: List[str], results: List[str]) -> Dict[str, Any]:

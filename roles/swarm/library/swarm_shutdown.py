@@ -17,6 +17,7 @@ options:
   awaited: {description: The names of the members that have booted (start)., type: list, elements: str, default: []}
   unfit: {description: The names of the members that stay drained (start)., type: list, elements: str, default: []}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
+  storage: {description: What each node has said about its mounts., type: dict, default: {}}
   unlock_key: {description: The key that the start will use., type: str, default: ""}
   deadline: {description: Seconds that the tasks may take to stop; -1 for their grace period and a minute., type: int,
     default: -1}
@@ -42,6 +43,7 @@ ARGUMENTS = {
     "awaited": {"type": "list", "elements": "str", "default": []},
     "unfit": {"type": "list", "elements": "str", "default": []},
     "leave_data": {"type": "list", "elements": "str", "default": []},
+    "storage": {"type": "dict", "default": {}},
     "unlock_key": {"type": "str", "default": "", "no_log": True},
     "deadline": {"type": "int", "default": -1},
     "wait": {"type": "int", "default": 90},

@@ -111,6 +111,9 @@ argument_specs:
   guards:
     short_description: Place and lift the guards that keep services from starting without their volumes
     options: *options
+  name_volumes:
+    short_description: Give the anonymous volumes of a service names, with their files
+    options: *options
   pin:
     short_description: Pin a service to its data, or start it without that data
     options: *options

@@ -12,6 +12,7 @@ from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_network import with_port
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import Swarm
+from ansible.module_utils.swarm.base.anonymous import require_none_displaced
 from ansible.module_utils.swarm.base.engine_faults import refuse_loss
 from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
 from ansible.module_utils.swarm.base.kept_labels import keep_labels, kept_labels
@@ -127,6 +128,7 @@ class Manager(Swarm):
     def guard_change(self, waits: Waits, node_id: str, values: dict) -> None:
         """A machine for which a recovery has kept labels returns to its own services, although its old id may be another node's by now."""
         if not self.params.get("names"):
+            require_none_displaced(self.engine, self.params.get("storage") or {}, node_id, values, self.params.get("leave_data", []))
             before_change(waits, node_id, values)
 
     def guard_data(self, own: dict) -> None:

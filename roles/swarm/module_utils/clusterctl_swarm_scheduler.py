@@ -16,6 +16,7 @@ from ansible.module_utils.swarm.drain.destinations import hold_for_need, unmet_n
 from ansible.module_utils.swarm.drain.foresight import foresee, read_rule
 from ansible.module_utils.swarm.data.rule import DataRule
 from ansible.module_utils.swarm.drain.stepper import pause_after
+from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import is_ready
 from ansible.module_utils.swarm.data.revival import Dependants, revive_drained
 from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL, services_of
@@ -134,6 +135,9 @@ class Scheduler(Manager):
         waits = self.waits()
         if not self.check:
             nodes = self.listed_ids()
+            if any(seen.get("anonymous") for seen in (self.params.get("storage") or {}).values()):
+                rule = read_rule(self.engine, self.params)
+                require_none(rule.storage, rule.services, nodes, rule.leave_data, rule.name_of)
             waits.keep(nodes, RESTART_SECONDS)
             rule = read_rule(self.engine, self.params)
             for service in (one for one in rule.services if unmet_need(rule, one, nodes)):

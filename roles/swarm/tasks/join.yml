@@ -83,12 +83,20 @@
       ansible.builtin.include_tasks: guard_newcomer.yml
       when: swarm_asked.has_guards
 
+    - name: Look for anonymous volumes, whose tasks a new role must not displace
+      swarm_storage:
+        op: read
+      register: swarm_local
+      failed_when: false
+      when: swarm_asked.known
+
     - name: Admit the node and give it its role
       clusterctl_swarm:
         op: admit
         node_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
         older: "{{ swarm_older }}"
         leave_data: "{{ swarm_leave_data }}"
+        storage: "{{ hostvars | swarm_storage([inventory_hostname]) }}"
         names: "{{ swarm_names }}"
         name: "{{ swarm_here.name }}"
         address: "{{ clusterctl_node.address }}"

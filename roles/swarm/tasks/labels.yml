@@ -1,10 +1,19 @@
 ---
+- name: Look for anonymous volumes, whose tasks the labels must not displace
+  swarm_storage:
+    op: read
+  register: swarm_local
+  failed_when: false
+  ignore_unreachable: true
+  when: clusterctl_scheduler_labels is defined and inventory_hostname in swarm_answering
+
 # The update that follows may be the repair of the swarm, so a failure here is only a warning.
 - name: Set the labels
   clusterctl_swarm:
     op: label
     members: "{{ hostvars | swarm_scheduled(inventory_hostname) | map('combine', clusterctl_scheduler_labels) | list }}"
     leave_data: "{{ swarm_leave_data }}"
+    storage: "{{ hostvars | swarm_storage([inventory_hostname]) }}"
     wait: 10
   delegate_to: "{{ clusterctl_peer | default('') or inventory_hostname }}"
   register: swarm_labelled

@@ -1,4 +1,8 @@
 ---
+- name: Look for anonymous volumes
+  ansible.builtin.include_tasks: ask_all.yml
+  when: not clusterctl_only_undo | default(false)
+
 - name: Spread the replicas
   ansible.builtin.include_tasks: move.yml
   vars:

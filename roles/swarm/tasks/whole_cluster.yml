@@ -10,12 +10,17 @@
   ansible.builtin.set_fact:
     swarm_actor: "{{ ansible_play_hosts[0] }}"
 
+- name: Look for anonymous volumes
+  ansible.builtin.include_tasks: ask_all.yml
+  when: inventory_hostname == swarm_actor and swarm_step == 'examine'
+
 - name: Take the step for the whole swarm
   swarm_shutdown:
     op: "{{ swarm_step }}"
     members: "{{ clusterctl_scheduled }}"
     awaited: "{{ ansible_play_hosts }}"
     leave_data: "{{ swarm_leave_data }}"
+    storage: "{{ hostvars | swarm_storage([inventory_hostname]) if swarm_step == 'examine' else {} }}"
     unfit: "{{ hostvars | swarm_lacking_mounts(ansible_play_hosts_all) }}"
     unlock_key: "{{ swarm_unlock_key if swarm_step == 'examine' else '' }}"
     deadline: "{{ clusterctl_drain_deadline | default(-1) }}"

@@ -13,6 +13,7 @@ const DATA_STATES = {
   DataLeftBehind: ["fault", "without its data"],
   VolumeLost: ["fault", "its data is gone"],
   DataSplit: ["warning", "its data is split"],
+  DataAnonymous: ["warning", "its volume has no name"],
 };
 
 /**

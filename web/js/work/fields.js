@@ -153,6 +153,7 @@ export const FIELDS = {
   leave_data: { label: "Services that may start without their data", type: "list", private: true },
   move_data: { label: "Move the services' volumes to other nodes", type: "flag" },
   copy_binds: { label: "Copy bind mounts too", type: "flag" },
+  name_volumes: { label: "First name its anonymous volumes, which restarts it", type: "flag" },
   remove_old_kernels: { label: "Remove the kernels that are no longer used", type: "flag" },
   with_services: { label: "Also install the fixes of Docker, runc and etcd", type: "flag" },
   no_drain: { label: "Do not drain first", type: "flag" },

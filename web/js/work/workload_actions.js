@@ -8,7 +8,7 @@ export const WORKLOAD_ACTIONS = {
     command: "workload move",
     required: ["workload", "destination"],
     positional: ["workload"],
-    more: ["source", "copy_binds"],
+    more: ["source", "copy_binds", "leave_data"],
   },
   "workload-pin": {
     label: "Pin",
@@ -17,6 +17,7 @@ export const WORKLOAD_ACTIONS = {
     required: ["workload"],
     positional: ["workload"],
     fields: ["destination"],
+    more: ["name_volumes"],
   },
   "workload-start-empty": {
     label: "Start empty",

@@ -10,6 +10,7 @@ from typing import Any, Dict, List, Set
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
+from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
 from ansible.module_utils.swarm.base.placement import lasting_mounts, listing, satisfies
 from ansible.module_utils.swarm.base.service import JsonObject, Service
@@ -93,6 +94,7 @@ class RestorePin:
             raise refused(
                 "the data of %s is being moved; finish that first with clusterctl workload move" % service.name
             )
+        require_none(self.rule.storage, [service], set(slots.values()), self.rule.leave_data, self.rule.name_of)
         others = sorted(
             {
                 str(place)
@@ -247,7 +249,7 @@ class RestorePin:
         notices += [
             {
                 "code": "old_copy",
-                "hint": "it has what was written after the backup; a decommission of that node deletes it",
+                "hint": "it has what was written after the backup; a decommission with --wipe deletes it",
                 "message": "the copy of %s on %s is renamed to NAME.old-DATE when that node answers"
                 % (listing(sorted(self.sources)), name),
             }

@@ -9,7 +9,7 @@ import os
 import re
 import stat
 
-from typing import Any, Dict, List, NamedTuple, Tuple
+from typing import Any, Collection, Dict, List, NamedTuple, Tuple
 
 from ansible.module_utils.clusterctl_engine import HOLDER, PROBE_LABEL, EngineError, is_probe
 
@@ -43,6 +43,7 @@ GUARD_LABEL, MOVED_LABEL = "clusterctl.guard", "clusterctl.moved-to"  # Their va
 STACK_LABEL = "com.docker.stack.namespace"
 PASSING_FILE = re.compile(r".*[.-](pid|lock|sock|socket)$")
 MOST_ENTRIES, MOST_VOLUMES, MOST_LINKS = 200, 2000, 40
+COPY_SECONDS = 60  # The engine has filled a new volume from the image within this time.
 
 
 class FileSystem(NamedTuple):
@@ -189,25 +190,56 @@ def age_and_content(folder: str) -> JsonObject:
         return {}
 
 
-def was_written(folder: str, since: float) -> bool:
-    """The files that the engine has copied from the image keep their times. A large folder counts as written."""
+def was_written(folder: str, since: float, mount_points: Collection[str] = ()) -> bool:
+    """The files that the engine has copied from the image keep their times. A large folder counts as written.
+
+    Programs that unpack files keep their times too, but only the engine does so at the start. The `mount_points` of
+    other mounts and the folders above them are the engine's work.
+    """
     paths = (os.path.join(parent, name) for parent, folders, files in os.walk(folder) for name in folders + files)
     try:
-        times = [os.lstat(path).st_mtime for path in itertools.islice(paths, MOST_ENTRIES)]
+        found = {path: os.lstat(path) for path in itertools.islice(paths, MOST_ENTRIES)}
     except OSError:
         return True
-    return len(times) == MOST_ENTRIES or any(changed >= since for changed in times)
+    return len(found) == MOST_ENTRIES or any(
+        (one.st_mtime >= since or one.st_ctime >= since + COPY_SECONDS)
+        and not PASSING_FILE.match(path)
+        and not any(is_within(point, path) for point in mount_points)
+        for path, one in found.items()
+    )
+
+
+def plain_folders(volumes: List[JsonObject]) -> Dict[str, str]:
+    return {
+        one["Name"]: one["Mountpoint"] for one in volumes if one.get("Driver") == "local" and not one.get("Options")
+    }
 
 
 def anonymous_data(container: JsonObject, folders: Dict[str, str]) -> List[str]:
-    task = container["Labels"].get("com.docker.swarm.task.id") or "/"
+    """`folders` comes from plain_folders."""
+    task, mounts = container["Labels"].get("com.docker.swarm.task.id") or "/", container.get("Mounts") or []
+
+    def points_in(outer: JsonObject) -> List[str]:
+        inner = [one["Destination"] for one in mounts if is_within(one.get("Destination", ""), outer["Destination"])]
+        return [folders[outer["Name"]] + path[len(outer["Destination"]) :] for path in inner]
+
     return [
         mount["Destination"]
-        for mount in container.get("Mounts") or []
+        for mount in mounts
         if mount.get("Name") in folders
         and (ANONYMOUS.match(mount["Name"]) or task in mount["Name"])
-        and was_written(folders[mount["Name"]], container.get("Created", 0))
+        and was_written(folders[mount["Name"]], container.get("Created", 0), points_in(mount))
     ]
+
+
+def sources_of(container: JsonObject) -> Dict[str, str]:
+    """Returns the names and paths of the container's lasting mounts, by their paths in the container."""
+    found = {one.get("Destination"): one.get("Name") or one.get("Source") for one in container.get("Mounts") or []}
+    return {
+        path: source
+        for path, source in found.items()
+        if path and source and not ANONYMOUS.match(source) and not SYSTEM_PATH.match(source)
+    }
 
 
 def policy_of(whole: JsonObject) -> str:
@@ -264,6 +296,7 @@ def read_storage(engine: Any) -> JsonObject:
     shares:         {mount point: name} of the network file systems
     mount_points:   {mount point: [service]} that tasks have used, apart from /
     anonymous:      {service: [path in the container]} of the anonymous volumes that hold data
+    mounted:        {service.slot: {path in the container: name or path}}, of the running or else the newest task
     checked:        the services whose containers have a health check
     containers:     [{name, restarts, writes}] of the running containers that belong to no service; `stops_job` marks
                     one that nothing starts again
@@ -273,9 +306,7 @@ def read_storage(engine: Any) -> JsonObject:
     named = sorted((one for one in volumes if not ANONYMOUS.match(one["Name"])), key=lambda one: str(one["Name"]))[
         :MOST_VOLUMES
     ]
-    folders = {
-        one["Name"]: one["Mountpoint"] for one in volumes if one.get("Driver") == "local" and not one.get("Options")
-    }
+    folders = plain_folders(volumes)
     found: JsonObject = {
         "volumes": {one["Name"]: describe_volume(one, systems) for one in named},
         "binds": {},
@@ -294,13 +325,19 @@ def read_storage(engine: Any) -> JsonObject:
     ):
         found["volumes"][volume["Name"]]["for_task"] = True
     for container in containers:
-        service, runs = (container.get("Labels") or {}).get(SERVICE_LABEL), container.get("State") == "running"
+        service, runs = (container.get("Labels") or {}).get(SERVICE_LABEL), container.get("State") in (
+            "running",
+            "paused",
+        )
         if service:
             note_mounts(found, service, container, systems)
+            slot = container["Labels"].get("com.docker.swarm.task.name", "").rpartition(".")[0]
+            if slot and sources_of(container) and (runs or slot not in found.get("mounted", {})):
+                found.setdefault("mounted", {})[slot] = sources_of(container)
         if service and runs:
             add_to(found["anonymous"], service, anonymous_data(container, folders))
             add_to(found, "checked", [service] if "health" in container.get("Status", "") else [])
-        elif runs and is_plain(container) and len(found["containers"]) < MOST_ENTRIES:
+        elif container.get("State") == "running" and is_plain(container) and len(found["containers"]) < MOST_ENTRIES:
             with contextlib.suppress(EngineError):  # It may have just ended.
                 found["containers"].append(plain_container(engine, container))
     return found

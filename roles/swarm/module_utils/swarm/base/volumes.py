@@ -1,10 +1,13 @@
 """What both nodes of a move ask their engines about volumes and the containers that use them."""
 
 import os
+import shutil
+import tempfile
 
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError, is_probe, remove_container, segment
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.storage import SERVICE_LABEL, is_within
 
 JsonObject = Dict[str, Any]
@@ -55,8 +58,39 @@ def remove_volume(engine: Any, name: str) -> None:
     try:
         engine.delete("/volumes/" + segment(name))
     except EngineError as error:
-        if error.status not in (404, 409):
+        if error.status not in (404, 409) and not remove_behind_link(engine, name):
             raise
+
+
+def remove_behind_link(engine: Any, name: str) -> bool:
+    """If the engine's folder `volumes` is a link, the engine takes every volume for one outside its data folder.
+
+    It refuses only after it has found the volume unused, and has unmounted it. So the files are deleted here, and the
+    engine gets an empty folder next to the link in their place.
+    """
+    volume = find_volume(engine, name)
+    folder = volume.get("Mountpoint", "")
+    link = os.path.dirname(os.path.dirname(folder))
+    if not os.path.islink(link) or volume.get("Driver") != "local" or os.path.islink(folder):
+        return False
+    if volume.get("Options"):
+        os.rmdir(folder)
+    else:
+        shutil.rmtree(folder)
+    empty = tempfile.mkdtemp(prefix="volumes.removed-", dir=os.path.dirname(link))
+    os.symlink(empty, folder)
+    try:
+        engine.delete("/volumes/" + segment(name))
+    except EngineError as error:
+        os.unlink(folder)
+        os.mkdir(folder)
+        os.rmdir(empty)
+        if error.status != 409:
+            raise Problem(
+                "Docker cannot remove the volume %s, because %s is a link; stop Docker, and make it a bind mount"
+                % (name, link)
+            ) from None
+    return True
 
 
 def service_of(container: JsonObject) -> str:

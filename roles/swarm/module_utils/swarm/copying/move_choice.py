@@ -9,6 +9,7 @@ from ansible.module_utils.clusterctl_before import Before
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
+from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.kept_labels import keep_labels
 from ansible.module_utils.swarm.base.nodes import labels_of, overbooked_nodes
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing
@@ -70,6 +71,7 @@ class Choice:
     def read(self, listed: List[JsonObject]) -> DataRule:
         nodes = self.engine.get("/nodes", timeout=20)
         has_work = self.params["services"] or any(lasting_mounts(one["Spec"]["TaskTemplate"]) for one in listed)
+        has_work = has_work or any(seen.get("anonymous") for seen in self.params["storage"].values())
         tasks = self.engine.get("/tasks", timeout=60) if has_work else []
         return DataRule(
             nodes,
@@ -160,6 +162,7 @@ class Choice:
         """Returns the services whose data has to go along. No task starts anywhere when the swarm ends with the job."""
         if not source or (self.params["last"] and not Before().has_operators_swarm()):
             return []
+        require_none(rule.storage, rule.services, {source}, rule.leave_data, rule.name_of)
         staying = left_behind(rule, source)
         if staying and not self.params["move_data"]:
             places = listing([str(place) for place in places_on(rule, staying[0], source)])

@@ -5,11 +5,13 @@ It asks no engine.
 
 import collections
 import copy
+import os
 import re
 
 from typing import Collection, Iterable, List, Optional
 
 from ansible.module_utils.clusterctl_tasks import is_live, state_of
+from ansible.module_utils.swarm.base import anonymous
 from ansible.module_utils.swarm.base.placement import (
     Room,
     at,
@@ -33,6 +35,7 @@ from ansible.module_utils.swarm.base.service import (
     seconds_of,
 )
 from ansible.module_utils.swarm.base.storage import is_within
+from ansible.module_utils.swarm.base.templates import expanded
 from ansible.module_utils.swarm.copying.move_labels import needed_labels
 from ansible.module_utils.swarm.data.rule import (
     PIN,
@@ -160,6 +163,15 @@ def why_not_copied(rule: DataRule, service: Service, source: str, copy_binds: bo
         }
     if any(".Node." in mount["Source"] for mount in lasting_mounts(service.spec["TaskTemplate"])):
         return {"why": "the name of its data depends on the node", "cure": "copy the data by hand"}
+    for task in service.on({source}):
+        for mount in (one for one in lasting_mounts(service.spec["TaskTemplate"]) if "{{" in one["Source"]):
+            now = rule.source_of(service, mount, source, task.get("Slot", 0))
+            then = expanded(service, mount["Source"], rule.nodes[source], task.get("Slot", 0))
+            if "{{" not in then and os.path.normpath(then) != now:
+                return {
+                    "why": "it uses %s, and its next task would mount %s" % (now, then),
+                    "cure": "give the service the label back from which that name is made",
+                }
     for place in places_on(rule, service, source):
         if place.doubt:
             return {
@@ -198,6 +210,9 @@ def why_not_moved(rule: DataRule, service: Service, source: str, copy_binds: boo
             "why": "its volume is gone from that node",
             "cure": "restore it, or run clusterctl workload start-empty " + service.name,
         }
+    unnamed = anonymous.at_stake(rule.storage, service, {source}, rule.leave_data)
+    if unnamed:
+        return dict(anonymous.obstacle(service, unnamed))
     if is_job(service.raw):
         running = {"why": "it is a job that is running", "cure": "wait until it has ended"}
         return running if any(map(is_live, service.tasks)) else why_not_copied(rule, service, source, copy_binds)

@@ -17,6 +17,8 @@ from ansible.module_utils.clusterctl_engine import HOLDER, PROBE_LABEL, EngineEr
 from ansible.module_utils.swarm.base.storage import ANONYMOUS, SERVICE_LABEL, JsonObject
 
 MOST_IMAGES = 10
+# A prune leaves an image that is in use only one of its tags. This label of a holder has those that tasks need.
+TAGS_LABEL = "clusterctl.tags"
 
 
 def sleep_from_the_node() -> JsonObject:
@@ -44,7 +46,7 @@ def holders(engine: Any) -> List[JsonObject]:
     return [one for one in listed if (one.get("Labels") or {}).get(PROBE_LABEL) == HOLDER]
 
 
-def start_holder(engine: Any, image: str, volumes: List[str], sleep: JsonObject) -> None:
+def start_holder(engine: Any, image: str, tags: List[str], volumes: List[str], sleep: JsonObject) -> None:
     mounts = [
         {
             "Type": "volume",
@@ -61,7 +63,7 @@ def start_holder(engine: Any, image: str, volumes: List[str], sleep: JsonObject)
         "Cmd": [],
         "User": "65534:65534",
         "WorkingDir": "/",
-        "Labels": {PROBE_LABEL: HOLDER},
+        "Labels": {PROBE_LABEL: HOLDER, TAGS_LABEL: " ".join(tags)},
         "Healthcheck": {"Test": ["NONE"]},
         "StopSignal": "SIGKILL",
         "HostConfig": {
@@ -75,6 +77,24 @@ def start_holder(engine: Any, image: str, volumes: List[str], sleep: JsonObject)
     }
     created = engine.post("/containers/create", body, {"name": "clusterctl-keeps-data-" + os.urandom(3).hex()})
     engine.post("/containers/%s/start" % created["Id"])
+
+
+def tags_of(tasks: List[JsonObject], image: str) -> List[str]:
+    """The engine lists the id in place of a tag that has gone to another image."""
+    names = {one.get("Image", "") for one in tasks if one["ImageID"] == image and one["State"] == "running"}
+    return sorted(name for name in names if name and "@" not in name and not name.startswith("sha256:"))
+
+
+def restore_tags(engine: Any) -> None:
+    """A tag that somebody has given to another image meanwhile stays there."""
+    for holder in holders(engine):
+        for name in holder["Labels"].get(TAGS_LABEL, "").split():
+            try:
+                engine.get("/images/%s/json" % name)
+            except EngineError as error:
+                if error.status != 404:
+                    raise
+                engine.post("/images/%s/tag" % holder["ImageID"], query={"repo": name})
 
 
 def hold(engine: Any, storage: JsonObject) -> None:
@@ -99,12 +119,14 @@ def hold(engine: Any, storage: JsonObject) -> None:
     sleep = sleep_from_the_node() if due or used else {}
     for number, image in enumerate((due or list(used.values())[:1]) if sleep else []):
         with contextlib.suppress(EngineError):
-            start_holder(engine, image, [] if number else sorted(used), sleep)
+            start_holder(engine, image, tags_of(tasks, image), [] if number else sorted(used), sleep)
 
 
 def release_holders(engine: Any) -> bool:
     """Returns True if there were any. Only the anonymous volumes that their images have made go with them."""
     found = holders(engine)
+    if found:
+        restore_tags(engine)
     for holder in found:
         try:
             engine.delete("/containers/" + holder["Id"], {"force": "true", "v": "true"})

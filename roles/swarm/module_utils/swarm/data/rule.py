@@ -25,6 +25,7 @@ from ansible.module_utils.swarm.base.service import (
     is_job,
 )
 from ansible.module_utils.swarm.base.storage import STACK_LABEL, SYSTEM_PATH, is_network_type, is_within, share_at
+from ansible.module_utils.swarm.base.templates import real_source
 from ansible.module_utils.swarm.data.volume_map import Volume, VolumeMap
 
 STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
@@ -375,16 +376,8 @@ class DataRule:
         return sorted(found - set(waiting), key=lambda service: str(service.name))
 
     def source_of(self, service: Service, mount: JsonObject, node_id: str, slot: int) -> str:
-        values = {
-            "Task.Slot": slot or node_id,
-            "Service.Name": service.name,
-            "Service.ID": service.id,
-            "Node.ID": node_id,
-            "Node.Hostname": self.name_of(node_id),
-        }
-        source = re.sub(
-            r"\{\{-?\s*\.([\w.]+)\s*-?\}\}", lambda word: str(values.get(word.group(1), word.group())), mount["Source"]
-        )
+        node = self.nodes.get(node_id) or {"ID": node_id}
+        source = real_source(service, mount, node, slot, self.storage.get(node_id, {}))
         return str(os.path.normpath(source) if mount["Type"] == "bind" else source)
 
     def seen(self, node_id: str, kind: str, source: str) -> JsonObject:

@@ -4,6 +4,7 @@ that refuse the work.
 
 from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
+from ansible.module_utils.swarm.base import anonymous
 from ansible.module_utils.swarm.base.placement import NO_OTHER_NODE, Drain, Stuck, at, listing
 from ansible.module_utils.swarm.base.service import DOWNTIME_LABEL, SHARED_LABEL, JsonObject, Service
 from ansible.module_utils.swarm.copying.move_plan import left_behind, named_volumes, places_on, why_not_moved
@@ -412,21 +413,21 @@ class Outlook:
         return bool(test[0] != "NONE" if test else service.name in self.rule.storage.get(node, {}).get("checked", []))
 
     def with_lost_data(self, service: Service, group: Group, verdict: Optional[Verdict]) -> Optional[Verdict]:
-        """Adds the losses that refuse nothing: anonymous volumes, which no task ever gets back, and what the owner has
-        given up.
-        """
+        """An anonymous volume refuses the work. What the owner has given up is only named."""
+        paths = anonymous.at_stake(self.rule.storage, service, group.nodes, self.rule.leave_data)
+        for node in paths:
+            message, hint = anonymous.refusal(service, {node: paths[node]}, self.name_of)
+            self.add_finding(node, "leaves_data", message, hint, firm=True)
+        if paths:
+            found = anonymous.obstacle(service, paths)
+            return Verdict(LOSES_DATA, found["why"], found["cure"], True)
         losses = []
         for node in sorted(group.nodes):
-            paths = (self.rule.storage.get(node, {}).get("anonymous") or {}).get(service.name)
             places = self.rule.data(service).get(node)
-            if paths and service.on({node}) and not self.rule.may_leave(service):
+            written = anonymous.written_paths(self.rule.storage, service).get(node)
+            if written and service.name in self.rule.leave_data:
                 losses.append(
-                    (
-                        node,
-                        "each new task gets an empty anonymous volume at %s, and Docker deletes the old one"
-                        % listing(paths),
-                        "before the work, copy the files into a named volume and mount that there",
-                    )
+                    (node, "it may lose its anonymous volume at %s, as its owner allows" % listing(written), "")
                 )
             elif (
                 places

@@ -7,6 +7,7 @@ from typing import Dict, List, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import in_one_line
+from ansible.module_utils.swarm.base.anonymous import at_stake, obstacle
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.records import Round
 from ansible.module_utils.swarm.base.service import JsonObject, Service, idle_nodes, services_of
@@ -87,6 +88,14 @@ class Rebalance(Mover):
         unknown = sorted({*self.params["services"], *self.changer.leave_data} - {service.name for service in services})
         to = {node for node, host in hosts.items() if host in self.params["to"]} if self.params["to"] else None
         given_up = set(self.state.get("given_up", []))
+        findings, storage = [], self.params.get("storage") or {}
+        for service in (one for one in services if names is None or one.name in names):
+            paths = at_stake(storage, service, storage, self.changer.leave_data)
+            if paths and Spread(nodes, services).moves({service.name}, to, reachable, self.params["change_services"]):
+                given_up.add(service.name)
+                found = obstacle(service, paths)
+                message = "%s stays unevenly spread: %s" % (service.name, found["why"])
+                findings.append({"code": "not_spread", "message": message, "hint": found["cure"]})
         spread = Spread(nodes, services)
         moves = spread.moves(
             {service.name for service in services if names is None or service.name in names} - given_up,
@@ -101,7 +110,7 @@ class Rebalance(Mover):
                 "hint": "clusterctl workload ls lists them",
             }
         ]
-        return moves, spread.findings + (strangers if unknown and to is None else [])
+        return moves, findings + spread.findings + (strangers if unknown and to is None else [])
 
     def step(self) -> bool:
         nodes = self.nodes()

@@ -9,6 +9,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import is_live
+from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import is_open
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.service import Service, has_no_place, idle_nodes, services_of
@@ -116,6 +117,8 @@ class Shutdown(Manager):
         services, losing = self.services(), [
             one.name for one in self.waiting_services() if one.loses_rollback_unasked()
         ]
+        storage, names = self.params.get("storage") or {}, {one["id"]: one["name"] for one in self.members()}
+        require_none(storage, services, storage, self.params["leave_data"], lambda node: str(names.get(node, node)))
         lock = restart_problem(self.engine, self.params["unlock_key"].strip(), "each manager")
         found = (["%s (%s)" % (lock["message"], lock["hint"])] if lock else []) + self.obstacles()
         if found:

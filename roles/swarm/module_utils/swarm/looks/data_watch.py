@@ -12,6 +12,7 @@ import time
 from typing import Any, Dict, List, Optional, Tuple
 
 from ansible.module_utils.swarm.backup.choice import to_back_up
+from ansible.module_utils.swarm.base.anonymous import anonymous_risks
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import JsonObject, idle_nodes, jobs_of, services_of
 from ansible.module_utils.swarm.data.guard_orders import due_leading, due_survey, may_have_data
@@ -141,7 +142,8 @@ class DataWatch:
         risks, outlook = Risks(rule, names_of(members)), of_reboots(rule, names_of(members))
         return {
             "reboot": outlook.rows(),
-            "risks": risks.lasting(outlook.rule),
+            "risks": risks.lasting(outlook.rule)
+            + anonymous_risks(rule.storage, rule.services, lambda node: names_of(members).get(node, node)),
             "started": {task: when for seen in rule.storage.values() for task, when in seen.get("started", {}).items()},
             "containers": sorted(containers, key=lambda one: str(one["name"]))[:MOST_ROWS],
             "unseen": risks.names(set(rule.nodes) - set(rule.storage)),
