@@ -48,7 +48,10 @@ ENGINES = (
     " tests/roles/debian_engines"
 )
 VOLUMES = "*backup *restore *instant_copy playbooks/plugins/lib/clusterctl_volumes/"
-VOLUME_TESTS = "engines/test_volume_backups.py engines/test_backup_pause.py engines/test_sound_copies.py"
+VOLUME_TESTS = (
+    "engines/test_volume_backups.py engines/test_backup_changes.py engines/test_backup_pause.py"
+    " engines/test_sound_copies.py"
+)
 TOUR = "clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py"
 
 PARTS = [

@@ -2,9 +2,12 @@
 real restic and without Ansible.
 """
 
+import base64
+import io
 import itertools
 import json
 import pathlib
+import zipfile
 from typing import Any
 
 from clusterctl_volumes import nodes
@@ -32,6 +35,19 @@ def as_seen_by_the_controller(node: Node) -> nodes.Node:
             raise Failure(str(error).partition(": ")[2], error.code) from error
 
     return nodes.Node(node.name, call, list)
+
+
+def change_the_nodes_program(monkeypatch: Any, code: str) -> None:
+    """Appends the code to swarm/backup/instant_copy.py as the nodes get it."""
+
+    def packed(main: str, original: Any = nodes.packed) -> str:
+        changed = io.BytesIO()
+        with zipfile.ZipFile(io.BytesIO(base64.b64decode(original(main)))) as old, zipfile.ZipFile(changed, "w") as new:
+            for name in old.namelist():
+                new.writestr(name, old.read(name) + code.encode() * name.endswith("backup/instant_copy.py"))
+        return base64.b64encode(changed.getvalue()).decode()
+
+    monkeypatch.setattr(nodes, "packed", packed)
 
 
 class Backups:

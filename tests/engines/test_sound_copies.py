@@ -4,9 +4,7 @@ The containers run the host's programs, which they see through read-only mounts.
 restored copy on the host.
 """
 
-import base64
 import contextlib
-import io
 import itertools
 import mmap
 import pathlib
@@ -15,13 +13,11 @@ import socket
 import subprocess
 import threading
 import time
-import zipfile
 
 import psycopg2
 import pytest
-from clusterctl_volumes import nodes
 
-from backups import Backups
+from backups import Backups, change_the_nodes_program
 from owner import Owner, definition
 from real_swarm import until
 
@@ -269,23 +265,16 @@ def test_each_backup_under_load_is_sound_and_has_the_acknowledged_writes(load_on
     assert pauses[0] > 0
 
 
-def without_the_pause(program):
-    """Returns the node's program with neither the pause nor the check that would notice its lack."""
-    changed = io.BytesIO()
-    with zipfile.ZipFile(io.BytesIO(base64.b64decode(program))) as old, zipfile.ZipFile(changed, "w") as new:
-        for name in old.namelist():
-            more = (
-                b"\nwriters = lambda *_: []\nMirror.fingerprint = lambda self: self.seen\n"
-                if name.endswith("backup/instant_copy.py")
-                else b""
-            )
-            new.writestr(name, old.read(name) + more)
-    return base64.b64encode(changed.getvalue()).decode()
+WITHOUT_THE_PAUSE = """
+def try_pause(self, _obstacle):
+    return 0 if all(key in one.numbers for one in self.volumes for key in one.keys) else None
+InstantCopy.try_pause = try_pause
+"""
 
 
 @pytest.mark.parametrize("program", [Postgres, Mapped])
 def test_without_the_pause_a_backup_is_not_sound(load_on, monkeypatch, program):
-    monkeypatch.setattr(nodes, "packed", lambda main, packed=nodes.packed: without_the_pause(packed(main)))
+    change_the_nodes_program(monkeypatch, WITHOUT_THE_PAUSE)
     load = load_on(program())
     with pytest.raises(
         (AssertionError, psycopg2.Error), match="the sums are|does not start|the pages have|index|invalid page"

@@ -14,7 +14,7 @@ import pytest
 from ansible.module_utils.swarm.copying.tree import entries
 from clusterctl_volumes.processes import Failure
 
-from backups import Backups
+from backups import Backups, change_the_nodes_program
 from debian_engines import unpack_packages
 from keeper import Keeper
 from owner import Owner, definition
@@ -278,6 +278,7 @@ def test_a_changed_bit_fails_the_restore_and_sends_new_backups_to_a_new_reposito
     with pytest.raises(Failure, match="^the backup of rows is damaged: job00002 cannot be read from "):
         backups.drill("db", "node1")
     assert list(alone.swarm.nodes["node1"].volumes()) == ["rows"] and not alone.leftovers()
+    (backups.folder / "lock.read").write_text('{"day": 0}')  # A month has passed.
     assert backups.back_up() == {"db": SAVED} and backups.notices[0]["message"].endswith(
         "volumes-0a is damaged; new backups go to volumes-0a-2"
     )
@@ -332,51 +333,52 @@ def test_a_full_destination_fails_only_the_volume_that_does_not_fit(alone):
 
 
 @pytest.mark.full
-def test_a_node_without_room_is_not_filled(alone):
-    """The second time, another program takes the room while the copy is there."""
-    backups, large = alone.backups, alone.folder("node1", "rows") / "large"
-    subprocess.run(["mount", "-o", "remount,size=400m", alone.swarm.memory], check=True)
-    large.write_bytes(os.urandom(150 << 20))
-    problem = backups.back_up()["db"]["problem"]
-    assert (
-        problem["code"] == "no_room"
-        and " MiB free, and the copy needs " in problem["message"]
-        and not alone.count_pauses()
-    )
+def test_a_restore_does_not_fill_its_node(alone):
+    """The second time, another program takes the room while the copy arrives."""
+    backups, memory = alone.backups, alone.swarm.memory
+    subprocess.run(["mount", "-o", "remount,size=300m", memory], check=True)
+    (alone.folder("node1", "rows") / "large").write_bytes(os.urandom(150 << 20))
+    assert backups.back_up() == {"db": SAVED}
+    with pytest.raises(Failure, match=" MiB free, and the copy needs .*; free that room, or restore to another node"):
+        backups.drill("db", "node1")
 
     def take_room(line):
-        if "saving" in line and not (alone.swarm.memory / "other").exists():
-            disk = os.statvfs(alone.swarm.memory)
-            (alone.swarm.memory / "other").write_bytes(bytes(disk.f_bavail * disk.f_frsize - (40 << 20)))
+        if "restoring" in line and not (memory / "other").exists():
+            disk = os.statvfs(memory)
+            (memory / "other").write_bytes(bytes(disk.f_bavail * disk.f_frsize - (40 << 20)))
 
-    os.truncate(large, 60 << 20)
+    subprocess.run(["mount", "-o", "remount,size=500m", memory], check=True)
     backups.say = take_room
-    assert backups.back_up()["db"]["problem"]["message"].endswith("/docker/tmp has too little room left")
-    assert not alone.leftovers() and not alone.paused() and not backups.catalog["backups"]
+    with pytest.raises(Failure, match="/docker/tmp has too little room left"):
+        backups.drill("db", "node1")
+    assert not alone.leftovers()
+
+
+HANGS = """
+def put_aside(self, aside, until, original=InstantCopy.put_aside):
+    with open("{folder}/pid", "w") as file:
+        file.write(str(os.getpid()))
+    while not os.path.exists("{folder}/go"):
+        time.sleep(0.05)
+    return original(self, aside, until)
+InstantCopy.put_aside = put_aside
+"""
 
 
 @contextlib.contextmanager
 def during_the_pause(world, monkeypatch, action):
-    """The last rsync hangs until `action` has returned. It gets the process that makes the copy."""
-    programs = world.backups.folder / "bin"
-    programs.mkdir()
-    (programs / "rsync").write_text(
-        f'#!/bin/sh\ncase "$*" in *--size-only*) ;; *) echo $PPID >{programs}/pid\n'
-        f'until [ -e {programs}/go ]; do sleep 0.05; done;; esac\nexec /usr/bin/rsync "$@"\n'
-    )
-    (programs / "rsync").chmod(0o755)
+    """The pause hangs until `action` has returned. It gets the process that makes the copy."""
+    folder = world.backups.folder
 
     def act():
         try:
-            action(
-                int(until(lambda: (programs / "pid").exists() and (programs / "pid").read_text(), "the pause begins"))
-            )
+            action(int(until(lambda: (folder / "pid").exists() and (folder / "pid").read_text(), "the pause begins")))
         finally:
-            (programs / "go").touch()
+            (folder / "go").touch()
 
     thread = threading.Thread(target=act)
     with monkeypatch.context() as patch:
-        patch.setenv("PATH", f"{programs}:{os.environ['PATH']}")
+        change_the_nodes_program(patch, HANGS.format(folder=folder))
         thread.start()
         yield
         thread.join()

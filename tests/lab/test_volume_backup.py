@@ -22,8 +22,12 @@ from site_server import Site, needs_s3
 pytestmark = [pytest.mark.full, needs_s3]
 
 NOTES = "/var/lib/docker/volumes/shop_notes/_data"
-# The last pass of the copy hangs, and so the pause lasts.
-HANGING_RSYNC = b'#!/bin/sh\ncase "$*" in *--size-only*) ;; *shop_data*) sleep 600;; esac\nexec /usr/bin/rsync "$@"\n'
+# Python runs this at its start. The copy hangs where it asks for threads, and so the pause lasts.
+HOOK = "/usr/lib/python3/dist-packages/hang.pth"
+HANGS = (
+    b"import sys, time, concurrent.futures as futures;"
+    b" sys.argv[1:2] == ['copy'] and setattr(futures, 'ThreadPoolExecutor', lambda _count: time.sleep(600))\n"
+)
 
 lab = product.running_lab("volumebackup", nodes=5)
 c = product.running_controller(imported=False)
@@ -133,10 +137,10 @@ def test_plain_restic_restores_as_the_manual_says(lab, c, shop):
 
 
 def begin_long_pause(lab, c):
-    lab.feed("node2", "cat >/usr/local/bin/rsync && chmod 755 /usr/local/bin/rsync", HANGING_RSYNC)
+    lab.feed("node2", "cat >" + HOOK, HANGS)
     job = c.rest("POST", "/v1/jobs", {"kind": "backup", "workloads": ["shop_db"]}, status=202)["id"]
     c.until(lambda: paused(lab, "node2"), 120, "the pause begins")
-    lab.sh("node2", "rm /usr/local/bin/rsync")
+    lab.sh("node2", "rm " + HOOK)
     return job
 
 

@@ -44,17 +44,17 @@ def test_a_bucket_that_refuses_reads_or_writes_keeps_its_repository(bucket):
         repository.open()
 
 
-def test_a_restic_that_reads_holds_off_only_the_removal_of_backups(tmp_path):
+def test_a_restic_that_reads_is_named_before_anything_is_paused(tmp_path, monkeypatch):
+    monkeypatch.setattr("clusterctl_volumes.repository.LOCK_SECONDS", 0)
     (tmp_path / "cluster").mkdir()
     repository = repository_at(str(tmp_path), tmp_path)
     repository.open()
     words = repository.words + ["backup", "--stdin"]
     with subprocess.Popen(words, env=repository.environment, stdin=subprocess.PIPE) as other:
         other.stdin.write(bytes(1 << 20))  # It reads once it has its lock.
-        assert not repository.open()
         with pytest.raises(Failure, match=f"is locked by the restic with PID {other.pid} on ") as failure:
-            repository.change("", "prune")
+            repository.open()
         assert failure.value.code == "repository_locked"
         other.kill()
         other.wait()
-    repository.change("", "prune")
+    assert not repository.open()

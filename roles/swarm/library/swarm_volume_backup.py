@@ -6,8 +6,7 @@ module: swarm_volume_backup
 short_description: Take one step in a backup or a restore of volumes
 description:
   - On a manager, C(choose) returns the groups of volumes to save.
-  - On a node with volumes, C(preview) measures its O(groups), C(programs) says which packages it lacks, and
-    C(begin_backup) prepares the copy of one.
+  - On a node with volumes, C(preview) measures its O(groups), and C(begin_backup) prepares the backup of one.
   - On the target of a restore, C(examine) refuses or accepts the O(backup), C(begin_restore) prepares its arrival,
     C(publish) gives it new names, and
     C(install) gives it to the services. On both nodes, C(end_work) deletes the temporary copies.
@@ -50,7 +49,7 @@ from ansible.module_utils.swarm.backup.source import BackupSource
 
 STEPS: Dict[str, Any] = {
     "choose": BackupChoice,
-    **dict.fromkeys(("preview", "programs", "begin_backup", "end_work"), BackupSource),
+    **dict.fromkeys(("preview", "begin_backup", "end_work"), BackupSource),
     **dict.fromkeys(("examine", "begin_restore", "publish", "install"), RestoreTarget),
     **dict.fromkeys(("plan", "close_node", "note_home", "start"), RestorePin),
 }

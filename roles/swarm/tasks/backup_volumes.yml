@@ -24,28 +24,19 @@
       register: swarm_backup_chosen
       when: swarm_acts
 
-    - name: Measure them, or look for the programs that copy them
+    - name: Measure them
       swarm_volume_backup:
-        op: "{{ 'preview' if swarm_previews else 'programs' }}"
+        op: preview
         groups: "{{ swarm_own_groups }}"
       register: swarm_previewed
       failed_when: false
       ignore_unreachable: true
-      when: swarm_own_groups | length > 0
+      when: swarm_previews and swarm_own_groups | length > 0
 
     - name: Say what a backup would take
       ansible.builtin.set_fact:
         swarm_volume_notices: "{{ hostvars | swarm_backup_preview(ansible_play_hosts, swarm_choice) }}"
       when: swarm_acts and swarm_previews
-
-    - name: Install rsync and tar
-      clusterctl_packages:
-        names: "{{ swarm_previewed.lacks.names }}"
-        family: "{{ swarm_previewed.lacks.family }}"
-        lock_wait: "{{ base_lock_wait | default(omit) }}"
-      failed_when: false
-      ignore_unreachable: true
-      when: swarm_previewed.lacks | default({}) | length > 0
 
     - name: Store them
       when: swarm_acts and not swarm_previews
@@ -55,7 +46,7 @@
             op: open
             store: "{{ clusterctl_volume_dir }}"
 
-        - name: Copy, save and read back the volumes of each service
+        - name: Save and read back the volumes of each service
           swarm_volume_backup:
             op: save
             store: "{{ clusterctl_volume_dir }}"

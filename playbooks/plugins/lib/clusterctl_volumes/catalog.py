@@ -14,6 +14,7 @@ from typing import Dict, Iterable, List, Set, Tuple
 from clusterctl_volumes.processes import Item
 
 READ_BACK = "read-back"
+IN_PARTS = "layout=parts"  # Release 1.1.0 has stored the archive as one file.
 LONGEST_JOB = 2 * 86400
 SHRUNK_BYTES = 1 << 20  # Smaller data may halve by chance.
 
@@ -65,6 +66,7 @@ def backups_in(snapshots: Iterable[Item], repository: str) -> List[Item]:
                 "files": int(tags["files"][0]),
                 "is_file": bool(tags["file"]),
                 "snapshot": snapshot["id"],
+                "in_parts": IN_PARTS in snapshot["tags"],
                 **{key + "s": dict(one.split("=", 1) for one in tags[key]) for key in ("label", "option")},
             }
             new = {

@@ -1,10 +1,13 @@
 """A restore of volumes, as far as it needs restic: it finds the backup, and streams it to a node."""
 
 import fcntl
+import functools
 
 from clusterctl_volumes import catalog
 from clusterctl_volumes.nodes import Node, Work, size_of, work_on
-from clusterctl_volumes.processes import STALL_SECONDS, Failure, Item, Relay
+from clusterctl_volumes.processes import Failure, Item, write_all
+from clusterctl_volumes.reading import Reading, Unread, is_readable
+from clusterctl_volumes.repository import Repository
 from clusterctl_volumes.store import Store
 
 
@@ -15,8 +18,11 @@ class Fetching:
     """
 
     def __init__(self, store: Store) -> None:
-        self.store, self.say, self.wanted = store, store.say, store.settings["restore"]
-        self.repository = store.repository(self.wanted["repository"])
+        self.store, self.say, self.wanted = store, store.say, store.settings.get("restore", {})
+
+    @functools.cached_property
+    def repository(self) -> Repository:
+        return self.store.repository(self.wanted["repository"])
 
     def find(self, service: str) -> Item:
         self.repository.check()
@@ -34,42 +40,35 @@ class Fetching:
             "backup_damaged",
         )
 
-    def send(self, work: Work, number: int, place: Item) -> None:
-        def tick() -> None:
-            self.say(
-                "restoring %s on %s, %s of %s"
-                % (place["source"], work.node.name, size_of(relay.bytes), size_of(max(relay.bytes, place["bytes"])))
-            )
+    def is_readable(self, backup: Item) -> bool:
+        """Reads all of it. A first failure may be the destination's."""
+        repository = self.store.repository(backup["repository"])
+        return all(is_readable(repository, one) or is_readable(repository, one) for one in backup["volumes"])
 
-        with self.repository.dump(place["snapshot"], catalog.file_of(place)) as restic, work.running(
-            "unpack", str(number)
-        ) as tar:
-            relay = Relay(restic, tar)
-            if not relay.run(tick) and relay.writes:
-                raise work.failure(tar)
-            if not relay.is_whole or not restic.succeeds(tick, STALL_SECONDS):
-                raise Failure("", "unread")
-            if not tar.succeeds(tick):
+    def send(self, work: Work, number: int, place: Item) -> None:
+        def doing(done: int) -> str:
+            sizes = size_of(done), size_of(max(done, place["bytes"]))
+            return "restoring %s on %s, %s of %s" % (place["source"], work.node.name, *sizes)
+
+        with work.running("unpack", str(number)) as tar:
+            reading = Reading(self.repository, place, lambda data: write_all(tar, data), doing)
+            try:
+                reading.run()
+            except BrokenPipeError:
+                raise work.failure(tar) from None
+            if not tar.succeeds(reading.tick):
                 raise work.failure(tar)
 
     def send_or_explain(self, work: Work, number: int, place: Item) -> None:
         """Only a backup that fails again in a repository that answers is damaged."""
         try:
             self.send(work, number, place)
-        except Failure as failure:
-            if failure.code != "unread":
-                raise
+        except Unread:
             self.repository.check()
-            if (
-                self.repository.size_read(
-                    place["snapshot"], catalog.file_of(place), lambda _done: self.say("checking the backup")
-                )
-                >= 0
-            ):
+            if is_readable(self.repository, place):
                 raise Failure(
                     "%s has failed for a moment; repeat the restore" % self.repository.place, "destination_failed"
                 ) from None
-            self.repository.check()
             raise Failure(
                 "the backup of %s is damaged: %s cannot be read from %s"
                 % (place["source"], self.wanted["id"], self.repository.place),

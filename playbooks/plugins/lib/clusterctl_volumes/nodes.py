@@ -8,7 +8,7 @@ import json
 
 from typing import Any, Callable, Iterator, List, NamedTuple
 
-from clusterctl_volumes.processes import STALL_SECONDS, Failure, Item, Process, wait_for
+from clusterctl_volumes.processes import Failure, Item, Process, wait_for
 from clusterctl_volumes.program import packed
 
 MARK = b"clusterctl-stream\n"
@@ -25,7 +25,7 @@ def size_of(count: float) -> str:
 
 
 class Work:
-    """The temporary copies of one group of volumes on a node.
+    """The backup or the restore of one group of volumes on a node.
 
     `begun` is the node's answer to the step that has prepared them.
     """
@@ -60,19 +60,6 @@ class Work:
             if not wait_for(skip_greeting, lambda: None, lambda: 0, 60) or not marks:
                 raise self.failure(process)
             yield process
-
-    def copy(self, tick: Callable[[], None]) -> int:
-        """Returns the milliseconds of the pause. The node sends an empty line each second."""
-
-        def read() -> None:
-            for line in iter(lambda: process.popen.stdout.readline(4096), b""):
-                state.update(lines=state["lines"] + 1, last=line.strip() or state["last"])
-
-        state: Item = {"lines": 0, "last": b""}
-        with self.running("copy") as process:
-            if not wait_for(read, tick, lambda: state["lines"], STALL_SECONDS / 5) or not process.succeeds(tick, 60):
-                raise self.failure(process)
-        return int(json.loads(state["last"])["paused_ms"])
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-"""Runs restic and the programs on a node, and passes data between them without keeping any."""
+"""Runs restic and the programs on a node."""
 
 import contextlib
 import fcntl
@@ -8,7 +8,7 @@ import tempfile
 import threading
 import time
 
-from typing import Any, Callable, Dict, List, Optional
+from typing import Any, Callable, Dict, List
 
 PIECE = 1 << 20
 F_SETPIPE_SZ = 1031
@@ -27,21 +27,20 @@ class Failure(Exception):
 
 
 class Process(contextlib.AbstractContextManager):  # type: ignore[type-arg]
-    """It is killed when its block or this process ends, and before its input does. restic would take a cut stream for a
+    """It is killed when its block or this process ends, and before its input does, so that it takes no cut stream for a
     whole one.
     """
 
-    def __init__(
-        self, words: List[Any], environment: Optional[Dict[str, str]] = None, output: Any = subprocess.PIPE
-    ) -> None:
+    def __init__(self, words: List[Any], output: Any = subprocess.PIPE, **more: Any) -> None:
+        """`more` is for Popen."""
         self.errors = tempfile.TemporaryFile()
         self.popen: Any = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL", "--", *words],
-            env=environment,
             bufsize=0,
             stdin=subprocess.PIPE,
             stdout=output,
             stderr=self.errors,
+            **more,
         )
         for pipe in (one for one in (self.popen.stdin, self.popen.stdout) if one):
             with contextlib.suppress(OSError):
@@ -58,18 +57,40 @@ class Process(contextlib.AbstractContextManager):  # type: ignore[type-arg]
         text = os.pread(self.errors.fileno(), 20000, max(0, os.fstat(self.errors.fileno()).st_size - 20000))
         return [line.strip() for line in text.decode(errors="replace").splitlines() if line.strip()]
 
-    def succeeds(self, tick: Callable[[], None], seconds: float = float("inf")) -> bool:
-        """Ends its input, and waits for its end."""
+    def traffic(self) -> int:
+        """Returns the MiB that it has read and written."""
+        with contextlib.suppress(OSError), open("/proc/%d/io" % self.popen.pid, "rb") as counts:
+            return sum(int(counts.readline().split()[1]) for _line in range(2)) >> 20
+        return time.monotonic_ns()
+
+    def succeeds(self, tick: Callable[[], None], seconds: float = float("inf"), of_rest: bool = False) -> bool:
+        """Ends its input, and waits for its end. With `of_rest`, only seconds without traffic count."""
         self.popen.stdin.close()
-        return wait_for(self.popen.wait, tick, lambda: 0, seconds) and self.popen.returncode == 0
+        return (
+            wait_for(self.popen.wait, tick, lambda: of_rest and self.traffic(), seconds) and self.popen.returncode == 0
+        )
+
+
+def write_all(process: Process, data: bytes) -> None:
+    rest = memoryview(data)
+    while rest:
+        rest = rest[process.popen.stdin.write(rest) :]
 
 
 def wait_for(work: Callable[[], Any], tick: Callable[[], None], progress: Callable[[], int], seconds: float) -> bool:
-    """Returns False if `progress` has stood still for so long.
+    """Raises what `work` raises. Returns False if `progress` has stood still for so long.
 
     The caller then kills the processes for which `work` waits.
     """
-    thread = threading.Thread(target=work, daemon=True)
+
+    def keep_error() -> None:
+        try:
+            work()
+        except Exception as error:  # pylint: disable=broad-exception-caught
+            errors.append(error)
+
+    errors: List[Exception] = []
+    thread = threading.Thread(target=keep_error, daemon=True)
     thread.start()
     seen, since = progress(), time.monotonic()
     while thread.is_alive():
@@ -79,26 +100,6 @@ def wait_for(work: Callable[[], Any], tick: Callable[[], None], progress: Callab
             return False
         tick()
         thread.join(0.1)
+    if errors:
+        raise errors[0]
     return True
-
-
-class Relay:
-    """Passes one process's output to another's input, or only counts it."""
-
-    def __init__(self, source: Process, sink: Optional[Process]) -> None:
-        self.source, self.sink = source.popen.stdout, sink.popen.stdin if sink else None
-        self.bytes, self.is_whole, self.writes = 0, False, False
-
-    def work(self) -> None:
-        buffer = memoryview(bytearray(PIECE))
-        with contextlib.suppress(OSError, ValueError):  # A process has ended, and says why itself.
-            for size in iter(lambda: self.source.readinto(buffer), 0):
-                done, self.writes = 0, True
-                while self.sink and done < size:
-                    done += self.sink.write(buffer[done:size])
-                self.bytes, self.writes = self.bytes + size, False
-            self.is_whole = True
-
-    def run(self, tick: Callable[[], None]) -> bool:
-        """Returns True if all has arrived. Otherwise `writes` says that the sink has failed rather than the source."""
-        return wait_for(self.work, tick, lambda: self.bytes, STALL_SECONDS) and self.is_whole

@@ -1,21 +1,23 @@
 """One repository of restic at the destination of the backups. It works with restic 0.14 and later."""
 
 import contextlib
+import itertools
 import json
 import os
 import pathlib
 import re
 import shutil
-import subprocess
 import tempfile
 import time
 
 from typing import Any, Callable, Iterator, List, Set
 
 from clusterctl_volumes.listing import names_in
-from clusterctl_volumes.processes import STALL_SECONDS, Failure, Item, Process, Relay, Say
+from clusterctl_volumes.processes import STALL_SECONDS, Failure, Item, Process, Say
 
 OPEN_SECONDS = 60  # Newer versions would try for a quarter of an hour.
+LOCK_SECONDS = 60  # for which a backup waits for another restic
+INCOMPLETE = 3  # restic has made a snapshot, but has not read everything.
 FREE_BYTES = 128 << 20  # restic needs room to clean up, and so does the next backup of the cluster.
 KEPT_VARIABLES = (
     "PATH",
@@ -45,14 +47,12 @@ class Repository:
 
     def __init__(self, store: Item, folder: pathlib.Path, name: str, say: Say) -> None:
         self.name, self.say, self.is_local = name, say, store["url"].startswith("/")
-        self.store = store
+        self.store, self.folder = store, folder
         self.parent = "%s/%s" % (store["url"].rstrip("/"), store["folder"])
         self.place = "%s/%s" % (self.parent, name)
         self.words = ["restic", "--no-cache", "--repo", self.place if self.is_local else "s3:" + self.place]
         self.environment = {key: os.environ[key] for key in KEPT_VARIABLES if key in os.environ}
-        self.environment.update(
-            RESTIC_PASSWORD=store["password"], TMPDIR=str(folder), HOME=str(folder), TZ="UTC", GOGC="50"
-        )
+        self.environment.update(RESTIC_PASSWORD=store["password"], TMPDIR=str(folder), HOME=str(folder), TZ="UTC")
         if not self.is_local:
             self.words += ["--option", "s3.bucket-lookup=path"]
             self.environment.update(
@@ -81,18 +81,19 @@ class Repository:
         return Failure("%s cannot be used: %s" % (self.place, said.replace("Fatal: ", "")[:300]), "destination_failed")
 
     @contextlib.contextmanager
-    def started(self, words: List[str]) -> Iterator[Any]:
-        with tempfile.TemporaryFile() as output, Process(self.words + words, self.environment, output) as process:
-            yield process, output
+    def started(self, words: List[str], folder: Any = None) -> Iterator[Any]:
+        with tempfile.TemporaryFile() as output:
+            with Process(self.words + words, output, env=self.environment, cwd=folder) as process:
+                yield process, output
+
+    def report(self, doing: str, process: Process) -> None:
+        self.say(doing)
+        if any(map(HOPELESS.match, process.complaints())):
+            raise self.failure(process)
 
     def run(self, doing: str, *words: str, seconds: float = float("inf")) -> bytes:
-        def tick() -> None:
-            self.say(doing)
-            if any(map(HOPELESS.match, process.complaints())):
-                raise self.failure(process)
-
         with self.started(list(words)) as (process, output):
-            if not process.succeeds(tick, seconds):
+            if not process.succeeds(lambda: self.report(doing, process), seconds):
                 raise self.failure(process)
             output.seek(0)
             return bytes(output.read())
@@ -122,7 +123,8 @@ class Repository:
             lost = " and ".join(sorted({"config", "keys"} - entries))
             raise Failure("%s has lost its %s, as by a rule that expires files" % (self.place, lost), "backup_damaged")
         else:
-            self.change("opening the repository", "cat", "config", seconds=OPEN_SECONDS)
+            # This marks nothing, but takes the lock that the mark on a backup will need after its pause.
+            self.change("opening the repository", "tag", "--add", "none", "0" * 64, seconds=OPEN_SECONDS, waits=True)
         return not entries
 
     def snapshots(self, *filters: str) -> List[Item]:
@@ -133,59 +135,55 @@ class Repository:
             or []
         )
 
-    def change(self, doing: str, *words: str, seconds: float = float("inf")) -> bytes:
-        """Runs a command that locks the repository. `unlock` removes only the locks of processes that have ended."""
-        try:
-            return self.run(doing, *words, seconds=seconds)
-        except Failure as failure:
-            if failure.code != "repository_locked":
-                raise
-        self.run("removing stale locks", "unlock", seconds=OPEN_SECONDS)
-        return self.run(doing, *words, seconds=seconds)
+    def change(self, doing: str, *words: str, seconds: float = float("inf"), waits: bool = False) -> None:
+        """Runs a command that needs the repository to itself. `unlock` removes only the locks of ended processes."""
+        until = time.monotonic() + LOCK_SECONDS * waits
+        for tries in itertools.count():
+            try:
+                self.run(doing, *words, seconds=seconds)
+                return
+            except Failure as failure:
+                if failure.code != "repository_locked" or (tries and time.monotonic() > until):
+                    raise
+            time.sleep(min(tries, 3))
+            self.run("waiting for another restic", "unlock", seconds=OPEN_SECONDS)
 
     def require_room(self, more: int = 0) -> None:
         if self.is_local and shutil.disk_usage(self.parent).free < FREE_BYTES + more:
             raise Failure("%s cannot be used: its disk is full" % self.place, "destination_full")
 
-    def save(
-        self,
-        source: Process,
-        options: List[str],
-        progress: Callable[[int], None],
-        source_failure: Callable[[], Failure],
-    ) -> Item:
-        """Returns the `snapshot` and its `size`. It is made only if the source has ended well."""
+    def back_up(self, doing: str, folder: pathlib.Path, options: List[str]) -> Item:
+        """Returns restic's summary. The paths among the options are relative to `folder`."""
 
         def tick() -> None:
             self.require_room()
-            progress(relay.bytes)
+            self.report(doing, restic)
 
-        # Without --force, restic reads all snapshots to find a parent, which is of no use for a stream.
-        with self.started(["backup", "--stdin", "--json", "--quiet", "--force"] + options) as (restic, output):
-            relay = Relay(source, restic)
-            if not relay.run(tick) and relay.writes:
-                wait_until = time.monotonic() + 2
-                while restic.popen.poll() is None and time.monotonic() < wait_until:
-                    time.sleep(0.05)
-                raise self.failure(restic)
-            if not relay.is_whole or not source.succeeds(tick, STALL_SECONDS):
-                raise source_failure()
-            if not restic.succeeds(tick, STALL_SECONDS):
-                raise self.failure(restic)
-            output.seek(0)
-            return {"snapshot": json.loads(output.readlines()[-1])["snapshot_id"], "size": relay.bytes}
+        words = ["backup", "--json", "--quiet", "--ignore-inode", "--ignore-ctime"] + options
+        with self.started(words, folder) as (restic, output):
+            if restic.succeeds(tick, STALL_SECONDS, of_rest=True):
+                output.seek(0)
+                return dict(json.loads(output.readlines()[-1]))
+            failure = self.failure(restic)
+            if restic.popen.returncode == INCOMPLETE or any("parent" in line for line in restic.complaints()):
+                raise Failure(str(failure), "parent_unread")
+            raise failure
+
+    @contextlib.contextmanager
+    def restoring(self, snapshot: str, patterns: List[str], target: pathlib.Path) -> Iterator[Callable[[str], bool]]:
+        """Yields a function that waits for the end, and returns whether all went well."""
+
+        def arrive(doing: str) -> bool:
+            if restic.succeeds(lambda: self.say(doing), STALL_SECONDS, of_rest=True):
+                return True
+            if any("no space left" in line for line in restic.complaints()):
+                raise Failure("the controller's disk at %s is full" % self.folder, "controller_full")
+            return False
+
+        words = ["--no-lock", "restore", "--quiet", snapshot, "--target", str(target)]
+        with self.started(words + ["--include=" + one for one in patterns]) as (restic, _output):
+            yield arrive
 
     def dump(self, snapshot: str, file: str) -> Process:
         """restic checks each piece against its hash."""
-        return Process(
-            self.words + ["--no-lock", "dump", snapshot, "/" + file],
-            dict(self.environment, GOGC="100"),
-            subprocess.PIPE,
-        )
-
-    def size_read(self, snapshot: str, file: str, progress: Callable[[int], None]) -> int:
-        """Reads the whole file, and returns -1 if that fails."""
-        with self.dump(snapshot, file) as restic:
-            relay = Relay(restic, None)
-            is_whole = relay.run(lambda: progress(relay.bytes)) and restic.succeeds(lambda: None, STALL_SECONDS)
-            return relay.bytes if is_whole else -1
+        return Process(self.words + ["--no-lock", "dump", snapshot, "/" + file], env=self.environment)

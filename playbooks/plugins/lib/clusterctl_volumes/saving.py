@@ -1,28 +1,37 @@
 """A backup of volumes: it opens the repository, and saves and reads back one group after another."""
 
+import contextlib
 import fcntl
 import os
+import pathlib
 import re
+import tempfile
 import time
 
 from typing import List
 
 from clusterctl_volumes import catalog
 from clusterctl_volumes.closing import Closing
-from clusterctl_volumes.nodes import Node, Work, size_of, work_on
+from clusterctl_volumes.draft import UNFINISHED, Draft
+from clusterctl_volumes.nodes import Node, work_on
+from clusterctl_volumes.parts import Index
 from clusterctl_volumes.processes import Failure, Item
+from clusterctl_volumes.reading import Unread, index_of
+from clusterctl_volumes.receiving import Receiving
 from clusterctl_volumes.repository import Repository
 from clusterctl_volumes.store import Store
+from clusterctl_volumes.turns import read_due_shares
 
 OF_THE_DESTINATION = ("destination_failed", "destination_full", "wrong_key", "repository_locked")
 HINTS = {
-    "no_room": "free that room, or give the service the label clusterctl.backup=false",
-    "cannot_copy": "back it up yourself, and give the service the label clusterctl.backup=false",
+    "no_room": "free that room, or leave the mount out with the label clusterctl.backup-skip",
+    "cannot_copy": "back it up yourself, and leave the mount out with the label clusterctl.backup-skip",
     "pause_too_short": "allow more with clusterctl cluster backup-policy --max-pause DURATION",
     "cannot_pause": "check the disks and shares that the service uses, and repeat the backup",
     "keeps_changing": (
         "stop the other program that writes there, or repeat the backup when the service has stopped restarting"
     ),
+    "controller_full": "free some room there",
     "destination_full": "free some room there, or lower --keep-copies",
     "repository_locked": "end that restic; the lock of one that has died lapses after 30 minutes",
     "wrong_key": "restore the repository's folder keys, or move the repository away so that a new one is made",
@@ -35,12 +44,41 @@ def successor_of(name: str) -> str:
 
 
 def problem_of(failure: Failure, where: str = "") -> Item:
-    message = "on %s, %s" % (where, failure) if where and failure.code not in OF_THE_DESTINATION else str(failure)
+    is_elsewhere = failure.code in (*OF_THE_DESTINATION, "controller_full")
     return {
         "code": failure.code or "backup_failed",
-        "message": message,
+        "message": "on %s, %s" % (where, failure) if where and not is_elsewhere else str(failure),
         "hint": HINTS.get(failure.code, "repeat the backup with --volumes-of"),
     }
+
+
+def parents_in(backups: List[Item]) -> List[Item]:
+    """Returns the newest good snapshot of each volume of each node, the newest first."""
+    found = {}
+    for backup in sorted((one for one in backups if one["read_back"]), key=lambda one: (one["time"], one["id"])):
+        for volume in (one for one in backup["volumes"] if one["in_parts"]):
+            found[backup["node"], volume["kind"], volume["source"]] = {
+                **{key: volume[key] for key in ("kind", "source", "snapshot")},
+                **{key: backup[key] for key in ("node", "services", "time")},
+            }
+    return sorted(found.values(), key=lambda one: -one["time"])
+
+
+def notice_of_pause(title: str, paused_ms: int, limit: int) -> List[Item]:
+    if paused_ms <= limit * 500:
+        return []
+    is_over = paused_ms > (limit + 1) * 1000
+    return [
+        {
+            "code": "long_pause",
+            "message": "%s was paused for %.1f s, and the limit is %d s" % (title, paused_ms / 1000, limit),
+            "hint": (
+                "Docker ended the pause late, as when it meets a health check; check less often"
+                if is_over
+                else "its backups fail at the limit; " + HINTS["pause_too_short"]
+            ),
+        }
+    ]
 
 
 class Saving:
@@ -50,88 +88,86 @@ class Saving:
         self.store, self.say, self.settings = store, store.say, store.settings
         self.state: Item = {}
 
+    def repository(self) -> Repository:
+        return self.store.repository(self.state["repositories"][-1])
+
+    def forget(self, snapshots: List[str]) -> None:
+        """The next backup tries again."""
+        with contextlib.suppress(Failure):
+            if snapshots:
+                self.repository().change("tidying up", "forget", *snapshots[:500], seconds=60)
+
+    def open_present(self) -> None:
+        repository = self.repository()
+        self.state["created"] = repository.open()
+        repository.require_room()
+        if not self.state["created"]:
+            read_due_shares(repository, pathlib.Path(self.settings["lock"] + ".read"), time.time())
+            snapshots = repository.snapshots()
+            self.forget([one["id"] for one in snapshots if one.get("tags") == [UNFINISHED]])
+            self.state["parents"] = parents_in(catalog.backups_in(snapshots, repository.name))
+
     def open(self) -> Item:
+        self.state = {"groups": [], "notices": [], "trouble": None, "parents": []}
+        self.state["repositories"] = list(self.settings["repositories"])
         with self.store.locked(fcntl.LOCK_EX, "another backup", ".save"):
-            repository = self.store.repository(self.settings["repositories"][-1])
-            repository.open()
-            repository.require_room()
-        self.store.write(
-            "state", {"repositories": self.settings["repositories"], "groups": [], "notices": [], "trouble": None}
-        )
+            try:
+                self.open_present()
+            except Failure as failure:
+                if failure.code != "backup_damaged":
+                    raise
+                self.leave_damaged(failure)
+        self.store.write("state", self.state)
         return {}
 
-    def send(self, work: Work, repository: Repository, backup: Item) -> List[Item]:
-        title, saved = ", ".join(backup["services"]), []
-        options = ["--host", work.node.name, "--time", time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())]
-        for number, place in enumerate(backup["places"]):
-            tags = [word for tag in catalog.tags_of(backup, place) for word in ("--tag", tag)]
-            with work.running("pack", str(number)) as tar:
+    def draft_for(self, folder: pathlib.Path, node: Node, group: Item, place: Item) -> Draft:
+        """A node learns the checksums only of its own volume, or of its service's on another node."""
+        fitting = [
+            one
+            for one in self.state["parents"]
+            if (one["kind"], one["source"]) == (place["kind"], place["source"])
+            and (one["node"] == node.name or set(one["services"]) & set(group["services"]))
+        ]
+        for parent in sorted(fitting, key=lambda one: one["node"] != node.name)[:1]:
+            with contextlib.suppress(Unread):
+                index = index_of(self.repository(), parent["snapshot"])
+                index = index if parent["node"] == node.name else index._replace(proofs={})
+                return Draft(self.repository(), folder, parent["snapshot"], index)
+            self.repository().check()
+        return Draft(self.repository(), folder, "", Index({}, {}, {}, False))
 
-                def progress(done: int, place: Item = place) -> None:
-                    self.say(
-                        "%s: saving %s, %s of %s"
-                        % (title, place["source"], size_of(done), size_of(max(done, place["bytes"])))
-                    )
-
-                made = repository.save(
-                    tar,
-                    options + tags + ["--stdin-filename", catalog.file_of(place)],
-                    progress,
-                    lambda tar=tar: work.failure(tar),  # type: ignore[misc]
-                )
-            saved.append(dict(made, file=catalog.file_of(place)))
-        return saved
-
-    def is_sound(self, repository: Repository, title: str, saved: List[Item]) -> bool:
-        """A second failure counts as damage only if the repository still answers."""
-
-        def is_read(one: Item) -> bool:
-            return bool(
-                one["size"]
-                == repository.size_read(
-                    one["snapshot"],
-                    one["file"],
-                    lambda done: self.say(
-                        "%s: reading %s back, %s of %s" % (title, one["file"], size_of(done), size_of(one["size"]))
-                    ),
-                )
-            )
-
-        for one in (one for one in saved if not is_read(one)):
-            repository.check()
-            if not is_read(one):
-                repository.check()
-                return False
-        return True
+    def save_drafts(self, node: Node, group: Item, drafts: List[Draft]) -> List[str]:
+        """The names come from the manager, so a node cannot pass its data off as another service's."""
+        title = ", ".join(group["services"])
+        with work_on(node, "begin_backup", groups=[group], max_pause=self.settings["max_pause"]) as work:
+            summary = Receiving(work, drafts, title, self.say).run()
+            options = ["--host", node.name, "--time", time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())]
+            work.begun["done"] = True
+        backup = dict(group, id=self.settings["id"], cause=self.settings.get("cause"), group=os.urandom(4).hex())
+        backup.update(parts=len(drafts), paused_ms=summary["paused_ms"], user_mapping=work.begun["user_mapping"])
+        snapshots = []
+        for number, (draft, ours) in enumerate(zip(drafts, group["places"])):
+            own = summary["places"][number]
+            place = {**work.begun["places"][number], **ours, "bytes": own["bytes"], "files": own["files"]}
+            tags = [word for tag in [*catalog.tags_of(backup, place), catalog.IN_PARTS] for word in ("--tag", tag)]
+            snapshots.append(draft.finish(place["source"], own, options + tags))
+        self.state["notices"] += notice_of_pause(title, int(summary["paused_ms"]), self.settings["max_pause"])
+        return snapshots
 
     def save_once(self, node: Node, group: Item) -> Item:
-        """The names come from the manager, so a node cannot pass its data off as another service's."""
-        repository, title = self.store.repository(self.state["repositories"][-1]), ", ".join(group["services"])
+        repository = self.repository()
         repository.require_room()
-        with work_on(node, "begin_backup", groups=[group], max_pause=self.settings["max_pause"]) as work:
-            places = [dict(theirs, **ours) for theirs, ours in zip(work.begun["places"], group["places"])]
-            paused_ms = work.copy(
-                lambda: self.say(
-                    "%s: copying %s on %s" % (title, size_of(sum(one["bytes"] for one in places)), node.name)
-                )
-            )
-            saved = self.send(
-                work,
-                repository,
-                dict(
-                    group,
-                    id=self.settings["id"],
-                    group=os.urandom(4).hex(),
-                    parts=len(group["places"]),
-                    places=places,
-                    paused_ms=paused_ms,
-                    user_mapping=work.begun["user_mapping"],
-                ),
-            )
-            work.begun["done"] = True
-        if not self.is_sound(repository, title, saved):
-            raise Failure("%s is damaged, so the backup cannot be read back" % repository.place, "backup_damaged")
-        return {"repository": repository.name, "snapshots": [one["snapshot"] for one in saved]}
+        with tempfile.TemporaryDirectory(dir=self.store.folder) as top:
+            drafts = [
+                self.draft_for(pathlib.Path(top, str(number)), node, group, place)
+                for number, place in enumerate(group["places"])
+            ]
+            try:
+                snapshots = self.save_drafts(node, group, drafts)
+                repository.change("marking the backup", "tag", "--add", catalog.READ_BACK, *snapshots, waits=True)
+            finally:
+                self.forget([one for draft in drafts for one in draft.unfinished])
+        return {"repository": repository.name}
 
     def leave_damaged(self, failure: Failure) -> None:
         """Each later backup would refer to the damaged piece, and restic's repair would drop the sound pieces beside
@@ -140,25 +176,37 @@ class Saving:
         name = successor_of(self.state["repositories"][-1])
         self.store.repository(name).open()
         self.state["repositories"].append(name)
+        self.state["parents"] = []
         self.state["notices"].append(
             {
                 "code": "backup_damaged",
                 "message": "%s; new backups go to %s" % (str(failure).partition(", so ")[0], name),
-                "hint": "check the destination's disk; older backups expire as usual, and some cannot be restored",
+                "hint": "check the destination; older backups expire as usual, and some cannot be restored",
             }
         )
 
-    def save_or_explain(self, node: Node, group: Item) -> Item:
-        try:
+    def save_with_remedies(self, node: Node, group: Item) -> Item:
+        """Without a parent, the node sends everything."""
+        while True:
             try:
                 return self.save_once(node, group)
             except Failure as failure:
-                if failure.code != "backup_damaged" or self.state["notices"]:
+                sources = [place["source"] for place in group["places"]]
+                others = [one for one in self.state["parents"] if one["source"] not in sources]
+                if failure.code == "parent_unread" and others != self.state["parents"]:
+                    self.state["parents"] = others
+                elif failure.code == "backup_damaged" and self.state["repositories"] == self.settings["repositories"]:
+                    self.leave_damaged(failure)
+                else:
                     raise
-                self.leave_damaged(failure)
-                return self.save_once(node, group)
-        except (KeyError, TypeError, ValueError) as error:
+
+    def save_or_explain(self, node: Node, group: Item) -> Item:
+        try:
+            return self.save_with_remedies(node, group)
+        except (AttributeError, LookupError, TypeError, ValueError) as error:
             return {"problem": problem_of(Failure("the answer makes no sense: %r" % error), node.name)}
+        except OSError as error:
+            return {"problem": problem_of(Failure("the controller cannot keep it: %s" % error, "controller_full"))}
         except Failure as failure:
             if failure.code in OF_THE_DESTINATION:
                 self.recover_destination(failure)
@@ -170,9 +218,8 @@ class Saving:
         On a full one, the failed volume's pieces go, and smaller ones may fit.
         """
         try:
-            repository = self.store.repository(self.state["repositories"][-1])
-            repository.check()
-            Closing(self.store).prune(repository, [])
+            self.repository().check()
+            Closing(self.store).prune(self.repository(), [])
         except Failure:
             self.state["trouble"] = problem_of(failure)
 
@@ -182,6 +229,6 @@ class Saving:
         with self.store.locked(fcntl.LOCK_EX, "another backup", ".save"):
             outcome = {"problem": self.state["trouble"]} if self.state["trouble"] else self.save_or_explain(node, group)
         self.say("")
-        self.state["groups"].append(dict(outcome, services=group["services"]))
+        self.state["groups"].append(dict(outcome, services=group["services"], snapshots=[]))
         self.store.write("state", self.state)
         return {"msg": outcome["problem"]["message"]} if "problem" in outcome else {"changed": True}

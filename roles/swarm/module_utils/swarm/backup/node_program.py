@@ -1,7 +1,7 @@
 """The program that a node runs during a backup or a restore of volumes. clusterctl_volumes/program.py packs it with
 what it imports.
 
-The controller runs `copy`, `pack` and `unpack` over SSH. Each prints a mark first, and a problem as its last line of
+The controller runs `copy` and `unpack` over SSH. Each prints a mark first, and a problem as its last line of
 errors.
 """
 
@@ -15,11 +15,11 @@ import sys
 import threading
 import time
 
-from typing import Callable, Dict, Iterator, List
+from typing import Callable, Dict, Iterator
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm.backup.instant_copy import copy_instant
+from ansible.module_utils.swarm.backup.instant_copy import copy_instant, write_out
 from ansible.module_utils.swarm.backup.pause import pause
 from ansible.module_utils.swarm.backup.space import delete, has_run_low
 from ansible.module_utils.swarm.base.volumes import title_of
@@ -27,43 +27,39 @@ from ansible.module_utils.swarm.copying.control_folder import CopyFolder, is_loc
 from ansible.module_utils.swarm.copying.tree import ATTRIBUTES_OF_THE_NODE
 
 MARK = "clusterctl-stream"
-TAR = [
+UNPACK = [
     "tar",
+    "--extract",
     "--file=-",
     "--blocking-factor=256",
+    "--read-full-records",
     "--numeric-owner",
-    "--acls",
+    "--same-permissions",
+    "--same-owner",
+    "--warning=no-timestamp",
     "--xattrs",
     "--xattrs-include=*",
-    *("--xattrs-exclude=" + name for name in ("system.*", *ATTRIBUTES_OF_THE_NODE)),
+    *("--xattrs-exclude=" + name for name in ATTRIBUTES_OF_THE_NODE),
 ]
-# The same files must give the same bytes, or restic would store them again.
-PACK = [
-    "--create",
-    "--sparse",
-    "--sort=name",
-    "--format=posix",
-    "--warning=no-file-ignored",
-    "--pax-option=delete=atime,delete=ctime,exthdr.name=%d/PaxHeaders/%f",
-]
-UNPACK = ["--extract", "--read-full-records", "--same-permissions", "--same-owner", "--warning=no-timestamp"]
+OF_RELEASE_1_1 = ["--acls", "--xattrs-exclude=system.*"]  # Its archives have ACLs in tar's own form.
 
 
-@contextlib.contextmanager
-def working(folder: CopyFolder, beats: bool = False) -> Iterator[None]:
-    """Lets `watch` find this process and its children, and renews the lease.
+def each_second(action: Callable[[], None]) -> None:
+    """This process and its children end when the action fails."""
 
-    With `beats`, a lost connection ends them.
-    """
-
-    def keep_leased() -> None:
+    def repeat() -> None:
         with contextlib.suppress(Problem, OSError):
             while True:
                 time.sleep(1)
-                folder.renew()
-                os.write(1, b"\n" * beats)
+                action()
         os.killpg(0, signal.SIGKILL)
 
+    threading.Thread(target=repeat, daemon=True).start()
+
+
+@contextlib.contextmanager
+def working(folder: CopyFolder) -> Iterator[None]:
+    """Lets `watch` find this process and its children, and renews the lease."""
     with contextlib.suppress(PermissionError):  # It leads a session, and so a group, already.
         os.setpgid(0, 0)
     folder.renew()
@@ -71,41 +67,41 @@ def working(folder: CopyFolder, beats: bool = False) -> Iterator[None]:
         fcntl.flock(lock, fcntl.LOCK_EX)
         folder.write("worker", {"group": os.getpid()})
         print(MARK, flush=True)
-        threading.Thread(target=keep_leased, daemon=True).start()
-        yield
-        folder.write("worker", {})
+        each_second(folder.renew)
+        try:
+            yield
+        finally:  # Otherwise `watch` would kill it before it has told its problem.
+            folder.write("worker", {})
 
 
 def copy(folder: CopyFolder) -> None:
-    with working(folder, beats=True):
+    with working(folder):
+        each_second(lambda: write_out(b"\n"))
         copy_instant(folder)
 
 
-def run_tar(folder: CopyFolder, number: str, words: List[str]) -> None:
+def unpack(folder: CopyFolder, number: str) -> None:
     """The engine empties its folder for temporary files when it starts, and tar need not notice that."""
     place = folder.read("order")["places"][int(number)]
     with working(folder):
         top = os.path.dirname(place["copy"]) if place["is_file"] else place["copy"]
         done = subprocess.run(
-            TAR + ["--directory", top] + words, stderr=subprocess.PIPE, encoding="utf-8", errors="replace", check=False
+            UNPACK + OF_RELEASE_1_1 * (not place["in_parts"]) + ["--directory", top],
+            env=dict(os.environ, LC_ALL="C"),  # Names stay the bytes that they are.
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            errors="replace",
+            check=False,
         )
         if done.returncode or not os.path.lexists(place["copy"]):
             raise Problem(
                 "cannot copy the %s: %s"
                 % (title_of(place), done.stderr.strip().partition("\n")[0] or "its copy has vanished")
             )
-        if "--extract" in words and subprocess.call(["sync", "--file-system", top], stdin=subprocess.DEVNULL):
+        if subprocess.call(["sync", "--file-system", top], stdin=subprocess.DEVNULL):
             raise Problem("cannot write the %s to the disk" % title_of(place))
-
-
-def pack(folder: CopyFolder, number: str) -> None:
-    run_tar(folder, number, PACK + ["."])
-
-
-def unpack(folder: CopyFolder, number: str) -> None:
-    run_tar(folder, number, UNPACK)
-    while os.read(0, 1 << 16):
-        pass
+        while os.read(0, 1 << 16):
+            pass
 
 
 def has_died(folder: CopyFolder, group: int) -> bool:
@@ -136,10 +132,17 @@ def watch(folder: CopyFolder) -> None:
     folder.remove()
 
 
-PARTS: Dict[str, Callable[..., None]] = {"copy": copy, "pause": pause, "pack": pack, "unpack": unpack, "watch": watch}
+PARTS: Dict[str, Callable[..., None]] = {"copy": copy, "pause": pause, "unpack": unpack, "watch": watch}
 
-if __name__ == "__main__":
+
+def main() -> int:
     try:
         PARTS[sys.argv[1]](CopyFolder(sys.argv[2]), *sys.argv[3:])
     except (Problem, EngineError, OSError) as error:
-        sys.exit(json.dumps(dict(code_of(error), message=in_words(error))))
+        print(json.dumps(dict(code_of(error), message=in_words(error))), file=sys.stderr, flush=True)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    os._exit(main())  # pylint: disable=protected-access  # Python would abort if its end met a thread that writes.

@@ -15,7 +15,7 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.backup.source import PATIENCE
-from ansible.module_utils.swarm.backup.space import begin_work, folder_of, scratch_beside
+from ansible.module_utils.swarm.backup.space import begin_copies, folder_of, scratch_beside
 from ansible.module_utils.swarm.base.storage import file_systems
 from ansible.module_utils.swarm.base.volumes import (
     ENDED,
@@ -137,7 +137,7 @@ class RestoreTarget:
             for place in self.backup["volumes"]
             if not self.has_arrived(place)
         ]
-        return dict(begin_work(places, self.params["program"], {}, PATIENCE), places=places)
+        return dict(begin_copies(places, self.params["program"], PATIENCE), places=places)
 
     def publish(self) -> JsonObject:
         """Gives the complete copies their new names, and returns all those."""

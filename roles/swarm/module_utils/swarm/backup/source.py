@@ -10,11 +10,10 @@ import time
 from typing import Any, List
 
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
-from ansible.module_utils.swarm.backup.space import begin_work, folder_of, require_room, scratch_beside
+from ansible.module_utils.swarm.backup.space import begin_work, folder_of, scratch_beside
 from ansible.module_utils.swarm.base.placement import listing
 from ansible.module_utils.swarm.base.storage import MOST_ENTRIES, file_systems, is_within
 from ansible.module_utils.swarm.base.volumes import JsonObject, find_volume, size_of, title_of, user_mapping
-from ansible.module_utils.swarm.copying.control_folder import lacking_packages
 from ansible.module_utils.swarm.copying.tree import usage
 from ansible.module_utils.swarm.data.node_guards import is_guard
 
@@ -98,9 +97,6 @@ class BackupSource:
             dict(place, **usage(place["path"], until)) for place in (self.located(one, root) for one in group["places"])
         ]
 
-    def programs(self) -> JsonObject:
-        return {"lacks": lacking_packages(self.module, ("rsync", "tar"))}
-
     def preview(self) -> JsonObject:
         """Returns `notices` about the `groups` of this node."""
         notices, until = [], time.monotonic() + PREVIEW_SECONDS
@@ -112,7 +108,6 @@ class BackupSource:
                 notices.append(
                     {"code": "would_back_up", "message": "%s: %s on %s" % (title, sizes, group["host"]), "hint": ""}
                 )
-                require_room(places)
             except (Problem, OSError) as error:
                 notices.append(
                     {
@@ -126,13 +121,9 @@ class BackupSource:
 
     def begin_backup(self) -> JsonObject:
         (group,) = self.params["groups"]
-        places = [dict(place, data=data_id(place, group["node_id"])) for place in self.measured(group, float("inf"))]
-        work = begin_work(
-            places,
-            self.params["program"],
-            {"socket": self.engine.path, "max_pause": self.params["max_pause"]},
-            PATIENCE,
-        )
+        places = [dict(place, data=data_id(place, group["node_id"])) for place in self.measured(group, 0)]
+        order = {"places": places, "socket": self.engine.path, "max_pause": self.params["max_pause"]}
+        work = begin_work(self.params["program"], order, PATIENCE)
         return dict(work, places=places, user_mapping=user_mapping(self.engine))
 
     def end_work(self) -> JsonObject:

@@ -1,6 +1,7 @@
-"""The room on a node's disks for the temporary copies of a backup or a restore of volumes."""
+"""The room on a node's disks for the copies that a restore of volumes unpacks."""
 
 import collections
+import contextlib
 import glob
 import os
 import subprocess
@@ -14,7 +15,8 @@ from ansible.module_utils.swarm.copying.control_folder import CopyFolder
 
 MIB = 1 << 20
 NAME = "clusterctl-backup-"
-SPARE_BYTES, SPARE_SHARE = 64 * MIB, 0.05  # The data grows while it is copied.
+WAYS_OUT = "free that room, or restore to another node; the present data stays, so delete it only if it is useless"
+SPARE_SHARE = 0.02  # Another file system may take more room for the same files.
 
 
 def folder_of(work_id: str) -> CopyFolder:
@@ -34,6 +36,11 @@ def has_run_low(path: str) -> bool:
     return disk.f_bavail * disk.f_frsize < reserve_of(disk) or bool(disk.f_files and disk.f_favail < 1000)
 
 
+def require_reserve(path: str) -> None:
+    if has_run_low(path):
+        raise Problem("the disk of %s has too little room left" % path, "no_room")
+
+
 def scratch_beside(parent: str, engine_root: str) -> str:
     """Returns a folder from which a rename reaches `parent`.
 
@@ -51,18 +58,17 @@ def require_room(places: List[JsonObject]) -> None:
     for place in places:
         need, disk = needs[os.stat(place["scratch"]).st_dev], os.statvfs(place["scratch"])
         need.update(bytes=place["bytes"], files=place["files"])
-        wanted, free = (
-            int(need["bytes"] * (1 + SPARE_SHARE)) + SPARE_BYTES + reserve_of(disk),
-            disk.f_bavail * disk.f_frsize,
-        )
+        wanted, free = (int(need["bytes"] * (1 + SPARE_SHARE)) + reserve_of(disk), disk.f_bavail * disk.f_frsize)
         if wanted > free:
             raise Problem(
-                "%s has %d MiB free, and the copy needs %d MiB" % (place["scratch"], free // MIB, wanted // MIB + 1),
+                "%s has %d MiB free, and the copy needs %d MiB; %s"
+                % (place["scratch"], free // MIB, wanted // MIB + 1, WAYS_OUT),
                 "no_room",
             )
         if disk.f_files and need["files"] + 2000 > disk.f_favail:
             raise Problem(
-                "%s has room for %d files, and the copy has %d" % (place["scratch"], disk.f_favail, need["files"]),
+                "%s has room for %d files, and the copy has %d; %s"
+                % (place["scratch"], disk.f_favail, need["files"], WAYS_OUT),
                 "no_room",
             )
 
@@ -87,11 +93,18 @@ def delete_leftovers(scratch: str) -> None:
     )
 
 
-def begin_work(places: List[JsonObject], program: str, order: JsonObject, patience: int) -> JsonObject:
-    """Checks the room, gives each place the path `copy`, and starts the process that watches the work.
+def begin_work(program: str, order: JsonObject, patience: int, work_id: str = "") -> JsonObject:
+    """Starts the process that watches the work, and returns its `work` and `command`."""
+    work_id = work_id or os.urandom(6).hex()
+    folder = folder_of(work_id)
+    folder.create(program, patience)
+    folder.write("order", dict({"scratch": []}, **order))
+    folder.start("watch")
+    return {"work": work_id, "command": folder.command("")}
 
-    Returns its `work` and `command`.
-    """
+
+def begin_copies(places: List[JsonObject], program: str, patience: int) -> JsonObject:
+    """Checks the room, gives each place the path `copy`, and begins the work."""
     work_id = os.urandom(6).hex()
     for scratch in {place["scratch"] for place in places}:
         delete_leftovers(scratch)
@@ -99,11 +112,10 @@ def begin_work(places: List[JsonObject], program: str, order: JsonObject, patien
     tops = [os.path.join(place["scratch"], "." + NAME + work_id) for place in places]
     for number, (place, top) in enumerate(zip(places, tops)):
         place["copy"] = os.path.join(top, str(number), *[os.path.basename(place["source"])] * place["is_file"])
-    folder = folder_of(work_id)
-    folder.create(program, patience)
-    folder.write("order", dict(order, places=places, scratch=sorted(set(tops))))
-    folder.start("watch")
+    work = begin_work(program, {"places": places, "scratch": sorted(set(tops))}, patience, work_id)
     for number, top in enumerate(tops):
         os.makedirs(top, 0o700, exist_ok=True)
+        with contextlib.suppress(OSError):  # The files would inherit it.
+            os.removexattr(top, "system.posix_acl_default")
         os.mkdir(os.path.join(top, str(number)))
-    return {"work": work_id, "command": folder.command("")}
+    return work

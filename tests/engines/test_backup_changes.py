@@ -1,0 +1,229 @@
+"""A backup sends and keeps only what has changed, and each one is whole all the same."""
+
+import contextlib
+import os
+import pathlib
+import re
+import struct
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible.module_utils.swarm.copying.tree import TICK, checksum, entries
+from clusterctl_volumes import draft, parts, receiving
+
+from backups import change_the_nodes_program
+from debian_engines import unpack_packages
+from owner import definition
+from test_volume_backups import SAVED, World, alone, fill_with_odd_files  # pylint: disable=unused-import
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(TOP / "tests/api"))
+import s3_double
+
+MIB = 1 << 20
+ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 6, -1, 2, 4, 1000, 4, 0, -1, 16, 4, -1, 32, 0, -1)
+
+
+def content_of(top):
+    """It leaves out the content of huge sparse files."""
+    return [
+        (one.path, one.attributes, os.lstat(top + one.path).st_size < 64 * MIB and checksum(top + one.path))
+        for top in [str(top)]
+        for one in entries(top)
+    ]
+
+
+def overwrite(path, offset, data):
+    """The file keeps its size and its time."""
+    before = path.stat()
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(data)
+    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
+@pytest.fixture
+def sent(monkeypatch):
+    """Has the sizes of the parts that nodes have sent."""
+    sizes, add = [], draft.Draft.add
+    monkeypatch.setattr(draft.Draft, "add", lambda self, where, data: (sizes.append(len(data)), add(self, where, data)))
+    return sizes
+
+
+def fill(top):
+    fill_with_odd_files(top)
+    deep = top / ("long" * 60) / "ü=%"
+    deep.mkdir(parents=True)
+    for number in range(300):
+        (deep / f"small{number}").write_bytes(os.urandom(number * 30))
+    (top / "table").write_bytes(os.urandom(20 * MIB + 1))
+    (top / "folder/link").symlink_to("../" + "far/" * 40)
+    os.link(deep / "small7", top / "folder/seventh")
+    os.mkfifo(top / "pipe")
+    os.setxattr(deep / "small1", "system.posix_acl_access", ACL)
+    os.setxattr(deep.parent, "system.posix_acl_default", ACL)
+    os.setxattr(deep / "small2", "trusted.a=b%3D", b"\n\xff")
+    os.chown(deep / "small3", 3_000_000_000, 70_000)
+    os.utime(deep / "small4", ns=(0, -1_500_000_000))
+    with open(top / "huge", "wb") as file:
+        for offset in (5000, 9 << 30):
+            file.seek(offset)
+            file.write(b"data")
+        file.truncate(20 << 30)
+    for folder in (top / "folder", deep, deep.parent):
+        os.utime(folder, (5, 5))
+    return deep
+
+
+def test_only_changes_are_sent_and_plain_restic_restores_the_whole(alone, sent, monkeypatch, tmp_path):
+    backups, top = alone.backups, alone.folder("node1", "rows")
+    monkeypatch.setattr(receiving, "BATCH", 16 * MIB)
+    monkeypatch.setattr(parts, "FIRST_WINDOW", 8 * MIB)
+    deep = fill(top)
+    time.sleep(TICK)
+    assert backups.back_up() == {"db": SAVED} and 24 * MIB < sum(sent) < 26 * MIB
+    first = content_of(top)
+    overwrite(top / "table", 17 * MIB, b"changed")
+    overwrite(deep / "small100", 0, b"changed")
+    (deep / "small200").unlink()
+    sent.clear()
+    assert backups.back_up() == {"db": SAVED} and MIB < sum(sent) < 1.3 * MIB
+    assert len(list(backups.destination.glob("cluster/*/snapshots/*"))) == 2
+
+    (older,) = backups.drill("db", "node1", backups.of("db")[1])
+    assert content_of(older) == first and (older / "huge").stat().st_blocks < 100
+    with open(older / "huge", "rb") as file:
+        assert os.pread(file.fileno(), 4, 5000) == os.pread(file.fileno(), 4, 9 << 30) == b"data"
+
+    recipe = re.search(r"^mkdir shop_data\n.*?\n(?=```)", (TOP / "docs/volume-backup.md").read_text(), re.M | re.S)[0]
+    settings = {"RESTIC_REPOSITORY": str(backups.destination / "cluster/volumes-0a"), "RESTIC_PASSWORD": "secret"}
+    script = ["bash", "-eo", "pipefail", "-c", recipe.replace("shop_data", "rows")]
+    subprocess.run(script, cwd=tmp_path, env={**os.environ, **settings, "XDG_CACHE_HOME": str(tmp_path)}, check=True)
+    assert content_of(tmp_path / "rows") == content_of(top)
+
+
+CHANGES_AROUND_THE_PAUSE = """
+def write(name, text):
+    with open("{top}/" + name, "r+") as file:
+        file.write(text)
+
+@contextlib.contextmanager
+def paused(*arguments, original=paused):
+    write("small/busy", "before")
+    with original(*arguments) as result:
+        yield result
+    for name in ("small/busy", "small/resting", "large"):
+        write(name, "after!")
+"""
+
+
+@pytest.mark.full
+def test_files_that_change_just_after_the_pause_are_saved_as_they_were(alone, monkeypatch):
+    backups, top = alone.backups, alone.folder("node1", "rows")
+    (top / "small").mkdir()
+    for name, size in (("small/busy", 1), ("small/resting", 1), ("large", MIB)):
+        (top / name).write_text("rested" * size)
+    time.sleep(TICK)
+    with monkeypatch.context() as patch:
+        change_the_nodes_program(patch, CHANGES_AROUND_THE_PAUSE.format(top=top))
+        assert backups.back_up() == {"db": SAVED}
+    backups.back_up()
+    found = [
+        [(copy / name).read_text()[:6] for name in ("small/busy", "small/resting", "large")]
+        for backup in backups.of("db")
+        for copy in backups.drill("db", "node1", backup)
+    ]
+    assert found == [["after!"] * 3, ["before", "rested", "rested"]]
+
+
+@pytest.mark.full
+def test_parts_that_the_repository_has_lost_are_sent_again(alone):
+    """restic would store their empty stand-ins."""
+    backups, top = alone.backups, alone.folder("node1", "rows")
+    (top / "table").write_bytes(os.urandom(40 * MIB))
+    time.sleep(TICK)
+    backups.back_up()
+    max(backups.destination.glob("cluster/*/data/*/*"), key=lambda path: path.stat().st_size).unlink()
+    backups.store().repository("volumes-0a").run("", "rebuild-index")
+    (backups.folder / "lock.read").write_text('{"day": 1000000}')  # Today's share has been read.
+    assert backups.back_up() == {"db": SAVED}
+    assert checksum(str(backups.drill("db", "node1")[0] / "table")) == checksum(str(top / "table"))
+
+
+@contextlib.contextmanager
+def disk_at(path, kind, size, folder):
+    path.mkdir(exist_ok=True)
+    with open(folder / "image", "wb") as image:
+        image.truncate(size)
+    subprocess.run([f"mkfs.{kind}", "-q", folder / "image"], check=True)
+    subprocess.run(["mount", "-o", "loop", folder / "image", path], check=True)
+    try:
+        yield path
+    finally:
+        subprocess.run(["umount", "--lazy", path], check=True)
+        (folder / "image").unlink()
+
+
+def on_folder(name, volume, path):
+    spec = definition(name, volume)
+    options = {"type": "none", "o": "bind", "device": str(path)}
+    mount = spec["TaskTemplate"]["ContainerSpec"]["Mounts"][0]
+    mount["VolumeOptions"]["DriverConfig"] = {"Name": "local", "Options": options}
+    return spec
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+def test_one_busy_file_that_fills_most_of_its_disk_is_backed_up(private_mounts, new_swarm, tmp_path, kind, sent):
+    with disk_at(tmp_path / "disk", kind, 500 * MIB, tmp_path) as disk:
+        world, spec = World(new_swarm(1), tmp_path), on_folder("db", "rows", disk)
+        size = os.statvfs(disk).f_blocks * os.statvfs(disk).f_frsize * 8 // 10 // MIB
+        with open(disk / "table", "wb") as table:
+            table.writelines(number.to_bytes(4, "big") * (MIB // 4) for number in range(size))
+        writes = "while :; do /busybox dd if=/dev/urandom of=/data/table count=1 conv=notrunc; /busybox sleep 0.2; done"
+        command = f"({writes}) 2>/dev/null & exec /busybox sh /reporter.sh"
+        spec["TaskTemplate"]["ContainerSpec"]["Command"] = ["/busybox", "sh", "-c", command]
+        world.owner.start(spec)
+        for _backup in range(2):
+            sent.clear()
+            assert world.backups.back_up() == {"db": SAVED}
+        print(f"{kind}: {size} MiB; sent {sum(sent) / MIB:.1f} MiB; paused {world.backups.of('db')[0]['paused_ms']} ms")
+        (copy,) = world.backups.drill("db", "node1")
+        assert sum(sent) < size * MIB / 20
+        assert subprocess.call(["cmp", "--ignore-initial=512", copy / "table", disk / "table"]) == 0
+
+
+@pytest.mark.full
+def test_no_pause_begins_that_cannot_suffice(alone, monkeypatch):
+    (alone.folder("node1", "rows") / "table").write_bytes(os.urandom(MIB))
+    change_the_nodes_program(monkeypatch, "\nfastest_reading = lambda: 1\nsys.modules[Scan.__module__].TICK = 3600\n")
+    problem = alone.backups.back_up()["db"]["problem"]
+    assert problem["code"] == "pause_too_short" and "--max-pause" in problem["hint"] and not alone.count_pauses()
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("release", ["bookworm", "trixie"])
+def test_a_bucket_gets_only_changes_and_survives_its_faults(alone, tmp_path, monkeypatch, release):
+    unpack_packages(release, tmp_path / release, "restic")
+    monkeypatch.setenv("PATH", f"{tmp_path / release}/usr/bin:{os.environ['PATH']}")
+    backups, top = alone.backups, alone.folder("node1", "rows")
+    with s3_double.Server(tmp_path) as server:
+        keys = {"access_key": s3_double.ACCESS_KEY, "secret_key": s3_double.SECRET_KEY}
+        backups.settings.update(keys, url=server.url, ca=server.ca_file.read_text())
+        fill(top)
+        assert backups.back_up() == {"db": SAVED}
+        stored, pauses = sum(map(len, server.objects.values())), alone.count_pauses()
+        for methods in (["PUT"], ["GET", "HEAD"]):
+            server.refuses = dict.fromkeys(methods, "AccessDenied")
+            with pytest.raises(draft.Failure, match="volumes-0a cannot be used"):
+                backups.back_up()
+        server.refuses = {}
+        overwrite(top / "table", 17 * MIB, b"changed")
+        assert alone.count_pauses() == pauses and backups.back_up() == {"db": SAVED} and len(backups.of("db")) == 2
+        assert sum(map(len, server.objects.values())) - stored < 1.3 * MIB
+        assert content_of(backups.drill("db", "node1")[0]) == content_of(top)
+        del server.objects["cluster/volumes-0a/config"]
+        assert backups.back_up() == {"db": SAVED} and "has lost its config" in backups.notices[0]["message"]
+        server.shutdown()
