@@ -1,5 +1,7 @@
 #include "base/strings.h"
 
+#include <utf8proc.h>
+
 #include <algorithm>
 
 #include "base/controls.h"
@@ -59,22 +61,11 @@ namespace {
 
 // Length of the valid UTF-8 character at the start of `s`, 0 if there is none.
 size_t utf8_length(std::string_view s) {
-  const auto byte = [&](size_t i) { return static_cast<unsigned char>(s[i]); };
-  const unsigned char c = byte(0);
-  if (c < 0x80) return 1;
-  const size_t n = c >= 0xf0 && c < 0xf5   ? 4
-                   : c >= 0xe0 && c < 0xf0 ? 3
-                   : c >= 0xc2 && c < 0xe0 ? 2
-                                           : 0;
-  if (n == 0 || s.size() < n) return 0;
-  for (size_t i = 1; i < n; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return 0;
-  }
-  if (c == 0xe0 && byte(1) < 0xa0) return 0;
-  if (c == 0xed && byte(1) > 0x9f) return 0;
-  if (c == 0xf0 && byte(1) < 0x90) return 0;
-  if (c == 0xf4 && byte(1) > 0x8f) return 0;
-  return n;
+  if (static_cast<unsigned char>(s[0]) < 0x80) return 1;
+  utf8proc_int32_t character = 0;
+  const auto length = utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(s.data()),
+                                       std::ssize(s), &character);
+  return length > 0 ? static_cast<size_t>(length) : 0;
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <iconv.h>
 
-#include <array>
 #include <cstdint>
 #include <optional>
 
@@ -14,30 +13,16 @@ namespace {
 
 using namespace std::string_view_literals;
 
-struct TextEncoding {
-  std::string_view mark;
-  const char* iconv_name;
-  std::string_view name;
-};
+constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
 
-// The mark of UTF-32LE begins like that of UTF-16LE, so it comes first.
-constexpr std::array kMarkedEncodings{
-    TextEncoding{"\xff\xfe\0\0"sv, "UTF-32LE", "UTF-32"},
-    TextEncoding{"\0\0\xfe\xff"sv, "UTF-32BE", "UTF-32"},
-    TextEncoding{"\xff\xfe", "UTF-16LE", "UTF-16"},
-    TextEncoding{"\xfe\xff", "UTF-16BE", "UTF-16"},
-    TextEncoding{"\xef\xbb\xbf", "UTF-8", "UTF-8"},
-};
-
-TextEncoding encoding_of(std::string_view bytes) {
-  for (const TextEncoding& encoding : kMarkedEncodings) {
-    if (bytes.starts_with(encoding.mark)) return encoding;
-  }
+// Returns the name by which iconv knows it. For UTF-16 and UTF-32, iconv reads the mark itself.
+const char* encoding_of(std::string_view bytes) {
+  if (bytes.starts_with("\xff\xfe\0\0"sv) || bytes.starts_with("\0\0\xfe\xff"sv)) return "UTF-32";
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) return "UTF-16";
   // Without a mark, UTF-16 shows by the zero in its first ASCII character.
   if (bytes.size() >= 2 && (bytes[0] == 0) != (bytes[1] == 0))
-    return {"", bytes[0] == 0 ? "UTF-16BE" : "UTF-16LE", "UTF-16"};
-  if (valid_utf8(bytes)) return {"", "UTF-8", "UTF-8"};
-  return {"", "WINDOWS-1252", "Windows-1252"};
+    return bytes[0] == 0 ? "UTF-16BE" : "UTF-16LE";
+  return bytes.starts_with(kUtf8Mark) || valid_utf8(bytes) ? "UTF-8" : "Windows-1252";
 }
 
 std::optional<std::string> to_utf8(std::string bytes, const char* from) {
@@ -67,22 +52,23 @@ std::string with_line_feeds(std::string_view text) {
 }  // namespace
 
 Result<DecodedText> decode_text(std::string_view bytes, std::string_view file_name) {
-  const TextEncoding encoding = encoding_of(bytes);
-  const auto text = to_utf8(std::string(bytes.substr(encoding.mark.size())), encoding.iconv_name);
+  const char* encoding = encoding_of(bytes);
+  if (bytes.starts_with(kUtf8Mark)) bytes.remove_prefix(kUtf8Mark.size());
+  const auto text = to_utf8(std::string(bytes), encoding);
   if (!text || text->find('\0') != std::string::npos || !valid_utf8(*text)) {
     return fail(Code::kInvalid, "not_text",
                 fmt::format("{} is not a text file", one_line(file_name)),
                 "save it as plain text or CSV, in UTF-8");
   }
-  return DecodedText{with_line_feeds(*text), encoding.name};
+  return DecodedText{with_line_feeds(*text), encoding};
 }
 
 Result<std::string> decode_settings(std::string_view bytes, std::string_view file_name) {
-  const TextEncoding encoding = encoding_of(bytes);
+  const char* encoding = encoding_of(bytes);
   const auto has = [bytes](char c) { return bytes.find(c) != std::string_view::npos; };
-  if (encoding.name == "UTF-8" && encoding.mark.empty() && !has('\r') && !has('\0'))
+  if (encoding == "UTF-8"sv && !bytes.starts_with(kUtf8Mark) && !has('\r') && !has('\0'))
     return std::string(bytes);
-  if (encoding.name != "Windows-1252" || has('\0'))
+  if (encoding != "Windows-1252"sv || has('\0'))
     return decode_text(bytes, file_name).map([](DecodedText&& got) { return std::move(got.text); });
   std::vector<std::string> lines = split(with_line_feeds(bytes), '\n');
   for (size_t i = 0; i < lines.size(); ++i) {
@@ -93,7 +79,7 @@ Result<std::string> decode_settings(std::string_view bytes, std::string_view fil
                   fmt::format("{}:{}: the line is not in UTF-8", one_line(file_name), i + 1),
                   "save the file as UTF-8; it seems to be in Latin-1");
     }
-    lines[i] = to_utf8(lines[i], encoding.iconv_name).value_or("#");
+    lines[i] = to_utf8(lines[i], encoding).value_or("#");
   }
   return join(lines, "\n");
 }

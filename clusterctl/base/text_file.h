@@ -11,7 +11,7 @@ namespace clusterctl {
 
 struct DecodedText {
   std::string text;           // valid UTF-8 without a byte-order mark; lines end with \n
-  std::string_view encoding;  // "UTF-8", "UTF-16", "UTF-32" or "Windows-1252"
+  std::string_view encoding;  // such as "UTF-8", "UTF-16" or "Windows-1252"
 };
 
 // Bytes that are no Unicode are taken for Windows-1252, which includes Latin-1. Fails with kInvalid

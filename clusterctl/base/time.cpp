@@ -1,8 +1,9 @@
 #include "base/time.h"
 
+#include <cctz/time_zone.h>
 #include <fmt/format.h>
 
-#include <charconv>
+#include <algorithm>
 
 #include "base/duration.h"
 #include "base/strings.h"
@@ -10,65 +11,27 @@
 namespace clusterctl {
 namespace {
 
-// Reads exactly `digits` decimal digits at `pos`, then the separator `sep` (0 for none).
-bool take(std::string_view s, size_t& pos, size_t digits, char sep, int& out) {
-  if (pos + digits > s.size()) return false;
-  auto [end, ec] = std::from_chars(s.data() + pos, s.data() + pos + digits, out);
-  if (ec != std::errc() || end != s.data() + pos + digits || s[pos] == '-') return false;
-  pos += digits;
-  if (sep == 0) return true;
-  if (pos >= s.size() || s[pos] != sep) return false;
-  ++pos;
-  return true;
-}
-
-// Reads the UTC offset ("Z" or "+01:00"), which must end the text.
-bool take_offset(std::string_view s, size_t pos, std::chrono::minutes& out) {
-  if (pos >= s.size()) return false;
-  const char sign = s[pos++];
-  if (sign == 'Z') return pos == s.size();
-  int h = 0, mi = 0;
-  if ((sign != '+' && sign != '-') || !take(s, pos, 2, ':', h) || !take(s, pos, 2, 0, mi) ||
-      pos != s.size() || h > 23 || mi > 59)
-    return false;
-  out = std::chrono::hours{h} + std::chrono::minutes{mi};
-  if (sign == '-') out = -out;
-  return true;
+// cctz also takes blanks, short numbers, leap seconds and words such as "infinite-future".
+bool has_form_of_rfc3339(std::string_view text) {
+  constexpr std::string_view kStart = "0000-00-00T00:00:00";
+  std::string form(text);
+  std::ranges::replace_if(form, [](char c) { return c >= '0' && c <= '9'; }, '0');
+  return form.starts_with(kStart) && text.substr(kStart.size() - 2, 2) != "60" &&
+         (form.ends_with("0Z") || form.ends_with("0+00:00") || form.ends_with("0-00:00"));
 }
 
 }  // namespace
 
 std::string format_time(Time t) {
-  using namespace std::chrono;
-  const auto day = floor<days>(t);
-  const year_month_day ymd{day};
-  const hh_mm_ss hms{t - day};
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(ymd.year()),
-                     static_cast<unsigned>(ymd.month()), static_cast<unsigned>(ymd.day()),
-                     hms.hours().count(), hms.minutes().count(), hms.seconds().count(),
-                     hms.subseconds().count());
+  return cctz::format("%E4Y-%m-%dT%H:%M:%E3SZ", t, cctz::utc_time_zone());
 }
 
 Result<Time> parse_time(std::string_view s) {
   using namespace std::chrono;
-  int y = 0, mo = 0, d = 0, h = 0, mi = 0, sec = 0, ms = 0;
-  size_t pos = 0;
-  bool ok = take(s, pos, 4, '-', y) && take(s, pos, 2, '-', mo) && take(s, pos, 2, 'T', d) &&
-            take(s, pos, 2, ':', h) && take(s, pos, 2, ':', mi) && take(s, pos, 2, 0, sec);
-  if (ok && pos < s.size() && s[pos] == '.') {
-    ++pos;
-    int scale = 100;
-    size_t start = pos;
-    for (; pos < s.size() && s[pos] >= '0' && s[pos] <= '9'; ++pos, scale /= 10)
-      ms += (s[pos] - '0') * scale;
-    ok = pos > start;
-  }
-  const year_month_day ymd{year{y}, month{static_cast<unsigned>(mo)},
-                           day{static_cast<unsigned>(d)}};
-  minutes ahead{0};
-  ok = ok && take_offset(s, pos, ahead) && ymd.ok() && h < 24 && mi < 60 && sec < 60;
-  const Time time =
-      sys_days{ymd} + hours{h} + minutes{mi} + seconds{sec} + milliseconds{ms} - ahead;
+  Time time;
+  const bool ok =
+      has_form_of_rfc3339(s) && s.find('\0') == std::string_view::npos &&
+      cctz::parse("%E4Y-%m-%dT%H:%M:%E*S%Ez", std::string(s), cctz::utc_time_zone(), &time);
   // An offset must not lead to a year that format_time() cannot write with four digits.
   if (ok && time >= sys_days{year{0} / 1 / 1} && time < sys_days{year{10000} / 1 / 1}) return time;
   return fail(Code::kInvalid, "bad_time",

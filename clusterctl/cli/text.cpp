@@ -1,6 +1,7 @@
 #include "cli/text.h"
 
 #include <fmt/format.h>
+#include <utf8proc.h>
 
 #include <algorithm>
 
@@ -10,44 +11,19 @@
 namespace clusterctl::cli {
 namespace {
 
-struct Range {
-  char32_t first, last;
-};
-constexpr Range kZero[] = {{0x300, 0x36f},   {0x483, 0x489},    {0x591, 0x5bd},   {0x610, 0x61a},
-                           {0x64b, 0x65f},   {0x6d6, 0x6dc},    {0x93c, 0x93c},   {0x941, 0x948},
-                           {0x94d, 0x94d},   {0xe31, 0xe31},    {0xe34, 0xe3a},   {0xe47, 0xe4e},
-                           {0x1ab0, 0x1aff}, {0x1dc0, 0x1dff},  {0x200b, 0x200f}, {0x202a, 0x202e},
-                           {0x2060, 0x2064}, {0x20d0, 0x20ff},  {0xfe00, 0xfe0f}, {0xfe20, 0xfe2f},
-                           {0xfeff, 0xfeff}, {0xe0100, 0xe01ef}};
-constexpr Range kWide[] = {
-    {0x1100, 0x115f},   {0x2e80, 0x303e},   {0x3041, 0x33ff},   {0x3400, 0x4dbf},
-    {0x4e00, 0x9fff},   {0xa000, 0xa4cf},   {0xa960, 0xa97f},   {0xac00, 0xd7a3},
-    {0xf900, 0xfaff},   {0xfe30, 0xfe6f},   {0xff00, 0xff60},   {0xffe0, 0xffe6},
-    {0x1f300, 0x1f64f}, {0x1f680, 0x1f6ff}, {0x1f900, 0x1f9ff}, {0x20000, 0x3fffd}};
+constexpr char32_t kReplacement = 0xfffd;
 
-template <size_t N>
-bool in(const Range (&ranges)[N], char32_t c) {
-  return std::any_of(std::begin(ranges), std::end(ranges),
-                     [c](const Range& r) { return c >= r.first && c <= r.last; });
-}
-
-// Consumes one UTF-8 character. A stray byte counts as one character.
+// Consumes one UTF-8 character, or a stray byte, for which it returns U+FFFD.
 char32_t take(std::string_view& rest) {
-  const auto c = static_cast<unsigned char>(rest[0]);
-  const size_t n = c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : c >= 0xc0 ? 2 : 1;
-  if (n == 1 || rest.size() < n) {
-    rest.remove_prefix(1);
-    return c;
-  }
-  char32_t out = c & (0xff >> (n + 1));
-  for (size_t i = 1; i < n; ++i) out = out << 6 | (static_cast<unsigned char>(rest[i]) & 0x3f);
-  rest.remove_prefix(n);
-  return out;
+  utf8proc_int32_t character = 0;
+  const auto length = utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(rest.data()),
+                                       std::ssize(rest), &character);
+  rest.remove_prefix(length > 0 ? static_cast<size_t>(length) : 1);
+  return length > 0 ? static_cast<char32_t>(character) : kReplacement;
 }
 
 int width_of(char32_t c) {
-  if (c < kZero[0].first) return 1;
-  return in(kZero, c) ? 0 : in(kWide, c) ? 2 : 1;
+  return c < 0x80 ? 1 : utf8proc_charwidth(static_cast<utf8proc_int32_t>(c));
 }
 
 // Bidirectional overrides could make a line read differently from what it says.
@@ -58,12 +34,6 @@ bool harmful(char32_t c) {
 }
 
 std::string sanitize(std::string_view text, bool keep_lines) {
-  std::string valid;
-  if (!valid_utf8(text)) {
-    const Json repaired = Json::parse(dump_json(Json(std::string(text))), nullptr, false);
-    valid = repaired.is_string() ? repaired.get<std::string>() : std::string();
-    text = valid;
-  }
   std::string out;
   while (!text.empty()) {
     const std::string_view before = text;
@@ -72,6 +42,8 @@ std::string sanitize(std::string_view text, bool keep_lines) {
       out += static_cast<char>(c);
     } else if (harmful(c)) {
       out += ' ';
+    } else if (c == kReplacement) {
+      out += "\ufffd";
     } else {
       out += before.substr(0, before.size() - text.size());
     }

@@ -2,7 +2,6 @@
 
 import email.utils
 import gzip
-import re
 
 from harness import TOP
 
@@ -13,26 +12,12 @@ POLICY = (
 )
 
 
-def without_comments(script):
-    script = re.sub(r"(?m)^ *(//.*|\* [^*\n]*)?|/\*\*[^*\n]*\*/ ?|(?<=[;,{]) // .*", "", script)
-    return re.sub(r"/\*\*(\n+)\*/", r"\1", script)
-
-
-def without_spaces(style):
-    style = re.sub(r"(?m)^ *(/\*[^*\n]*\*/)?", "", style)
-    return re.sub(r" ?([{};,])\n+", r"\1", re.sub(r"(?m)^([a-z-]+:) ", r"\1", style))
-
-
 def page_files():
-    yield "/", "text/html", re.sub(r"(?m)^ *(<!--.*-->)?", "", (WEB / "index.html").read_text())
-    yield "/style.css", "text/css", "".join(
-        without_spaces(path.read_text()) for path in sorted(WEB.glob("css/**/*.css"), key=str)
-    )
+    yield "/", "text/html", (WEB / "index.html").read_text()
+    yield "/style.css", "text/css", "".join(path.read_text() for path in sorted(WEB.glob("css/**/*.css"), key=str))
     for pattern, kind in (("icon.svg", "image/svg+xml"), ("js/**/*.js", "text/javascript")):
         for path in WEB.glob(pattern):
-            yield f"/{path.relative_to(WEB)}", kind, (
-                without_comments(path.read_text()) if path.suffix == ".js" else path.read_text()
-            )
+            yield f"/{path.relative_to(WEB)}", kind, path.read_text()
 
 
 def test_every_file_is_served_without_a_token(daemon):

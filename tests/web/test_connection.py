@@ -161,4 +161,4 @@ def test_all_modules_are_preloaded_and_fit_the_budget(empty):
     }
     heads = [empty.ask("HEAD", "/" + name, headers={"Accept-Encoding": "gzip"}) for name in ["", *files]]
     assert {head.status for head in heads} == {200}
-    assert sum(int(head.headers["Content-Length"]) for head in heads) <= 150000
+    assert sum(int(head.headers["Content-Length"]) for head in heads) <= 200000

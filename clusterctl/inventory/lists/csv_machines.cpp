@@ -16,7 +16,6 @@
 #include "inventory/lists/csv_rows.h"
 #include "inventory/lists/csv_subheadings.h"
 #include "inventory/lists/csv_values.h"
-#include "inventory/lists/wiki_table.h"
 
 namespace clusterctl::inventory {
 namespace {
@@ -376,8 +375,7 @@ class CsvMachines {
 
 bool read_csv_machines(std::string_view text, bool named_csv, const SheetOptions& options,
                        ListedMachines& out) {
-  const auto wiki = rows_of_wiki_table(text);
-  if (auto header = find_csv_header(wiki ? std::string_view(*wiki) : text, named_csv, options)) {
+  if (auto header = find_csv_header(text, named_csv, options)) {
     CsvMachines(std::move(*header), options, out).read();
     return true;
   }

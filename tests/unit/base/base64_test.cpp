@@ -18,7 +18,8 @@ TEST(Base64, TheVectorsOfTheStandard) {
 }
 
 TEST(Base64, WhatIsNoneIsRefused) {
-  for (const char* text : {"Zm9v YmFy", "Zm9v\n", "Zm=9v", "Zm9-", "$(id)", "\xff"})
+  for (const char* text :
+       {"Zm9v YmFy", "Zm9v\n", "Zm=9v", "Zm9-", "Zm9v----", "    Zm9v", "$(id)", "\xff"})
     EXPECT_FALSE(base64_decode(text)) << text;
 }
 

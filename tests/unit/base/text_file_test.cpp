@@ -14,7 +14,7 @@ TEST(TextFile, EachEncodingGivesTheSameText) {
       {"m\xe4\r", "Windows-1252"},
       {"\xff\xfem\0\xe4\0\r\0\n\0"sv, "UTF-16"},
       {"\xfe\xff\0m\0\xe4\0\n"sv, "UTF-16"},
-      {"m\0\xe4\0\n\0"sv, "UTF-16"},
+      {"m\0\xe4\0\n\0"sv, "UTF-16LE"},
       {"\xff\xfe\0\0m\0\0\0\xe4\0\0\0\n\0\0\0"sv, "UTF-32"},
   };
   for (const auto& [bytes, encoding] : files) {

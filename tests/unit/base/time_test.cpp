@@ -67,6 +67,7 @@ TEST(Time, RefusesEverythingElse) {
                            " 2026-11-30T10:26:02Z",
                            "2026-11-30T-1:26:02Z",
                            "20261130T102602Z",
+                           "infinite-future",
                            "now"}) {
     EXPECT_FALSE(parse_time(text)) << text;
   }

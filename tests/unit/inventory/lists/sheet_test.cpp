@@ -1,4 +1,4 @@
-// Sheets as NetBox, other registers and wikis write them: the guesses, and the choice of rows.
+// Sheets as NetBox and other registers write them: the guesses, and the choice of rows.
 #include "inventory/machine_list_fixture.h"
 
 namespace clusterctl::inventory {
@@ -69,12 +69,9 @@ TEST_F(SheetTest, OtherRegistersAndLanguagesGiveNameAndAddress) {
   }
 }
 
-TEST_F(SheetTest, TheTablesOfWikisAndTerminalsAreRead) {
+TEST_F(SheetTest, TheTablesOfMarkdownAndTerminalsAreRead) {
   for (const char* text :
        {"name,ip\n----,--\nn1,192.0.2.1\n", "| name | ip |\n|:--|--:|\n| **n1** | `192.0.2.1` |\n",
-        "||name||ip||\n|n1|192.0.2.1|\n", "^ name ^ ip ^\n| n1 | 192.0.2.1 |\n",
-        "{| class=\"wikitable\"\n! name !! ip\n|-\n| [[n1]] || 192.0.2.1\n|}\n",
-        "{|\n! name\n! ip\n|-\n| n1\n| style=\"x\" | 192.0.2.1\n|}\n",
         "+----+----+\n| name | ip |\n+====+====+\n| n1 | 192.0.2.1 |\n+----+----+\n"}) {
     EXPECT_EQ(entries(text), Json::parse(R"([{"name":"n1","spec":{"addr":"192.0.2.1"}}])")) << text;
     EXPECT_EQ(notes_, "") << text;
