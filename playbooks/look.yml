@@ -1,6 +1,6 @@
 ---
 # A full look: the door `verify` of every service of the targets, with short waits and without the probes that leave a trace.
-# It never fails for a host. docs/look-contract.md describes it.
+# It never fails for a host. docs/dev/look-contract.md describes it.
 - name: Look
   hosts: clusterctl_targets
   strategy: linear

@@ -1,5 +1,5 @@
 ---
-# Converge: door `main` of every service of every target. See docs/run-contract.md.
+# Converge: door `main` of every service of every target. See docs/dev/run-contract.md.
 - name: Prepare
   hosts: clusterctl_targets
   strategy: linear

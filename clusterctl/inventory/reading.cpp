@@ -9,7 +9,6 @@
 #include "base/strings.h"
 #include "base/value_marks.h"
 #include "inventory/ansible_inventory.h"
-#include "inventory/changed_meanings.h"
 #include "inventory/host_groups.h"
 #include "inventory/host_spec.h"
 #include "inventory/secret_values.h"
@@ -67,7 +66,7 @@ class InventoryReading {
   Result<Inventory> read() {
     if (auto done = choose_sources(); !done) return fail(done.error());
     note_unread_variables(layout_, sources_, findings_);
-    Values values = values_of(sources_, Rules::kAnsible, findings_);
+    Values values = values_of(sources_, findings_);
     if (values.hosts.empty() && !findings_.refused()) return no_hosts();
     if (!findings_.refused()) finish_values(values);
     if (roles_.failure()) return fail(*roles_.failure());
@@ -82,9 +81,8 @@ class InventoryReading {
  private:
   Status choose_sources() {
     if (settings_.reader == ReaderChoice::kAnsible) return use_ansible(SyntaxJudge::kAnsible, "");
-    sources_ = read_sources(layout_, Rules::kAnsible, findings_);
+    sources_ = read_sources(layout_, findings_);
     if (findings_.refused()) return fail(findings_.refusal(layout_.given));
-    rules_matter_ = sources_.rules_matter;
     const std::string needed = sources_.for_ansible;
     if (settings_.reader == ReaderChoice::kOwn) {
       if (needed.empty()) return {};
@@ -123,24 +121,6 @@ class InventoryReading {
                 "10.0.0.1}}}; docs/inventories.md has the format");
   }
 
-  // Returns nothing for an inventory that earlier releases refused.
-  std::optional<Values> earlier_values() const {
-    Findings ignored;
-    const Sources own =
-        rules_matter_ ? read_sources(layout_, Rules::kEarlierReleases, ignored) : Sources();
-    const bool was_own =
-        rules_matter_ && own.for_ansible.empty() && own.hosts.size() == sources_.hosts.size() &&
-        (sources_.effective.empty() || std::ranges::none_of(own.left_out, &LeftOut::for_ansible));
-    Values out = values_of(was_own ? own : sources_, Rules::kEarlierReleases, ignored);
-    bool encrypted = false;
-    out.each([&encrypted](const HostValues*, const std::string&, const Json& value) {
-      encrypted = encrypted || holds_mark(value, kVaultMark);
-    });
-    if (ignored.refused() || encrypted) return std::nullopt;
-    remove_unsafe_marks(out);
-    return out;
-  }
-
   void finish_values(Values& values) {
     std::set<std::string> secret = sources_.encrypted_names;
     decrypt_values(values, ansible_, secret, findings_);
@@ -148,10 +128,6 @@ class InventoryReading {
     AnsibleRuns* evaluator = settings_.reader == ReaderChoice::kOwn ? nullptr : &ansible_;
     resolve_templates(sources_, values, roles_, evaluator, secret, findings_);
     remove_unsafe_marks(values);
-    if (const auto earlier = earlier_values()) {
-      for (const std::string& note : changed_meanings(*earlier, values, secret, roles_))
-        findings_.note(note);
-    }
     if (sources_.has_only_texts) {
       values.each([this](const HostValues*, const std::string& name, Json& value) {
         const RoleVariable* declared = roles_.find(name);
@@ -183,7 +159,6 @@ class InventoryReading {
   RoleVariables roles_;
   Findings findings_;
   Sources sources_;
-  bool rules_matter_ = false;  // as the own reader has found, even if Ansible then took over
 };
 
 }  // namespace

@@ -105,10 +105,6 @@ void mark_secrets(Values& values, const std::set<std::string>& secret, RoleVaria
     const RoleVariable* declared = roles.find(name);
     if (is_spec_variable(name) || name.starts_with("ansible_") || (declared && declared->planned)) {
       readable.insert(name);
-    } else if (roles.table().empty()) {
-      findings.refuse(Fault{"old_daemon",
-                            one_line(name) + " holds a secret, which this daemon would show",
-                            "upgrade the daemon", "", name});
     } else {
       value = Json{{kSecretMark, std::move(value)}};
     }

@@ -52,26 +52,15 @@ fs::path likely_inventory(const std::vector<fs::path>& entries) {
 // Adds the groups and hosts of one YAML or JSON document. It stops at the first fault.
 class GroupReader {
  public:
-  GroupReader(std::string file, Rules rules, Sources& out, Findings& findings)
-      : file_(std::move(file)), rules_(rules), out_(out), findings_(findings) {}
+  GroupReader(std::string file, Sources& out, Findings& findings)
+      : file_(std::move(file)), out_(out), findings_(findings) {}
 
+  // Of two values for the same host or group, the later one in the file wins.
   void read(const YamlDocument& document) {
-    for (const YamlKey* key : in_order(document.keys)) group(*key, document.value[key->name], 0);
+    for (const YamlKey& key : document.keys) group(key, document.value[key.name], 0);
   }
 
  private:
-  // The order decides between two values for the same host or group.
-  std::vector<const YamlKey*> in_order(const std::vector<YamlKey>& keys,
-                                       bool descending = false) const {
-    std::vector<const YamlKey*> out;
-    for (const YamlKey& key : keys) out.push_back(&key);
-    if (rules_ == Rules::kEarlierReleases) {
-      std::ranges::sort(out, {}, &YamlKey::name);
-      if (descending) std::ranges::reverse(out);
-    }
-    return out;
-  }
-
   std::string at(const YamlKey& key, std::string_view text) const {
     return fmt::format("{}:{}: {}", file_, key.line, text);
   }
@@ -93,41 +82,40 @@ class GroupReader {
                     "each key at the top of an inventory names a group (docs/inventories.md)");
     }
     out_.group(key.name);
-    for (const YamlKey* part : in_order(key.keys, true)) {
-      const Json& content = body[part->name];
-      if (!contains(group_parts(), part->name)) {
-        const std::string near = nearest(part->name, group_parts());
-        refuse(*part, "unknown_key",
-               fmt::format("{} does not know {}", what, shown_name(part->name)),
+    for (const YamlKey& part : key.keys) {
+      const Json& content = body[part.name];
+      if (!contains(group_parts(), part.name)) {
+        const std::string near = nearest(part.name, group_parts());
+        refuse(part, "unknown_key", fmt::format("{} does not know {}", what, shown_name(part.name)),
                near.empty() ? "indent it below hosts, vars or children"
                             : fmt::format("did you mean \"{}\"?", near));
       } else if (content.is_string() && content.get<std::string>().find(' ') == std::string::npos) {
-        leave_to_ansible(*part, fmt::format("\"{}\" is a single name", part->name));
+        leave_to_ansible(part, fmt::format("\"{}\" is a single name", part.name));
       } else if (!content.is_null() && !content.is_object()) {
-        refuse(*part, "wrong_type", fmt::format("\"{}\" of {} must be a mapping", part->name, what),
+        refuse(part, "wrong_type", fmt::format("\"{}\" of {} must be a mapping", part.name, what),
                "put each name on a line of its own, with a colon and without a dash");
       } else {
-        group_part(key.name, *part, content, depth);
+        group_part(key.name, part, content, depth);
       }
     }
   }
 
   void group_part(const std::string& name, const YamlKey& part, const Json& content, int depth) {
     Group& into = out_.group(name);
-    for (const YamlKey* key : in_order(part.keys)) {
+    for (const YamlKey& key : part.keys) {
       if (refused_) return;
-      const Json& value = content[key->name];
+      const Json& value = content[key.name];
       if (part.name == "hosts") {
-        hosts(into, *key, value);
+        hosts(into, key, value);
       } else if (part.name == "children") {
-        group(*key, value, depth + 1);
-        into.children.push_back(key->name);
-      } else if (key->name != kGroupPriority) {
-        set(into.vars, key->name, value);
+        group(key, value, depth + 1);
+        into.children.push_back(key.name);
+      } else if (key.name != kGroupPriority) {
+        into.vars[key.name] = value;
       } else if (value.is_number_integer()) {
         into.priority = value.get<int64_t>();
       } else {
-        leave_to_ansible(*key, "the priority is not a whole number");
+        leave_to_ansible(key, "the priority is not a whole number");
       }
     }
   }
@@ -151,17 +139,11 @@ class GroupReader {
                       fmt::format("the inventory has more than {} hosts", kMaxInventoryHosts));
       }
       into.hosts.push_back(name);
-      for (const auto& [variable, value] : vars.items()) set(host.vars, variable, value);
+      for (const auto& [variable, value] : vars.items()) host.vars[variable] = value;
     }
   }
 
-  void set(Json& vars, const std::string& name, const Json& value) {
-    if (vars.contains(name) && vars[name] != value) out_.rules_matter = true;
-    vars[name] = value;
-  }
-
   std::string file_;
-  Rules rules_;
   Sources& out_;
   Findings& findings_;
   bool refused_ = false;
@@ -169,8 +151,7 @@ class GroupReader {
 
 class SourceReader {
  public:
-  SourceReader(Rules rules, Sources& out, Findings& findings)
-      : rules_(rules), out_(out), findings_(findings) {}
+  SourceReader(Sources& out, Findings& findings) : out_(out), findings_(findings) {}
 
   void read_folder(const fs::path& folder) {
     const std::vector<fs::path> entries = inventory_entries(folder, out_.left_out, findings_);
@@ -213,7 +194,7 @@ class SourceReader {
     } else if (is_saved_listing(value)) {
       read_listing(value);
     } else {
-      GroupReader(shown, rules_, out_, findings_).read(*document);
+      GroupReader(shown, out_, findings_).read(*document);
     }
     return is_playbook(value) ? Content::kPlaybook : Content::kOther;
   }
@@ -248,7 +229,6 @@ class SourceReader {
     if (out_.for_ansible.empty()) out_.for_ansible = why;
   }
 
-  Rules rules_;
   Sources& out_;
   Findings& findings_;
 };
@@ -302,9 +282,9 @@ void add_listing(const Json& listing, Sources& sources) {
   }
 }
 
-Sources read_sources(const Layout& layout, Rules rules, Findings& findings) {
+Sources read_sources(const Layout& layout, Findings& findings) {
   Sources out;
-  SourceReader reader(rules, out, findings);
+  SourceReader reader(out, findings);
   std::error_code ec;
   if (fs::is_directory(layout.inventory, ec)) {
     reader.read_folder(layout.inventory);
@@ -318,7 +298,7 @@ Sources read_sources(const Layout& layout, Rules rules, Findings& findings) {
         "{} names a host and a group: Ansible would give the host's variables to the whole group",
         shown_name(name)));
   }
-  read_variable_folders(layout, rules, out, findings);
+  read_variable_folders(layout, out, findings);
   return out;
 }
 

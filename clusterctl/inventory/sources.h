@@ -17,10 +17,6 @@ namespace clusterctl::inventory {
 
 inline constexpr const char* kGroupPriority = "ansible_group_priority";
 
-// Earlier releases read some inventories otherwise than Ansible. Their rules serve only to tell the
-// operator what has changed (changed_meanings.h).
-enum class Rules { kAnsible, kEarlierReleases };
-
 struct Group {
   Json vars;                      // from the inventory files
   std::array<Json, 2> file_vars;  // from group_vars/ in each of the layout's variable roots
@@ -40,7 +36,6 @@ struct Sources {
   std::map<std::string, Host> hosts;
   std::vector<LeftOut> left_out;
   std::string for_ansible;      // why the own reader could not finish, or ""
-  bool rules_matter = false;    // Rules::kEarlierReleases may give other values
   bool has_only_texts = false;  // a file is INI, where "false" is a text
 
   // Each host's variables as Ansible computed them, if it was run. They take precedence.
@@ -49,13 +44,13 @@ struct Sources {
 };
 
 // Reads the forms that need no Ansible: YAML and JSON with plain groups and numeric ranges.
-Sources read_sources(const Layout& layout, Rules rules, Findings& findings);
+Sources read_sources(const Layout& layout, Findings& findings);
 
 // Adds what `ansible-inventory --list` has printed, with or without --export.
 void add_listing(const Json& listing, Sources& sources);
 
 // Reads group_vars/ and host_vars/ for the groups and hosts that `sources` has.
-void read_variable_folders(const Layout& layout, Rules rules, Sources& sources, Findings& findings);
+void read_variable_folders(const Layout& layout, Sources& sources, Findings& findings);
 // Adds notes about the files in these folders that Ansible does not read.
 void note_unread_variables(const Layout& layout, const Sources& sources, Findings& findings);
 

@@ -79,15 +79,12 @@ class GroupGraph {
   std::map<std::string, std::set<std::string>> parents_;
 };
 
-std::map<std::string, std::set<std::string>> direct_groups(const Sources& sources, Rules rules) {
+std::map<std::string, std::set<std::string>> direct_groups(const Sources& sources) {
   std::map<std::string, std::set<std::string>> out;
   for (const auto& [name, group] : sources.groups) {
-    const bool counts =
-        name != "ungrouped" || (rules == Rules::kEarlierReleases && sources.effective.empty());
-    if (name == "all" || !counts) continue;
+    if (name == "all" || name == "ungrouped") continue;
     for (const std::string& host : group.hosts) out[host].insert(name);
   }
-  if (rules == Rules::kEarlierReleases) return out;
   for (const auto& [name, host] : sources.hosts) {
     if (!out.contains(name)) out[name] = {"ungrouped"};
   }
@@ -149,12 +146,12 @@ const Json* Values::find(const HostValues* host, const std::string& name) const 
   return it == globals.end() ? nullptr : &*it;
 }
 
-Values values_of(const Sources& sources, Rules rules, Findings& findings) {
+Values values_of(const Sources& sources, Findings& findings) {
   Values out;
   overlay(out.globals, sources.groups.at("all").vars);
   for (const Json& vars : sources.groups.at("all").file_vars) overlay(out.globals, vars);
   const GroupGraph graph(sources, findings);
-  auto direct = direct_groups(sources, rules);
+  auto direct = direct_groups(sources);
   std::map<std::set<std::string>, Inheritance> known;
   size_t bytes = 0;
   for (const auto& [name, host] : sources.hosts) {

@@ -34,7 +34,7 @@ struct Values {
 };
 
 // Leaves out localhost, which is no node.
-Values values_of(const Sources& sources, Rules rules, Findings& findings);
+Values values_of(const Sources& sources, Findings& findings);
 
 // Returns Ansible's variable `groups`: the hosts of each group and of those below it, in order.
 std::map<std::string, std::vector<std::string>> members_of_groups(const Sources& sources,

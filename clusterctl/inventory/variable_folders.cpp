@@ -68,20 +68,15 @@ void note_unread_entries(const fs::path& root, const char* kind, const Sources& 
 
 }  // namespace
 
-void read_variable_folders(const Layout& layout, Rules rules, Sources& sources,
-                           Findings& findings) {
+void read_variable_folders(const Layout& layout, Sources& sources, Findings& findings) {
   for (const char* kind : kVariableFolders) {
-    std::vector<size_t> roots = roots_with(layout, kind);
-    if (roots.size() > 1) sources.rules_matter = true;
-    if (roots.size() > 1 && rules == Rules::kEarlierReleases) roots.pop_back();
-    for (const size_t root : roots) {
-      for (auto& [name, entries] : variable_entries(layout.variable_roots[root] / kind, findings)) {
+    for (const size_t root : roots_with(layout, kind)) {
+      for (const auto& [name, entries] :
+           variable_entries(layout.variable_roots[root] / kind, findings)) {
         if (!has_owner(sources, kind, name)) continue;
-        if (entries.size() > 1) sources.rules_matter = true;
-        rules == Rules::kAnsible ? entries.resize(1) : std::sort(entries.begin(), entries.end());
         Json& into = std::string_view(kind) == "group_vars" ? sources.group(name).file_vars[root]
                                                             : sources.hosts[name].file_vars;
-        for (const fs::path& entry : entries) read_variable_entry(entry, into, sources, findings);
+        read_variable_entry(entries.front(), into, sources, findings);
       }
     }
   }

@@ -1,5 +1,5 @@
-"""The first line of a quick look (docs/look-contract.md). It imports the other files from memory and writes nothing to
-disk.
+"""The first line of a quick look (docs/dev/look-contract.md). It imports the other files from memory and writes
+nothing to disk.
 
 This file has to be ASCII, because Python reads it in whatever encoding the login has.
 """
@@ -39,9 +39,8 @@ class Importer:
         """Leaves the creation to Python."""
 
     def exec_module(self, module: Any) -> None:
-        exec(
-            compile(self.files.get(module.__name__, ""), module.__name__, "exec"), module.__dict__
-        )  # pylint: disable=exec-used
+        code = compile(self.files.get(module.__name__, ""), module.__name__, "exec")
+        exec(code, module.__dict__)  # pylint: disable=exec-used
 
 
 def decoded(line: str) -> Dict[str, Any]:

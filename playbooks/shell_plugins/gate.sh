@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # gate.sh MODE TERM HOLDER CONTROLLER ASKED COMMAND...
-# Runs the command unless the node serves another controller. See "The gate" in docs/run-contract.md.
+# Runs the command unless the node serves another controller. See "The gate" in docs/dev/run-contract.md.
 # It travels as one line in each command, so it has no single quotes and no comments after code.
 mode=$1 term=$2 holder=$3 controller=$4 asked=$5
 shift 5

@@ -135,7 +135,6 @@ def test_ansible_evaluates_the_templates_for_which_the_inventory_suffices(daemon
     }
     assert found["m2"]["rack"] == "R1" and "rack" not in found["m1"]
     assert "ansible_facts is known only on the node" in notes and "it uses lookup" in notes
-    assert 'rack is now "NONE"; earlier releases read "{{ place.rack' in notes
     folder(
         tmp_path, {"hosts.yml": "g:\n  hosts:\n    w1: {control_interface: '{{ ansible_default_ipv4.interface }}'}\n"}
     )
@@ -249,11 +248,7 @@ def test_extra_variables_are_read_as_in_ansible(daemon, tmp_path):
     text = "base_set_host_name: no\nmode: 0644\nregistry_password: 0777\nsame: x\n"
     folder(tmp_path, {"a.yml": text, "plain": text.encode("utf-16"), "tabs.YML": "a:\n\tb: 1\n"})
     done = daemon.cli("global", "set", "-e", f"@{tmp_path}/a.yml")
-    assert done.returncode == 0 and 'mode is now 420; earlier releases read "0644"' in done.stderr, done.stderr
-    assert "the secret registry_password now has another value" in done.stderr and "0777" not in done.stderr.replace(
-        str(tmp_path), ""
-    )
-    assert "same is" not in done.stderr
+    assert done.returncode == 0 and daemon.get("/v1/globals").ok()["vars"]["mode"] == 0o644, done.stderr
 
     done = daemon.cli(
         "global",

@@ -16,7 +16,6 @@ import pytest
 import product
 
 pytestmark = pytest.mark.full
-FIRST_RELEASE = "e7b4827"
 KEYS = [
     "/etc/clusterctl/id_ed25519",
     "/etc/clusterctl/id_ed25519.pub",
@@ -223,38 +222,3 @@ def test_a_purge_on_a_terminal_asks(m):
         "node3", f"DEBIAN_FRONTEND=teletype timeout 120 python3 -c {shlex.quote(answers)}"
     )
     assert m.on_disk("node3") == []
-
-
-def test_the_first_release_installed_by_hand_is_taken_over(m):
-    if m.release != "bookworm":
-        pytest.skip("does not apply: the first release compiles on Debian 12 only")
-    m.on("node1", "apt-get install -y --no-install-recommends libcpp-httplib-dev")
-    m.on(
-        "node1",
-        (
-            f"git clone -q /srv/clusterctl.git old; cd old; git checkout -q {FIRST_RELEASE}; cmake --preset release"
-            " -DCLUSTERCTL_TESTS=OFF -DCMAKE_BUILD_TYPE=None; cmake --build build --target clusterctl -j 2; install -m"
-            " 755 build/bin/clusterctl /usr/bin/; mkdir /usr/share/clusterctl; cp -r playbooks roles ansible.cfg"
-            " /usr/share/clusterctl/"
-        ),
-    )
-    m.on("node1", "clusterctl cluster init --node node1 --host-group service-master")
-    m.lab.run("pause", "node3")
-    m.on(
-        "node1",
-        (
-            f"clusterctl node add silent --addr {m.lab.address('node3')} --host-group service-worker; clusterctl node"
-            " accept silent"
-        ),
-    )
-    job = m.begin_job("node1", "check silent", "check")
-    assert "install again when" in m.on("node1", "dpkg -i second.deb", code=1)
-    m.lab.run("unpause", "node3")
-    m.on("node1", f"diff -r -x __pycache__ old/roles /usr/share/clusterctl/roles; clusterctl job wait {job} || true")
-    assert "/var/backups/clusterctl-by-hand" in m.on("node1", "apt-get install -y ./second.deb")
-    assert m.on("node1", "systemctl is-enabled clusterctl") == "enabled"
-    assert m.on("node1", "systemctl show -P FragmentPath clusterctl") == "/lib/systemd/system/clusterctl.service"
-    assert (
-        m.on("node1", "readlink /proc/$(systemctl show -P MainPID clusterctl)/exe") == "/usr/bin/clusterctl"
-    ), "the new program runs"
-    assert list(m.lifecycles("node1")) == ["node1", "silent"] and job in m.on("node1", "clusterctl job ls -q")

@@ -137,7 +137,7 @@ class Lab(object):
         return "manager" if self.group_of(node) == "service-master" else "worker"
 
     def inventory(self, targets, peers=(), initiator=None, node_vars=None, **variables):
-        """docs/run-contract.md, section 2."""
+        """docs/dev/run-contract.md, section 2."""
         hosts = {}
         managers = variables.pop("clusterctl_managers", None)
         if managers is None:

@@ -126,8 +126,7 @@ def pages_named_in(text):
 
 
 def test_the_two_indexes_name_each_page():
-    pointers = {"run-contract.md", "look-contract.md"}  # Released messages and roles name these paths, which now lead to docs/dev/.
-    assert pages_named_in((TOP / "docs/README.md").read_text()) - {"dev/README.md"} == {path.name for path in TOP.glob("docs/*.md")} - pointers - {"README.md"}
+    assert pages_named_in((TOP / "docs/README.md").read_text()) - {"dev/README.md"} == {path.name for path in TOP.glob("docs/*.md")} - {"README.md"}
     folder = TOP / "docs/dev"
     assert pages_named_in((folder / "README.md").read_text()) == {str(path.relative_to(folder)) for path in folder.rglob("*.md")} - {"README.md"}
 

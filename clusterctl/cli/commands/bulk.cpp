@@ -131,11 +131,8 @@ Result<NodeSearch> search_nodes(Session& session, const std::vector<std::string>
   const auto fits_list = [](const std::string& name) {
     return !trim(name).empty() && name.find(',') == std::string::npos;
   };
-  if (names.size() > 1 && std::ranges::all_of(names, fits_list)) {
-    auto search = search_at_once(session, names);
-    if (search || !is_about_the_name(search.error())) return search;
-    // An older daemon does not know "find".
-  }
+  if (names.size() > 1 && std::ranges::all_of(names, fits_list))
+    return search_at_once(session, names);
   return search_one_by_one(names, [&session](const std::string& name) -> Result<Json> {
     if (!trim(name).empty()) return session.get("/v1/nodes/" + client::escape(name));
     return fail(Code::kNotFound, "no_such_node", "the name of a node is empty",

@@ -2,19 +2,13 @@
 
 namespace clusterctl::cli {
 
-bool is_unknown_to_daemon(const Error& error) {
-  return error.code == Code::kNotFound || error.reason == "bad_query" ||
-         error.reason == "unknown_parameter";
-}
-
 Result<FleetHealth> read_fleet_health(Session& session) {
   constexpr const char* kFields =
-      "services,health.time,health.looks,health.checks.code,health.checks.title,"
+      "services,leaders,health.time,health.looks,health.checks.code,health.checks.title,"
       "health.checks.detail,health.checks.nodes,health.checks.folded";
   const auto status = session.get("/v1/status", {{"fields", kFields}});
-  if (status) return FleetHealth(*status);
-  if (is_unknown_to_daemon(status.error())) return FleetHealth();
-  return fail(status.error());
+  if (!status) return fail(status.error());
+  return FleetHealth(*status);
 }
 
 Result<Json> read_node_reports(Session& session) {

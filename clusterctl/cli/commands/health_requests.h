@@ -1,5 +1,4 @@
-// Asks the daemon for what its looks have found. An older daemon does not know these requests.
-// Single-threaded.
+// Asks the daemon for what its looks have found. Single-threaded.
 #pragma once
 
 #include <string>
@@ -9,10 +8,6 @@
 
 namespace clusterctl::cli {
 
-// Returns true if the daemon may have refused a request only because it lacks the route or field.
-bool is_unknown_to_daemon(const Error& error);
-
-// An older daemon gives a FleetHealth that knows nothing.
 Result<FleetHealth> read_fleet_health(Session& session);
 
 // Returns all nodes, reduced to their names, lifecycles and the outcome and time of their reports.

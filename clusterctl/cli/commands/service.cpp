@@ -47,7 +47,6 @@ TableCell margin_of(const Json& quorum) {
 // Returns the commissioned nodes whose reports are too old to count.
 Result<Json> nodes_with_old_reports(Session& session, const FleetHealth& health) {
   Json out = Json::array();
-  if (!health.is_known()) return out;
   auto nodes = read_node_reports(session);
   if (!nodes) return nodes;
   for (const Json& node : *nodes) {

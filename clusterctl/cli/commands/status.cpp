@@ -4,7 +4,6 @@
 
 #include "base/ids.h"
 #include "cli/command.h"
-#include "cli/commands/health_requests.h"
 #include "cli/commands/watch.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -17,8 +16,8 @@ namespace {
 
 // The daemon builds only what is asked for, and the problems of each node take it the longest.
 constexpr const char* kStatusFields =
-    "health,nodes,services,vip,warnings,running_jobs.id,running_jobs.state,running_jobs.title,"
-    "failed_jobs.id,failed_jobs.state,failed_jobs.title,failed_jobs.error";
+    "health,nodes,services,vip,backup,warnings,running_jobs.id,running_jobs.state,"
+    "running_jobs.title,failed_jobs.id,failed_jobs.state,failed_jobs.title,failed_jobs.error";
 
 Json for_terminal(Json status) {
   Json counts = Json::object();
@@ -62,21 +61,12 @@ class StatusCommand final : public Command {
 
  private:
   Result<std::string> shown(Session& session) const {
-    if (!session.structured()) {
-      auto status = session.get("/v1/status", {{"fields", std::string(kStatusFields) + ",backup"}});
-      // An earlier release refuses a field that it does not know.
-      if (!status && status.error().message.ends_with("\"backup\""))
-        status = session.get("/v1/status", {{"fields", kStatusFields}});
-      if (status && field(*status, "health").is_object())
-        return status_text(session.view_width() > 0 ? for_terminal(*status) : *status,
-                           screen(session), session.color);
-      if (!status && !is_unknown_to_daemon(status.error())) return fail(status.error());
-    }
-    const auto whole = session.get("/v1/status");
-    if (!whole) return fail(whole.error());
-    if (session.structured()) return session.document(*whole);
-    const int width = session.format == Format::kWide ? 0 : session.terminal.table_width();
-    return status_text_without_verdict(*whole, session.today(), width);
+    const auto status = session.get(
+        "/v1/status", session.structured() ? Query() : Query{{"fields", kStatusFields}});
+    if (!status) return fail(status.error());
+    if (session.structured()) return session.document(*status);
+    return status_text(session.view_width() > 0 ? for_terminal(*status) : *status, screen(session),
+                       session.color);
   }
 
   // One line is left for the shell's prompt.
@@ -108,7 +98,7 @@ class VersionCommand final : public Command {
         session.line("ansible:   " + text(daemon, "ansible"));
         session.line("playbooks: " + text(daemon, "playbooks"));
       }
-      // Only a daemon uses the library, and an older daemon has none.
+      // Only a daemon uses the library.
       const std::string httplib = answer ? text(daemon, "httplib") : session.build.httplib;
       if (!httplib.empty()) session.line("httplib:   " + httplib);
     }

@@ -8,7 +8,6 @@
 #include "base/yaml.h"
 #include "cli/session.h"
 #include "cli/text.h"
-#include "inventory/changed_meanings.h"
 #include "inventory/source_file.h"
 #include "inventory/ssh_arguments.h"
 #include "inventory/template_names.h"
@@ -18,17 +17,7 @@ namespace {
 
 constexpr const char* kExtraVarsHint = R"(give name=value, an object like '{"a": 1}', or @FILE)";
 
-// Earlier releases read these files as YAML 1.2, in which no and 0644 are texts.
-std::vector<std::string> changes_since_yaml_1_2(const fs::path& file, const Json& vars,
-                                                inventory::RoleVariables& roles) {
-  if (file.extension() != ".yml" && file.extension() != ".yaml") return {};
-  const auto earlier = read_yaml(file);
-  if (!earlier || !earlier->is_object()) return {};
-  return inventory::changed_meanings({*earlier, {}}, {vars, {}}, {}, roles);
-}
-
-Result<Json> read_vars_file(const fs::path& file, inventory::RoleVariables& roles,
-                            std::vector<std::string>& notes) {
+Result<Json> read_vars_file(const fs::path& file, std::vector<std::string>& notes) {
   auto document = inventory::read_variable_file(file);
   if (!document) {
     Error error = document.error();
@@ -45,8 +34,6 @@ Result<Json> read_vars_file(const fs::path& file, inventory::RoleVariables& role
                                 shown, one_line(name)));
   }
   remove_marks(vars, kUnsafeMark);
-  for (const std::string& change : changes_since_yaml_1_2(file, vars, roles))
-    notes.push_back(shown + ": " + change);
   return std::move(vars);
 }
 
@@ -86,7 +73,7 @@ Result<Json> read_vars_words(const std::string& given, inventory::RoleVariables&
 
 Result<Json> read_vars_option(const std::string& given, inventory::RoleVariables& roles,
                               std::vector<std::string>& notes) {
-  if (given.starts_with('@')) return read_vars_file(given.substr(1), roles, notes);
+  if (given.starts_with('@')) return read_vars_file(given.substr(1), notes);
   const size_t sign = given.find_first_of("={[\"");
   if (sign != std::string::npos && given[sign] == '=') return read_vars_words(given, roles);
   auto vars = read_vars_object(given);
@@ -123,7 +110,6 @@ inventory::RoleVariables::Fetch fetch_role_variables(Session& session) {
   return [&session]() -> Result<inventory::RoleVariables::Table> {
     inventory::RoleVariables::Table out;
     const auto answer = session.get("/v1/variables");
-    if (!answer && answer.error().code == Code::kNotFound) return out;  // an older daemon
     if (!answer) return fail(answer.error());
     for (const auto& [name, row] : field(*answer, "variables").items())
       out[name] = {text(row, "type"), field(row, "secret") == true, field(row, "planned") == true};

@@ -15,12 +15,9 @@ namespace clusterctl::cli {
 
 class FleetHealth {
  public:
-  // Stands for an older daemon, which gives no verdict.
-  FleetHealth() = default;
   // Reads `health` and `services` of /v1/status.
   explicit FleetHealth(const Json& status);
 
-  bool is_known() const { return oldest_current_.has_value(); }
   // Returns true if the check NotSeen names the node.
   bool is_unseen(const std::string& name) const { return unseen_.contains(name); }
   // Returns true if the node's reports say nothing about its present state.
@@ -35,7 +32,7 @@ class FleetHealth {
   bool has_lost_majority(const std::string& service) const;
   // Returns true if none of the members that were reachable has current facts.
   bool is_quorum_old(const std::string& service) const;
-  // Returns the services whose leader is the cluster's, by rank. An older daemon names none.
+  // Returns the services whose leader is the cluster's, by rank.
   const std::vector<std::string>& leaders() const { return leaders_; }
   // These return the cells TOLERATES and LEADER.
   std::string tolerates(const std::string& service, const Json& quorum) const;

@@ -1,4 +1,4 @@
-// Reads the summary of a job, which an older daemon does not send. Pure; any thread.
+// Reads the summary of a job. Pure; any thread.
 #pragma once
 
 #include "base/json.h"

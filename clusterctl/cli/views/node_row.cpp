@@ -34,15 +34,6 @@ std::string with_age(const std::string& what, const std::string& time, Time now,
   return age.empty() ? what : what + " (" + age + ")";
 }
 
-std::string oldest_report(const Json& node) {
-  std::string oldest;
-  for (const Json& service : status(node, "services")) {
-    const std::string observed = text(service, "observed");
-    if (!observed.empty() && (oldest.empty() || observed < oldest)) oldest = observed;
-  }
-  return oldest;
-}
-
 // Returns "" if nothing speaks against the node's services.
 std::string state_of_services(const Json& node, Time now, const FleetHealth& health,
                               const UnreachableMembers& missed, AgeWording age) {
@@ -159,9 +150,7 @@ std::string shown_health(const Json& node, Time now, const FleetHealth& health,
   if (!words.empty()) return join(words, ", ");
   const Json& services = status(node, "services");
   if (!services.is_object() || services.empty()) return "";
-  // An older daemon does not look, so the oldest report says how current the whole is.
-  return with_age("healthy", health.is_known() ? newest_report(node) : oldest_report(node), now,
-                  age);
+  return with_age("healthy", newest_report(node), now, age);
 }
 
 TableCell health_cell(const Json& node, Time now, const FleetHealth& health,
@@ -206,26 +195,8 @@ std::string shown_services(const Json& node, const std::string& except) {
   return join(out, ", ");
 }
 
-// An older daemon does not rank the services. A scheduler is known by its managers and workers.
-static std::vector<std::string> schedulers_first(const Json& nodes) {
-  std::map<std::string, bool> schedules;
-  const auto is_scheduled = [](const Json& one) {
-    return text(one, "role") == "manager" || text(one, "role") == "worker";
-  };
-  for (const Json& node : nodes) {
-    for (const auto& [name, report] : status(node, "services").items())
-      schedules[name] = schedules[name] || is_scheduled(report) ||
-                        std::ranges::any_of(field(report, "members"), is_scheduled);
-  }
-  std::vector<std::string> out;
-  for (const auto& [name, yes] : schedules) out.insert(yes ? out.begin() : out.end(), name);
-  return out;
-}
-
 std::string leader_of(const Json& nodes, const FleetHealth& health) {
-  std::vector<std::string> ranked = health.leaders();
-  if (ranked.empty()) ranked = schedulers_first(nodes);
-  for (const std::string& service : ranked) {
+  for (const std::string& service : health.leaders()) {
     if (health.has_lost_majority(service)) return "";
     std::string newest, leader;
     for (const Json& node : nodes) {

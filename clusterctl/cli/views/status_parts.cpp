@@ -133,16 +133,6 @@ std::string address_holders(const Json& vip, const FleetHealth& health) {
       holders.empty() ? "nobody" : join(holders, ", "), old ? " (as last seen)" : "");
 }
 
-// An older daemon tells only how old its table of services is.
-std::string oldest_observation(const Json& services, Time now) {
-  std::string oldest;
-  for (const Json& service : services) {
-    const std::string observed = text(service, "observed");
-    if (!observed.empty() && (oldest.empty() || observed < oldest)) oldest = observed;
-  }
-  return ago(oldest, now);
-}
-
 std::string good_backup_text(const Json& backup, Time now) {
   std::string problem = text(backup, "problem");
   if (field(backup, "time").is_null()) return problem;
@@ -227,9 +217,7 @@ Lines status_overview(const Json& status, Time now, int width) {
   if (const Json& backup = field(status, "backup"); backup.is_object())
     append_lines(out, wrap_text("Backup:   ", good_backup_text(backup, now), margins));
   append_lines(out, wrap_text("Volumes:  ", text(field(status, "backup"), "volumes"), margins));
-  const std::string age = health.is_known() ? facts_age(field(status, "health"))
-                                            : oldest_observation(field(status, "services"), now);
-  append_lines(out, wrap_text("Observed: ", age, margins));
+  append_lines(out, wrap_text("Observed: ", facts_age(field(status, "health")), margins));
   return out;
 }
 

@@ -9,7 +9,6 @@
 #include "cli/text.h"
 #include "cli/views/health_view.h"
 #include "cli/views/status_parts.h"
-#include "cli/views/warning_list.h"
 
 namespace clusterctl::cli {
 namespace {
@@ -126,13 +125,6 @@ class StatusPage {
   std::vector<StatusRow> rows_;
 };
 
-std::string jobs_table(std::string_view title, const Json& jobs, int width) {
-  Table table({"ID", "STATE", "TITLE", "ERROR"}, {.free_text = "ERROR"});
-  for (const Json& job : jobs)
-    table.add({text(job, "id"), text(job, "state"), text(job, "title"), text(job, "error")});
-  return table.empty() ? "" : fmt::format("\n{}:\n{}", title, table.render(width));
-}
-
 }  // namespace
 
 std::string status_text(const Json& status, const Screen& screen, bool color) {
@@ -149,25 +141,6 @@ std::string status_text(const Json& status, const Screen& screen, bool color) {
     }
   }
   return lines_text(lines);
-}
-
-std::string status_text_without_verdict(const Json& status, Time now, int width) {
-  std::string out = lines_text(status_overview(status, now, 0));
-  if (const Lines quorums = status_quorums(status, width); !quorums.empty())
-    out += "\n" + lines_text(quorums);
-  out += jobs_table("Running jobs", field(status, "running_jobs"), width);
-  out += jobs_table("Failed jobs", field(status, "failed_jobs"), width);
-  std::string problems;
-  for (const Json& p : field(status, "problems")) {
-    const std::string node = text(p, "node");
-    problems += fmt::format("  {}{}\n", node.empty() ? "" : node + ": ", text(p, "message"));
-    if (const std::string hint = text(p, "hint"); !hint.empty())
-      problems += "      hint: " + hint + "\n";
-  }
-  if (!problems.empty()) out += "\nProblems:\n" + problems;
-  if (const std::string warnings = warning_list(field(status, "warnings")); !warnings.empty())
-    out += "\n" + warnings;
-  return out;
 }
 
 }  // namespace clusterctl::cli

@@ -4,7 +4,6 @@
 
 #include <string>
 
-#include "base/clock.h"
 #include "base/json.h"
 #include "cli/wrap.h"
 
@@ -12,8 +11,5 @@ namespace clusterctl::cli {
 
 // `status` is the answer of /v1/status with `health`.
 std::string status_text(const Json& status, const Screen& screen, bool color);
-
-// Shows the answer of an older daemon, which lists the problems of each node and has no verdict.
-std::string status_text_without_verdict(const Json& status, Time now, int width);
 
 }  // namespace clusterctl::cli

@@ -1,5 +1,5 @@
-"""Asks a BMC or UCS Manager for its machines, and switches those that are nodes. docs/run-contract.md has the arguments
-and results.
+"""Asks a BMC or UCS Manager for its machines, and switches those that are nodes. docs/dev/run-contract.md has the
+arguments and results.
 
 It works inside Ansible's own process on the control host. So no node is contacted, and the password reaches no file or
 command line.

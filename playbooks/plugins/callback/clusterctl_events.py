@@ -1,7 +1,7 @@
 """One JSON object a line about what Ansible does, for the controller; and the end of a run that was cancelled.
 
 Writes to $CLUSTERCTL_RUN_DIR/events.jsonl, does nothing without that variable, and never raises: a run is not to fail because
-nobody could be told. docs/run-contract.md, section 4, describes the lines.
+nobody could be told. docs/dev/run-contract.md, section 4, describes the lines.
 """
 
 from __future__ import absolute_import, division, print_function

@@ -348,7 +348,8 @@ def unsupported_family(service, family, roles=None):
 def clusterctl_packages(services, family, variables, roles=None):
     """The packages of all `services` for apt or dnf, versions pinned where the operator did.
 
-    The host variable <service>_packages replaces the list. docs/run-contract.md says which variables choose another edition.
+    The host variable <service>_packages replaces the list. docs/dev/run-contract.md says which variables choose
+    another edition.
     """
     catalog = read_catalog()
     wanted = []

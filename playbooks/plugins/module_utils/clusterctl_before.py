@@ -1,7 +1,7 @@
 """The record of what was on a node before its commission. Every cleanup reads it and leaves those things alone.
 
 The file holds {"v": 1, "commissions": [...]}, oldest first. There is more than one entry if a node was commissioned
-again while it still carried the results of an earlier commission. docs/run-contract.md describes the fields. A node
+again while it still carried the results of an earlier commission. docs/dev/run-contract.md describes the fields. A node
 that an earlier release commissioned has no record.
 """
 

@@ -1,4 +1,4 @@
-"""What the door `describe` of one service has found on a machine. docs/run-contract.md describes the fields."""
+"""What the door `describe` of one service has found on a machine. docs/dev/run-contract.md describes the fields."""
 
 from typing import Any, Dict, Optional
 

@@ -56,7 +56,7 @@ def failure_in(journal: str, result: str) -> Failure:
 
 
 def cause_of(failure: Failure, signs: Sequence[Tuple[str, str]]) -> str:
-    """`signs` pairs a cause of docs/look-contract.md with the pattern of its trace."""
+    """`signs` pairs a cause of docs/dev/look-contract.md with the pattern of its trace."""
     if re.search(BLOCKED, failure.reason):
         return "start_blocked"
     if NOT_THE_DATA.search(failure.reason):

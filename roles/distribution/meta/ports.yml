@@ -1,3 +1,3 @@
 ---
-# The ports that the role needs between the nodes (docs/run-contract.md, "Ports between nodes").
+# The ports that the role needs between the nodes (docs/dev/run-contract.md, "Ports between nodes").
 - {port: 5000, protocol: tcp, variable: distribution_port}

@@ -1,5 +1,5 @@
 ---
-# The ports that the role needs between the nodes (docs/run-contract.md, "Ports between nodes").
+# The ports that the role needs between the nodes (docs/dev/run-contract.md, "Ports between nodes").
 - {port: 2377, protocol: tcp, variable: swarm_port, to: manager, vital: true}
 - {port: 7946, protocol: tcp}
 - {port: 7946, protocol: udp}

@@ -1,3 +1,3 @@
 ---
-# The action clusterctl_doors may run these doors (docs/run-contract.md, "Bundled doors").
+# The action clusterctl_doors may run these doors (docs/dev/run-contract.md, "Bundled doors").
 doors: [describe]

@@ -1,5 +1,5 @@
 ---
-# The ports that the role needs between the nodes (docs/run-contract.md, "Ports between nodes").
+# The ports that the role needs between the nodes (docs/dev/run-contract.md, "Ports between nodes").
 # The ports 6444, 9099 and 12378 are missing here, because a node uses only its own.
 - {port: 443, protocol: tcp, variable: ucp_controller_port, to: manager, published: true}
 - {port: 2376, protocol: tcp, variable: ucp_swarm_port, to: manager, published: true}

@@ -30,6 +30,13 @@ class Borrowed final : public client::RestClient {
 
 class CliTest : public testing::Test {
  protected:
+  CliTest() {
+    rest.usual = {{"/v1/status", {{"leaders", {"swarm"}}}},
+                  {"/v1/variables", {{"variables", Json::object()}}},
+                  {"/v1/load", {{"load", Json::array()}}},
+                  {"/v1/workloads/tasks", {{"tasks", Json::array()}}}};
+  }
+
   int run(std::vector<std::string> args) {
     terminal.out_text.clear();
     terminal.err_text.clear();

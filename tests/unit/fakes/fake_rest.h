@@ -21,6 +21,8 @@ class FakeRest final : public client::RestClient {
     Error lost;        // when status is 0: the connection's error, after `text` of a stream
   };
   std::map<std::string, std::deque<Answer>> answers;  // by "METHOD target"
+  // A GET of these paths is answered whatever its query, and by this unless `answers` has the path.
+  std::map<std::string, Json> usual;
   std::vector<client::Request> requests;
 
   void on(const std::string& what, Json json, int status = 200) {
@@ -87,7 +89,12 @@ class FakeRest final : public client::RestClient {
  private:
   Answer take(const client::Request& request) {
     requests.push_back(request);
-    auto& queue = answers[request.method + " " + client::target(request)];
+    std::string what = request.method + " " + client::target(request);
+    if (answers[what].empty() && request.method == "GET" && usual.contains(request.path)) {
+      what = "GET " + request.path;
+      if (answers[what].empty()) return {200, usual.at(request.path), "", {}};
+    }
+    auto& queue = answers[what];
     if (queue.empty())
       return {404,
               {{"detail", "the fake has no " + request.method + " " + client::target(request)}},

@@ -16,7 +16,7 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::StartsWith;
 
-TEST_F(InventoryTest, ReadsVariablesInsideAndBesideAndTellsWhatIsNew) {
+TEST_F(InventoryTest, ReadsVariablesInsideAndBeside) {
   write("inventory/hosts.yml", "service-master: {hosts: {m1: }}");
   write("inventory/group_vars/all.yml", "a: inner\nb: inner\n");
   write("group_vars/all.yml", "b: outer\nc: 1\nswarm_unlock_key: hunter2\n");
@@ -24,9 +24,7 @@ TEST_F(InventoryTest, ReadsVariablesInsideAndBesideAndTellsWhatIsNew) {
   ASSERT_TRUE(got) << got.error().line();
   EXPECT_EQ(got->globals,
             Json::parse(R"({"a":"inner","b":"outer","c":1,"swarm_unlock_key":"hunter2"})"));
-  EXPECT_THAT(got->notes,
-              ElementsAre(R"(b is now "outer"; earlier releases read "inner")",
-                          "earlier releases did not read c = 1, swarm_unlock_key = (secret)"));
+  EXPECT_THAT(got->notes, IsEmpty());
   EXPECT_THAT(read_inventory(dir / "inventory/hosts.yml", settings)->notes,
               ElementsAre(HasSubstr("group_vars is left out: to read it too, give the folder")));
 }
@@ -38,8 +36,6 @@ service-master:
   hosts: {"m[1:3]": {ansible_ssh_user: deploy, ansible_ssh_port: "22"}})");
   ASSERT_TRUE(got) << got.error().line();
   EXPECT_EQ(got->nodes[2].spec["ssh"], Json::parse(R"({"user":"deploy","port":22})"));
-  EXPECT_THAT(got->notes, ElementsAre(R"(m[1-3]: ansible_user is now "deploy"; earlier releases )"
-                                      R"(read "root", but in Ansible ansible_ssh_user wins)"));
 }
 
 TEST_F(InventoryTest, TheLaterValueInTheFileWins) {
@@ -50,7 +46,6 @@ TEST_F(InventoryTest, TheLaterValueInTheFileWins) {
     const auto got = read(text);
     ASSERT_TRUE(got) << got.error().line();
     EXPECT_EQ(got->nodes[0].spec["vars"]["v"], 2);
-    EXPECT_THAT(got->notes, ElementsAre("n1: v is now 2; earlier releases read 1"));
   }
 }
 
@@ -65,8 +60,6 @@ TEST_F(InventoryTest, ReadsOnlyTheVariableFilesThatAnsibleReads) {
   EXPECT_EQ(got->nodes[0].spec["vars"], (Json{{"c", 3}}));
   EXPECT_FALSE(got->nodes[1].spec.contains("vars"));
   EXPECT_THAT(got->notes, AllOf(Contains(HasSubstr("all.yaml is left out: Ansible reads only")),
-                                Contains("b is now not set; earlier releases read 2"),
-                                Contains("n1: earlier releases did not read c = 3"),
                                 Contains(HasSubstr("\"databases\" is left out: no such group"))));
 }
 
@@ -129,8 +122,6 @@ service-worker: {hosts: {w1: , w2: {proxy: "http://b"}}})");
   EXPECT_EQ(got->nodes[0].spec,
             Json::parse(R"({"addr":"w1.example.com","host_group":"service-worker"})"));
   EXPECT_EQ(got->nodes[1].spec["vars"]["env"]["http_proxy"], "http://b:3128");
-  EXPECT_THAT(got->notes, Contains(R"(env.http_proxy is now "http://a:3128"; earlier releases )"
-                                   R"(read "{{ proxy }}:{{ port }}")"));
 }
 
 TEST_F(InventoryTest, RefusesAnUnresolvedTemplateOnlyWhereARoleUsesIt) {
@@ -153,9 +144,9 @@ all: {vars: {db_password: hunter2, url: "a:{{ db_password }}@b", vip_token: 10.0
   ASSERT_TRUE(got) << got.error().line();
   EXPECT_EQ(got->globals["url"], (Json{{"__clusterctl_secret", "a:hunter2@b"}}));
   EXPECT_EQ(got->globals["service_vip"], "10.0.0.9");
-  EXPECT_THAT(join(got->notes, "\n"),
-              AllOf(Not(HasSubstr("hunter2")), HasSubstr("the secret url now has another value"),
-                    HasSubstr("although they come from secrets: service_vip")));
+  EXPECT_THAT(
+      join(got->notes, "\n"),
+      AllOf(Not(HasSubstr("hunter2")), HasSubstr("although they come from secrets: service_vip")));
 }
 
 TEST_F(InventoryTest, ProposesAndAppliesAMappingOfGroups) {

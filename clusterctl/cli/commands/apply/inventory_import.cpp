@@ -96,13 +96,6 @@ Result<Json> send_import(Session& session, const Json& request) {
     return fail(client::foreign_answer(session.rest.server(), "\"nodes\" is not a list"));
   if (result) return result;
   Error error = result.error();
-  // Only a daemon without this route refuses a large body without a hint.
-  if (error.reason == "no_route" || (error.reason == "body_too_large" && error.hint.empty())) {
-    return fail(
-        Code::kRefused, "old_daemon",
-        "the daemon is older than this program and cannot take its import; nothing was changed",
-        "upgrade and restart the daemon, or import with the clusterctl on its machine");
-  }
   if (exit_code(error.code) == kExitUsage) error.code = Code::kRefused;
   if (error.problems.size() > 1) {
     error.message = "the inventory cannot be imported; nothing was changed";

@@ -70,7 +70,6 @@ Result<inventory::ReadSettings> read_settings_of(Session& session, const Reading
   const auto cluster = session.get("/v1/cluster");
   if (!cluster) return fail(cluster.error());
   std::vector<std::string> known = texts(field(*cluster, "host_groups"));
-  if (known.empty()) known = {"service-master", "service-worker"};  // an older daemon
   inventory::ReadSettings out;
   for (const std::string& given : options.groups) {
     if (auto added = add_group_option(given, known, out); !added) return fail(added.error());

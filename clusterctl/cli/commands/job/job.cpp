@@ -163,7 +163,7 @@ class JobInspect final : public Command {
     for (int i = 0; i < 100; ++i) {
       auto timeline = session.get(path_of(id) + "/timeline");
       if (!timeline && timeline.error().code == Code::kNotFound)
-        return Json();  // an older daemon, or its log is no longer kept
+        return Json();  // its log is no longer kept
       if (!timeline || field(*timeline, "complete") != false) return timeline;
     }
     return Json();

@@ -211,14 +211,13 @@ std::string load_rows(const Json& load, const NodePageStyle& style) {
 Result<std::string> load_of(Session& session, const Json& node, const NodePageStyle& style) {
   if (!is_commissioned(node)) return "";
   const auto answer = session.get("/v1/load", {{"node", text(node, "id")}});
-  if (!answer && is_unknown_to_daemon(answer.error())) return "";
   if (!answer) return fail(answer.error());
   const Json& list = field(*answer, "load");
   return list.is_array() && !list.empty() ? load_rows(list.front(), style) : "";
 }
 
-Result<std::string> workloads_on(Session& session, const Json& node, const FleetHealth& health) {
-  if (!health.is_known() || !is_commissioned(node)) return "";
+Result<std::string> workloads_on(Session& session, const Json& node) {
+  if (!is_commissioned(node)) return "";
   const auto tasks =
       read_workloads(session, "/v1/workloads/tasks", {{"node", text(node, "id")}}, "tasks");
   if (!tasks) return fail(tasks.error());
@@ -279,7 +278,7 @@ Result<int> show(Session& session, const std::vector<std::string>& names) {
   if (!health) return fail(health.error());
   const NodePageStyle style{session.view_width(), session.color, session.today()};
   for (size_t i = 0; i < nodes.size(); ++i) {
-    const auto workloads = workloads_on(session, nodes[i], *health);
+    const auto workloads = workloads_on(session, nodes[i]);
     if (!workloads) return fail(workloads.error());
     const auto load = load_of(session, nodes[i], style);
     if (!load) return fail(load.error());

@@ -40,29 +40,6 @@ TEST_F(CliTest, GlobalSet) {
   EXPECT_EQ(rest.body("PUT", "/v1/globals"), Json::parse(R"({"vars":{}})"));
 }
 
-TEST_F(CliTest, StatusOfADaemonWithoutAVerdict) {
-  rest.on("GET /v1/status",
-          Json::parse(R"({"nodes":{"total":4,"Allocated":3,"Unallocated":1,"Cancelled":0},
-      "services":{"etcd":{"members":3,"reachable":2,"tolerates":0,"leader":"n1"}},"vip":{"address":"10.0.0.100","holders":["n1"]},
-      "failed_jobs":[{"id":"01f","state":"failed","title":"commission 1 node","error":"n4: x"}],"running_jobs":[],
-      "problems":[{"node":"n4","message":"etcd is unhealthy","hint":"verify it"}]})"));
-  EXPECT_EQ(run({"status"}), 0);
-  EXPECT_EQ(out(), R"(Nodes:    4 (3 Allocated, 1 Unallocated)
-VIP:      10.0.0.100 held by n1
-
-SERVICE  MEMBERS  REACHABLE  TOLERATES  LEADER
-etcd     3        2          0          n1
-
-Failed jobs:
-ID   STATE   TITLE              ERROR
-01f  failed  commission 1 node  n4: x
-
-Problems:
-  n4: etcd is unhealthy
-      hint: verify it
-)");
-}
-
 TEST_F(CliTest, VersionOfBothSides) {
   rest.on("GET /v1/version",
           Json::parse(R"({"version":"0.1.0","api":1,"ansible":"2.14.3","playbooks":"abc"})"));
@@ -109,7 +86,8 @@ class ImportTest : public CliTest {
         "all: {vars: {service_vip: 10.0.0.9}, children: {service-master: {hosts: {n1: "
         "{ansible_host: 10.0.0.1, x: {a: 1}}, "
         "n2: {ansible_host: 10.0.0.2}}}}}");
-    rest.on("GET /v1/cluster", Json::parse(R"({"name":"c"})"));
+    rest.on("GET /v1/cluster",
+            Json::parse(R"({"name":"c","host_groups":["service-master","service-worker"]})"));
   }
   ~ImportTest() override { fs::remove_all(dir); }
   void write(const std::string& yaml) { EXPECT_TRUE(write_file_atomic(dir + "/hosts.yml", yaml)); }
@@ -145,12 +123,6 @@ TEST_F(ImportTest, AFileWithMistakesIsNotSent) {
   EXPECT_EQ(run({"inventory", "import", dir}), 65);
   EXPECT_THAT(err(), HasSubstr("a b: \"a b\" is not a valid node name"));
   EXPECT_THAT(rest.seen(), testing::Not(testing::Contains(route)));
-}
-
-TEST_F(ImportTest, ADaemonWithoutTheRouteIsNamedAsOlder) {
-  rest.on_problem(route, 404, "no_route", "there is no such route");
-  EXPECT_EQ(run({"inventory", "import", dir}), 65);
-  EXPECT_THAT(err(), HasSubstr("the daemon is older than this program"));
 }
 
 TEST_F(ImportTest, HostGroupsComeFromTheDaemon) {

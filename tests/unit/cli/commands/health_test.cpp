@@ -268,18 +268,11 @@ TEST_F(CliTest, HealthIsUnknownWhenTheDaemonGivesNoVerdict) {
   EXPECT_EQ(run({"health", "explain"}), 77);
 }
 
-TEST_F(CliTest, StatusFallsBackForADaemonThatDoesNotKnowTheFields) {
+TEST_F(CliTest, StatusAsksOnlyForWhatItShows) {
   run({"status"});
   const std::string first = rest.seen().front();
   EXPECT_THAT(first, StartsWith("GET /v1/status?fields=health"));
   EXPECT_THAT(first, Not(HasSubstr("problems")));
-  rest.on("GET /v1/status", Json::parse(R"({"problems":[{"node":"n4","message":"it is down"}]})"));
-  for (const char* reason : {"bad_query", "unknown_parameter"}) {
-    rest.answers.erase(first);
-    rest.on_problem(first, 400, reason, "no");
-    EXPECT_EQ(run({"status"}), 0);
-    EXPECT_THAT(out(), HasSubstr("Problems:\n  n4: it is down\n"));
-  }
 }
 
 TEST_F(CliTest, AWatchedStatusIsRefreshedWithoutAnEvent) {

@@ -195,13 +195,17 @@ TEST_F(CliTest, NodeRmAndLabel) {
   rest.on_problem("DELETE /v1/nodes/n2", 409, "commissioned", "n2 is commissioned",
                   "decommission it");
   for (const char* name : {"n1", "n2"}) rest.on(std::string("GET /v1/nodes/") + name, node(name));
+  rest.on("GET /v1/nodes?find=n2%2Cn1", fleet({node("n2"), node("n1")}));
   rest.on("POST /v1/plans", {{"nothing", false}});
   // The node was commissioned after planning, so the error lists what was already done.
   EXPECT_EQ(run({"node", "rm", "n2", "n1"}), 65);
   EXPECT_EQ(out(), "node n1 removed\n");
   EXPECT_EQ(err(), "error: n2 is commissioned; 1 of these are done: n1\nhint: decommission it\n");
-  rest.on_problem("GET /v1/nodes/n8", 404, "no_such_node", "there is no node n8");
-  rest.on_problem("GET /v1/nodes/n9", 404, "no_such_node", "there is no node n9");
+  Json found = fleet({node("n1")});
+  for (const std::string name : {"n8", "n9"})
+    found["unmatched"].push_back(
+        {{"code", "no_such_node"}, {"message", "there is no node " + name}});
+  rest.on("GET /v1/nodes?find=" + client::escape("n[1,8-9]"), found);
   rest.requests.clear();
   EXPECT_EQ(run({"node", "rm", "n1", "n8", "n9"}), 65);
   for (const auto& request : rest.requests) EXPECT_EQ(request.method, "GET");
@@ -312,7 +316,7 @@ TEST_F(CliTest, LabelsOfSeveralNodes) {
   n2["resource_version"] = 7;
   rest.on("GET /v1/nodes?selector=rack%3Dr3", fleet({n1, n2}));
   rest.on("GET /v1/nodes/n1", n1);
-  rest.on("GET /v1/nodes/n2", n2);
+  rest.on("GET /v1/nodes?find=" + client::escape("n[1-2]"), fleet({n1, n2}));
   rest.on("PATCH /v1/nodes/n1", n1);
   rest.on("PATCH /v1/nodes/n2", n2);
   EXPECT_EQ(run({"node", "label", "-l", "rack=r3", "zone=east", "old-"}), 0);

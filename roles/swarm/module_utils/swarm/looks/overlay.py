@@ -1,4 +1,4 @@
-"""Tries the overlay networks in a quick look (docs/look-contract.md).
+"""Tries the overlay networks in a quick look (docs/dev/look-contract.md).
 
 For each overlay network that it takes part in, the engine keeps a namespace with an address of the node, in which it
 balances the services.

@@ -1,4 +1,4 @@
-"""Sums up the services and tasks of a swarm for a quick look (docs/look-contract.md)."""
+"""Sums up the services and tasks of a swarm for a quick look (docs/dev/look-contract.md)."""
 
 import collections
 import json

@@ -183,8 +183,6 @@ class Saver(Swarm):
             "name": now["name"],
             "autolock": now["autolock"],
             "unlock_key": self.engine.get("/swarm/unlockkey")["UnlockKey"] if now["autolock"] else "",
-            # Only an earlier release of clusterctl reads this.
-            "ca_rotations": (swarm["Spec"].get("CAConfig") or {}).get("ForceRotate", 0),
             "managers": [member["addr"] for member in now["members"] if member["voter"]],
             "index": max(self.listed.index, swarm["Version"]["Index"]),
         }
