@@ -28,12 +28,12 @@ def report_of(daemon, window):
 
 
 def tour_of_patch_policy(daemon):
-    updates = ["lists", "updates:m1:linux-image", "restarts:m1:cron"]
+    updates = ["updates:m1:linux-image", "restarts:m1:cron"]
     daemon.double.orders(fetch=updates, patch=updates)
     daemon.wait(daemon.submit("patch", nodes=["m1"], no_reboot=True, remove_old_kernels=True)["id"], "succeeded")
     daemon.double.orders(
         fetch=["gate:window", "updates:m1:curl"],
-        patch=["updates:m1:curl", "lists", "bad-script:curl"],
+        patch=["updates:m1:curl", "bad-script:curl"],
         survey=["pinned:m1:db.1:firm", "foreseen:m1:foreign_address:keepalived holds an address"],
     )
     window = open_window(daemon, allow_outage=True, force=True)

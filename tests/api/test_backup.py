@@ -232,7 +232,7 @@ def test_a_trial_copy_disturbs_nothing(daemon, other):
         assert select.select([outside], [], [], 1.5)[0] == []
     daemon.double.open_gate("go")
     daemon.wait(job, "succeeded")
-    assert daemon.double.playbooks() == ["check", "site", "verify"]
+    assert daemon.double.playbooks() == ["check", "site"]
     assert other.job(job)["state"] == "running" and other.stop() == 0
 
 

@@ -8,7 +8,7 @@ from harness import wait_for
 
 
 def update(daemon, *findings, state="succeeded", **request):
-    daemon.double.orders(check=["compare", *findings])
+    daemon.double.orders(check=["up-to-date", *findings])
     return daemon.wait(daemon.submit("update", **request)["id"], state)
 
 
@@ -54,7 +54,7 @@ def test_differences_are_named(cluster):
 @pytest.mark.full
 @pytest.mark.parametrize("option", ["--always", "--drain"])
 def test_every_node_is_converged_on_request(cluster, option):
-    cluster.double.orders(check="compare")
+    cluster.double.orders(check="up-to-date")
     assert cluster.cli("node", "update", "w1", option).returncode == 0
     assert targets(cluster.job("last"), "site") == [["w1"]]
     cluster.send("POST", "/v1/jobs", {"kind": "verify", "always": True}).problem(400, "not_for_kind")
@@ -119,7 +119,7 @@ def test_one_service_is_compared_alone_unless_the_node_had_failed(cluster):
 def test_a_failed_check_is_repeated(cluster, how):
     job = update(cluster, "problem:w1", state="failed")
     assert job["reason"] == "check_failed" and conditions(cluster, "w1") == []
-    cluster.double.orders(check="compare")
+    cluster.double.orders(check="up-to-date")
     job = cluster.wait(cluster.send("POST", f"/v1/jobs/{job['id']}/{how}", {}).ok(202)["id"], "succeeded")
     assert stages(job) == ["check"] and targets(job, "check") == [["w1"]] and not conditions(cluster, "w1")
 
@@ -142,7 +142,7 @@ def test_an_operators_maintenance_continues(cluster):
 
 
 def test_the_drift_policy_compares_too(cluster):
-    cluster.double.orders(check="compare")
+    cluster.double.orders(check="up-to-date")
     assert cluster.cli("cluster", "update", "--drift-policy", "auto").returncode == 0
     cluster.send("PATCH", "/v1/globals", {"vars": {"note": "new"}}).ok()
     wait_for(lambda: not conditions(cluster, "w1"), "the update")

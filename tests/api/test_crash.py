@@ -88,6 +88,10 @@ def test_the_checker_sees_what_it_is_there_to_see():
     assert checker.untrue_jobs([dict(succeeded, stages=[*succeeded["stages"], observed])], [call("r1")]) == []
     for stages in ([observed], [*succeeded["stages"], dict(observed, run="r2")]):
         assert checker.untrue_jobs([dict(succeeded, stages=stages)], [call("r1")]) == ["job j1: stage observe succeeded without having run"]
+    verified = dict(observed, name="verify")
+    assert checker.untrue_jobs([dict(succeeded, stages=[*succeeded["stages"], verified])], [call("r1")]) == []
+    late = dict(succeeded, stages=[*succeeded["stages"], observed, verified])
+    assert checker.untrue_jobs([late], [call("r1")]) == ["job j1: stage verify succeeded without having run"]
     assert checker.broken_sequence([1, 2, 4]) == ["event 4 follows event 2"]
     seen = [{"seq": 1}, {"seq": 2, "type": "a"}, {"seq": 3}]
     assert checker.rewritten_events(seen, [{"seq": 2, "type": "b"}, {"seq": 3}]) == ["event 2 is not what a client has seen"]

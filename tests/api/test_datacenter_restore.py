@@ -38,18 +38,7 @@ def test_a_failed_restore_of_ucp_keeps_the_other_managers_out_until_it_is_resume
     assert site.double.calls("reinstall")[-1]["peers"] == ["n2", *CARRIERS, "node7"]
     site.double.orders(down=OLD)
     site.wait(site.send("POST", "/v1/jobs/%s/resume" % job["id"], {}).ok(202)["id"], "succeeded")
-    assert site.double.playbooks()[-10:] == [
-        "site",
-        "reinstall",
-        "site",
-        "verify",
-        "reconnect",
-        "site",
-        "repair",
-        "site",
-        "verify",
-        "keep_data",
-    ]
+    assert site.double.playbooks()[-9:] == "site reinstall site reconnect site repair site verify keep_data".split()
     assert saved(site, "repair")["dtr"]["node"] in CARRIERS
     assert {site.lifecycle(name) for name in ["n1", "n2", *CARRIERS]} == {"Allocated"}
 

@@ -11,7 +11,7 @@ def limits(daemon, playbook, count=1):
     return [json.loads(text)["all"]["vars"].get("clusterctl_due_services") for text in texts]
 
 
-def update(daemon, check, state="succeeded", site="verify", **request):
+def update(daemon, check, state="succeeded", site=(), **request):
     daemon.double.orders(check=check, site=site)
     return daemon.wait(daemon.submit("update", **request)["id"], state)
 
@@ -58,7 +58,7 @@ def test_a_node_whose_last_job_failed_is_converged_whole(cluster):
 
 
 def test_a_variable_that_changes_during_the_drain_has_the_node_converged_whole(cluster):
-    cluster.double.orders(check="differs:m2:docker:x", availability="gate:go", site="verify")
+    cluster.double.orders(check="differs:m2:docker:x", availability="gate:go")
     job = cluster.submit("update", nodes=["m2"])["id"]
     cluster.double.wait_gate("go")
     cluster.send("PATCH", "/v1/globals", {"vars": {"etcd_log_level": "debug"}}).ok()
@@ -69,13 +69,12 @@ def test_a_variable_that_changes_during_the_drain_has_the_node_converged_whole(c
 
 @pytest.mark.parametrize("again,state", [([], "succeeded"), (["unhealthy:m2:docker"], "failed")])
 def test_a_service_that_has_stopped_since_the_check_is_verified_although_it_is_not_converged(cluster, again, state):
-    cluster.double.orders(check="differs:m2:etcd:x", site=["verify", "unhealthy:m2:docker"], verify=again)
+    cluster.double.orders(check="differs:m2:etcd:x", site="unhealthy:m2:docker", verify=again)
     job = cluster.wait(cluster.submit("update", nodes=["m2"])["id"], state)
     assert runs(job)[-2:] == ["site", "verify"] and limits(cluster, "site") == [["etcd"]]
 
 
 def test_an_upgrade_is_verified_by_its_own_run(cluster):
-    cluster.double.orders(upgrade="verify")
     job = cluster.wait(
         cluster.submit("service-upgrade", nodes=["w1"], services=["docker"], version="20.10.25")["id"], "succeeded"
     )
@@ -84,7 +83,7 @@ def test_an_upgrade_is_verified_by_its_own_run(cluster):
 
 def test_a_commission_keeps_the_warning_about_a_port_that_its_check_has_found_closed(cluster):
     cluster.add("w9", "service-worker")
-    cluster.double.orders(check="check-warning:w9:swarm:port_closed:7946/udp is closed", site="verify")
+    cluster.double.orders(check="check-warning:w9:swarm:port_closed:7946/udp is closed")
     assert "verify" not in runs(cluster.commission("w9"))
     assert [warning["code"] for warning in cluster.node("w9")["status"]["warnings"]] == ["port_closed"]
 

@@ -109,7 +109,7 @@ def test_a_known_closed_port_of_etcd_does_not_hide_a_cut_overlay(cluster):
 
 
 def test_an_update_activates_the_node_in_the_run_that_changes_it(workers):
-    workers.double.orders(availability="waits:w1:db", site="verify")
+    workers.double.orders(availability="waits:w1:db")
     ended(workers, "update", ["w1"], drain="always")
     assert told(workers, "site", "clusterctl_awaited") == ["w1"] and state_of(workers, "w1") == (
         "Allocated",
@@ -119,7 +119,7 @@ def test_an_update_activates_the_node_in_the_run_that_changes_it(workers):
 
 
 def test_a_verification_of_its_own_expects_the_availability_that_the_update_has_set(workers):
-    workers.double.orders(availability="waits:w1:db", site=["verify", "unhealthy:w1:base"])
+    workers.double.orders(availability="waits:w1:db", site="unhealthy:w1:base")
     ended(workers, "update", ["w1"], drain="always")
     assert (
         workers.double.variables("verify")["w1"]["clusterctl_availability"] == "active"

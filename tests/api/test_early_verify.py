@@ -12,10 +12,7 @@ def commission(daemon, state, **orders):
 
 
 def test_a_healthy_node_needs_no_further_run(cluster):
-    assert commission(cluster, "succeeded", site=["verify"]) == [
-        ("site", "succeeded", True),
-        ("verify", "succeeded", False),
-    ]
+    assert commission(cluster, "succeeded") == [("site", "succeeded", True), ("verify", "succeeded", False)]
     cluster.restart()
     assert "verify succeeded 1 - - within site" in " ".join(cluster.cli("job", "inspect", "last").stdout.split())
     status = cluster.node("new")["status"]
@@ -23,7 +20,7 @@ def test_a_healthy_node_needs_no_further_run(cluster):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("site", [[], ["verify", "unhealthy:new:docker"]], ids=["older playbooks", "unhealthy"])
+@pytest.mark.parametrize("site", ["older", "unhealthy:new:docker"], ids=["older playbooks", "unhealthy"])
 @pytest.mark.parametrize("verify, state", [([], "succeeded"), (["unhealthy:new:docker"], "failed")])
 def test_otherwise_a_run_of_its_own_decides(cluster, site, verify, state):
     assert commission(cluster, state, site=site, verify=verify) == [

@@ -87,13 +87,13 @@ def test_where_the_time_went(many):
     job = many.wait(many.submit("commission", nodes=["w1", "w2"])["id"], "succeeded")
     timeline = many.get("/v1/jobs/%s/timeline" % job["id"]).ok()
     assert timeline["complete"] and timeline["job"] == job["id"]
-    assert [(stage["name"], stage["run"]) for stage in timeline["stages"]] == [(stage["name"], stage["run"]) for stage in job["stages"]]
+    assert [(stage["name"], stage["run"]) for stage in timeline["stages"]] == [(stage["name"], stage["run"]) for stage in job["stages"] if stage["run"]]
     site = [stage for stage in timeline["stages"] if stage["name"] == "site"][0]
     assert site["ms"] > 0 and site["events"] > 0
     assert [node["name"] for node in site["nodes"]] == ["w1", "w2"]
     services = {span["service"]: span for span in site["nodes"][0]["services"]}
     assert {"base", "docker", "swarm"} <= set(services)
-    assert services["swarm"]["tasks"] == 1 and services["swarm"]["changed"] == 1 and services["swarm"]["state"] == "ok"
+    assert services["swarm"]["tasks"] == 2 and services["swarm"]["changed"] == 1 and services["swarm"]["state"] == "ok"
     assert services["base"]["started"] <= services["swarm"]["started"]
     answer = many.cli("job", "inspect", job["id"], "-o", "json")
     assert json.loads(answer.stdout)["timeline"]["stages"][0]["name"] == "check"

@@ -146,7 +146,7 @@ def test_pause_at_the_next_gate_survives_a_restart(fleet):
     resumed = fleet.cli("job", "resume", job["id"])
     assert resumed.returncode == 0, resumed.stderr
     assert fleet.wait(job["id"], "succeeded")["id"] == job["id"]
-    assert fleet.double.playbooks() == ["check", "site", "verify"]
+    assert fleet.double.playbooks() == ["check", "site"]
     fleet.send("POST", "/v1/jobs/%s/pause" % job["id"], {}).problem(409, "ended")
     fleet.send("POST", "/v1/jobs/%s/resume" % job["id"], {}).problem(409, "succeeded")
 
@@ -252,7 +252,7 @@ def test_resume_after_a_power_cut_goes_on_from_the_stage_with_the_same_variables
     new = answer.ok(202)
     assert answer.headers["Location"] == "/v1/jobs/" + new["id"] and new["continues"] == job["id"]
     new = fleet.wait(new["id"], "succeeded")
-    assert fleet.double.playbooks() == ["check", "site", "site", "verify"], "nothing is cleaned away"
+    assert fleet.double.playbooks() == ["check", "site", "site"], "nothing is cleaned away"
     assert run_of(broken, "site") in fences(fleet, "site") and fleet.node("m1")["status"]["fence_runs"] == []
     given = fleet.double.variables("site")["m1"]
     assert (given["some_token"], given["plain"]) == ("T0ken-Value", "word")
@@ -303,7 +303,7 @@ def test_resume_leaves_out_what_is_done(cluster):
     seen = len(cluster.double.calls())
     done = cluster.cli("job", "resume", failed["id"])
     assert done.returncode == 0, done.stderr
-    assert [(p["playbook"], p["targets"]) for p in cluster.double.calls()[seen:]] == [("site", ["w2"]), ("verify", ["w2"])]
+    assert [(p["playbook"], p["targets"]) for p in cluster.double.calls()[seen:]] == [("site", ["w2"])]
     assert cluster.lifecycle("w2") == "Allocated"
 
 

@@ -15,9 +15,10 @@ def test_a_patch_tells_its_packages_reboots_and_downtimes_also_after_a_restart(c
     job = do(cluster, "patch", "m2", "m3")
     cluster.restart()
     summary = cluster.job(job["id"])["summary"]
-    assert (
-        summary["text"]
-        == "Installed 3 package updates on m2, m3.\nRebooted m2.\ndb was down for 1m05s.\nshop was down for 4s."
+    assert summary["text"].startswith("Installed 3 package updates on m2, m3.\nPackages: ")
+    assert summary["text"].endswith(
+        "Rebooted m2.\nReason for the reboot of m2: an update of linux-image needs a reboot.\n"
+        "db was down for 1m05s.\nshop was down for 4s."
     )
     assert [(one["service"], one["node"], one["seconds"]) for one in summary["downtimes"]] == [
         ("shop", "m2", 4),

@@ -23,7 +23,7 @@ def test_commission_of_a_cluster(fleet):
     assert answer.headers["Location"] == "/v1/jobs/" + job["id"]
     job = fleet.wait(job["id"], "succeeded")
     assert {node["name"]: node["state"] for node in job["nodes"]} == dict.fromkeys(("m1", "m2", "m3", "w1"), "succeeded")
-    assert fleet.double.playbooks()[0] == "check" and fleet.double.playbooks()[-2:] == ["site", "verify"]
+    assert fleet.double.playbooks() == ["check", "site"]
     for name in ("m1", "m2", "m3", "w1"):
         node = fleet.node(name)
         assert node["status"]["lifecycle"] == "Allocated"

@@ -197,7 +197,8 @@ def test_a_patch_window_makes_one_mail(cluster, mail):
         "patching has failed (cluster default)",
     ]
     good, bad = (one.get_content() for one in server.mails)
-    assert "Installed 1 package update on m2.\r\nRebooted m2.\r\ndb was down for 43s." in good
+    assert "Installed 1 package update on m2.\r\nPackages: linux-image.\r\nRebooted m2.\r\n" in good
+    assert "needs a reboot.\r\ndb was down for 43s." in good
     assert bad.count("db has not come back") == 1 and "patch-policy --resume" in bad
 
 

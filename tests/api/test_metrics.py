@@ -76,7 +76,7 @@ def test_the_numbers_follow_the_fleet(cluster):
     after = metrics(cluster)
     assert after("clusterctl_quorum_margin", service="etcd") == 0 and after("clusterctl_quorum_members_reachable", service="etcd") == 2
     assert after("clusterctl_jobs_ended_total", kind="drain", state="succeeded") == 1
-    assert after("clusterctl_runs_ended_total", playbook="verify.yml", state="succeeded") > before("clusterctl_runs_ended_total", playbook="verify.yml", state="succeeded")
+    assert after("clusterctl_runs_ended_total", playbook="verify.yml", state="succeeded") == 1
     assert after("clusterctl_fleet_events_total") > before("clusterctl_fleet_events_total")
     assert after("clusterctl_store_commit_duration_seconds_count") > before("clusterctl_store_commit_duration_seconds_count")
 

@@ -25,12 +25,12 @@ def converged(cluster, since):
 
 def test_one_service_of_the_nodes_that_carry_it(cluster):
     since, begun = len(cluster.double.calls()), len(ledger(cluster))
-    done = cluster.cli("node", "update", "--service", "etcd", "--yes")
+    done = cluster.cli("node", "update", "--service", "etcd", "--always", "--yes")
     assert done.returncode == 0, done.stdout + done.stderr
     assert converged(cluster, begun) == {(m, "etcd") for m in ("m1", "m2", "m3")}
     played = [c["playbook"] for c in cluster.double.calls()[since:]]
     assert "cleanup" not in played and "availability" not in played, "nothing is torn down, and nobody drained for etcd"
-    verified = [c for c in cluster.double.calls()[since:] if c["playbook"] == "verify"]
+    verified = [c for c in cluster.double.calls()[since:] if c["playbook"] in ("site", "verify")]
     assert verified and all(narrowed(c) == ["etcd"] for c in verified), "what else is wanted now is not asked of the others"
     job = cluster.get("/v1/jobs?limit=1").ok()["jobs"][0]
     assert job["title"] == "update etcd on 3 nodes" and job["request"]["services"] == ["etcd"]
@@ -77,10 +77,10 @@ def test_a_service_that_variables_brought_is_installed_by_itself(cluster):
 def test_only_what_stops_the_node_drains_it(cluster):
     since = len(cluster.double.calls())
     cluster.wait(cluster.submit("update", nodes=["w1"], services=["docker"], vars={"docker_wait": 60})["id"], "succeeded")
-    assert [c["playbook"] for c in cluster.double.calls()[since:]] == ["check", "observe", "availability", "site", "verify", "availability"]
+    assert [c["playbook"] for c in cluster.double.calls()[since:]] == ["check", "observe", "availability", "site", "availability"]
     since = len(cluster.double.calls())
     cluster.wait(cluster.submit("update", nodes=["w1"], services=["swarm"], vars={"swarm_wait": 60})["id"], "succeeded")
-    assert [c["playbook"] for c in cluster.double.calls()[since:]] == ["check", "observe", "site", "verify"]
+    assert [c["playbook"] for c in cluster.double.calls()[since:]] == ["check", "observe", "site"]
 
 
 @pytest.mark.parametrize("body, status, words", [
@@ -111,7 +111,7 @@ def test_other_kinds_know_no_services(cluster):
 
 
 def test_a_node_that_failed_is_verified_as_a_whole(cluster):
-    cluster.double.orders(site="fail-host:w1:swarm")
+    cluster.double.orders(check="differs:w1:swarm:x", site="fail-host:w1:swarm")
     cluster.wait(cluster.submit("update", nodes=["w1"], services=["swarm"])["id"], "failed")
     assert "Failed" in {c["type"] for c in cluster.node("w1")["status"]["conditions"]}
     cluster.double.orders()
@@ -130,7 +130,7 @@ def test_an_early_error_leaves_the_node_as_it_was(cluster):
 @pytest.mark.full
 def test_a_retry_keeps_the_service(cluster):
     cluster.double.orders(site="fail-host:m2:etcd")
-    job = cluster.submit("update", services=["etcd"])
+    job = cluster.submit("update", services=["etcd"], always=True)
     cluster.wait(job["id"], "failed")
     cluster.double.orders()
     since = len(ledger(cluster))
@@ -142,6 +142,6 @@ def test_a_retry_keeps_the_service(cluster):
 def test_another_service_that_is_not_as_wanted_fails_nothing(cluster):
     """It is verified against what it was given, and it was given nothing new."""
     cluster.double.orders(verify="unhealthy:m1:docker")
-    cluster.wait(cluster.submit("update", nodes=["m1"], services=["etcd"])["id"], "succeeded")
+    cluster.wait(cluster.submit("update", nodes=["m1"], services=["etcd"], always=True)["id"], "succeeded")
     cluster.double.orders(verify="unhealthy:m1:etcd")
-    cluster.wait(cluster.submit("update", nodes=["m1"], services=["etcd"])["id"], "failed")
+    cluster.wait(cluster.submit("update", nodes=["m1"], services=["etcd"], always=True)["id"], "failed")

@@ -11,7 +11,7 @@ CURL = [f"updates:{name}:curl" for name in ("m1", "m2", "m3", "w1")]
 
 def order(cluster, *words, **others):
     """Gives the same orders to fetch and patch, which report as today's playbooks do."""
-    cluster.double.orders(**{"fetch": ["lists", *words], "patch": ["lists", *words], "reboot": "lists", **others})
+    cluster.double.orders(**{"fetch": [*words], "patch": [*words], **others})
 
 
 def attention(job):
@@ -126,7 +126,7 @@ def test_the_mail_of_a_window_is_short_and_names_what_was_left_out_with_its_fix(
 
 
 def test_a_window_that_leaves_a_node_behind_is_only_partly_done_and_holds_nothing(cluster):
-    order(cluster, "updates:w1:linux-image", reboot=["lists", "finding:w1:kernel_not_running:it runs 6.1.0-9"])
+    order(cluster, "updates:w1:linux-image", reboot=["finding:w1:kernel_not_running:it runs 6.1.0-9"])
     last = report_of(cluster, open_window(cluster))
     summary = cluster.job(last["job"])["summary"]
     assert (last["result"], last["code"], last["message"]) == ("partly_done", "not_up_to_date", "w1 is not up to date")

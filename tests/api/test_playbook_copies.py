@@ -40,7 +40,7 @@ def check(daemon):
 def test_a_job_keeps_its_playbooks_through_an_upgrade(stopped, share):
     daemon = stopped.start()
     daemon.add("m1", "service-master")
-    daemon.double.orders(site="gate:go")
+    daemon.double.orders(site=["gate:go", "older"])
     job = daemon.submit("commission", nodes=["m1"])["id"]
     daemon.double.wait_gate("go")
     (share / "roles/base/edition").write_text("new")

@@ -259,7 +259,7 @@ def test_replace_a_live_manager(spare):
     spec = spare.node("n9")["spec"]
     assert spec["labels"] == {"tier": "gold"} and spec["vars"] == {"x": 1}
     played = spare.double.playbooks()
-    assert played.index("cleanup") > len(played) - 1 - played[::-1].index("verify")
+    assert played.index("cleanup") > len(played) - 1 - played[::-1].index("site")
     # Its place is taken: a second one would be one more.
     spare.add("n8")
     again = unchanged(spare, lambda: spare.cli("node", "replace", "m2", "--with", "n8", "--yes"))

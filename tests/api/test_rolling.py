@@ -180,9 +180,9 @@ def test_update_rolls_over_everything(workers):
     seen = rounds(workers, before)
     assert seen[0] == ("check", ["m2", "m3", "m1", "w1", "w2", "w3", "w4"])
     assert [targets for name, targets in seen if name == "site"] == [["m2"], ["m3"], ["m1"], ["w1", "w2"], ["w3", "w4"]]
-    batch = [("availability", ["w1", "w2"]), ("site", ["w1", "w2"]), ("verify", ["w1", "w2"]), ("availability", ["w1", "w2"])]
+    batch = [("availability", ["w1", "w2"]), ("site", ["w1", "w2"]), ("availability", ["w1", "w2"])]
     begin = seen.index(batch[0])
-    assert seen[begin:begin + 4] == batch
+    assert seen[begin:begin + 3] == batch
     # The managers are observed at the start, and after the drain of each.
     assert [name for name, _ in seen].count("observe") == 4
     for name in ("m1", "m2", "m3", "w1", "w2", "w3", "w4"):

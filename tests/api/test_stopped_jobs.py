@@ -99,7 +99,7 @@ def test_a_shutdown_pauses_running_work_until_the_start(cluster, kind, playbook,
 def test_an_update_behind_a_shutdown_does_not_succeed_without_the_halted_nodes(cluster):
     for name in ("m1", "m2", "m3"):  # These halt last, so they still answer when the shutdown ends.
         cluster.send("PATCH", "/v1/nodes/" + name, {"spec": {"labels": {"controller-host": "true"}}}).ok()
-    cluster.double.orders(halt="gate:go", check="compare")
+    cluster.double.orders(halt="gate:go", check="up-to-date")
     cluster.submit("shutdown")
     cluster.double.wait_gate("go")
     update = cluster.submit("update", all=True)["id"]

@@ -34,7 +34,7 @@ def in_scheduler(cluster, name):
 
 
 def test_a_changed_label_goes_out_without_a_drain(cluster):
-    cluster.double.orders(check="compare", survey="displaced:w1:web.1")
+    cluster.double.orders(check="up-to-date", survey="displaced:w1:web.1")
     assert cluster.cli("node", "label", "w1", "tier=db").returncode == 0
     assert (
         reasons(cluster, "Drifted") == {"w1": "differs from what was applied: labels"}

@@ -46,13 +46,14 @@ def stuck_jobs(jobs):
 
 
 def untrue_jobs(jobs, calls):
-    """Each stage that succeeded has really run. Only an observation may do without a run of its own, after an earlier run of its job."""
+    """Each stage that succeeded has really run. An observation may use an earlier run of its job, and a verification that of the converge before it."""
     ran = {call["env"]["CLUSTERCTL_RUN_ID"] for call in calls}
     found = []
     for job in jobs:
-        has_run = False
+        has_run = has_converged = False
         for stage in job["stages"]:
-            uses_earlier_run = has_run and stage["name"] == "observe" and not stage["run"]
+            uses_earlier_run = not stage["run"] and {"observe": has_run, "verify": has_converged}.get(stage["name"], False)
+            has_converged = stage["name"] in ("site", "upgrade") and stage["state"] == "succeeded" and stage["run"] in ran
             has_run = has_run or stage["run"] in ran
             if stage["state"] == "succeeded" and stage["run"] not in ran and not uses_earlier_run:
                 found.append("job %s: stage %s succeeded without having run" % (job["id"], stage["name"]))

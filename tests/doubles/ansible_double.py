@@ -10,6 +10,7 @@ SERVICE_VERSIONS = {"base": "1", "docker": "20.10.24", "etcd": "3.4.23", "ucarp"
                     "volplugin": "v0.3.0"}
 QUORUM_SERVICES = ("etcd", "swarm")
 MAX_REPORTED_MEMBERS = 1000
+ABOUT_VERIFY_FACTS = ("unhealthy", "stopped", "incomplete", "snapshot", "certificate", "warning", "offered", "installed")
 
 
 def plain(value):
@@ -299,6 +300,7 @@ class Orders:
         self.hardware = control.get("hardware", {})
         self.terms = control.get("terms", True)
         self.words = []
+        self.of_verify = control.get("verify", [])
         for key in [stem] if stem == "guards" else ["*", stem]:
             entries = control.get(key, [])
             for entry in entries if isinstance(entries, list) else [entries]:
@@ -321,6 +323,14 @@ class Orders:
             uses[name] = uses.get(name, 0) + 1
             return uses[name]
         return cluster.change(function)
+
+    def add_those_of_verify(self):
+        """A machine is the same to each playbook that verifies it. Returns False for orders that only a run of `verify` can obey."""
+        entries = self.of_verify if isinstance(self.of_verify, list) else [self.of_verify]
+        if not all(isinstance(entry, str) and entry.split(":")[0] in ABOUT_VERIFY_FACTS for entry in entries):
+            return False
+        self.words += [entry.split(":") for entry in entries]
+        return True
 
     def try_network(self, hosts):
         """Returns whether this machine reaches CLUSTERCTL_DOUBLE_NODES. If it does not, all hosts are down for the rest of the call."""

@@ -10,6 +10,7 @@ from adopt_double import AdoptionMixin
 from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, Orders, write_whole
 from backup_double import backup
 from authority_double import authority
+from compare_double import differences, note_variables
 from data_double import drain_findings, keep_data, move_data, pin, preview_moves
 from gate_double import Gates
 from guards_double import guards
@@ -165,7 +166,7 @@ class Playbook(AdoptionMixin):
                  "message": ":".join(words[2:]) or "the double found a problem", "hint": "take it out of control.json"})
         for service in self.ordered(hosts):
             self.service_task([h for h in hosts if service in self.services(h)], service, "check", lambda host: False)
-        if self.given.vars.get("clusterctl_compare") and (self.orders.has("compare") or self.orders.has("differs")):
+        if self.given.vars.get("clusterctl_compare") and not self.orders.has("older"):
             self.compare(self.alive(hosts))
         self.events.task("Report problems", action="ansible.builtin.fail")
         for host in self.alive(hosts):
@@ -180,7 +181,7 @@ class Playbook(AdoptionMixin):
         """One task encloses those of the services, which begin on each host separately."""
         self.events.task("Compare", action="clusterctl_doors")
         for host in hosts:
-            found = [{"service": w[1], "message": ":".join(w[2:])} for w in self.orders.all("differs") if w[0] == host]
+            found = differences(self, host)
             for service in self.services(host):
                 task = {"host": host, "task": "verify " + service, "service": service, "door": "verify", "action": "command"}
                 self.events.write("task", **task)
@@ -270,6 +271,7 @@ class Playbook(AdoptionMixin):
         if service == "swarm":
             changed = self.cluster.set_availability(host, self.var(host, "clusterctl_availability", "active")) or changed
             send_labels(self, host)
+        note_variables(self, host, service)
         return changed
 
     def site(self):
@@ -301,7 +303,7 @@ class Playbook(AdoptionMixin):
         self.verify_within()
 
     def verify_within(self):
-        if self.given.vars.get("clusterctl_verify") and self.orders.has("verify") and not self.failed:
+        if self.given.vars.get("clusterctl_verify") and not self.orders.has("older") and not self.failed and self.orders.add_those_of_verify():
             self.verify_doors("Verify in the same run", self.targets, True, False)
 
     def upgrade(self):
@@ -310,6 +312,8 @@ class Playbook(AdoptionMixin):
         for service in self.ordered(hosts):
             self.service_task([h for h in hosts if service in self.services(h)], service, "upgrade",
                               lambda host: self.cluster.upgrade(host, service, self.var(host, service + "_version"), everywhere))
+            for host in self.alive(hosts):
+                note_variables(self, host, service)
         self.verify_within()
 
     def handover(self):

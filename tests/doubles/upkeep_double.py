@@ -130,9 +130,8 @@ def fetch(playbook):
 
 
 def report_of_patch(playbook, host):
-    """Without the order `lists`, it reports as older playbooks do."""
     updates = updates_of(playbook, host)
-    if not playbook.orders.has("lists"):
+    if playbook.orders.has("older"):
         return {key: updates[key] for key in ("v", "count", "needs_reboot")}
     skipped = [name for name in updates["packages"] if name in playbook.given.vars["clusterctl_failed_packages"]]
     names = [name for name in updates["packages"] if name not in skipped]
@@ -158,7 +157,7 @@ def report_of_patch(playbook, host):
 
 
 def report_reboots(playbook):
-    for host in playbook.alive(playbook.targets) if playbook.orders.has("lists") else []:
+    for host in [] if playbook.orders.has("older") else playbook.alive(playbook.targets):
         packages = [["runc", "1.1.5", "1.1.6"]] if playbook.given.vars.get("clusterctl_with_services") else []
         playbook.events.fact(
             host,

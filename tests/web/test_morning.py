@@ -56,7 +56,7 @@ def test_states_are_plain_words_and_nothing_stays_healthy_without_the_daemon(pag
 
 
 def test_the_page_of_a_patch_lists_its_packages_with_both_versions(page, cluster):
-    cluster.double.orders(**{"*": ["lists", "updates:w1:linux-image", "updates:w1:curl", "restarts:w1:nginx"]})
+    cluster.double.orders(**{"*": ["updates:w1:linux-image", "updates:w1:curl", "restarts:w1:nginx"]})
     job = cluster.wait(cluster.submit("patch", nodes=["w1"])["id"], "succeeded")
     page.open(cluster, "/jobs/" + job["id"]).lists(
         ".changes tbody :is(th, td)", ["curl", "1.0-1+deb12u1", "1.1-1+deb12u2", "linux-image", "new", "1.1-1+deb12u2"]
