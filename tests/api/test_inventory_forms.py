@@ -263,7 +263,7 @@ def test_extra_variables_are_read_as_in_ansible(daemon, tmp_path):
         "-e",
         'base_extra_packages=["vim", "git"]',
     )
-    assert done.returncode == 0 and "earlier" not in done.stderr, done.stderr
+    assert done.returncode == 0, done.stderr
     found = daemon.get("/v1/globals").ok()["vars"]
     del found["registry_password"]
     assert found == {

@@ -57,6 +57,7 @@ def test_a_setting_of_the_engine_beside_the_removal_still_drains(balanced):
 @pytest.mark.full
 def test_the_daemon_tells_the_load_balancers_of_a_new_node(balanced):
     balanced.add("w9", "service-worker")
+    balanced.double.orders(check=[f"differs:{name}:haproxy:its list lacks w9" for name in ("m1", "m2", "m3")])
     balanced.commission("w9")
     wait_for(
         lambda: last_job(balanced)["initiator"] == "drift-policy" and last_job(balanced)["state"] == "succeeded",
