@@ -89,6 +89,37 @@ def test_a_patch_without_work_names_what_it_leaves_out(node):
     assert "--with-services installs runtime" in by_code(report["warnings"])["service_updates"]
 
 
+def test_a_pin_that_asks_for_a_downgrade_stops_no_other_update_and_is_named(node):
+    with_updates(node, "openssl")
+    node.has("editor_2")
+    node.offer("editor_1")
+    (node.root / "etc/apt/preferences.d/editor").write_text("Package: editor\nPin: version 1\nPin-Priority: 1001\n")
+    planned = node.run("survey")["updates"]
+    assert planned["packages"] == ["openssl"] and planned["remarks"][0].startswith("editor is left out, because a pin")
+    report = node.patch()
+    assert report["packages"] == [["openssl", "1", "2"]] and list(by_code(report["warnings"])) == ["downgrade_left_out"]
+    assert "security_updates" not in node.warnings()
+
+
+def test_a_package_that_is_not_signed_stops_no_other_update(node):
+    with_updates(node, "openssl")
+    add_vendor(node, "allow-insecure=yes")
+    report = node.patch()
+    assert report["packages"] == [["openssl", "1", "2"]]
+    assert by_code(report["warnings"])["package_not_fetched"].startswith("agent ")
+
+
+def test_each_update_from_dockers_own_repository_counts(node):
+    vendor = add_vendor(node)
+    node.has("docker-ce_27")
+    node.offer("docker-ce_28", source="vendor")
+    (vendor / "Release").write_text((vendor / "Release").read_text().replace("Test-Security", "Docker CE"))
+    params = {"versioned": {"docker": ["docker-ce"]}, "chosen": [], "excluded": [], "refresh": True, "retries": 0}
+    module = types.SimpleNamespace(params=dict(params, lock_wait=5), run_command=PackagesNode.run_command)
+    found = by_code(node.steps.verify(base_updates.AptUpdates(module, {"docker-ce"}), params)["found"]["warnings"])
+    assert "new version of docker-ce" in found["service_updates"] and "security_updates" not in found
+
+
 def test_a_pattern_excludes_installed_and_new_packages_and_an_entry_without_a_match_is_named(node):
     with_updates(node, "gpudriver-535", "editor")
     node.has("cuda_1")

@@ -218,6 +218,12 @@ def others_left_out(manager: Any, params: Result, pending: List[Update], on_hold
             "they need a removal, or a package that is left out",
         ),
         (
+            "downgrade_left_out",
+            manager.downgrades,
+            "%s is left out, because a pin asks for an older version",
+            "remove the pin from /etc/apt/preferences.d, or install that version by hand",
+        ),
+        (
             "package_left_out",
             matching(offered, params.get("failed") or []),
             "%s is left out, because its installation has failed on another node",

@@ -27,6 +27,8 @@ REBOOT_REQUIRED = "/run/reboot-required"
 NEEDS_REBOOT = re.compile(
     r"linux-image-.*|kernel(-core|-uek)?|libc6|glibc|dbus(-broker|-daemon)?|(intel|amd64)-microcode|microcode_ctl"
 )
+# Docker's own repositories do not tell which updates fix a security fault, so each one counts.
+OF_DOCKER = re.compile(r"docker-(ce|ee)(-cli)?|docker-engine|containerd\.io")
 OLD_LISTS_DAYS = 7
 UPGRADE = ("upgrade", "--with-new-pkgs")
 IGNORE_HOLDS = ("--ignore-hold", "--allow-change-held-packages")
@@ -44,6 +46,12 @@ class Update(NamedTuple):
     name: str
     version: str
     security: bool
+
+
+def listed_below(heading: str, output: str) -> List[str]:
+    """Returns the packages that apt lists below a line that ends with `heading`."""
+    found = re.search(re.escape(heading) + r"\n((?: .*\n)+)", output)
+    return [name.partition(":")[0] for name in found.group(1).split()] if found else []
 
 
 def upstream_version(version: str) -> str:
@@ -82,6 +90,7 @@ class Updates:
         self.module, self.held = module, held
         self.left_out: List[str] = []  # Packages with these names or patterns are neither upgraded nor newly installed.
         self.all_updates: Optional[List[Update]] = None
+        self.downgrades: List[str] = []  # A pin asks for an older version of these, so they are left out.
 
     def is_left_out(self, name: str) -> bool:
         return any(fnmatch.fnmatchcase(name, pattern) for pattern in self.left_out)
@@ -123,8 +132,11 @@ class AptUpdates(Updates):
         return list(unfinished_packages(self.module))
 
     def pending(self, freed: Sequence[str] = (), options: Sequence[str] = ()) -> List[Update]:
+        """One downgrade would make apt refuse all updates."""
+        known = len(self.downgrades)
         with self.pinned(freed) as pins:
-            return self.simulate(*UPGRADE, *pins, *options)
+            found = self.simulate(*UPGRADE, *pins, *options)
+        return found if len(self.downgrades) == known else self.pending(freed, options)
 
     def everything(self) -> List[Update]:
         """Returns the updates of installed packages that apt would make if it could remove packages and nothing was
@@ -144,7 +156,16 @@ class AptUpdates(Updates):
         if code != 0:
             raise Problem("apt-get %s: %s" % (command[0], apt_errors(out + error)))
         rows = re.findall(r"^Inst ([^\s:]+)\S* (?:\[\S*\] )?\((\S+) ([^)]*)\)", out, re.M)
-        return sorted({Update(name, version, "security" in origin.lower()) for name, version, origin in rows})
+        older = [name for name in listed_below("will be DOWNGRADED:", out) if name not in self.downgrades]
+        self.downgrades += older
+        self.left_out += older
+        return sorted(
+            {
+                Update(name, version, "security" in origin.lower() or bool(OF_DOCKER.fullmatch(name)))
+                for name, version, origin in rows
+                if name not in self.downgrades
+            }
+        )
 
     @staticmethod
     def removals(_freed: Sequence[str] = ()) -> List[str]:
@@ -211,7 +232,9 @@ class AptUpdates(Updates):
                 self.apt.apt(*UPGRADE, *pins, "--download-only")
 
     def not_fetched(self) -> List[str]:
-        """Returns the packages that the last command could not download."""
+        """Returns the packages that the last command could not download, or has refused as not signed."""
+        if "unauthenticated packages" in self.apt.output:
+            return listed_below("cannot be authenticated!", self.apt.output)
         if "Failed to fetch" not in self.apt.output:
             return []
         with self.pinned() as pins:
@@ -339,7 +362,10 @@ class DnfUpdates(Updates):
             if everything.installs
             else set()
         )
-        return [Update(name, "", name in security) for name in sorted(everything.installs)]
+        return [
+            Update(name, "", name in security or bool(OF_DOCKER.fullmatch(name)))
+            for name in sorted(everything.installs)
+        ]
 
     def removals(self, freed: Sequence[str] = ()) -> List[str]:
         """Names the packages that an update makes obsolete, and the kernel that has to make room for a new one."""
