@@ -3,6 +3,7 @@
 import collections
 import json
 import re
+import time
 
 from typing import Any, Dict, FrozenSet, List, NamedTuple, Set
 from urllib.parse import urlencode
@@ -11,13 +12,21 @@ from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm.base.nodes import is_open
 from ansible.module_utils.swarm.base.placement import at, satisfies
-from ansible.module_utils.swarm.base.service import has_failed, has_no_node, idle_nodes, services_of
+from ansible.module_utils.swarm.base.service import (
+    changed_at,
+    has_failed,
+    has_no_node,
+    idle_nodes,
+    seconds_of,
+    services_of,
+)
 from ansible.module_utils.swarm.base.stack_file import settings_of
 from ansible.module_utils.swarm.data.move_record import moving_services
 from ansible.module_utils.swarm.data.volume_map import VolumeMap, read_map
 from ansible.module_utils.swarm.drain.spread import Spread
 
 MOST_SERVICES, MOST_TASKS, MOST_FILTERED, LONGEST_MESSAGE = 2000, 20000, 200, 300
+LONGEST_LOOP = 600  # A task that has lived for so many seconds is not part of a crash loop.
 WANTED = ("ready", "accepted", "running", "complete")  # The tasks of a job are meant to complete.
 FAILED = ("failed", "rejected")
 ENDED = FAILED + ("complete", "shutdown", "orphaned", "remove")
@@ -84,13 +93,39 @@ def last_words(tasks: List[Task]) -> List[Task]:
     return [dict(past[-1], replaced=past[-1] is not slot[-1]) for slot, past in ended if past]
 
 
+def young_ones(tasks: List[Task]) -> List[Task]:
+    """Compares the times as text, which costs far less than to parse each."""
+    since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - LONGEST_LOOP))
+    return [task for task in tasks if task.get("CreatedAt", "") > since]
+
+
+def crash_before(task: Task, tasks: List[Task]) -> List[Task]:
+    """Returns the last task of a crash loop that this running one has yet to outlive, or nothing.
+
+    Most looks would find a task of such a loop running.
+    """
+    before = [one for one in tasks if place_of(one) == place_of(task) and one is not task][-2:]
+    if len(before) < 2 or not all(state_of(one) == "failed" and has_failed(one) for one in before):
+        return []
+    life = max(changed_at(one) - seconds_of(one["CreatedAt"]) for one in before)
+    return before[-1:] if life < LONGEST_LOOP and time.time() - seconds_of(task["CreatedAt"]) < 2 * life + 10 else []
+
+
+def failed_runs(service: Dict[str, Any], tasks: List[Task]) -> List[Task]:
+    """Returns the failed tasks of a job's latest run that nothing has made up for."""
+    run = at(service, "JobStatus.JobIteration.Index") or 0
+    own = [task for task in tasks if (at(task, "JobIteration.Index") or 0) == run]
+    return [task for task in last_words(own) if state_of(task) in FAILED and not task["replaced"]]
+
+
 def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[str, Any]:
     spec = service.get("Spec") or {}
     mode = next((name.lower() for name in ("Replicated", "Global") if name in (spec.get("Mode") or {})), "job")
     due = [task for task in tasks if task["DesiredState"] in WANTED and state_of(task) not in ENDED]
-    running = sum(state_of(task) == "running" and task.get("NodeID") not in down for task in due)
-    past = last_words(tasks)
-    wanted = len(due)
+    alive = [task for task in due if state_of(task) == "running" and task.get("NodeID") not in down]
+    crashes = [one for task in young_ones(alive) for one in crash_before(task, tasks)] if len(tasks) > len(due) else []
+    running, past = len(alive) - len(crashes), last_words(tasks) + [dict(one, replaced=True) for one in crashes]
+    wanted = len(due) + (len(failed_runs(service, tasks)) if mode == "job" else 0)
     if mode == "replicated":  # A replica that has done its work and is not to be restarted is not missing.
         wanted = max(
             0,
@@ -188,7 +223,10 @@ def needs_history(service: Dict[str, Any], tasks: List[Task], down: Set[str]) ->
     """
     row = summary(service, tasks, down)
     counted = (service.get("ServiceStatus") or {}).get("RunningTasks", 0)
-    return bool(row["updating"] or not row["running"] or row["running"] < row["wanted"] or counted > row["running"])
+    is_new = young_ones(tasks)
+    return bool(
+        is_new or row["updating"] or not row["running"] or row["running"] < row["wanted"] or counted > row["running"]
+    )
 
 
 def history(engine: Any, **filters: List[str]) -> List[Task]:
