@@ -56,6 +56,7 @@ static void convert(JsonFields& f, ApiToken& t) {
   f.required("by", t.by);
   f.required("created", t.created);
   f.required("expires", t.expires);
+  f.unless_empty("held", t.held);
   if (f.is_record()) f.required("digest", t.digest).not_empty();
 
   const bool has_role = !t.grant.roles.empty();
@@ -78,7 +79,7 @@ static void convert(JsonFields& f, ApiToken& t) {
 }
 
 Json token_view(const ApiToken& token) {
-  Json out{{"kind", "api"}, {"role", nullptr}, {"scope", nullptr}};
+  Json out{{"kind", "api"}, {"role", nullptr}, {"scope", nullptr}, {"held", false}};
   out.update(encode_view(token));
   return out;
 }

@@ -22,6 +22,7 @@ struct ApiToken {
   std::optional<Time> expires;
   bool read_only = false;  // reading and dry runs only; a token with a role never has this
   Grant grant = {};
+  bool held = false;  // A restore has brought it back, and nobody has confirmed it yet.
 };
 
 // Returns "CCTA-1-<id>-<secret>". The id has 12 base32 characters, the secret 40 hex digits.

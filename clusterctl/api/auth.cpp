@@ -210,7 +210,7 @@ bool Auth::is_valid(const http::Identity& identity) const {
     return false;
   if (!identity.named_token) return true;
   const auto token = options_.find_token(identity.token);
-  return token && !has_expired(*token);
+  return token && !token->held && !has_expired(*token);
 }
 
 http::StillAllowed Auth::still_allowed(const http::Identity& identity) const {
@@ -230,6 +230,12 @@ Result<http::Identity> Auth::check_named_token(const std::string& id, std::strin
         Code::kUnauthenticated, "token_expired",
         fmt::format("the token {} has expired on {}", token->name, format_time(*token->expires)),
         "make a new one: clusterctl cluster token create");
+  }
+  if (token->held) {
+    return fail(
+        Code::kUnauthenticated, "token_held",
+        fmt::format("the token {} is held, because the controller was restored", token->name),
+        "root confirms it there: clusterctl cluster token confirm " + token->name);
   }
   http::Identity out{"token:" + token->name, true, id, token->read_only, token->expires};
   out.grant = token->grant;

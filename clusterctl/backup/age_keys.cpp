@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <cctype>
 #include <cstdint>
 #include <optional>
 
@@ -30,16 +31,37 @@ uint32_t bech32_step(uint32_t sum, uint32_t value) {
   return next;
 }
 
+uint32_t bech32_start(std::string_view prefix) {
+  uint32_t sum = 1;
+  for (const char c : prefix) sum = bech32_step(sum, static_cast<uint32_t>(c) >> 5);
+  sum = bech32_step(sum, 0);
+  for (const char c : prefix) sum = bech32_step(sum, static_cast<uint32_t>(c) & 31);
+  return sum;
+}
+
+std::string encode_key(std::string_view key, std::string_view prefix) {
+  std::string out = std::string(prefix) + "1";
+  uint32_t sum = bech32_start(prefix);
+  for (size_t bit = 0; bit < key.size() * 8; bit += 5) {
+    const auto byte = [&](size_t at) -> uint32_t {
+      return at < key.size() ? static_cast<unsigned char>(key[at]) : 0;
+    };
+    const uint32_t digit = (byte(bit / 8) << 8 | byte(bit / 8 + 1)) >> (11 - bit % 8) & 31;
+    sum = bech32_step(sum, digit);
+    out += kBech32Digits[digit];
+  }
+  for (size_t i = 0; i < kChecksumDigits; ++i) sum = bech32_step(sum, 0);
+  for (size_t i = kChecksumDigits; i-- > 0;) out += kBech32Digits[(sum ^ 1) >> (5 * i) & 31];
+  return out;
+}
+
 // The checksum finds typing errors, so a key is accepted in either case.
 Bytes decode_key(std::string_view given, std::string_view prefix) {
   const std::string text = lower(given);
   if (!text.starts_with(std::string(prefix) + "1") ||
       text.size() != prefix.size() + 1 + kKeyDigits + kChecksumDigits)
     return std::nullopt;
-  uint32_t sum = 1;
-  for (const char c : prefix) sum = bech32_step(sum, static_cast<uint32_t>(c) >> 5);
-  sum = bech32_step(sum, 0);
-  for (const char c : prefix) sum = bech32_step(sum, static_cast<uint32_t>(c) & 31);
+  uint32_t sum = bech32_start(prefix);
   std::string key;
   uint32_t bits = 0, count = 0;
   for (const char c : text.substr(prefix.size() + 1)) {
@@ -137,6 +159,16 @@ Result<std::vector<std::string>> parse_key_lines(std::string_view bytes, std::st
 }
 
 }  // namespace
+
+std::string identity_text(std::string_view secret) {
+  std::string out = encode_key(secret, kIdentityPrefix);
+  for (char& c : out) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return out;
+}
+
+std::string recipient_text(std::string_view secret) {
+  return encode_key(x25519_public(secret).value_or(""), kRecipientPrefix);
+}
 
 Result<std::string> parse_recipient(std::string_view text) {
   const std::string trimmed = trim(text);

@@ -14,6 +14,10 @@ namespace clusterctl::backup::age {
 // Returns the 32 bytes of "age1…". Fails with kInvalid "bad_recipient".
 Result<std::string> parse_recipient(std::string_view text);
 
+// Each returns the text of a key, from the 32 bytes of the secret one.
+std::string identity_text(std::string_view secret);
+std::string recipient_text(std::string_view secret);
+
 // Both files have one key a line, with blank lines and comments, and at least one key.
 // This returns the recipients as text.
 Result<std::vector<std::string>> parse_recipients_file(std::string_view bytes,

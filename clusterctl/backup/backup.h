@@ -38,19 +38,21 @@ struct SaveRequest {
   bool logs = true;
   std::string version;
   Time now;
-  AgeLock lock = {};       // empty: the archive is not encrypted
+  AgeLock lock = {};       // empty: that of the policy for backups, if it has one
   fs::path work_dir = {};  // for the store's copy, if not the state directory
   std::vector<ClusterArchive> cluster_archives = {};
   RecordCheck check_records = nullptr;
+  bool unencrypted = false;  // The key of the policy is not used.
 };
 
 struct Saved {
   fs::path state_dir;
   bool has_ssh_key = false;
+  bool encrypted = false;
 };
 
-// Writes a new archive with mode 0600. It appears whole or not at all. While it writes an
-// encrypted one, it puts clear text only into the state directory.
+// Writes a new archive with mode 0600. It appears whole or not at all. With a `lock`, it puts
+// clear text only into the state directory.
 Result<Saved> save(const SaveRequest& request);
 
 struct RestoreRequest {

@@ -58,8 +58,8 @@ Status pack_cluster_archive(const fs::path& archive, const Json& manifest, const
   return done ? out->finish() : done;
 }
 
-Result<Json> read_cluster_manifest(const fs::path& archive) {
-  auto in = ArchiveReader::open(archive);
+Result<Json> read_cluster_manifest(const fs::path& archive, const AgeKeys& keys) {
+  auto in = ArchiveReader::open(archive, keys);
   if (!in) return fail(in.error());
   return read_first_member(*in, archive);
 }

@@ -20,8 +20,8 @@ inline constexpr const char* kClusterManifest = "manifest.json";  // the first m
 Status pack_cluster_archive(const fs::path& archive, const Json& manifest, const fs::path& folder,
                             const std::vector<std::string>& members, Time now, const AgeLock& lock);
 
-// Reads only the first member of an archive that is not encrypted.
-Result<Json> read_cluster_manifest(const fs::path& archive);
+// Reads only the first member.
+Result<Json> read_cluster_manifest(const fs::path& archive, const AgeKeys& keys = {});
 
 // Compares all members with their digests and returns the manifest. Unless `folder` is empty, it
 // writes them there, and the caller removes them after a failure. Damage has the reason "damaged".

@@ -2,6 +2,7 @@
 // The function lives in a higher room, so main() passes it down. Any thread.
 #pragma once
 
+#include "backup/age.h"
 #include "base/error.h"
 
 namespace clusterctl::store {
@@ -10,7 +11,8 @@ class Store;
 
 namespace clusterctl::backup {
 
-// It may write to the store, and names the first record that the daemon would refuse.
-using RecordCheck = Status (*)(store::Store&);
+// It may write to the store, and names the first record that the daemon would refuse. Otherwise
+// it returns the key of the policy for backups, which may be empty.
+using RecordCheck = Result<AgeLock> (*)(store::Store&);
 
 }  // namespace clusterctl::backup

@@ -171,8 +171,9 @@ class Restorer {
 
   Status check_records() const {
     return check_records_of(
-        scratch_ / "state" / kStoreFile, ring_, to_.check_records, scratch_,
-        "restore an older backup, or add --allow-damaged and correct the record");
+               scratch_ / "state" / kStoreFile, ring_, to_.check_records, scratch_,
+               "restore an older backup, or add --allow-damaged and correct the record")
+        .map([](const AgeLock&) {});
   }
 
   Status fetch_cluster_archives() {

@@ -148,26 +148,16 @@ Status add_keys(ArchiveWriter& out, const Json& config, const StoreCopy& copy) {
   return {};
 }
 
-// SQLite checks the copy of the store as a file, which lies below `work_dir` meanwhile.
-Status add_state_and_keys(ArchiveWriter& out, const SaveRequest& request, const Json& config,
-                          const fs::path& state_dir, const fs::path& work_dir) {
-  NewPaths temporary;
-  const auto scratch = temporary.scratch(work_dir);
-  if (!scratch) return fail(scratch.error());
-  const auto copy = copy_store(request.config, state_dir, *scratch);
-  if (!copy) return fail(copy.error());
-  Status read =
-      check_records_of(copy->file, copy->keys, request.check_records, *scratch,
-                       "no backup was made; see \"A damaged record\" in docs/troubleshooting.md");
-  if (!read) return read;
-  StoreCopy state = *copy;
+Status add_state_and_keys(ArchiveWriter& out, const Json& config, const fs::path& state_dir,
+                          const StoreCopy& copy) {
+  StoreCopy state = copy;
   for (const NamedFile& file : named_files(config)) {
     // A token that has a place of its own is saved only with the keys.
     if (state.files && file.setting == "auth.token_file" && file.path != state_dir / "token")
       state.files->erase(store::kKeptToken);
   }
   if (auto ok = add_state(out, state_dir, state); !ok) return ok;
-  return add_keys(out, config, *copy);
+  return add_keys(out, config, copy);
 }
 
 Status check_save(const fs::path& archive, const fs::path& state_dir) {
@@ -192,7 +182,7 @@ struct SaveSource {
 };
 
 Status write_members(ArchiveWriter& out, const SaveRequest& request, const SaveSource& source,
-                     const fs::path& work_dir) {
+                     const StoreCopy& copy) {
   Json manifest{{"format", kFormat},
                 {"version", request.version},
                 {"created", format_time(request.now)},
@@ -205,34 +195,53 @@ Status write_members(ArchiveWriter& out, const SaveRequest& request, const SaveS
   std::error_code ec;
   if (const fs::path site = site_dir_beside(request.config); done && fs::is_directory(site, ec))
     done = add_tree(out, kSiteMember, site);
-  if (done) {
-    done = add_state_and_keys(out, request, source.config, source.state_dir,
-                              request.work_dir.empty() ? work_dir : request.work_dir);
-  }
+  if (done) done = add_state_and_keys(out, source.config, source.state_dir, copy);
   if (done && request.logs) done = add_logs(out, source.state_dir);
   return done ? out.finish() : done;
 }
 
-Status save_to_output(const SaveRequest& request, const SaveSource& source) {
-  auto out = ArchiveWriter::create(Fd(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)),
-                                   "standard output", request.now, request.lock);
-  if (!out) return fail(out.error());
-  return write_members(*out, request, source, source.state_dir);
+Result<AgeLock> choose_lock(const SaveRequest& request, const AgeLock& of_policy) {
+  if (!request.lock.empty() || request.unencrypted) return request.lock;
+  if (!of_policy.empty() || request.archive.extension() != ".age") return of_policy;
+  return fail(Code::kRefused, "needs_key",
+              fmt::format("{} is named like an encrypted file, but there is no key for it",
+                          one_line(request.archive.string())),
+              "add --recipient or --encrypt, or name a .tar file");
 }
 
-Status save_to_file(const SaveRequest& request, const SaveSource& source) {
+// Writes to `file`, or to standard output if that is empty. SQLite checks the copy of the store as
+// a file, which lies below `work_dir` meanwhile. Returns whether the archive is encrypted.
+Result<bool> write_archive(const SaveRequest& request, const SaveSource& source,
+                           const fs::path& file, const fs::path& work_dir) {
+  NewPaths temporary;
+  const auto scratch = temporary.scratch(request.work_dir.empty() ? work_dir : request.work_dir);
+  if (!scratch) return fail(scratch.error());
+  const auto copy = copy_store(request.config, source.state_dir, *scratch);
+  if (!copy) return fail(copy.error());
+  const auto lock =
+      check_records_of(copy->file, copy->keys, request.check_records, *scratch,
+                       "no backup was made; see \"A damaged record\" in docs/troubleshooting.md")
+          .and_then([&](const AgeLock& of_policy) { return choose_lock(request, of_policy); });
+  if (!lock) return fail(lock.error());
+  auto out = file.empty() ? ArchiveWriter::create(Fd(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)),
+                                                  "standard output", request.now, *lock)
+                          : ArchiveWriter::create(file, request.now, *lock);
+  if (!out) return fail(out.error());
+  return write_members(*out, request, source, *copy).map([&] { return !lock->empty(); });
+}
+
+Result<bool> save_to_file(const SaveRequest& request, const SaveSource& source) {
   NewPaths created;
-  if (auto ok = created.folder(request.archive.parent_path(), 0700); !ok) return ok;
+  if (auto ok = created.folder(request.archive.parent_path(), 0700); !ok) return fail(ok.error());
   const auto scratch = created.scratch(request.archive.parent_path());
   if (!scratch) return fail(scratch.error());
   const fs::path partial = *scratch / "backup.tar";
-  auto out = ArchiveWriter::create(partial, request.now, request.lock);
-  if (!out) return fail(out.error());
-  Status done =
-      write_members(*out, request, source, request.lock.empty() ? *scratch : source.state_dir);
-  if (done) done = created.move(partial, request.archive);
-  if (done) created.keep();
-  return done;
+  auto encrypted =
+      write_archive(request, source, partial, request.lock.empty() ? *scratch : source.state_dir);
+  if (!encrypted) return encrypted;
+  if (auto ok = created.move(partial, request.archive); !ok) return fail(ok.error());
+  created.keep();
+  return encrypted;
 }
 
 }  // namespace
@@ -248,10 +257,10 @@ Result<Saved> save(const SaveRequest& request) {
   if (auto ok = check_save(request.archive, state_dir); !ok) return fail(ok.error());
 
   const SaveSource source{state_dir, *text, *config};
-  const Status done =
-      request.archive.empty() ? save_to_output(request, source) : save_to_file(request, source);
-  if (!done) return fail(done.error());
-  return Saved{state_dir, config->contains(Json::json_pointer("/ssh/private_key"))};
+  const auto encrypted = request.archive.empty() ? write_archive(request, source, {}, state_dir)
+                                                 : save_to_file(request, source);
+  if (!encrypted) return fail(encrypted.error());
+  return Saved{state_dir, config->contains(Json::json_pointer("/ssh/private_key")), *encrypted};
 }
 
 }  // namespace clusterctl::backup

@@ -113,9 +113,9 @@ Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
   }
 }
 
-Status check_records_of(const fs::path& file, const store::Ring& ring, RecordCheck check,
-                        const fs::path& scratch, std::string hint) {
-  if (!check) return {};
+Result<AgeLock> check_records_of(const fs::path& file, const store::Ring& ring, RecordCheck check,
+                                 const fs::path& scratch, std::string hint) {
+  if (!check) return AgeLock{};
   const fs::path duplicate = scratch / "checked.db";
   if (std::error_code ec; !fs::copy_file(file, duplicate, ec)) {
     errno = ec.value();
@@ -125,7 +125,7 @@ Status check_records_of(const fs::path& file, const store::Ring& ring, RecordChe
   if (!raw) return fail(raw.error());
   store::SealingKeys keys({}, ring);
   const auto sealed = store::SealedStore::open(**raw, keys);
-  Status read = sealed ? check(**sealed) : fail(sealed.error());
+  Result<AgeLock> read = sealed ? check(**sealed) : fail(sealed.error());
   if (read || read.error().reason != "damaged") return read;
   return fail(Code::kRefused, "damaged", read.error().message, std::move(hint));
 }

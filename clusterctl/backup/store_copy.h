@@ -24,7 +24,7 @@ Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
 
 // Runs `check`, unless it is null, on a duplicate of the SQLite store `file`. The duplicate stays
 // in the folder `scratch`. A damaged record gets `hint`.
-Status check_records_of(const fs::path& file, const store::Ring& ring, RecordCheck check,
-                        const fs::path& scratch, std::string hint);
+Result<AgeLock> check_records_of(const fs::path& file, const store::Ring& ring, RecordCheck check,
+                                 const fs::path& scratch, std::string hint);
 
 }  // namespace clusterctl::backup

@@ -21,7 +21,12 @@ void remove_marks(Json& value, const char* mark);      // at any depth
 // Marks every string that Ansible would evaluate as a template.
 void mark_unsafe(Json& value);
 
-// Checks for words such as "password" and "token". A role's declaration overrides this.
+// Checks for words such as "password" and "token".
+bool name_has_secret_word(std::string_view name);
+// Also takes an ending such as that of "db_pass". A role's declaration overrides this.
 bool name_suggests_secret(std::string_view name);
+
+// Returns the password of the first "[SCHEME://]USER:PASSWORD@HOST" in the text, or "".
+std::string password_in_url(std::string_view text);
 
 }  // namespace clusterctl

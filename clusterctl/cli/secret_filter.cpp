@@ -6,6 +6,7 @@
 #include "base/mask.h"
 #include "base/names.h"
 #include "base/strings.h"
+#include "base/value_marks.h"
 #include "cli/text.h"
 
 namespace clusterctl::cli {
@@ -15,26 +16,9 @@ constexpr const char* kHiddenMark = "***";
 constexpr size_t kShortestSecret = 6;  // Removing shorter values would destroy the texts.
 constexpr size_t kNowhere = std::string::npos;
 constexpr std::string_view kEndOfValue = " \t\r\n\"'\\<>";
-constexpr std::string_view kSecretWords[] = {
-    "passw",      "passphrase", "secret",     "token",     "credential", "authorization",
-    "access_key", "accesskey",  "api_key",    "apikey",    "accountkey", "private_key",
-    "unlock_key", "unlockkey",  "unlock-key", "access-key"};
 
 bool is_in_name(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '-';
-}
-
-bool names_a_secret(std::string_view name) {
-  const std::string small = lower(name);
-  return std::ranges::any_of(kSecretWords, [&](auto word) { return small.find(word) != kNowhere; });
-}
-
-// In a text, the last part of a name such as DB_PASS is reason enough.
-bool ends_like_a_secret(std::string_view name) {
-  const size_t cut = name.find_last_of("_-");
-  const std::string last = lower(name.substr(cut + 1));
-  return contains({"pass", "pw", "pwd", "pin"}, last) ||
-         (cut != kNowhere && contains({"key", "auth"}, last));
 }
 
 // A version, an address, a path or a choice is such a word. A URL or a command line is not.
@@ -155,8 +139,7 @@ void cut_by_names(std::string& text, const std::set<std::string, std::less<>>& n
     const size_t value = word.empty() || end == text.size() ? kNowhere : value_after(text, at, end);
     // The audit's "token:ci" names a caller.
     const bool is_caller = word == "token" && value == end + 1 && text[end] == ':';
-    if (value != kNowhere && !is_caller &&
-        (names_a_secret(word) || ends_like_a_secret(word) || names.contains(word)))
+    if (value != kNowhere && !is_caller && (name_suggests_secret(word) || names.contains(word)))
       text.replace(value, end_of_argument(text, value) - value, kHiddenMark);
     at = end;
   }
@@ -215,7 +198,7 @@ void SecretFilter::hide_in_answer(Json& value) {
     const std::string key = value.is_object() ? it.key() : "";
     if (key.ends_with("vars") && it->is_object()) {
       hide_variables(*it);
-    } else if (it->is_string() && names_a_secret(key)) {
+    } else if (it->is_string() && name_has_secret_word(key)) {
       hide(*it);
     } else {
       hide_in_answer(*it);
@@ -240,7 +223,7 @@ void SecretFilter::hide_in_configuration(Json& value, const std::string& key) {
     std::string shown = given.substr(0, end_of_value(given, 0));
     cut_urls(shown);
     value = shown;
-  } else if (!is_single_word(value) || (names_a_secret(key) && !given.starts_with('/'))) {
+  } else if (!is_single_word(value) || (name_has_secret_word(key) && !given.starts_with('/'))) {
     hide(value);
   }
 }

@@ -71,6 +71,7 @@ Status record_start(Edit& edit) {
                                     edit.state()->jobs.size()));
   if (edit.core().settings().restored) {
     pause_restored_jobs(*edit.state(), edit.change);
+    hold_tokens_after_restore(edit);
     hold_copies_after_restore(edit);
     hold_patches_after_restore(edit);
     edit.change.audit.push_back(

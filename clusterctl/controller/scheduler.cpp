@@ -14,6 +14,7 @@
 #include "controller/jobs/job_retention.h"
 #include "controller/jobs/job_stop.h"
 #include "controller/jobs/steppers.h"
+#include "controller/nodes/clear_secrets.h"
 #include "controller/nodes/node_records.h"
 #include "controller/nodes/overdue_maintenance.h"
 #include "controller/nodes/presence.h"
@@ -78,6 +79,7 @@ void Scheduler::do_periodic_work(Edit& edit) {
   core_.probe_store(edit);
   enforce_time_limits(edit);
   expire_job_secrets(edit);
+  if (bool& done = secrets_hidden_.get(edit); !done) done = hide_clear_secrets(edit);
   Plans::expire(edit);
   presence_.commit_delayed(edit);
   audit_.keep(edit);

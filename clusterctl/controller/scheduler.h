@@ -56,6 +56,7 @@ class Scheduler {
   BackupSchedule backup_schedule_;
   PatchSchedule patch_schedule_;
   Guarded<bool> store_refused_;  // a job could not start or continue in this round
+  Guarded<bool> secrets_hidden_;
   std::jthread thread_;
 };
 

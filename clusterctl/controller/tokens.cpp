@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/ids.h"
 #include "base/mask.h"
+#include "base/name_lists.h"
 #include "base/plain_names.h"
 #include "base/strings.h"
 #include "base/time.h"
@@ -107,6 +109,15 @@ std::string grant_in_words(const access::Grant& grant) {
                      grant.scope.text());
 }
 
+Result<access::ApiToken> token_named(const State& state, std::string_view ref) {
+  for (const auto& [id, token] : state.tokens) {
+    if (id == ref || token.name == ref) return token;
+  }
+  return fail(Code::kNotFound, "no_such_token",
+              fmt::format("there is no token {}", fleet::shown(mask_tokens(ref))),
+              "clusterctl cluster token ls lists them");
+}
+
 }  // namespace
 
 Result<NewToken> Tokens::create(const Json& body, const Caller& caller) {
@@ -152,27 +163,61 @@ Result<NewToken> Tokens::create(const Json& body, const Caller& caller) {
 Status Tokens::revoke(std::string_view ref, const Caller& caller) {
   Edit edit(core_, caller);
   const auto now = edit.state();
-  const auto found = std::find_if(now->tokens.begin(), now->tokens.end(), [&](const auto& entry) {
-    return entry.first == ref || entry.second.name == ref;
-  });
-  if (found == now->tokens.end()) {
-    return fail(Code::kNotFound, "no_such_token",
-                fmt::format("there is no token {}", fleet::shown(mask_tokens(ref))),
-                "clusterctl cluster token ls lists them");
-  }
-  edit.change.tokens[found->first] = std::nullopt;
+  const auto found = token_named(*now, ref);
+  if (!found) return fail(found.error());
+  edit.change.tokens[found->id] = std::nullopt;
   for (auto [id, made] : now->join_tokens) {
-    if (made.by != "token:" + found->second.name || state_word(made, edit.now()) != "active")
-      continue;
+    if (made.by != "token:" + found->name || state_word(made, edit.now()) != "active") continue;
     made.revoked = edit.now();
     made.revoked_by = caller.name();
     edit.change.join_tokens[id] = std::move(made);
   }
   edit.change.audit.push_back(audit_entry_of(
-      caller, fmt::format("revoke the token {} with the id {}", found->second.name, found->first)));
+      caller, fmt::format("revoke the token {} with the id {}", found->name, found->id)));
   edit.change.add_event("token.revoked", "", "",
-                        fmt::format("{} by {}", found->second.name, caller.name()));
+                        fmt::format("{} by {}", found->name, caller.name()));
   return edit.commit();
+}
+
+Status Tokens::confirm(std::string_view ref, const Caller& caller) {
+  Edit edit(core_, caller);
+  auto token = token_named(*edit.state(), ref);
+  if (!token) return fail(token.error());
+  if (!std::exchange(token->held, false)) return {};
+  edit.change.tokens[token->id] = *token;
+  edit.change.audit.push_back(audit_entry_of(
+      caller, fmt::format("confirm the token {} with the id {}", token->name, token->id)));
+  edit.change.add_event("cluster.updated", "", "",
+                        fmt::format("token {} confirmed by {}", token->name, caller.name()));
+  return edit.commit();
+}
+
+void hold_tokens_after_restore(Edit& edit) {
+  const auto now = edit.state();
+  for (auto [id, token] : now->tokens) {
+    token.held = true;
+    edit.change.tokens[id] = std::move(token);
+  }
+  for (auto [id, token] : now->join_tokens) {
+    if (state_word(token, edit.now()) != "active") continue;
+    token.revoked = edit.now();
+    token.revoked_by = "restore";
+    edit.change.join_tokens[id] = std::move(token);
+  }
+}
+
+std::optional<Problem> held_tokens(const State& state, Time now) {
+  std::vector<std::string> names;
+  for (const auto& [id, token] : state.tokens) {
+    if (token.held && now < token.expires.value_or(Time::max())) names.push_back(token.name);
+  }
+  if (names.empty()) return std::nullopt;
+  std::ranges::sort(names);
+  return Problem{"tokens_held",
+                 "these API tokens do not work since the restore: " + brief_names(names),
+                 "revoke those that were revoked after the backup, then run `clusterctl cluster "
+                 "token confirm --all`",
+                 ""};
 }
 
 }  // namespace clusterctl::controller

@@ -3,6 +3,7 @@
 // thread may call it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,6 +15,8 @@
 namespace clusterctl::controller {
 
 class Core;
+class Edit;
+struct State;
 
 struct NewToken {
   access::ApiToken token;
@@ -30,9 +33,17 @@ class Tokens {
   // `ref` is an id or a name. The token stops working immediately, and so do the join tokens
   // that it has made.
   Status revoke(std::string_view ref, const Caller& caller);
+  // Lets a held token work again. It changes nothing for another one.
+  Status confirm(std::string_view ref, const Caller& caller);
 
  private:
   Core& core_;
 };
+
+// Any token of a backup may have been revoked since. This holds the API tokens, and ends the join
+// tokens, which are made for one occasion.
+void hold_tokens_after_restore(Edit& edit);
+// Returns the warning about held tokens, if there are any.
+std::optional<Problem> held_tokens(const State& state, Time now);
 
 }  // namespace clusterctl::controller

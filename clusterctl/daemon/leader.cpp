@@ -19,6 +19,7 @@
 #include "controller/nodes/presence.h"
 #include "controller/state/core.h"
 #include "controller/state/ssh_keys.h"
+#include "controller/tokens.h"
 #include "daemon/installation.h"
 #include "daemon/own_report.h"
 #include "daemon/site_check.h"
@@ -158,6 +159,8 @@ void Leader::stop() {
 std::vector<Problem> Leader::problems() const {
   auto out = listeners_->problems();
   for (Problem& problem : state_->problems()) out.push_back(std::move(problem));
+  if (auto held = controller::held_tokens(*controller_->core().state(), setup_.clock.now()))
+    out.push_back(std::move(*held));
   std::string low = lead::low_disk(config_.state_dir);
   if (low.empty()) low = lead::low_disk(backups_dir(config_));
   if (!low.empty() && !controller_->core().store_trouble())
@@ -203,6 +206,7 @@ Result<controller::Settings> Leader::controller_settings() const {
   out.takeover = takeover_;
   out.version = CLUSTERCTL_VERSION;
   out.backups_dir = backups_dir(config_);
+  out.archive_keys = [&state = *state_] { return state.archive_keys(); };
   out.run_path = run::base_environment(config_.ansible_env).at("PATH");
   out.has_guards_playbook = ::access((config_.playbooks / "guards.yml").c_str(), F_OK) == 0;
   out.looks = look_settings(config_);

@@ -2,11 +2,12 @@
 // One thread.
 #pragma once
 
+#include "backup/age.h"
 #include "store/store.h"
 
 namespace clusterctl::daemon {
 
 // It is a backup::RecordCheck.
-Status check_records(store::Store& copy);
+Result<backup::AgeLock> check_records(store::Store& copy);
 
 }  // namespace clusterctl::daemon

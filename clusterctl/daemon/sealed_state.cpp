@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "backup/age_crypto.h"
+#include "backup/encrypted_copy.h"
 #include "base/base64.h"
 #include "base/log.h"
 #include "base/pause.h"
@@ -30,6 +32,22 @@ Status add_salt(store::Store& store) {
   return done ? Status() : fail(done.error());
 }
 
+// The key's line in its file is the passphrase, so that the program age opens the copy.
+void seal_migration_copies(const fs::path& file, const store::SealingKey& key) {
+  std::string passphrase;
+  for (const char byte : key.bytes) passphrase += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+  for (const fs::path& copy : store::clear_migration_copies(file)) {
+    const fs::path sealed = copy.string() + ".age";
+    std::error_code ec;
+    fs::remove(sealed, ec);  // An interrupted start may have left a part.
+    Status done = backup::write_encrypted_copy(copy, {}, sealed, {{}, passphrase});
+    if (done) done = sync_dir(sealed.parent_path());
+    if (done) fs::last_write_time(sealed, fs::last_write_time(copy, ec), ec);
+    if (!done) log::warn("{} cannot be sealed: {}", copy.string(), done.error().line());
+    fs::remove(done ? copy : sealed, ec);
+  }
+}
+
 }  // namespace
 
 Status SealedState::open() {
@@ -48,6 +66,8 @@ Status SealedState::open() {
     const auto why = trouble();
     return why && !group_.member.empty() ? fail(*why) : Status();
   }
+  if (const auto key = keys_->find(sealed_->key_id()))
+    seal_migration_copies(config.state_dir / "clusterctl.db", *key);
   if (auto ok = add_salt(*sealed_); !ok) log::warn("digests get no salt: {}", ok.error().line());
   const fs::path token = config.token_file.empty() ? config.state_dir / "token" : config.token_file;
   kept_ = std::make_unique<store::KeptFiles>(
@@ -62,6 +82,18 @@ void SealedState::seal_all() {
   MutexLock lock(mutex_);
   if (!done && !trouble_) log::warn("secrets cannot be sealed: {}", done.error().message);
   trouble_ = done ? std::nullopt : std::optional(done.error());
+}
+
+std::vector<std::string> SealedState::archive_keys() const {
+  const std::string in_use = sealed_->key_id();
+  std::vector<std::string> out;
+  for (const std::string& id : in_use.empty() ? std::vector<std::string>() : keys_->ids()) {
+    const auto key = keys_->find(id);
+    const auto derived =
+        key ? backup::age::hmac_sha256(key->bytes, "the key of archives") : std::nullopt;
+    if (derived) out.insert(id == in_use ? out.begin() : out.end(), *derived);
+  }
+  return out;
 }
 
 std::optional<Error> SealedState::trouble() const {

@@ -37,6 +37,8 @@ class SealedState {
   store::Store& store() { return kept_ ? static_cast<store::Store&>(*kept_) : *sealed_; }
   const store::SealingKeys& keys() const { return *keys_; }
   std::vector<Problem> problems() const;
+  // It serves controller::Settings::archive_keys.
+  std::vector<std::string> archive_keys() const;
   Result<api::SealingKeyView> rotate(bool dry_run);
 
  private:

@@ -154,6 +154,7 @@ inline constexpr std::string_view kStandbyMissing = "StandbyMissing";
 inline constexpr std::string_view kUnattendedReboots = "UnattendedReboots";
 inline constexpr std::string_view kUnhealthy = "Unhealthy";
 inline constexpr std::string_view kUpdatesKeptBack = "UpdatesKeptBack";
+inline constexpr std::string_view kUpdatesUnknown = "UpdatesUnknown";
 inline constexpr std::string_view kVersionsDiffer = "VersionsDiffer";
 inline constexpr std::string_view kVolumeLost = "VolumeLost";
 inline constexpr std::string_view kVolumesNotBackedUp = "VolumesNotBackedUp";

@@ -155,6 +155,7 @@ constexpr WarningCheck kChecksOfWarnings[] = {
     {fleet::kRebootDueWarning, code::kRebootDue},
     {fleet::kServiceUpdatesWarning, code::kServiceUpdates},
     {"security_kept_back", code::kUpdatesKeptBack},
+    {"updates_unknown", code::kUpdatesUnknown, true},
     {"packages_unfinished", code::kPackagesUnfinished},
     {fleet::kSourceRefusedWarning, code::kSourceRefused, true},
     {fleet::kKernelNotRunningWarning, code::kKernelNotRunning, true},

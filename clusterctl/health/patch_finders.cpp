@@ -1,8 +1,11 @@
-// This file finds a patch policy that waits for a person, has not run, or runs for too long.
+// This file finds a patch policy that waits for a person, cannot run, has not run, or runs for too
+// long.
 #include <fmt/format.h>
 
 #include "fleet/patch_policy.h"
 #include "health/finders.h"
+#include "plan/kinds.h"
+#include "plan/maintenance/maintenance.h"
 
 namespace clusterctl::health {
 namespace {
@@ -14,6 +17,20 @@ std::string step_before_resume(const fleet::PatchPolicy& policy) {
              : "remove the cause";
 }
 
+// Nodes that a job is changing may be out of the selection only for a while.
+bool selects_no_node(const Facts& facts, const fleet::PatchPolicy& policy) {
+  plan::Request request;
+  request.kind = plan::kind_name::kPatch;
+  request.selector = get_string(policy.work, "selector").value_or("");
+  request.host_group = get_string(policy.work, "host_group").value_or("");
+  if (!facts.awaited.empty() || (request.selector + request.host_group).empty()) return false;
+  fleet::Problems problems;
+  return plan::maintenance_targets(plan::Context(facts.fleet, facts.catalog, request),
+                                   {fleet::Lifecycle::kAllocated, fleet::Lifecycle::kMaintenance},
+                                   problems)
+      .empty();
+}
+
 }  // namespace
 
 void find_patch_trouble(const Facts& facts, Findings& out) {
@@ -21,6 +38,13 @@ void find_patch_trouble(const Facts& facts, Findings& out) {
   if (policy.run && facts.now > policy.run->window.end + std::chrono::minutes(30)) {
     out.push_back({code::kPatchOverdue, nullptr,
                    fmt::format("the job of the window {} has not ended", policy.run->window.text)});
+  }
+  if (policy.is_on() && !policy.hold && selects_no_node(facts, policy)) {
+    return out.push_back({.code = code::kPatchingStopped,
+                          .message = "its schedule cannot run, because it selects no node",
+                          .advice = "correct its --selector or --host-group",
+                          .by_hand = true,
+                          .command = "clusterctl cluster patch-policy"});
   }
   const fleet::PatchReport* last = policy.reports.empty() ? nullptr : &policy.reports.back();
   const bool was_idle = last && last->result != fleet::PatchResult::kDone &&

@@ -11,7 +11,6 @@
 #include "job/causes.h"
 #include "job/hooks/backup.h"
 #include "job/hooks/early_activation.h"
-#include "job/hooks/end_check.h"
 #include "job/hooks/maintenance.h"
 #include "job/hooks/power.h"
 #include "job/hooks/shutdown.h"
@@ -19,6 +18,7 @@
 #include "job/hooks/survey.h"
 #include "job/rolling/rollback.h"
 #include "job/rolling/rolling.h"
+#include "job/rolling/services_gate.h"
 #include "job/undo.h"
 #include "plan/drift/drift.h"
 #include "plan/drift/installed_version.h"
@@ -349,7 +349,7 @@ class Finish {
   void conclude(int bad) {
     job_.ended = now_;
     const bool ran_through = bad == std::ranges::count_if(job_.nodes, &NodeOutcome::tolerated);
-    if (auto stop = ran_through && job_.reason.empty() ? stop_for_end_check(job_) : std::nullopt) {
+    if (auto stop = ran_through && job_.reason.empty() ? stop_at_end(job_) : std::nullopt) {
       job_.reason = std::move(stop->reason);
       job_.error = std::move(stop->error);
       job_.hint = std::move(stop->hint);

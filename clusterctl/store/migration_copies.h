@@ -1,8 +1,9 @@
-// Removes the copies that migrations leave beside a SQLite store.
-// They hold secrets in clear, and serve only to go back to the earlier release. Any thread.
+// Finds and removes the copies that migrations leave beside a SQLite store.
+// They hold secrets, and serve only to go back to the earlier release. Any thread.
 #pragma once
 
 #include <chrono>
+#include <vector>
 
 #include "base/files.h"
 
@@ -10,7 +11,9 @@ namespace clusterctl::store {
 
 inline constexpr std::chrono::days kMigrationCopyKept{7};
 
-// Removes each <file>.schema-N.backup that is older than that.
+// Returns each <file>.schema-N.backup. Once it is sealed, its name ends with .age.
+std::vector<fs::path> clear_migration_copies(const fs::path& file);
+// Removes the copies that are older than kMigrationCopyKept, sealed or not.
 void remove_old_migration_copies(const fs::path& file);
 
 }  // namespace clusterctl::store

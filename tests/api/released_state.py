@@ -99,7 +99,8 @@ def save_backup_of_controller(daemon: Daemon, folder: pathlib.Path) -> None:
 def save_backup_of_cluster(daemon: Daemon, folder: pathlib.Path) -> None:
     daemon.wait(daemon.submit("backup")["id"], "succeeded")
     (folder / "cluster-backups").mkdir()
-    for archive in daemon.state_dir.glob("cluster-backups/*.tar"):
+    daemon.cli("cluster", "backups", "fetch", "--to", str(daemon.directory), check=True)
+    for archive in daemon.directory.glob("0*.tar"):
         (folder / "cluster-backups" / (archive.name + ".gz")).write_bytes(gzip.compress(archive.read_bytes(), mtime=0))
 
 

@@ -109,7 +109,7 @@ def test_the_last_copy_of_the_data_stays_when_the_rest_of_its_set_is_lost(cluste
 
 def test_a_decayed_file_displaces_no_good_backup(cluster):
     older, newer = start_backup(cluster), start_backup(cluster)
-    flip_bit(cluster.state_dir / f"cluster-backups/{newer}.tar")
+    flip_bit(cluster.state_dir / f"cluster-backups/{newer}.tar.sealed")
     assert "no backup has expired" in run(cluster, 0, *BACKUPS, "expire", "--keep", "1")
     assert cluster.get("/v1/status").ok()["backup"]["id"] == older
 

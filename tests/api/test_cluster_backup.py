@@ -81,7 +81,7 @@ def old_backups(daemon):
     return "BackupTooOld" in daemon.get("/v1/health").body
 
 
-def test_a_backup_is_one_plain_tar_that_can_be_checked_and_fetched(cluster):
+def test_a_backup_is_one_sealed_file_that_can_be_checked_and_fetched_as_a_tar(cluster):
     with_modes(cluster, swarm="live", etcd="live")
     shown = says(cluster, 0, "backup", "--plan")
     assert "Volumes are not included" in shown and "nothing is changed on nodes" in shown
@@ -93,12 +93,12 @@ def test_a_backup_is_one_plain_tar_that_can_be_checked_and_fetched(cluster):
         "etcd": "m2",
         "swarm": "m2",
     }, "m1 leads"
-    assert files(cluster) == [backup["id"] + ".tar"] and len(events(cluster, "backup.made")) == 1
+    assert files(cluster) == [backup["id"] + ".tar.sealed"] and len(events(cluster, "backup.made")) == 1
     assert backup["id"] in says(cluster, 0, "backups") and "is intact" in says(cluster, 0, "backups", "check")
 
     copy = cluster.directory / "copy.tar"
     says(cluster, 0, "backups", "fetch", backup["id"][:10], "--to", str(copy))
-    assert copy.stat().st_mode & 0o777 == 0o600 and copy.read_bytes() == (folder(cluster) / backup["file"]).read_bytes()
+    assert copy.stat().st_mode & 0o777 == 0o600 and copy.stat().st_size == backup["bytes"]
     assert "already exists" in says(cluster, 65, "backups", "fetch", "--to", str(copy))
     out = cluster.directory / "out"
     out.mkdir()
@@ -119,7 +119,7 @@ def test_a_backup_is_one_plain_tar_that_can_be_checked_and_fetched(cluster):
         400
     )
 
-    damaged = bytearray(copy.read_bytes())
+    damaged = bytearray((folder(cluster) / backup["file"]).read_bytes())
     damaged[400000] ^= 1
     (folder(cluster) / backup["file"]).write_bytes(damaged)
     assert listed(cluster)[0]["state"] == "unchecked"
@@ -215,7 +215,7 @@ def test_a_backup_survives_a_killed_daemon(cluster):
     assert files(cluster) == [backup["file"]]
     assert_nodes_are_as_before(cluster)
     assert cluster.cli("job", "resume", job).returncode == 0
-    with tarfile.open(folder(cluster) / listed(cluster)[0]["file"]) as archive:
+    with tarfile.open(says(cluster, 0, "backups", "fetch", "--to", str(cluster.directory)).split()[0]) as archive:
         assert archive.getnames() == ["manifest.json", "etcd/data", "swarm/data", "SHA256SUMS"]
 
 

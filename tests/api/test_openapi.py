@@ -282,6 +282,7 @@ def tour_of_ways_in(daemon):
     daemon.send("POST", "/v1/tokens", {"name": "writer"}).ok(201)
     assert daemon.get("/v1/tokens?limit=1").ok()["next"] == "reader"
     daemon.get("/v1/tokens?after=reader").ok()
+    daemon.send("POST", "/v1/tokens/reader/confirm", {}).ok(204)
     daemon.ask("DELETE", "/v1/tokens/reader").ok(204)
     scoped = daemon.send("POST", "/v1/tokens", {"name": "rack", "role": "operator", "scope": {"selector": "rack=none"}}).ok(201)
     daemon.get("/v1/me", headers={"Authorization": "Bearer " + scoped["token"]}, via="tls").ok()

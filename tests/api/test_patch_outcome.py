@@ -179,6 +179,24 @@ def test_the_preview_of_the_policy_names_what_needs_attention_and_refuses_nothin
     assert "Options:" not in said(cluster.cli("cluster", "patch-policy", "--keep-old-kernels"))
 
 
+def test_old_package_lists_are_not_ok_until_they_are_read_anew(cluster):
+    cluster.double.orders(verify="warning:w1:base:updates_unknown:the package lists are older than 7 days")
+    do(cluster, "verify")
+    command = checks(cluster)["UpdatesUnknown"]["remedies"][0]["command"]
+    assert command == "clusterctl service ls --refresh" and cluster.cli("health").returncode == 1
+    cluster.double.orders()
+    assert cluster.cli(*command.split()[1:]).returncode == 0 and "UpdatesUnknown" not in checks(cluster)
+
+
+def test_a_schedule_that_selects_no_node_is_not_ok(cluster):
+    cluster.cli("node", "label", "w1", "rack=a", check=True)
+    times = ["--days", "sun", "--window", "02:00-05:00", "--time-zone", "UTC"]
+    cluster.cli("cluster", "patch-policy", *times, "--selector", "rack=a", check=True)
+    assert "PatchingStopped" not in checks(cluster)
+    cluster.cli("node", "label", "w1", "rack=b", check=True)
+    assert "selects no node" in str(checks(cluster)["PatchingStopped"])
+
+
 def test_health_names_what_hinders_patches_and_each_cure_works_when_typed(cluster):
     cluster.double.orders(
         verify=[

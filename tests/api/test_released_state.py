@@ -81,6 +81,8 @@ def test_a_released_backup_is_restored_whole(archive, stopped):
     shutil.copy(archive.with_name("cluster.json"), stopped.double.directory)
     old, new = comparable_answers(archive.parent, stopped.start())
     old["/v1/cluster"]["version"] += 1  # A restore raises the controller's term.
+    for token in old.get("/v1/join-tokens", {}).get("tokens", []):  # It also ends the join tokens.
+        del token["state"], token["revoked"], token["revoked_by"]
     assert old["/v1/cluster"].pop("term", 0) < new["/v1/cluster"]["term"]
     assert missing(old, new) == []
     stopped.commission("w2")

@@ -116,7 +116,7 @@ def test_no_secret_is_in_the_store_or_in_an_encrypted_backup(one):
     assert secret_of_a_run(one.restart()) == MARK + "third"
 
 
-def test_an_upgrade_seals_the_store_and_its_clear_copy_goes(stopped):
+def test_an_upgrade_seals_the_store_and_its_copy_which_goes_later(stopped):
     released_state.restore(BEFORE_SEALING, stopped)
     with contextlib.closing(sqlite3.connect(stopped.state_dir / "clusterctl.db")) as store:
         store.executescript(
@@ -124,8 +124,13 @@ def test_an_upgrade_seals_the_store_and_its_clear_copy_goes(stopped):
             "DELETE FROM record WHERE key = 'secrets/gone'"
         )
     stopped.start()
-    copy = stopped.state_dir / "clusterctl.db.schema-1.backup"
-    assert MARK.encode() in copy.read_bytes() and MARK.encode() not in store_bytes(stopped)
+    copy = stopped.state_dir / "clusterctl.db.schema-1.backup.age"
+    assert [path for path in stopped.state_dir.glob("clusterctl.db*") if MARK.encode() in path.read_bytes()] == []
+    (key,) = keys_in(key_file(stopped).read_text())
+    opened = stopped.directory / "opened.db"
+    typed = ["script", "-qec", f"age -d -o {opened} {copy}", "/dev/null"]
+    subprocess.run(typed, input=key + "\n", text=True, check=True, capture_output=True, timeout=60)
+    assert opened.read_bytes().startswith(b"SQLite format 3") and MARK.encode() in opened.read_bytes()
     assert secret_of_a_run(stopped, "w2") == MARK + "global"
     assert "Drifted" not in {condition["type"] for condition in stopped.node("m1")["status"]["conditions"]}
     stopped.stop()

@@ -179,7 +179,7 @@ def test_tokens_outlive_the_daemon(daemon):
     daemon.get("/v1/nodes", headers=bearer(gone["token"]), via="tcp").problem(401, "wrong_token")
     listed = daemon.get("/v1/tokens").ok()["tokens"]
     assert listed == [{key: value for key, value in kept.items() if key != "token"}]
-    assert set(listed[0]) == {"id", "kind", "name", "read_only", "role", "scope", "by", "created", "expires"}
+    assert set(listed[0]) == {"id", "kind", "name", "read_only", "role", "scope", "by", "created", "expires", "held"}
 
 
 @pytest.mark.parametrize("body, code", [

@@ -814,6 +814,11 @@ TABLE = [
         "exim4",
         "fix: clusterctl node patch w1",
     ),
+    Elsewhere(
+        "UpdatesUnknown",
+        "the lists are old",
+        "api/test_patch_outcome.py::test_old_package_lists_are_not_ok_until_they_are_read_anew",
+    ),
     Elsewhere("SourceRefused", "its key has expired", HOST_CHECKS),
     Untested(
         "KernelNotRunning",

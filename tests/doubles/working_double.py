@@ -1,6 +1,6 @@
 """The stand-in's answer to whether the services work again after a batch.
 
-The orders are dies:HOST:SERVICE and gap:HOST:SERVICE:SECONDS.
+The orders are dies:HOST:SERVICE, gap:HOST:SERVICE:SECONDS, and crashes:HOST:CONTAINER for the end of a maintenance.
 """
 
 import time
@@ -41,6 +41,9 @@ def report_working(playbook: Any, notes: bool, compares: bool) -> None:
     """Like the role, a run that `notes` first looks at the batch before, and fails if a service of that is missing."""
     worked, hosts = playbook.given.vars.get("clusterctl_worked"), playbook.alive(playbook.targets)
     if worked is None:
+        for host, name in playbook.orders.all("crashes") if compares else []:
+            finding = {"code": "not_back", "message": f"the container {name} has not come back on {host}", "hint": ""}
+            playbook.events.fact(host, "clusterctl_working", {"v": 1, "warnings": [finding]})
         return
 
     def missing(note: dict[str, Any]) -> list[dict[str, str]]:

@@ -118,7 +118,10 @@ def test_a_backup_holds_all_services(site):
     (backup,) = json.loads(site.c.cli("cluster", "backups", "-o", "json").stdout)
     assert sorted(backup["services"]) == ["dtr", "etcd", "swarm", "ucp", "volplugin"]
     assert [backup["services"]["dtr"][name] for name in ("member_id", "storage")] == [replica(site), "registry/images"]
-    archive = next((site.c.state / "cluster-backups").glob("*.tar")).read_bytes()
+    fetched = site.c.state.parent / "fetched.tar"
+    site.c.cli("cluster", "backups", "fetch", "--to", str(fetched))
+    archive = fetched.read_bytes()
+    fetched.unlink()
     assert [secret for secret in site.secrets() if secret.encode() in archive] == [
         datacenter.LICENCE
     ], "UCP saves its licence, but no password"

@@ -85,3 +85,14 @@ def test_an_ill_container_stops_the_job_only_if_it_was_well_before(tmp_path, sta
     before = list_plain(engine)
     engine.container["State"].update(state)
     assert reasons(engine, before) == [reason] and reasons(engine, list_plain(engine)) == []
+
+
+def test_after_a_maintenance_a_container_that_keeps_crashing_is_not_back_and_a_stopped_one_is_only_named(tmp_path):
+    engine = Engine(tmp_path, "always")
+    before = list_plain(engine)
+    engine.container["State"].update(Restarting=True, ExitCode=3)
+    [finding] = await_plain(engine, before, "n1", 0, attended=True)["not_back"]
+    assert finding["message"].endswith("it keeps ending with the exit code 3")
+    engine.container["State"].update(Restarting=False)
+    engine.stop()
+    assert await_plain(engine, before, "n1", 0, attended=True)["not_back"] == []

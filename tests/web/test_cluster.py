@@ -39,7 +39,7 @@ def test_a_backup_is_made_checked_downloaded_and_removed(page, cluster, tmp_path
     assert backup["checked"]
     page.driver.execute_cdp_cmd("Page.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(tmp_path)})
     page.act("Download")
-    file = tmp_path / backup["file"]
+    file = tmp_path / (backup["id"] + ".tar")
     wait_for(lambda: file.exists() and file.stat().st_size == backup["bytes"], "the download")
     page.act("Remove")
     page.lacks(".backups")

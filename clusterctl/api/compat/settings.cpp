@@ -10,7 +10,7 @@ namespace {
 
 using controller::Controller;
 
-// Replaces all global variables, as contiv does. An empty request removes them all.
+// Replaces the global variables, as contiv does. An empty request removes all but the secret ones.
 Result<Response> set_globals(Controller& c, const Request& r) {
   const auto body = read_body(r);
   if (!body) return fail(body.error());

@@ -19,6 +19,7 @@
 #include "controller/backup/copy_check.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/policy_change.h"
+#include "controller/backup/sealing.h"
 #include "controller/backup/upkeep.h"
 #include "controller/backup/volume_preview.h"
 #include "controller/health/looks.h"
@@ -48,6 +49,31 @@ class ArchiveStream final : public http::StreamSource {
  private:
   Fd file_;
 };
+
+class UnsealedStream final : public http::StreamSource {
+ public:
+  explicit UnsealedStream(backup::AgeReader file) : file_(std::move(file)) {}
+
+  http::StreamStep next() override {
+    std::string piece = file_.read(size_t{64} << 10).value_or("");
+    return piece.empty() ? http::StreamStep::end() : http::StreamStep::data(std::move(piece));
+  }
+
+ private:
+  backup::AgeReader file_;
+};
+
+Result<std::unique_ptr<http::StreamSource>> open_archive(const controller::Core& core,
+                                                         const fs::path& path, bool unseals) {
+  if (unseals) {
+    auto file = backup::AgeReader::open(path, controller::sealing_identities(core));
+    if (!file) return fail(Code::kConflict, "backup_damaged", file.error().message);
+    return std::make_unique<UnsealedStream>(std::move(*file));
+  }
+  Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.valid()) return fail(errno_error("open", path));
+  return std::make_unique<ArchiveStream>(std::move(file));
+}
 
 Result<Response> list_backups(controller::Core& core, const Request& r) {
   const auto snapshot = controller::scan_backups(core);
@@ -95,15 +121,14 @@ Result<Response> show_backup(controller::Core& core, const Request& r) {
 }
 
 Result<Response> send_archive(controller::Controller& c, const Request& r, const std::string& id,
-                              const fs::path& path) {
-  Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.valid()) return fail(errno_error("open", path));
+                              const fs::path& path, bool unseals = false) {
+  auto stream = open_archive(c.core(), path, unseals);
+  if (!stream) return fail(stream.error());
+  const fs::path name = unseals ? path.stem() : path.filename();
   log::info("{} fetches backup {}", r.identity.name, id);
   if (r.method == "GET") c.audit().note(caller_of(r), "download backup " + id);
-  return Response::streamed("application/octet-stream",
-                            std::make_unique<ArchiveStream>(std::move(file)))
-      .with("Content-Disposition",
-            fmt::format("attachment; filename=\"{}\"", path.filename().string()));
+  return Response::streamed("application/octet-stream", std::move(*stream))
+      .with("Content-Disposition", fmt::format("attachment; filename=\"{}\"", name.string()));
 }
 
 Result<Response> send_backup(controller::Controller& c, const Request& r) {
@@ -114,7 +139,8 @@ Result<Response> send_backup(controller::Controller& c, const Request& r) {
   if (!(*backup)->encrypted) {
     if (auto ok = caller_of(r).need(Right::kFetchBackups); !ok) return fail(ok.error());
   }
-  return send_archive(c, r, (*backup)->id, controller::backup_path(core, **backup));
+  return send_archive(c, r, (*backup)->id, controller::backup_path(core, **backup),
+                      (*backup)->only_sealed());
 }
 
 Result<fleet::CopyProgress> find_controller_backup(const controller::Core& core) {

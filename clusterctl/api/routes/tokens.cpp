@@ -1,4 +1,4 @@
-// Named tokens: GET and POST /v1/tokens, DELETE /v1/tokens/{t}.
+// Named tokens: GET and POST /v1/tokens, DELETE /v1/tokens/{t}, and the confirmation of one.
 #include "controller/tokens.h"
 
 #include <algorithm>
@@ -56,6 +56,14 @@ void add_token_routes(Router& router, Controller& c) {
     }
     return Response::json(out, 201).with("Location", "/v1/tokens/" + made->token.id);
   });
+  router.post("/v1/tokens/{t}/confirm", Right::kManageTokens,
+              [&c](const Request& r) -> Result<Response> {
+                Status done = http::json_body(r, true).and_then(
+                    [](const Json& body) { return check_keys(body, {}, "the request"); });
+                if (done) done = c.tokens().confirm(r.param("t"), caller_of(r));
+                if (!done) return fail(done.error());
+                return Response::no_content();
+              });
   router.del("/v1/tokens/{t}", Right::kManageTokens, [&c](const Request& r) -> Result<Response> {
     if (auto ok = http::no_body(r); !ok) return fail(ok.error());
     if (auto ok = c.tokens().revoke(r.param("t"), caller_of(r)); !ok) return fail(ok.error());

@@ -4,6 +4,7 @@
 
 #include "base/plain_names.h"
 #include "base/strings.h"
+#include "base/value_marks.h"
 #include "cli/command.h"
 #include "cli/commands/change_preview.h"
 #include "cli/commands/removals.h"
@@ -89,8 +90,8 @@ class GlobalSet final : public Command {
     o.list("-e,--extra-vars", "VARS", extra_vars_,
            "as in Ansible: name=value, a JSON object, or @FILE in YAML or JSON");
     o.flag("--merge", merge_, "change only the variables given (default)");
-    o.flag("--replace", replace_, "also remove all variables that are not given");
-    o.flag("--clear", clear_, "remove all variables");
+    o.flag("--replace", replace_, "also remove the variables that are not given, except secrets");
+    o.flag("--clear", clear_, "remove all variables except secrets, which only k- removes");
     o.flag("--plan", plan_, "show what would change without changing it");
   }
   Result<int> run(Session& session) override {
@@ -120,7 +121,7 @@ class GlobalSet final : public Command {
     if (session.structured()) {
       session.data(field(*answer, "vars"));
     } else if (!session.quiet) {
-      session.line(summary);
+      session.line(summary + kept_secrets(*vars, field(*answer, "vars")));
       const auto drifted = static_cast<size_t>(number(field(*answer, "drifted")));
       session.next(drifted == 0
                        ? "clusterctl global get shows all; nodes get them with their next job"
@@ -132,6 +133,16 @@ class GlobalSet final : public Command {
   }
 
  private:
+  std::string kept_secrets(const Json& given, const Json& after) const {
+    std::vector<std::string> names;
+    for (const auto& [name, value] : after.items()) {
+      if ((replace_ || clear_) && !given.contains(name) && holds_mark(value, "secret"))
+        names.push_back(clean(name));
+    }
+    if (names.empty()) return "";
+    return fmt::format(", except the secrets {}, which only NAME- removes", join(names, ", "));
+  }
+
   // Says what the change does, and warns about names that it cannot remove.
   std::string summary_of(Session& session, const Json& vars) const {
     if (clear_) return "all global variables removed";
@@ -159,7 +170,7 @@ class GlobalSet final : public Command {
       auto now = session.get("/v1/globals");
       if (!now) return fail(now.error());
       for (const auto& [name, value] : field(*now, "vars").items())
-        if (!vars.contains(name)) vars[name] = nullptr;
+        if (!vars.contains(name) && !holds_mark(value, "secret")) vars[name] = nullptr;
     }
     return show_changes(session, {{"globals", std::move(vars)}});
   }

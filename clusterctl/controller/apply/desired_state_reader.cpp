@@ -105,8 +105,23 @@ std::string DesiredStateReader::id_of(const std::string& name) {
   return fresh->second;
 }
 
-void DesiredStateReader::assign_ids(const plan::DesiredFleet& wanted) {
-  for (const plan::DesiredNode& n : wanted.nodes) id_of(n.name);
+Status DesiredStateReader::take_revision(plan::DesiredFleet& wanted) {
+  // The revision of an earlier release may hold in clear what is a secret now.
+  const auto take = [&](Json& vars, const Json& current, const std::string& scope) -> Status {
+    auto hidden = hide_secrets(vars, current, names_, scope, now_, values_);
+    if (!hidden) return fail(hidden.error());
+    vars = std::move(*hidden);
+    keep_omitted_secrets(current, vars);
+    return {};
+  };
+  for (plan::DesiredNode& node : wanted.nodes) {
+    const fleet::Node* known = matcher_.by_name(node.name);
+    node.spec.emplace("vars", Json::object());
+    const Status done = take(node.spec["vars"], known ? known->spec.vars : Json::object(),
+                             "node." + id_of(node.name));
+    if (!done) return naming_node(node.name, done.error());
+  }
+  return wanted.globals ? take(*wanted.globals, now_.fleet->globals, "globals") : Status();
 }
 
 Result<plan::DesiredFleet> DesiredStateReader::read(const PlanRequest& request) {
@@ -214,6 +229,11 @@ Status DesiredStateReader::read_node(NodeEntry& entry, plan::DesiredFleet& out) 
   }
   if (entry.keep_vars && out.reading == plan::Reading::kDocument)
     node.spec.emplace("vars", current);
+  if (out.reading == plan::Reading::kDocument && !secret_references(current).empty()) {
+    Json& vars = node.spec["vars"];
+    if (vars.is_null()) vars = Json::object();
+    if (vars.is_object()) keep_omitted_secrets(current, vars);
+  }
   if (entry.keep_labels && known && out.reading == plan::Reading::kDocument)
     keep_other_labels(*known, node.spec);
   out.nodes.push_back(std::move(node));
@@ -230,6 +250,7 @@ Status DesiredStateReader::read_globals(const Json& source, bool changes, plan::
   auto hidden = hide_secrets(*globals, now_.fleet->globals, names_, "globals", now_, values_);
   if (!hidden) return fail(hidden.error());
   if (!changes) {
+    keep_omitted_secrets(now_.fleet->globals, *hidden);
     out.globals = std::move(*hidden);
     return {};
   }

@@ -34,8 +34,8 @@ class DesiredStateReader {
   Result<plan::DesiredFleet> read(const PlanRequest& request);
   // Reads "nodes" and "globals" of `source`, whose keys the caller has checked.
   Result<plan::DesiredFleet> read_source(const Json& source, plan::Reading reading);
-  // Assigns ids to the nodes that do not exist yet.
-  void assign_ids(const plan::DesiredFleet& wanted);
+  // Gives the state of a revision the present secrets, and ids for the nodes that do not exist.
+  Status take_revision(plan::DesiredFleet& wanted);
 
   const std::map<std::string, std::string>& new_ids() const { return new_ids_; }
   std::map<std::string, Json> take_values() { return std::move(values_); }

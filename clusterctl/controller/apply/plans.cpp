@@ -169,7 +169,8 @@ Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* 
     auto wanted = request->revision ? desired_state_at(core_, *now, *request->revision, caller)
                                     : reader.read(*request);
     if (!wanted) return fail(wanted.error());
-    if (request->revision) reader.assign_ids(*wanted);
+    if (auto ok = request->revision ? reader.take_revision(*wanted) : Status(); !ok)
+      return fail(ok.error());
     wanted->prune = request->prune;
     wanted->work = request->work;
     wanted->options = request->options;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "backup/age.h"
@@ -12,6 +13,7 @@
 #include "base/log.h"
 #include "base/names.h"
 #include "base/strings.h"
+#include "controller/backup/sealing.h"
 #include "fleet/backup/keys.h"
 
 namespace clusterctl::controller {
@@ -32,7 +34,7 @@ std::vector<std::string> names_in_folder(const fs::path& folder) {
 // Returns the name without its ending, or "" if it is not that of an archive.
 std::string archive_stem(const std::string& file) {
   if (!is_version(file)) return "";  // That rule admits only short names that are safe in a URL.
-  for (const std::string_view end : {".tar.age", ".tar", ".age"}) {
+  for (const std::string_view end : {".tar.age", ".tar.sealed", ".tar", ".age"}) {
     if (file.ends_with(end)) return file.substr(0, file.size() - end.size());
   }
   return "";
@@ -44,12 +46,21 @@ void describe_copied(const Core& core, fleet::Backup& backup) {
   fleet::Backup found;
   found.time = ulid_time(archive_stem(backup.file))
                    .value_or(Time(std::chrono::milliseconds(backup.modified / 1'000'000)));
-  found.encrypted = backup::is_age_file(path);
-  if (!found.encrypted) {
-    const auto read = backup::read_cluster_manifest(path).and_then(fleet::backup_from_manifest);
+  const bool locked = backup::is_age_file(path);
+  const bool sealed = locked && backup.file.ends_with(kSealedEnding);
+  const backup::AgeKeys keys = sealed ? sealing_identities(core) : backup::AgeKeys();
+  if (!locked || sealed) {
+    const auto read =
+        backup::read_cluster_manifest(path, keys).and_then(fleet::backup_from_manifest);
     if (read) found = *read;
     if (!read) found.problem = read.error().message;
+    if (!read && contains({"needs_key", "wrong_key"}, read.error().reason))
+      found.problem = "it needs the sealing key of the controller that made it";
   }
+  found.encrypted = locked && !sealed;
+  found.sealed = sealed;
+  if (const auto in = sealed ? backup::AgeReader::open(path, keys) : fail(Error()))
+    found.clear_bytes = in->size();
   found.state =
       found.problem.empty() ? fleet::BackupState::kUnchecked : fleet::BackupState::kDamaged;
   found.id = backup.id;
@@ -60,17 +71,32 @@ void describe_copied(const Core& core, fleet::Backup& backup) {
   backup = std::move(found);
 }
 
+// A download of a sealed archive is the tar file inside, which may be put back in its place.
+std::optional<fleet::Backup> as_downloaded(const Core& core, fleet::Backup backup) {
+  if (!backup.only_sealed()) return std::nullopt;
+  backup.file = backup.id + ".tar";
+  if (!stat_backup(core, backup) || backup.bytes != backup.clear_bytes) return std::nullopt;
+  backup.sealed = false;
+  backup.clear_bytes = 0;
+  backup.sha256 = std::exchange(backup.clear_sha256, "");
+  backup.state = fleet::BackupState::kUnchecked;
+  backup.problem.clear();
+  return backup;
+}
+
 // Returns the record as its file makes it, or nullopt for a copy that was taken away again.
 std::optional<fleet::Backup> rescanned_backup(const Core& core, const fleet::Backup& known) {
   fleet::Backup now = known;
   if (!stat_backup(core, now)) {
     if (known.copied) return std::nullopt;
+    if (auto fetched = as_downloaded(core, known)) return fetched;
     now.state = fleet::BackupState::kMissing;
     now.modified = 0;
     now.problem.clear();
     return now;
   }
-  if (now.modified == known.modified && now.bytes == known.bytes) return now;
+  const bool awaits_key = known.copied && known.sealed && known.services.empty();
+  if (now.modified == known.modified && now.bytes == known.bytes && !awaits_key) return now;
   if (known.copied) {
     describe_copied(core, now);
     return now;
@@ -93,6 +119,7 @@ bool is_being_packed(const State& state, const std::string& id) {
 void add_copied_backups(Edit& edit, const fleet::Backups& known) {
   std::set<std::string> files;
   for (const auto& [id, backup] : known.all) files.insert(backup.file);
+  for (const auto& [id, backup] : edit.change.backups) files.insert(backup ? backup->file : "");
   for (const std::string& file : names_in_folder(edit.core().settings().backups_dir)) {
     fleet::Backup backup;
     backup.file = file;

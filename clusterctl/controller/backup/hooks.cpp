@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/opening.h"
+#include "controller/backup/sealing.h"
 #include "controller/backup/upkeep.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
@@ -145,27 +146,22 @@ class BackupPacker {
 
   Status write(const Json& manifest, fleet::Backup& backup) const {
     const auto state = core_.state();
-    const auto keys = backup_keys(*state, job_.request.vars);
-    if (!keys) return fail(keys.error());
-    backup::AgeLock lock{fleet::backups_of(*state->fleet).policy.recipients, ""};
-    if (lock.recipients.empty()) lock.passphrase = keys->passphrase;
-    backup.encrypted = !lock.empty();
-    const auto stored = backup_keys(*state, Json::object());
-    const bool of_policy =
-        !lock.recipients.empty() || (stored && stored->passphrase == lock.passphrase);
+    const auto lock = lock_for(*state, job_.request.vars).and_then([&](backup::AgeLock given) {
+      return lock_archive(core_, std::move(given), backup);
+    });
+    if (!lock) return fail(lock.error());
+    const auto stored = lock_for(*state, Json::object());
+    const bool of_policy = stored && stored->passphrase == lock->passphrase;
     if (backup.encrypted)
       backup.key = of_policy ? fleet::present_backup_key(*state->fleet) : fleet::kOtherKey;
-    backup.file = backup.id + (backup.encrypted ? ".tar.age" : ".tar");
     const fs::path made = work_ / "packed" / backup.file;
     Status done = make_empty_folder(made.parent_path());
     if (done) done = check_backup_space(core_, bytes_);
     if (done)
       done = backup::pack_cluster_archive(made, manifest, work_ / "saved", members_, backup.time,
-                                          lock);
+                                          *lock);
+    if (done) done = take_digests(core_, made, backup);
     if (!done) return done;
-    auto digest = backup::sha256_of_file(made);
-    if (!digest) return fail(digest.error());
-    backup.sha256 = std::move(*digest);
     const fs::path path = backup_path(core_, backup);
     if (::rename(made.c_str(), path.c_str()) != 0 || !stat_backup(core_, backup))
       return fail(errno_error("write", path));

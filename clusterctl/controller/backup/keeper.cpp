@@ -6,6 +6,7 @@
 #include "controller/backup/copies.h"
 #include "controller/backup/copy_round.h"
 #include "controller/backup/schedule.h"
+#include "controller/backup/sealing.h"
 #include "controller/backup/upkeep.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/sets.h"
@@ -34,13 +35,17 @@ bool backup_job_still_runs(const State& state, const std::string& backup_id) {
 
 void BackupKeeper::start() {
   thread_ = std::jthread([this](const std::stop_token& stop) {
+    std::set<std::string> unprotected;
     for (;;) {
       if (const auto now = std::chrono::steady_clock::now(); now >= next_reading_) {
         next_reading_ = now + kBetweenReadings;
         reads_ = true;
+        unprotected.clear();
         check_newest_backups(core_);
       }
       if (!pause_for(kKeeperTick, stop)) return;
+      while (!stop.stop_requested() && protect_older_archive(core_, unprotected)) {
+      }
       const auto state = core_.state();
       if (is_due(*state) && !awaits_backup_with_new_key(*state)) work(*state, stop);
     }

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "controller/backup/copies.h"
 #include "controller/backup/folder.h"
+#include "controller/backup/sealing.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -33,27 +34,33 @@ tl::unexpected<Error> unreadable_backup(const fleet::Backup& backup, const Error
 }  // namespace
 
 Result<backup::AgeKeys> backup_keys(const State& state, const Json& vars) {
-  Json given = Json::object();
+  backup::AgeKeys out;
   for (const Json* source : {&state.fleet->globals, &vars}) {
-    for (const char* name : fleet::kBackupKeyVariables) {
-      if (source->contains(name) && !source->at(name).is_null()) given[name] = source->at(name);
+    for (const auto& [name, key] : {std::pair{fleet::kBackupIdentity, &out.identities},
+                                    std::pair{fleet::kBackupPassphrase, &out.passphrase}}) {
+      if (!source->contains(name) || source->at(name).is_null()) continue;
+      const auto resolved = resolve_secrets(source->at(name), state.secrets);
+      if (!resolved) return fail(resolved.error());
+      // An unset variable of a script must not take the place of the stored key.
+      if (std::string text = plain_text(resolved->vars); !text.empty()) *key = std::move(text);
     }
   }
-  const auto resolved = resolve_secrets(given, state.secrets);
-  if (!resolved) return fail(resolved.error());
-  const auto text = [&](const char* name) {
-    return plain_text(resolved->vars.value(name, Json("")));
-  };
-  return backup::AgeKeys{text(fleet::kBackupIdentity), text(fleet::kBackupPassphrase)};
+  return out;
+}
+
+Result<backup::AgeLock> lock_for(const State& state, const Json& vars) {
+  backup::AgeLock out{fleet::backups_of(*state.fleet).policy.recipients, ""};
+  if (!out.empty()) return out;
+  const auto keys = backup_keys(state, vars);
+  if (!keys) return fail(keys.error());
+  out.passphrase = keys->passphrase;
+  return out;
 }
 
 Result<backup::AgeLock> lock_of_policy(const State& state) {
-  const auto keys = backup_keys(state, Json::object());
-  if (!keys) return fail(keys.error());
-  backup::AgeLock out{fleet::backups_of(*state.fleet).policy.recipients, ""};
-  if (out.empty()) out.passphrase = keys->passphrase;
-  if (out.empty()) return no_key_for_copies();
-  return out;
+  auto lock = lock_for(state, Json::object());
+  if (lock && lock->empty()) return no_key_for_copies();
+  return lock;
 }
 
 Result<std::string> check_backup_file(const Core& core, const fleet::Backup& backup) {
@@ -67,7 +74,8 @@ Result<Json> open_backup(const Core& core, const fleet::Backup& backup, const ba
                          const fs::path& folder) {
   if (auto ok = folder.empty() ? Status() : check_backup_space(core, backup.bytes); !ok)
     return fail(ok.error());
-  auto manifest = backup::unpack_cluster_archive(backup_path(core, backup), keys, folder);
+  auto manifest = backup::unpack_cluster_archive(
+      backup_path(core, backup), backup.sealed ? sealing_identities(core) : keys, folder);
   if (!manifest) return unreadable_backup(backup, manifest.error());
   if (const auto read = fleet::backup_from_manifest(*manifest); !read)
     return damaged_backup(backup, read.error().message);

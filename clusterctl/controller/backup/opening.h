@@ -11,6 +11,9 @@ namespace clusterctl::controller {
 // Returns the keys in `vars`, which may be references to secrets, or else those in the globals.
 Result<backup::AgeKeys> backup_keys(const State& state, const Json& vars);
 
+// Returns the recipients of the policy, or else the passphrase of backup_keys(). It may be empty.
+Result<backup::AgeLock> lock_for(const State& state, const Json& vars);
+
 // Returns what copies are encrypted with, and fails if there is no key.
 Result<backup::AgeLock> lock_of_policy(const State& state);
 
@@ -18,7 +21,7 @@ Result<backup::AgeLock> lock_of_policy(const State& state);
 Result<std::string> check_backup_file(const Core& core, const fleet::Backup& backup);
 
 // Checks the content and returns the manifest. The files go to `folder` unless that is empty.
-// Damage has the reason "backup_damaged".
+// Damage has the reason "backup_damaged". A sealed archive needs no `keys`.
 Result<Json> open_backup(const Core& core, const fleet::Backup& backup, const backup::AgeKeys& keys,
                          const fs::path& folder);
 

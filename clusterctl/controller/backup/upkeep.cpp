@@ -53,8 +53,12 @@ Result<bool> read_whole_backup(Core& core, fleet::Backup& backup, const Json& gi
   if (!digest) return fail(digest.error());
   const auto keys = backup_keys(*core.state(), given);
   if (!keys) return fail(keys.error());
-  if (backup.encrypted && keys->identities.empty() && keys->passphrase.empty()) return false;
-  const auto manifest = open_backup(core, backup, *keys, {});
+  fleet::Backup opened = backup;
+  // A key that is given is to be proven, so the sealing key must not stand in for it.
+  opened.sealed = backup.sealed && (given.empty() || !backup.encrypted);
+  if (backup.encrypted && !opened.sealed && keys->identities.empty() && keys->passphrase.empty())
+    return false;
+  const auto manifest = open_backup(core, opened, *keys, {});
   if (!manifest && manifest.error().reason == "backup_key_wrong" && given.empty()) return false;
   if (!manifest) return fail(manifest.error());
   learn_from_manifest(backup, *manifest);

@@ -43,6 +43,7 @@ Result<std::vector<Problem>> Globals::set(const Json& given, bool merge, const I
       next[name] = value;
     }
   }
+  if (!merge) keep_omitted_secrets(now->fleet->globals, next);
   const auto still = secret_references(next);
   auto gone = secret_references(now->fleet->globals);
   std::erase_if(gone, [&](const std::string& name) { return still.count(name) != 0; });

@@ -65,6 +65,7 @@ constexpr std::pair<std::string_view, std::string_view> kActs[] = {
     {"DELETE /v1/bmcs/{name}", "bmc-remove"},
     {"POST /v1/registry-login", "registry-login"},
     {"POST /v1/tokens", "token-create"},
+    {"POST /v1/tokens/{t}/confirm", "token-confirm"},
     {"DELETE /v1/tokens/{t}", "token-revoke"},
     {"POST /v1/join-tokens", "join-token-create"},
     {"DELETE /v1/join-tokens/{id}", "join-token-revoke"},

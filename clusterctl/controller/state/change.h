@@ -64,6 +64,8 @@ struct Change {
   // The commit adds the entries for a person's change, unless there are some, and those for jobs.
   std::vector<AuditEntry> audit = {};
   std::optional<AuditCut> audit_cut = std::nullopt;
+  // The variables keep their values, and their former records must not be stored again.
+  bool only_hides_secrets = false;
   bool folds_events = false;  // see fold_events(); the nodes' histories keep every entry
 
   // `node` is a name and `job` an id; either may be empty.

@@ -38,6 +38,7 @@ std::string revision_key(uint64_t number) {
 }
 
 std::optional<RevisionRecord> revision_of(const fleet::Snapshot& now, const Change& change) {
+  if (change.only_hides_secrets) return std::nullopt;
   RevisionRecord out;
   Revision& r = out.revision;
   for (const auto& [id, node] : change.nodes) {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/files.h"
 #include "fleet/snapshot.h"
@@ -43,6 +44,9 @@ struct Settings {
   std::string version;               // of this program
   fs::path backups_dir;              // the folder for backups of the cluster's data
   std::string run_path;              // the PATH of playbook runs
+  // Returns the secret keys that follow from the sealing keys, the one in use first. There are none
+  // while the store is not sealed.
+  std::function<std::vector<std::string>()> archive_keys = {};
   fs::path site_dir;  // the folder of the site's own steps; empty if there is no configuration file
   // Says why Ansible cannot load the site's file for a stage. It may take seconds.
   std::function<std::optional<Problem>(std::string_view stage)> check_site_steps = {};

@@ -43,6 +43,10 @@ Json keep_known(const Json& wanted, const Json& current, const std::map<std::str
   return out;
 }
 
+std::string password_in(const Json& value) {
+  return value.is_string() ? password_in_url(value.get_ref<const std::string&>()) : "";
+}
+
 class Hider {
  public:
   Hider(const SecretNames& names, const State& now, const Json& current,
@@ -60,7 +64,7 @@ class Hider {
       }
       return value;
     }
-    if (secret && !value.is_null()) {
+    if (secret ? !value.is_null() : !password_in(value).empty()) {
       std::string name = fmt::format("{}@{}", path, next_revision(now_));
       values_[name] = value;
       return Json{{"secret", name}};
@@ -77,7 +81,7 @@ class Hider {
     if (!value.is_object()) return value;
     Json out = Json::object();
     for (const auto& [key, item] : value.items()) {
-      auto hidden = hide(item, path + "." + key, names_.is_secret(key));
+      auto hidden = hide(item, path + "." + key, !item.is_boolean() && names_.is_secret(key));
       if (!hidden) return hidden;
       out[key] = std::move(*hidden);
     }
@@ -94,6 +98,8 @@ class Hider {
 void collect_strings(const Json& value, std::vector<std::string>& out) {
   if (value.is_string() && !value.get<std::string>().empty())
     out.push_back(value.get<std::string>());
+  if (std::string password = password_in(value); !password.empty())
+    out.push_back(std::move(password));
   if (value.is_number()) out.push_back(dump_json(value));
   if (value.is_structured()) {
     for (const Json& item : value) collect_strings(item, out);
@@ -171,6 +177,14 @@ Result<Json> hide_secrets(const Json& vars, const Json& current, const SecretNam
                           std::map<std::string, Json>& values) {
   return Hider(names, now, current, values)
       .hide(keep_known(vars, current, now.secrets), scope, false);
+}
+
+void keep_omitted_secrets(const Json& current, Json& vars) {
+  for (const auto& [name, value] : current.items()) {
+    if (secret_references(value).empty()) continue;
+    const auto given = vars.emplace(name, value).first;
+    if (given->is_null()) vars.erase(given);
+  }
 }
 
 Result<job::Resolved> resolve_secrets(const Json& vars,

@@ -47,14 +47,19 @@ Result<RoleVariables> read_role_variables(const fs::path& roles);
 void add_backup_variables(RoleVariables& variables);
 
 // Returns `vars` with each secret value replaced by {"secret": "<scope>.<name>@<revision>"}, and
-// adds the values to `values`. A value with kSecretMark (base/value_marks.h) is always secret. A
-// new value always gets a new reference, so versions, revisions and stored plans notice the change
-// without seeing the value. `current` holds the stored variables. A variable stays unchanged if it
-// is given its current value or any reference that was ever shown for it. Every other reference,
-// including one to another node's secret, fails with kInvalid "no_such_secret".
+// adds the values to `values`. A value with kSecretMark (base/value_marks.h) is always secret,
+// and so is a URL with a password. A new value always gets a new reference, so versions, revisions
+// and stored plans notice the change without seeing the value. `current` holds the stored
+// variables. A variable stays unchanged if it is given its current value or any reference that was
+// ever shown for it. Every other reference, including one to another node's secret, fails with
+// kInvalid "no_such_secret".
 Result<Json> hide_secrets(const Json& vars, const Json& current, const SecretNames& names,
                           const std::string& scope, const State& now,
                           std::map<std::string, Json>& values);
+
+// For `vars` that replace `current`: a variable that holds a secret stays unless it is named, and
+// null removes it. No revision could bring its value back.
+void keep_omitted_secrets(const Json& current, Json& vars);
 
 // Replaces references with their values, for a run. Fails with kInternal if a value is missing.
 Result<job::Resolved> resolve_secrets(const Json& vars, const std::map<std::string, Json>& secrets);

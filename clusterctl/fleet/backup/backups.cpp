@@ -102,7 +102,7 @@ Status check_backup_key(const Snapshot& snapshot, const Backup& backup, const Js
   const bool has_key = std::ranges::any_of(kBackupKeyVariables, [&](const char* name) {
     return job_vars.contains(name) || snapshot.globals.contains(name);
   });
-  if (!backup.encrypted || has_key) return {};
+  if (!backup.encrypted || backup.sealed || has_key) return {};
   return fail(Code::kConflict, "backup_key_missing",
               fmt::format("backup {} is encrypted, and no key is given", backup.id),
               "pass --identity or --passphrase-file, or set the secret variable backup_identity "

@@ -66,15 +66,20 @@ struct Backup {
 
   std::string file;  // its name in the folder of backups
   uint64_t bytes = 0;
-  std::string sha256;    // of the file; empty until a copied one has been checked
-  int64_t modified = 0;  // the file's time in nanoseconds, by which a change is noticed
-  bool encrypted = false;
+  std::string sha256;      // of the file; empty until a copied one has been checked
+  int64_t modified = 0;    // the file's time in nanoseconds, by which a change is noticed
+  bool encrypted = false;  // with a key or passphrase of the operator
+  bool sealed = false;     // A key that follows from the sealing key opens it.
+  // These describe the tar file inside, if it is only sealed. A download gets that file.
+  uint64_t clear_bytes = 0;
+  std::string clear_sha256;
   std::string key;      // names the key that it is encrypted with (keys.h)
   bool copied = false;  // Somebody has put it into the folder, so it never expires.
   BackupState state = BackupState::kOk;
   std::string problem;  // why it is damaged
   std::optional<Time> checked;
 
+  bool only_sealed() const { return sealed && !encrypted; }
   bool usable() const { return state == BackupState::kOk || state == BackupState::kUnchecked; }
   // Returns true if the data of a service in it was decoded and compared with the live cluster.
   bool verified() const;

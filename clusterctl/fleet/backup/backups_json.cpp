@@ -85,11 +85,17 @@ void convert(JsonFields& f, Backup& backup) {
   if (!f.is_record()) return;
   f.required("modified", backup.modified);
   f.unless_empty("key", backup.key);
+  f.unless_empty("sealed", backup.sealed);
+  f.unless_empty("clear_bytes", backup.clear_bytes);
+  f.unless_empty("clear_sha256", backup.clear_sha256);
 }
 
 Json backup_view(const Backup& backup) {
   Json out = encode_view(backup);
   out["verified"] = backup.verified();
+  out["sealed"] = backup.sealed;
+  if (backup.only_sealed())
+    out.update(Json{{"bytes", backup.clear_bytes}, {"sha256", backup.clear_sha256}});
   return out;
 }
 

@@ -8,6 +8,7 @@
 #include "job/hooks/end_check.h"
 #include "job/locks.h"
 #include "job/rolling/conditional.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::job {
 namespace {
@@ -18,6 +19,10 @@ constexpr size_t kMostNotBack = 20, kMostDue = 50, kLineBytes = 600;
 
 bool is_gated(const Job& job, const StageStatus& stage) {
   return holds_only_batches(job) && stage.def.batch > 0 && !stage.added_to_undo;
+}
+
+bool leaves_maintenance(const Job& job) {
+  return plan::kind_of(job.kind).maintenance == plan::MaintenanceAction::kExit;
 }
 
 bool reads_note(const plan::Stage& stage) {
@@ -141,6 +146,11 @@ std::vector<std::string> nodes_to_ask_again(const Job& job, const StageStatus& s
 }
 
 void record_what_works(Job& job, const StageStatus& stage, const ansible::RunResult& result) {
+  if (leaves_maintenance(job)) {
+    for (const NodeOutcome& n : job.nodes)
+      add_missing(job, result.fact(n.name, kWorkingFact), n.name);
+    warn_of_the_others(job);
+  }
   if (!is_gated(job, stage)) return;
   bool has_compared = false;
   const size_t known = job.not_back.size();
@@ -171,13 +181,19 @@ void record_what_works(Job& job, const StageStatus& stage, const ansible::RunRes
 }
 
 std::optional<Stop> stop_for_missing_services(const Job& job, const StageStatus* next) {
-  if (!job.reason.empty()) return std::nullopt;
+  if (!job.reason.empty() || leaves_maintenance(job)) return std::nullopt;
   // After the last batch, the finding waits until the job's nodes have their results.
   const bool has_more = next ? opens_batch(job, *next) : !job.work.later.empty();
   if (job.not_back.empty() && !(has_more && stop_for_end_check(job))) return std::nullopt;
   if (next && next->def.batch > 0 && !opens_batch(job, *next)) return std::nullopt;
   if (auto earlier = too_many_failures(job)) return earlier;
   return stop_for_first(job);
+}
+
+std::optional<Stop> stop_at_end(const Job& job) {
+  if (auto lost = stop_for_end_check(job)) return lost;
+  return leaves_maintenance(job) && !job.not_back.empty() ? std::optional(first_not_back(job))
+                                                          : std::nullopt;
 }
 
 }  // namespace clusterctl::job

@@ -24,4 +24,8 @@ void record_what_works(Job& job, const StageStatus& stage, const ansible::RunRes
 // Returns why the job must not go on to `next`, which is null after the last stage.
 std::optional<Stop> stop_for_missing_services(const Job& job, const StageStatus* next);
 
+// Returns why a job fails whose nodes have all succeeded: data is in danger, or the end of a
+// maintenance has not brought a container back.
+std::optional<Stop> stop_at_end(const Job& job);
+
 }  // namespace clusterctl::job

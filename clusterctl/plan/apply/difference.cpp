@@ -7,6 +7,7 @@
 #include "base/data_loss.h"
 #include "base/plain_names.h"
 #include "base/strings.h"
+#include "base/versions.h"
 #include "fleet/identity/recognize.h"
 #include "fleet/identity/tombstone.h"
 #include "fleet/input_checks.h"
@@ -74,6 +75,27 @@ class Differ {
       return problems_.add(fine.error());
     out_.globals = changed_vars(around_.snapshot.globals, *wanted_.globals);
     out_.after.globals = *wanted_.globals;
+    if (wanted_.reading == Reading::kDocument) refuse_older_versions();
+  }
+
+  // An upgrade stores its version in a global variable, of which the file may know nothing yet.
+  void refuse_older_versions() {
+    for (const catalog::Service& service : around_.catalog.services()) {
+      const std::string& name = service.version_variable;
+      const std::string stored = get_string(around_.snapshot.globals, name).value_or("");
+      const std::string given = get_string(*wanted_.globals, name).value_or("");
+      const auto runs_it = [&](const auto& entry) {
+        const auto& applied = entry.second.status.applied;
+        return applied && contains(applied->services, service.name);
+      };
+      if (!is_older(given, stored) || std::ranges::none_of(around_.snapshot.nodes, runs_it))
+        continue;
+      problem(Code::kConflict, "older_version", "",
+              fmt::format("{} is {} in the file, which would take {} back from {}", name, given,
+                          service.name, stored),
+              fmt::format("write {1} there; to go back, first run `clusterctl global set {0}={2}`",
+                          name, stored, given));
+    }
   }
 
   void named(const DesiredNode& w) {

@@ -112,9 +112,9 @@ class BackupPlanner {
     const bool locked = !fleet::backups_of(snapshot).policy.recipients.empty() ||
                         snapshot.globals.contains(fleet::kBackupPassphrase) ||
                         request_.vars.contains(fleet::kBackupPassphrase);
-    out.push_back(fmt::format("{}The archive holds the cluster's secrets, and it is {}encrypted.",
+    out.push_back(fmt::format("{}The archive holds the cluster's secrets, and it is {}.",
                               with_volumes ? "" : "Volumes are not included. ",
-                              locked ? "" : "not "));
+                              locked ? "encrypted" : "only as safe as the sealing key"));
     return out;
   }
 
@@ -309,9 +309,9 @@ std::vector<std::string> services_with_data(const Context& context) {
   return out;
 }
 
-void back_up_before_upgrade(const Context& context, Plan& plan) {
+Status back_up_before_upgrade(const Context& context, Plan& plan) {
   // A running job that plans further batches has set `compared`.
-  if (context.request().skip_backup || context.request().compared) return;
+  if (context.request().skip_backup || context.request().compared) return {};
   NodeList upgraded;
   for (const Stage& stage : plan.stages) {
     if (!converges(stage)) continue;
@@ -320,16 +320,21 @@ void back_up_before_upgrade(const Context& context, Plan& plan) {
     }
   }
   BackupPlanner planner(context, upgraded);
+  fleet::Problems problems;
   for (const std::string& name : services_with_data(context)) {
     const catalog::Service& service = *context.catalog().service(name);
     if (!upgrade_endangers(context, service, upgraded)) continue;
-    if (const auto problem = planner.take(service)) {
-      plan.warnings.push_back({"no_backup",
-                               fmt::format("{} is not backed up first: {}", name, problem->message),
-                               problem->hint, ""});
-    }
+    auto problem = planner.take(service);
+    if (!problem) continue;
+    problems.add(Code::kConflict,
+                 Problem{"no_backup",
+                         fmt::format("{} cannot be backed up first: {}", name, problem->message),
+                         problem->hint + "; --skip-backup upgrades without a backup", "",
+                         problem->lifted_by.empty() ? std::vector<std::string>{"skip_backup"}
+                                                    : problem->lifted_by});
   }
-  if (planner.sources().empty()) return;
+  if (!problems.empty()) return problems.refuse("nothing is upgraded");
+  if (planner.sources().empty()) return {};
   const std::vector<Stage> stages = planner.stages();
   // The observation stays directly before the first change, because a backup may take long.
   const auto first = std::ranges::find_if(
@@ -337,6 +342,7 @@ void back_up_before_upgrade(const Context& context, Plan& plan) {
   plan.stages.insert(first, stages.begin(), stages.end());
   plan.notes.push_back(fmt::format("The job first backs up {}; --skip-backup skips that. {}",
                                    planner.what(), join(planner.notes(), " ")));
+  return {};
 }
 
 Result<Plan> plan_backup(const Context& context) {

@@ -12,9 +12,9 @@ namespace clusterctl::plan {
 // Returns the services that have a door `backup` and a member, with the scheduler first.
 std::vector<std::string> services_with_data(const Context& context);
 
-// Puts a backup before the first batch of an upgrade. It never refuses the plan: a service whose
-// data cannot be taken safely is left out with a warning.
-void back_up_before_upgrade(const Context& context, Plan& plan);
+// Puts a backup before the first batch of an upgrade. It refuses the upgrade if the data of a
+// service cannot be taken safely.
+Status back_up_before_upgrade(const Context& context, Plan& plan);
 
 Result<Plan> plan_backup(const Context& context);
 std::vector<Problem> recheck_backup(const Context& context, const Plan& plan);

@@ -55,7 +55,7 @@ class ServiceUpgrade {
     if (problems_.empty()) check_installed(*plan);
     if (!problems_.empty()) return problems_.refuse("nothing is upgraded");
     finish(*plan);
-    back_up_before_upgrade(context_, *plan);
+    if (auto ok = back_up_before_upgrade(context_, *plan); !ok) return fail(ok.error());
     return plan;
   }
 

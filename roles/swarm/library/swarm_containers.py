@@ -156,7 +156,8 @@ def resume(module: Any, engine: Engine) -> JsonObject:
 
 
 def compare(module: Any, engine: Engine) -> JsonObject:
-    return dict(await_plain(engine, module.params["containers"], module.params["host"], module.params["wait"]))
+    given = module.params
+    return dict(await_plain(engine, given["containers"], given["host"], given["wait"], given["attended"]))
 
 
 def note(module: Any, engine: Engine) -> JsonObject:

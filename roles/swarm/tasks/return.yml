@@ -62,11 +62,17 @@
     op: compare
     containers: "{{ swarm_containers_before }}"
     host: "{{ inventory_hostname }}"
+    attended: "{{ clusterctl_worked is not defined }}"
     wait: "{{ swarm_wait }}"
   register: swarm_plain_compared
   failed_when: false
   ignore_unreachable: true
-  when: swarm_containers_before | length > 0 and clusterctl_worked is defined
+  when: swarm_containers_before | length > 0 and (clusterctl_worked is defined or not clusterctl_job_returns | default(false))
+
+- name: Report the containers that keep failing after a maintenance
+  ansible.builtin.set_fact:
+    clusterctl_working: {v: 1, warnings: "{{ swarm_plain_compared.not_back }}"}
+  when: clusterctl_worked is not defined and swarm_plain_compared.not_back | default([]) | length > 0
 
 - name: Report what does not work
   ansible.builtin.set_fact:

@@ -20,7 +20,7 @@ function backupRow(one) {
       now === "ok" && one.verified ? "verified" : now,
       cause,
       `${number(Math.ceil(bytes / 1000))} kB`,
-      encrypted && "encrypted",
+      encrypted ? "encrypted" : one.sealed && "sealed",
       away && "copied",
     ),
     h(

@@ -43,7 +43,8 @@ export const retrieveBackup = onBackup("is replaced by its copy", path =>
 
 // A plain link would not carry the token.
 export const fetchBackup = onBackup("is downloaded. It holds all secrets", async path => {
-  const { file } = await get(path);
+  // The daemon takes the seal off.
+  const file = (await get(path)).file.replace(/\.sealed$/, "");
   const href = URL.createObjectURL(
     await (await request(`${path}/archive`, { signal: null })).blob(),
   );

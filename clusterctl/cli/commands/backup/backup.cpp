@@ -90,9 +90,11 @@ class BackupCommand final : public Command {
     needs_server = false;
     details = fmt::format(
         "Run this as root on the controller. The daemon may be running or stopped, and jobs are\n"
-        "not interrupted. FILE is a tar archive with mode 0600. Unless it is encrypted, anyone\n"
-        "who can read it can become root on every node. An encrypted FILE has the format of the\n"
-        "program age, whose age-keygen makes the keys.\n\n"
+        "not interrupted. FILE is a tar archive with mode 0600. It is encrypted with the key that\n"
+        "you give, or else with that of the cluster's backups. Without either, anyone who can "
+        "read\n"
+        "it can become root on every node. An encrypted FILE has the format of the program age,\n"
+        "whose age-keygen makes the keys.\n\n"
         "clusterctl cluster backup-policy makes such backups on a schedule.\n\n"
         "Examples:\n"
         "  clusterctl backup {}/$(date +%F).tar\n"
@@ -108,6 +110,7 @@ class BackupCommand final : public Command {
             "the daemon's state directory; default: the one in the configuration");
     o.flag("--no-logs", no_logs_, "leave out job logs");
     encryption_.add_to(o);
+    o.flag("--unencrypted", unencrypted_, "do not use the key of the cluster's backups");
   }
 
   Result<int> run(Session& session) override {
@@ -123,24 +126,27 @@ class BackupCommand final : public Command {
     const std::string file = piped ? "" : normal_path(file_).string();
     const auto lock = encryption_.read(session);
     if (!lock) return fail(lock.error());
-    const bool encrypted = !lock->empty();
+    if (unencrypted_ && !lock->empty())
+      return fail(Code::kInvalid, "usage", "--unencrypted takes no key", "leave out one of them");
     backup::SaveRequest request{file,      normal_path(config_), normal_path(state_dir_),
                                 !no_logs_, session.version,      session.today(),
                                 *lock};
     request.check_records = session.check_records;
+    request.unencrypted = unencrypted_;
     const auto saved = backup::save(request);
     if (!saved) {
       std::string target = piped ? "standard output" : file;
-      if (encrypted || piped) target += " or the store's copy in the state directory";
+      if (!lock->empty() || piped) target += " or the store's copy in the state directory";
       return with_file_advice(saved.error(), target);
     }
+    const bool encrypted = saved->encrypted;
+    if (encrypted && lock->empty())
+      session.note("it has the key of the cluster's backups, without which it cannot be restored");
     if (!saved->has_ssh_key)
       session.note("warning: the backup has no SSH key, because ssh.private_key is not set");
     if (piped && !encrypted)
       session.note("warning: the backup holds all keys and is not encrypted");
     if (piped) return kExitOk;
-    if (!encrypted && file.ends_with(".age"))
-      session.note("warning: the backup is not encrypted; use --recipient or --encrypt for that");
     if (!encrypted) warn_if_unguarded(session, file);
     if (session.structured()) {
       session.data(
@@ -156,7 +162,7 @@ class BackupCommand final : public Command {
 
  private:
   std::string file_, config_, state_dir_;
-  bool no_logs_ = false;
+  bool no_logs_ = false, unencrypted_ = false;
   AgeLockOptions encryption_;
 };
 
@@ -297,6 +303,7 @@ class RestoreCommand final : public Command {
     if (trial_.empty()) {
       if (const std::string missing = missing_ansible(); !missing.empty()) session.note(missing);
       session.line("the old controller must stay off; clusterctl job ls will show unfinished jobs");
+      session.line("API tokens are held until you run: clusterctl cluster token confirm");
       if (source_.is_open())
         session.line("no backup is copied until you run: clusterctl cluster backups copy");
       show_recovery(session, restored.fetched);

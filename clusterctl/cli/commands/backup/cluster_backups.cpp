@@ -41,7 +41,9 @@ Table backup_table(const Json& backups, Time now) {
     table.add_cells({copied ? TableCell(id) : job_id_cell(id),
                      time_cell(field(backup, "time"), now), join(services, ","),
                      backup_size_cell(number(field(backup, "bytes"))),
-                     field(backup, "encrypted") == true ? "yes" : "no",
+                     field(backup, "encrypted") == true ? "yes"
+                     : field(backup, "sealed") == true  ? "sealed"
+                                                        : "no",
                      copied ? "copied" : text(backup, "cause"),
                      TableCell(state, verified ? "verified" : state, tone)});
   }

@@ -21,6 +21,12 @@ tl::unexpected<Error> archive_exists(const fs::path& file) {
               "name a new file with --to");
 }
 
+// The daemon takes the seal off an archive that has no other key.
+fs::path name_of_download(const Json& backup) {
+  const fs::path name = fs::path(text(backup, "file")).filename();
+  return field(backup, "sealed") == true && field(backup, "encrypted") != true ? name.stem() : name;
+}
+
 Status stream_archive(Session& session, const Json& backup, int out) {
   const std::string ref = backup.contains("cluster_backups") ? "controller" : text(backup, "id");
   client::Request request;
@@ -71,7 +77,7 @@ Status rename_to_new_file(const fs::path& from, const fs::path& to) {
 // Returns the path of the file in the folder `target`, which may have been fetched before.
 Result<std::string> fetch_unless_there(Session& session, const Json& backup,
                                        const std::string& target) {
-  const fs::path file = fs::path(target) / fs::path(text(backup, "file")).filename();
+  const fs::path file = fs::path(target) / name_of_download(backup);
   if (backup::sha256_of_file(file) == text(backup, "sha256")) return file.string();
   return fetch_backup_archive(session, backup, target);
 }
@@ -90,9 +96,14 @@ Result<std::string> fetch_backup_archive(Session& session, const Json& backup,
     return stream_archive(session, backup, STDOUT_FILENO).map([&] { return target; });
   std::error_code ec;
   fs::path file = target;
-  if (!file.has_filename() || fs::is_directory(file, ec))
-    file /= fs::path(text(backup, "file")).filename();
+  if (!file.has_filename() || fs::is_directory(file, ec)) file /= name_of_download(backup);
   if (fs::exists(fs::symlink_status(file, ec))) return archive_exists(file);
+  if (file.extension() == ".age" && field(backup, "encrypted") != true) {
+    return fail(Code::kRefused, "needs_key",
+                fmt::format("{} is named like an encrypted file, but backup {} has no key of yours",
+                            file.string(), text(backup, "id")),
+                "set one with clusterctl cluster backup-policy --recipient, or name a .tar file");
+  }
   const fs::path whole = fs::absolute(file, ec);
   backup::NewPaths created;
   const auto scratch = created.scratch(whole.parent_path());

@@ -164,7 +164,8 @@ class ClusterRecover final : public JobCommand {
   bool needs_passphrase(Session& session) const {
     if (!given("from_backup") || !session.terminal.can_ask()) return false;
     const auto backup = session.get("/v1/backups/" + client::escape(given_value("from_backup")));
-    if (!backup || field(*backup, "encrypted") != true) return false;
+    if (!backup || field(*backup, "encrypted") != true || field(*backup, "sealed") == true)
+      return false;
     const Json globals = session.get("/v1/globals").value_or(Json());
     const Json& vars = field(globals, "vars");
     return !vars.contains("backup_passphrase") && !vars.contains("backup_identity");

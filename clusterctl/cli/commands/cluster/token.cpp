@@ -1,4 +1,5 @@
-// The command `cluster token create|ls|revoke`, for API tokens and, with --join, join tokens.
+// The command `cluster token create|ls|revoke|confirm`, for API tokens and, with --join, join
+// tokens.
 #include <fmt/format.h>
 
 #include "access/role.h"
@@ -44,6 +45,7 @@ class ClusterToken final : public Command {
         "A token is shown only once, when it is created; the daemon stores just a digest.\n\n"
         "A revoked token stops working at once, but work already started continues. You can\n"
         "revoke a leaked token by passing the token itself; its secret part is not sent.\n\n"
+        "After a restore of the controller, API tokens are held until you confirm them.\n\n"
         "Examples:\n"
         "  clusterctl cluster token create --name ci --expires 30d\n"
         "  clusterctl cluster token create --name ann --role operator --selector rack=a\n"
@@ -53,8 +55,11 @@ class ClusterToken final : public Command {
   }
 
   void options(Options& o) override {
-    o.argument("ACTION", action_, "create, ls or revoke").choices = {"create", "ls", "revoke"};
-    o.arguments("NAMES", names_, "for revoke: token names, ids, or the tokens themselves");
+    o.argument("ACTION", action_, "create, ls, revoke or confirm").choices = {"create", "ls",
+                                                                              "revoke", "confirm"};
+    o.arguments("NAMES", names_,
+                "for revoke and confirm: token names, ids, or the tokens themselves");
+    o.flag("--all", all_, "for confirm: all tokens that are held");
     o.value("--name", "NAME", name_,
             "for create: name of the person or program that will use the token");
     o.value("--expires", "TIME", expires_,
@@ -76,6 +81,8 @@ class ClusterToken final : public Command {
   Result<int> run(Session& session) override {
     if ((join_ || action_ != "create") && !(role_ + selector_ + host_group_).empty())
       return usage("--role, --selector and --host-group are only for creating an API token");
+    if (action_ == "confirm" ? join_ || all_ != names_.empty() : all_)
+      return usage("confirm takes the names of API tokens, or --all");
     if (join_) return run_join(session);
     if (uses_) return usage("--uses requires create --join");
     if (action_ == "create") return create(session);
@@ -83,6 +90,7 @@ class ClusterToken final : public Command {
       return usage(
           fmt::format("--name, --expires and --read-only cannot be used with {}", action_));
     }
+    if (action_ == "confirm") return confirm(session);
     return action_ == "ls" ? list(session) : revoke(session);
   }
 
@@ -151,10 +159,11 @@ class ClusterToken final : public Command {
         session.line(text(t, "name"));
         continue;
       }
-      table.add_cells(
-          {text(t, "id"), text(t, "name"), text(t, "kind"), access_of(t),
-           field(t, "expires").is_null() ? "never" : time_cell(field(t, "expires"), now),
-           time_cell(field(t, "created"), now), caller_cell(text(t, "by"))});
+      table.add_cells({text(t, "id"), text(t, "name"), text(t, "kind"), access_of(t),
+                       field(t, "held") == true        ? "held"
+                       : field(t, "expires").is_null() ? "never"
+                                                       : time_cell(field(t, "expires"), now),
+                       time_cell(field(t, "created"), now), caller_cell(text(t, "by"))});
     }
     if (!session.names_only()) session.terminal.out(session.rendered(table));
     return kExitOk;
@@ -164,17 +173,33 @@ class ClusterToken final : public Command {
     if (names_.empty()) return usage("name the tokens to revoke");
     const auto tokens = named_tokens(session, names_, TokenKind::kApi);
     if (!tokens) return fail(tokens.error());
+    return change_each(session, *tokens, "DELETE", "", "revoked");
+  }
+
+  Result<int> confirm(Session& session) const {
+    auto tokens = all_ ? session.get_all("/v1/tokens", {}, "tokens").map([](const Json& list) {
+      return std::vector<Json>(list.begin(), list.end());
+    })
+                       : named_tokens(session, names_, TokenKind::kApi);
+    if (!tokens) return fail(tokens.error());
+    if (all_) std::erase_if(*tokens, [](const Json& one) { return field(one, "held") != true; });
+    if (tokens->empty()) session.note("no token is held");
+    return change_each(session, *tokens, "POST", "/confirm", "confirmed");
+  }
+
+  static Result<int> change_each(Session& session, const std::vector<Json>& tokens,
+                                 const char* method, const char* action, const char* result) {
     BulkResult results(session);
-    for (const Json& token : *tokens) {
+    for (const Json& token : tokens) {
       const std::string name = text(token, "name");
       const auto done =
-          session.call("DELETE", "/v1/tokens/" + client::escape(text(token, "id")), nullptr);
+          session.call(method, "/v1/tokens/" + client::escape(text(token, "id")) + action, nullptr);
       if (!done) {
         results.refused(done.error());
         continue;
       }
       results.did(name);
-      if (!session.quiet && !session.structured()) session.line(name + " is revoked");
+      if (!session.quiet && !session.structured()) session.line(name + " is " + result);
     }
     return results.end();
   }
@@ -182,7 +207,7 @@ class ClusterToken final : public Command {
   std::string action_, name_, expires_, role_, selector_, host_group_;
   std::vector<std::string> names_;
   std::optional<int64_t> uses_;
-  bool read_only_ = false, join_ = false;
+  bool read_only_ = false, join_ = false, all_ = false;
 };
 
 }  // namespace

@@ -77,12 +77,16 @@ TEST_F(BackupPlanTest, ANewerVersionMayStopNothing) {
   }
 }
 
-TEST_F(BackupPlanTest, AnUpgradeIsNeverRefusedForItsBackup) {
+TEST_F(BackupPlanTest, AnUpgradeGoesWithoutItsBackupOnlyOnRequest) {
   swarm_backup_is("stops_service");
   three_managers_one_worker();
-  const Plan without = accepted(upgrade_);
-  EXPECT_FALSE(stage(without, "offline-backup"));
-  EXPECT_THAT(without.warnings, testing::Contains(testing::Field(&Problem::code, "no_backup")));
+  EXPECT_EQ(refused(upgrade_), Codes{"no_backup"});
+  for (const char* consent : {"allow_outage", "skip_backup"}) {
+    Json body = upgrade_;
+    body[consent] = true;
+    EXPECT_EQ(static_cast<bool>(stage(accepted(body), "offline-backup")),
+              body.contains("allow_outage"));
+  }
   swarm_backup_is("live");
   EXPECT_THAT(stage_names(upgrade_), testing::StartsWith("check backup observe drain upgrade"));
   for (const Json& more : {Json{{"skip_backup", true}}, Json{{"nodes", {"w1"}}},

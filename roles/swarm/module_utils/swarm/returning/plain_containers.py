@@ -145,14 +145,17 @@ def trouble_of(engine: Any, container: JsonObject) -> Optional[Trouble]:
     )
 
 
-def await_plain(engine: Any, containers: List[JsonObject], host: str, wait: int) -> JsonObject:
-    """Returns the findings as `not_back`, and as `missing` the containers that a resume has to ask for again."""
+def await_plain(engine: Any, containers: List[JsonObject], host: str, wait: int, attended: bool = False) -> JsonObject:
+    """Returns the findings as `not_back`, and as `missing` the containers that a resume has to ask for again.
+
+    If the work was `attended`, a container that is stopped or gone may be meant to be, and resume_plain names it.
+    """
     until = time.monotonic() + wait
     while True:
         found = [
             (one, trouble)
             for one, trouble in ((one, trouble_of(engine, one)) for one in containers if one.get("works"))
-            if trouble
+            if trouble and (trouble.may_pass or not attended)
         ]
         if time.monotonic() >= until or not any(trouble.may_pass for _one, trouble in found):
             break
