@@ -151,9 +151,9 @@ def test_old_copies_expire_and_those_of_others_stay(cluster, key, place, tmp_pat
 
 
 def test_a_failed_copy_is_a_health_check_until_its_remedy_has_run(cluster, s3, key):
-    start_backup(cluster)
+    older = start_backup(cluster)
     copy_to(cluster, key, s3.url, *s3_options(s3))
-    assert "is not encrypted, so it is not copied" in cluster.get("/v1/health").body and len(s3.objects) == 2
+    assert [name for name in s3.objects if name.endswith(older + ".tar.age")], "it was encrypted, and so it is copied"
     s3.refuses["PUT"] = "QuotaExceeded"
     made = start_backup(cluster)
     said = wait_for(lambda: check_of(cluster), "the check")
@@ -163,7 +163,7 @@ def test_a_failed_copy_is_a_health_check_until_its_remedy_has_run(cluster, s3, k
     run(cluster, 0, *COPY)
     assert (
         not check_of(cluster)
-        and progress(cluster)["backups"] == [made]
+        and progress(cluster)["backups"] == [older, made]
         and "BackupTooOld" not in cluster.get("/v1/health").body
     )
     s3.objects.clear()

@@ -150,7 +150,7 @@ def test_bad_options_never_give_a_backup_in_clear(site, tmp_path):
         done = backup(site, tmp_path / "new/b.age", *words)
         assert done.returncode == code and said in done.stderr and len(done.stderr.splitlines()) <= 2, done
         assert secret not in done.stderr and "hunter2" not in done.stderr and list(tmp_path.iterdir()) == []
-    assert "the backup is not encrypted" in backup(site, tmp_path / "b.age").stderr
+    assert "there is no key for it" in backup(site, tmp_path / "b.age").stderr and list(tmp_path.iterdir()) == []
 
 
 def test_a_wrong_key_or_a_damaged_file_restores_nothing(site, tmp_path):

@@ -128,7 +128,9 @@ def test_globals_are_replaced(contiv):
     done(post(contiv, "/globals", extra_vars='{"a": 1, "b": {"c": [2]}, "db_password": "s3cret"}'))
     shown = contiv.get("/info/globals").ok()["extra_vars"]
     assert (shown["a"], shown["b"]) == (1, {"c": [2]}) and "s3cret" not in contiv.get("/info/globals").body
-    done(post(contiv, "/globals", extra_vars='{"b": 3}'))
+    done(post(contiv, "/globals", extra_vars='{"a": 2}'))
+    assert contiv.get("/info/globals").ok() == {"extra_vars": {"a": 2, "db_password": shown["db_password"]}}
+    done(post(contiv, "/globals", extra_vars='{"b": 3, "db_password": null}'))
     assert contiv.get("/info/globals").ok() == {"extra_vars": {"b": 3}}
     contiv.restart()
     assert contiv.get("/info/globals").ok() == {"extra_vars": {"b": 3}}
