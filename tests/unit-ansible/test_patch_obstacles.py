@@ -97,7 +97,7 @@ def test_a_pin_that_asks_for_a_downgrade_stops_no_other_update_and_is_named(node
     planned = node.run("survey")["updates"]
     assert planned["packages"] == ["openssl"] and planned["remarks"][0].startswith("editor is left out, because a pin")
     report = node.patch()
-    assert report["packages"] == [["openssl", "1", "2"]] and list(by_code(report["warnings"])) == ["downgrade_left_out"]
+    assert report["packages"] == [["openssl", "1", "2"]] and list(by_code(report["warnings"])) == ["updates_held"]
     assert "security_updates" not in node.warnings()
 
 

@@ -1,6 +1,5 @@
-// Keeps the cluster's archives unreadable while the operator has set no key, and encrypts them once
-// there is one (docs/dev/decisions/security.md). Any thread that holds no Edit, unless it passes
-// it.
+// Keeps the cluster's archives unreadable, also while the operator has set no key.
+// docs/dev/decisions/security.md says how. Any thread; those that may commit must hold no Edit.
 #pragma once
 
 #include <set>

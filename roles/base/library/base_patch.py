@@ -218,7 +218,7 @@ def others_left_out(manager: Any, params: Result, pending: List[Update], on_hold
             "they need a removal, or a package that is left out",
         ),
         (
-            "downgrade_left_out",
+            "updates_held",
             manager.downgrades,
             "%s is left out, because a pin asks for an older version",
             "remove the pin from /etc/apt/preferences.d, or install that version by hand",
