@@ -450,7 +450,7 @@ def test_a_plan_names_the_size_or_warns_against_removing_the_copy_on_the_target(
     measured = {"problem": "", "measured": [{"title": "db", "move": move, "data": "volume db (20 MiB)"}]}
     free = {"swarm_target": "c", "problem": "", "refusals": {}}
     assert [one["message"] for one in findings({"problem": ""}, measured, [free], "b")] == [
-        "The move of db copies the volume db (20 MiB) from b"
+        "The move of db copies the volume db (20 MiB) from b while it runs, and stops it to copy the rest"
     ]
     (found,) = findings(
         {"problem": ""},

@@ -53,10 +53,6 @@ Result<Plan> plan_workload_move(const Context& context) {
   plan.title = fmt::format("move {} from {} to {}", service, (*from)->name, (*to)->name);
   plan.stages.push_back(move_data_stage(context, {*from}, {*to}, true));
   plan.stages.back().vars.own["clusterctl_workloads"] = request.workloads;
-  plan.notes.push_back(
-      fmt::format("The volumes{} of {} are copied while it runs. It then stops until the rest is "
-                  "copied, and starts on {}.",
-                  request.copy_binds ? " and bind mounts" : "", service, (*to)->name));
   return plan;
 }
 

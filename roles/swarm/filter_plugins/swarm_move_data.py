@@ -91,10 +91,11 @@ def findings_of_move(measured: JsonObject, examined: List[JsonObject], source: s
             "to %s: %s%s" % (host, one["refusal"], advice_on(one["code"], move, host)) for host, one in refusals.items()
         ]
         return [refused("%s cannot be moved %s" % (title, "; ".join(reasons)))]
-    message = "The move of %s copies %s from %s" % (
-        title,
-        "the " + measured["data"] if move["places"] else "no data",
-        source,
+    message = (
+        "The move of %s copies the %s from %s while it runs, and stops it to copy the rest"
+        % (title, measured["data"], source)
+        if move["places"]
+        else "The move of %s copies no data from %s" % (title, source)
     )
     return [{"code": "would_move", "message": message, "hint": ""}] + [
         unknown("%s can take the data of %s" % (host, title), one["problem"])
