@@ -252,6 +252,13 @@ def test_the_examples_name_no_machine_and_set_nothing():
         assert read(TOP / name) is None, name
 
 
+@pytest.mark.parametrize("name", ["check", "site"])
+def test_a_playbook_refuses_the_inventory_that_is_not_filled_in(name):
+    done = subprocess.run(["/usr/bin/ansible-playbook", f"playbooks/{name}.yml"], cwd=TOP, env=dict(os.environ, LANG="C.UTF-8"),
+                          stdin=subprocess.DEVNULL, capture_output=True, check=False, text=True)
+    assert done.returncode == 5 and "fill in inventory/lab.yml" in done.stderr
+
+
 def test_the_examples_are_right_without_their_marks(tmp_path):
     for name in EXAMPLES:
         (tmp_path / name).parent.mkdir(exist_ok=True)

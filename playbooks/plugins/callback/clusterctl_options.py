@@ -1,4 +1,4 @@
-"""Refuses the options of ansible-playbook that our playbooks cannot honour, before a task runs.
+"""Refuses the options of ansible-playbook that our playbooks cannot honour, and an empty inventory.
 
 Other playbooks are left alone.
 """
@@ -13,13 +13,14 @@ from ansible.plugins.callback import CallbackBase
 DOCUMENTATION = """
 name: clusterctl_options
 type: aggregate
-short_description: Refuses --check and --tags for the playbooks of clusterctl
+short_description: Refuses --check, --tags and an empty inventory for the playbooks of clusterctl
 description:
   - Ends the run with one line that names the alternative.
 """
 
 PLAYBOOKS = pathlib.Path(__file__).resolve().parents[2]
 READ_ONLY = ("check.yml", "look.yml", "observe.yml", "show.yml", "verify.yml")
+ONLY_PARSED = "load_site_steps.yml"
 EVERY_TASK = {"all", "untagged"}
 BAD_OPTIONS = 5  # Ansible's own exit code for them
 
@@ -32,6 +33,10 @@ def refuse(message: str) -> None:
 def is_named_on_command_line(path: pathlib.Path) -> bool:
     """A playbook that imports ours may use tags for its own plays."""
     return any(word.endswith(".yml") and pathlib.Path(word).resolve() == path for word in sys.argv[1:])
+
+
+def has_hosts(play: Any) -> bool:
+    return bool(play.get_variable_manager()._inventory.hosts)  # pylint: disable=protected-access
 
 
 class CallbackModule(CallbackBase):  # type: ignore[misc]
@@ -49,6 +54,8 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]
                 "%s does not support --check; run check.yml with -e clusterctl_compare=true to see what would change"
                 % path.name
             )
+        if path.name != ONLY_PARSED and not has_hosts(play):
+            refuse("the inventory has no machines; fill in inventory/lab.yml, or name another inventory with -i")
         services = {role.name for role in PLAYBOOKS.parent.glob("roles/*")}
         selects = not EVERY_TASK & set(play.only_tags) or (EVERY_TASK | services) & set(play.skip_tags)
         if selects and is_named_on_command_line(path):
