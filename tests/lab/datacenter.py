@@ -16,7 +16,7 @@ import product
 
 sys.path.insert(0, str(product.ROOT / "tests" / "contract"))
 
-from cluster import REGISTRIES, Https, Ucp, build  # noqa: E402  pylint: disable=wrong-import-position
+from cluster import HURRY, REGISTRIES, Https, Ucp, build  # noqa: E402  pylint: disable=wrong-import-position
 
 DOCUMENTED = product.ROOT / "examples" / "datacenter"
 CONTROLLERS, CARRIERS, WORKER = ["node1", "node2", "node3"], ["node4", "node5", "node6"], "node7"
@@ -47,6 +47,7 @@ class Site:
 
     def __init__(self, directory, name="datacenter", nodes=len(EVERYBODY), images=IMAGES):
         self.directory, self.count, self.images = pathlib.Path(directory), nodes, images
+        self.carriers = CARRIERS
         self.in_folder = self.nodes  # A test may apply only a part of the example.
         self.folder = self.directory / "fleet"
         self.lab = product.Lab(name, self.directory / "lab")
@@ -61,17 +62,21 @@ class Site:
         self.lab.up(self.count)
         for node in [] if again else EVERYBODY[: self.count]:
             self.prepare(node)
-        (self.directory / "password").write_text(PASSWORD + "\n")
-        (self.directory / "licence").write_text(json.dumps({"key_id": LICENCE, "private_key": "x"}))
+        self.supply()
         ansible = self.directory / "ansible"
         ansible.mkdir(exist_ok=True)
         for part in ("playbooks", "roles", "ansible.cfg"):
             if not (ansible / part).exists():
                 (ansible / part).symlink_to(product.ROOT / part)
-        self.archives = [str(build(*image.split())) for image in self.images]
-        self.volplugin = build("volplugin", "v0.3.0")
         self.c = product.Product(self.lab, self.directory, ansible / "playbooks")
         self.c.start()
+
+    def supply(self):
+        """Makes the files that a site gets from the vendors."""
+        (self.directory / "password").write_text(PASSWORD + "\n")
+        (self.directory / "licence").write_text(json.dumps({"key_id": LICENCE, "private_key": "x"}))
+        self.archives = [str(build(*image.split())) for image in self.images]
+        self.volplugin = build("volplugin", "v0.3.0")
 
     def end(self):
         self.c.stop()
@@ -90,7 +95,7 @@ class Site:
     def prepare(self, node):
         """What a site has before clusterctl comes: names that lead somewhere, and a server of shares."""
         names = [f"127.0.0.1 {name}" for name in REGISTRIES] + [
-            f"{self.lab.address(carrier)} {REGISTRY}" for carrier in CARRIERS if carrier in self.nodes
+            f"{self.lab.address(carrier)} {REGISTRY}" for carrier in self.carriers if carrier in self.nodes
         ]
         self.lab.sh(node, "cat >>/etc/hosts <<'END'\n" + "\n".join(names) + "\nEND")
         self.lab.sh(
@@ -128,6 +133,12 @@ class Site:
             "docker_daemon_options": {"dns": [self.lab.address(self.nodes[-1])]},
         }
 
+    def variables(self):
+        """The documented variables with the lab's additions."""
+        documented = yaml.safe_load((DOCUMENTED / "group_vars" / "all.yml").read_text())
+        kept = {name: value for name, value in documented.items() if not name.startswith("docker_repository")}
+        return {**kept, **self.additions()}
+
     def write(self, **variables):
         """The documented folder with the lab's machines and additions, other values of `variables`, and versions as
         upgrades have left them.
@@ -147,12 +158,7 @@ class Site:
         settings = self.folder / "group_vars" / "all.yml"
         known = self.c.rest("GET", "/v1/globals")["vars"]
         upgraded = {name: known[name] for name in ("ucp_version", "dtr_version") if name in known}
-        documented = {
-            name: value
-            for name, value in yaml.safe_load(settings.read_text()).items()
-            if not name.startswith("docker_repository")
-        }
-        settings.write_text(yaml.safe_dump({**documented, **self.additions(), **upgraded, **variables}))
+        settings.write_text(yaml.safe_dump({**self.variables(), **upgraded, **variables}))
         return self.folder
 
     def apply(self, *words, **variables):
@@ -221,6 +227,10 @@ class Site:
 
     def order(self, node, fault, value=""):
         self.lab.sh(node, f"mkdir -p /var/lib/standin-faults && printf '%s' '{value}' >/var/lib/standin-faults/{fault}")
+
+    def hurry(self, node):
+        """The stand-ins on this node no longer pretend to start slowly."""
+        self.lab.sh(node, HURRY)
 
     def mend(self, *nodes):
         for node in nodes:
