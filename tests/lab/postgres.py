@@ -89,8 +89,9 @@ def image_archive():
 class Client(Onlooker):
     """Inserts five rows a second on whichever of the nodes has the server."""
 
-    def __init__(self, lab, nodes):
+    def __init__(self, lab, nodes, port=5432):
         super().__init__()
+        self.port = port
         self.addresses = [lab.address(node) for node in nodes]
         self.connection, self.found_empty = None, False
         self.acknowledged = []  # Each row holds the time of its insert, in nanoseconds.
@@ -104,7 +105,7 @@ class Client(Onlooker):
             with contextlib.suppress(psycopg2.OperationalError):
                 connection = psycopg2.connect(
                     host=address,
-                    port=5432,
+                    port=self.port,
                     user="postgres",
                     dbname="postgres",
                     sslmode="disable",

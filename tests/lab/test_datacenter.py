@@ -7,10 +7,12 @@ CLUSTERCTL_TEST_KEEP=FOLDER keeps nodes and controller there, and the next call 
 import os
 import pathlib
 import re
+import subprocess
 
 import pytest
 
 import datacenter
+import postgres
 import product
 from datacenter import CARRIERS, CONTROLLERS, EVERYBODY, WORKER
 from onlookers import Load, ProcessList
@@ -242,6 +244,43 @@ def test_ucp_is_upgraded_under_load(site):
         "",
         "",
     ]
+
+
+# ---- databases beside UCP -----------------------------------------------------------------------
+
+
+def start_database(lab, name, port, mount):
+    options = postgres.OPTIONS.replace("published=5432", f"published={port}")
+    lab.sh(
+        "node1",
+        f"docker service create --name {name} {options} --no-resolve-image --constraint node.hostname=={WORKER}"
+        f" --mount {mount},dst=/data {postgres.IMAGE} /serve",
+    )
+    client = postgres.Client(lab, [WORKER], port)
+    client.make_table()
+    return client
+
+
+@pytest.mark.usefixtures("applied")
+def test_databases_on_a_named_volume_and_on_volplugin_outlast_a_reboot_and_a_backup(site, c, tmp_path):
+    site.lab.feed(WORKER, "docker import - " + postgres.IMAGE, postgres.image_archive())
+    site.lab.sh(WORKER, "docker volume create -d volcontiv -o mount=127.0.0.1:/export/ledger shared/ledger")
+    named = start_database(site.lab, "shop", 5432, "src=shop_data")
+    shared = start_database(site.lab, "ledger", 5433, "src=shared/ledger,volume-driver=volcontiv")
+    subprocess.run(["age-keygen", "-o", tmp_path / "key"], check=True, capture_output=True)
+    recipient = subprocess.check_output(["age-keygen", "-y", tmp_path / "key"], text=True).strip()
+    (tmp_path / "copies").mkdir()
+    c.cli("cluster", "backup-policy", "--recipient", recipient, "--to", str(tmp_path / "copies"))
+    c.cli("cluster", "backup-policy", "--volumes")
+    with named, shared:
+        c.cli("node", "reboot", WORKER, "--yes", timeout=900)
+        c.cli("cluster", "backup", timeout=900)
+        named.assert_no_row_is_missing()
+        shared.assert_no_row_is_missing()
+    assert "shop" in c.cli("cluster", "backups", "ls", "--volumes").stdout
+    c.do("verify", EVERYBODY)
+    assert site.lists() == MEMBERS
+    site.lab.sh("node1", "docker service rm shop ledger")
 
 
 # ---- the same folder without UCP ----------------------------------------------------------------
