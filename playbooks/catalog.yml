@@ -25,7 +25,8 @@
 #   least          {service: {"from this version on": "it needs that version of the other service"}}
 #                  Under its own name it gives the version that an upgrade has to start from
 #   limits         {service: {from: "version", below: "version", because: text}}: the versions of it or another service that can work
-#   needs_tasks    true: it reaches a node only through a task of the scheduler, so the node must be active to get or upgrade it
+#   needs_tasks    true: it reaches a node only through a task of the scheduler, so the node must be active to get or upgrade it.
+#                  With `upgrade: cluster`, its role activates the nodes for the time of an upgrade
 #   no_drain       true: its containers do not start on a drained node, so a reboot or update does not drain that node
 #   upgrade        node (default) | cluster | cluster-then-workers
 #   steps          any (default) | minor: an upgrade leaves out no minor version
@@ -171,8 +172,9 @@ services:
     backup: live  # It holds the list of volumes and the policies, but no data.
     "on":
       - {role: manager}
-      - {capability: [can-run-user-containers]}
+      - {capability: [service-worker, can-run-user-containers]}
       - {capability: [dtr-controller, dtr-replica], when: {dtr_storage: volplugin}}
+    formerly: [8c0d47542f9f925f]  # the entry without the capability service-worker
     when: volplugin_version
     needs: [docker, etcd]
     version: volplugin_version

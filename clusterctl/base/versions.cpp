@@ -8,6 +8,7 @@ namespace clusterctl {
 std::vector<int> version_numbers(std::string_view text) {
   const size_t epoch = text.find(':');
   if (epoch != std::string_view::npos) text.remove_prefix(epoch + 1);
+  if (text.starts_with('v')) text.remove_prefix(1);  // volplugin's releases are called v0.3.0.
   std::vector<int> out;
   const char* at = text.data();
   const char* const end = text.data() + text.size();

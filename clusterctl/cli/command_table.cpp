@@ -7,6 +7,8 @@ namespace {
 
 // With the common commands, this must fit the first 24 lines.
 constexpr const char* kProgramDetails =
+    "It installs Docker swarm, or UCP, DTR, UCARP and volplugin by a node's capabilities, on\n"
+    "Cisco UCS B- and C-series or any machine with SSH; see docs/datacenter.md.\n\n"
     "To start a cluster, run these as root on one machine. They start the daemon (serve), add\n"
     "the machines that you reach by SSH, and install the services:\n"
     "  clusterctl cluster init --vip FREE_ADDRESS\n"
@@ -14,9 +16,9 @@ constexpr const char* kProgramDetails =
     "  clusterctl node commission --host-group manager\n\n"
     "If you have a swarm already, take it over without a restart:\n"
     "  clusterctl cluster init\n"
-    "  clusterctl cluster adopt USER@MANAGER\n\n"
-    "Every command has its own --help. Name many nodes as a range: 'worker[1-3,7]'.";
+    "  clusterctl cluster adopt USER@MANAGER";
 constexpr const char* kProgramNotes =
+    "Every command has its own --help. Name many nodes as a range: 'worker[1-3,7]'.\n\n"
     "Exit codes: 0 success, 1 job failed, 2 and 3 see plan, 64 usage error, 65 request\n"
     "refused, 69 daemon unreachable, 70 internal error, 74 output could not be written,\n"
     "77 not authorised, 130 detached (the job keeps running). health has its own.";

@@ -7,13 +7,16 @@
 
 #include "base/plain_names.h"
 #include "base/strings.h"
+#include "fleet/vars.h"
 #include "fleet/words.h"
+#include "plan/drift/drift.h"
 
 namespace clusterctl::plan {
 namespace {
 
 constexpr const char* kManagerCapability = "ucp-controller";
 constexpr const char* kWorkerCapability = "service-worker";
+constexpr const char* kUcpService = "ucp";
 
 std::string first_group_with_role(const catalog::Catalog& catalog, fleet::Role role) {
   for (const std::string& name : catalog.host_group_names()) {
@@ -54,6 +57,37 @@ std::optional<Problem> warn_of_overruled_capability(const catalog::Catalog& cata
                  fmt::format("give it a host group of {}s, or capabilities without {}",
                              fleet::word(*asked), capability),
                  node.name};
+}
+
+void check_ucp_is_installed(const Context& context, const fleet::Candidate& candidate,
+                            const std::vector<std::string>& given, fleet::Problems& problems,
+                            std::vector<Problem>& warnings) {
+  if (!contains(given, kManagerCapability) || candidate.role != fleet::Role::kManager ||
+      !context.catalog().service(kUcpService) || contains(candidate.services, kUcpService))
+    return;
+  const std::string& name = candidate.node->name;
+  Json chosen =
+      operator_vars(context.snapshot(), context.catalog(), *candidate.node, candidate.host_group);
+  chosen.update(context.request().vars);
+  const std::string provider = fleet::var_text(chosen, "scheduler_provider");
+  Problem problem{"ucp_not_made",
+                  fmt::format("{} has the capability {}, but scheduler_provider is {}, so UCP "
+                              "would not be installed",
+                              name, kManagerCapability, provider.empty() ? "not set" : provider),
+                  "for a new cluster with UCP, run `clusterctl global set "
+                  "scheduler_provider=ucp-swarm` (docs/datacenter.md)",
+                  name};
+  if (!provider.empty()) return warnings.push_back(std::move(problem));
+  problem.hint +=
+      "; for a plain swarm, `clusterctl global set scheduler_provider=swarm-mode`, or give "
+      "--host-group=manager in place of the capability";
+  problems.add(Code::kRefused, std::move(problem));
+}
+
+std::vector<std::string> without_idle_ucp(std::vector<std::string> capabilities,
+                                          const std::vector<std::string>& services) {
+  if (!contains(services, kUcpService)) std::erase(capabilities, kManagerCapability);
+  return capabilities;
 }
 
 std::vector<std::string> capabilities_in(const catalog::Catalog& catalog, const fleet::Node& node,

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "plan/plan.h"
+#include "plan/context.h"
 
 namespace clusterctl::plan {
 
@@ -25,6 +25,16 @@ std::string placed_group(const catalog::Catalog& catalog, const fleet::NodeSpec&
 std::optional<Problem> warn_of_overruled_capability(const catalog::Catalog& catalog,
                                                     const fleet::Node& node,
                                                     const SpecChange& desired);
+
+// Refuses a manager that was `given` ucp-controller and would get no UCP. It only warns if the
+// operator has chosen another scheduler.
+void check_ucp_is_installed(const Context& context, const fleet::Candidate& candidate,
+                            const std::vector<std::string>& given, fleet::Problems& problems,
+                            std::vector<Problem>& warnings);
+
+// Returns the capabilities without ucp-controller, unless these services include UCP.
+std::vector<std::string> without_idle_ucp(std::vector<std::string> capabilities,
+                                          const std::vector<std::string>& services);
 
 // Returns the capabilities for the spec of a node that gets `group`. Requested ones win. Otherwise
 // a node that changes its group gets that group's, and keeps those that belong to no group and not

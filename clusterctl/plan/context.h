@@ -156,7 +156,7 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
                                        std::map<std::string, QuorumView>& views);
 
 // Adds a warning for each quorum service that loses fault tolerance or all of its members.
-void warn_about_loss(Plan& plan);
+void warn_about_loss(const catalog::Catalog& catalog, Plan& plan);
 
 // Reports the targets (ids) that the request would change although their identity is in doubt
 // (fleet/identity/recognize.h).

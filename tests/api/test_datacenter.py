@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from harness import TOP
+from working import do, plan_of, said, stages_run, warnings_of
 
 FOLDER = TOP / "examples" / "datacenter"
 CONTROLLERS, CARRIERS = ["node1", "node2", "node3"], ["node4", "node5", "node6"]
@@ -157,3 +158,44 @@ def test_only_an_upgrade_changes_the_version_of_ucp(site):
 def test_a_replica_on_another_port_is_taken(site):
     planned = site.send("POST", "/v1/jobs", dict(commission("dtr-replica", dtr_http_port=8080), dry_run=True)).ok()
     assert json.dumps(planned).count("node8")
+
+
+def test_a_registry_node_in_maintenance_is_upgraded_with_the_others_and_stays_drained(site):
+    site.double.orders(upgrade="everywhere")
+    do(site, "maintenance-enter", "node5")
+    for named in ([], ["node5"], ["node4"]):
+        planned = plan_of(site, **upgrade("dtr", "2.9.28"), **({"nodes": named} if named else {}))
+        assert len(warnings_of(planned, "upgraded_together")) == len(named)
+        assert "activates node5" in warnings_of(planned, "active_meanwhile")[0]
+    job = do(site, "service-upgrade", "node5", services=["dtr"], version="2.9.28")
+    assert stages_run(job)[-3:] == ["upgrade", "drain", "verify"]
+    assert [site.node(name)["status"]["services"]["dtr"]["version"] for name in CARRIERS] == ["2.9.28"] * 3
+    assert site.get("/v1/globals").ok()["vars"]["dtr_version"] == "2.9.28"
+    status = site.node("node5")["status"]
+    assert (status["lifecycle"], status["applied"]["availability"]) == ("Maintenance", "drain")
+    do(site, "maintenance-exit", "node5")
+    assert site.node("node5")["status"]["applied"]["availability"] == "active"
+
+
+def test_in_maintenance_volplugin_is_upgraded_and_ucp_names_the_way(site):
+    do(site, "maintenance-enter", "node7")
+    refused = site.send("POST", "/v1/jobs", upgrade("ucp", "3.8.12")).problem(409, "not_active")
+    assert "maintenance exit node7` first; `clusterctl service upgrade ucp --version 3.8.12`" in refused["hint"]
+    site.send("POST", "/v1/jobs", upgrade("dtr", "v2.9.28")).problem(400, "bad_version")
+    unnamed = site.cli("service", "upgrade", "volplugin", "--version", "v0.3.1", "--plan")
+    assert "service upgrade volplugin node7 --version v0.3.1" in said(unnamed)
+    job = do(site, "service-upgrade", "node7", services=["volplugin"], version="v0.3.1")
+    assert "upgrade" in stages_run(job)
+    do(site, "maintenance-exit", "node7")
+
+
+def test_hints_fit_the_vendors_services(site):
+    shrinks = plan_of(site, "decommission", nodes=["node4"])
+    (hint,) = [one["hint"] for one in shrinks["warnings"] if one["code"] == "less_tolerance"]
+    assert hint.endswith("`clusterctl node commission NAME --capability dtr-replica`")
+    clash = {"kind": "commission", "nodes": ["node8"], "host_group": "manager", "vars": {"volplugin_port": 443}}
+    assert site.send("POST", "/v1/jobs", clash).problem(422, "port_conflict")["hint"].startswith("set volplugin_port ")
+    for words in (["--plan"], ["--yes"]):
+        unversioned = site.cli("service", "upgrade", "dtr", *words)
+        assert unversioned.returncode == 64 and "pass --version" in unversioned.stderr
+        assert "--refresh" not in said(unversioned) and "package lists" not in said(unversioned)

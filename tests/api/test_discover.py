@@ -62,7 +62,7 @@ def test_confirmed_machines_become_nodes_in_one_commit_and_a_repeat_logs_in_nowh
         8,
         32768,
     ]
-    assert node["status"]["requested"]["capabilities"] == ["storage", "ucp-controller"]
+    assert node["status"]["requested"]["capabilities"] == ["storage"]
     assert bare.daemon.get("/v1/revisions").ok()["revisions"][0]["what"] == "discover 3 nodes"
     assert "known: n[11-13]" in bare.cli("discover", "127.0.1.11-13")
     assert bare.seen(11) == [("login", "ops"), ("daemon", "clusterctl")]
@@ -200,6 +200,7 @@ def test_a_capability_given_at_the_acceptance_overrules_the_suggested_group(bare
     bare.put(75, has_key_for="root")
     bare.search(targets=["127.0.1.75"])
     bare.cli("node", "accept", "n75", "--as-requested", "--capabilities", "ucp-controller")
+    bare.cli("global", "set", "scheduler_provider=swarm-mode")
     assert "n75 as service-master" in bare.cli("node", "commission", "n75", "--plan")
 
 

@@ -56,10 +56,11 @@ def commands(daemon):
     return list(walk(json.loads(daemon.cli("__commands").stdout), []))
 
 
-def test_no_help_names_a_vendor_or_a_stored_host_group(stopped):
+def test_no_help_names_a_stored_host_group_and_only_two_name_a_vendor(stopped):
     for path, entry, _ in commands(stopped):
         text = " ".join([entry["summary"], entry["details"], *(option["help"] for option in entry["options"])])
-        assert not VENDOR.search(text) and not re.search("service-(master|worker)", text), path
+        assert bool(VENDOR.search(text)) == (path in ("", "service upgrade")), path
+        assert not re.search("service-(master|worker)", text), path
 
 
 def test_the_life_of_a_plain_swarm_shows_no_word_of_a_vendor(stopped):

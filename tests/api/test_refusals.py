@@ -2,6 +2,8 @@
 
 import pytest
 
+OPEN_REGISTRY = {"registry_provider": "distribution", "registry_address": "registry.example.com"}
+
 
 def commission(*names, group="", capabilities=(), **more):
     body = dict(more, kind="commission", nodes=list(names))
@@ -13,7 +15,7 @@ def commission(*names, group="", capabilities=(), **more):
 
 
 def registry(name="n1", **variables):
-    return commission(name, group="service-worker", capabilities=["dtr-controller"], vars=dict(variables))
+    return commission(name, group="service-worker", capabilities=["dtr-controller"], vars=dict(OPEN_REGISTRY, **variables))
 
 
 @pytest.fixture
@@ -57,7 +59,9 @@ REQUESTS = [
     (422, "second_dtr_controller", commission("n1", "n2", capabilities=["dtr-controller"])),
     (422, "no_registry", commission("n1", capabilities=["dtr-replica"])),
     (422, "unknown_storage", registry(dtr_storage="nsf")),
-    (422, "storage_not_shared", commission("n1", "n2", capabilities=["dtr-controller"])),
+    (422, "storage_not_shared", commission("n1", "n2", capabilities=["dtr-controller"], vars=OPEN_REGISTRY)),
+    (422, "registry_not_made", commission("n1", capabilities=["dtr-controller"])),
+    (422, "ucp_not_made", commission("k1", capabilities=["ucp-controller"])),
     (422, "unknown_bootstrap_node", registry(dtr_bootstrap_node_name="n9")),
     (422, "registry_contradiction", registry(dtr_bootstrap_node_name="n2")),
     (400, "wrong_type", commission("n1", vars={"docker_version": 20.1})),

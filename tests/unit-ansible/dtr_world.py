@@ -214,7 +214,12 @@ class FakeUcp:
     def nodes(self):
         states = {name: "down" if name in self.world.away else "ready" for name in self.world.nodes}
         return [
-            {"Description": {"Hostname": name}, "Status": {"State": state, "Addr": name}}
+            {
+                "ID": name,
+                "Description": {"Hostname": name},
+                "Spec": {"Availability": "active"},
+                "Status": {"State": state, "Addr": name},
+            }
             for name, state in states.items()
         ]
 

@@ -46,6 +46,7 @@ def test_from_an_empty_fleet_to_a_cluster(page, empty):
 
 
 def test_a_capability_places_a_node_that_is_added_without_a_group(page, empty):
+    empty.send("PATCH", "/v1/globals", {"vars": {"scheduler_provider": "swarm-mode"}}).ok()
     page.open(empty).shows("Unknown · there is no cluster yet", "h1")
     page.click("Add node…", "main")
     page.click("More options", "dialog")

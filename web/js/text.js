@@ -98,9 +98,11 @@ const PLAIN = new Map([
 
 export const plain = (stored = "") => PLAIN.get(stored) ?? stored;
 
-/** Leaves out those that mean nothing in a plain swarm. */
-export const plainCapabilities = (/** @type {string[]} */ names = []) =>
-  names.filter(name => name !== "ucp-controller" && name !== "service-worker").map(plain);
+/** Without UCP, leaves out those that mean nothing in a plain swarm. */
+export const plainCapabilities = (/** @type {string[]} */ names = [], hasUcp = false) =>
+  hasUcp
+    ? names
+    : names.filter(name => name !== "ucp-controller" && name !== "service-worker").map(plain);
 
 /** Puts the plain words for groups and states into the title of a job or the text of an event. */
 export const plainText = (text = "") =>

@@ -43,6 +43,11 @@ Result<Json> offers_of(Session& session, const std::string& name, Json choice) {
   if (!services) return fail(services.error());
   for (const Json& service : *services) {
     if (text(service, "name") != name) continue;
+    if (field(service, "packaged") == false && field(service, "upgradable") == true) {
+      return fail(Code::kInvalid, "usage",
+                  fmt::format("no package list has the versions of {}", clean(name)),
+                  "pass --version");
+    }
     return service.contains("recommended") ? Json::array({service["recommended"]})
                                            : field(service, "offered");
   }

@@ -202,6 +202,8 @@ class ServiceUpgrade final : public RollingCommand {
         "--max-unavailable at once. Each batch is verified before the next starts. If the\n"
         "vendor has an upgrade tool, that tool is used. Other services are neither changed nor\n"
         "restarted. Nodes commissioned later also get the new version.\n\n"
+        "dtr is upgraded on all of its nodes together, also on those in maintenance. ucp needs\n"
+        "active nodes, so upgrade it outside of a maintenance.\n\n"
         "The job first backs up the service's data, or the swarm's for docker. If that\n"
         "fails, nothing is upgraded.\n\n"
         "Packages and images are fetched on all nodes before the first drain. The job stops if\n"
@@ -213,7 +215,8 @@ class ServiceUpgrade final : public RollingCommand {
   }
   void options(Options& o) override {
     o.argument("NAME", name_, "name of the service; see clusterctl service ls");
-    names(o, "NODES", "upgrade only these nodes, which may be in maintenance; default: all");
+    names(o, "NODES",
+          "upgrade only these nodes, which may be in maintenance except for ucp; default: all");
     all(o, "select every node that runs the service, as without names");
     selector(o);
     value(o, "host_group", "-g,--host-group", "GROUP", "upgrade only the nodes of this host group");

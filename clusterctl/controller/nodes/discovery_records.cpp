@@ -59,7 +59,8 @@ fleet::Requested suggestion_for(const Sight& sight, const catalog::Catalog& cata
   }
   const catalog::HostGroup* group = catalog.host_group(out.host_group);
   if (!group) return out;
-  out.capabilities = group->capabilities;
+  out.capabilities = plan::without_idle_ucp(
+      group->capabilities, catalog.services_for(group->name, group->capabilities, fleet.globals));
   if (sight.has_spare_disk && catalog.capabilities().contains("storage") &&
       !contains(out.capabilities, "storage"))
     out.capabilities.emplace_back("storage");

@@ -185,6 +185,7 @@ Json services_view(const State& state, const catalog::Catalog& catalog,
     if (t.versions.size() == 1 && t.with_build == t.nodes && t.builds.size() > 1)
       row["builds"] = t.packages;
     row["upgradable"] = !service.version_variable.empty();
+    row["packaged"] = service.fetches || t.offered.has_value();
     if (t.offered)  // What all nodes have, or had before, is no offer.
       t.offered->erase(std::ranges::find(*t.offered, common_package(t)), t.offered->end());
     if (t.offered) row["offered"] = *t.offered;

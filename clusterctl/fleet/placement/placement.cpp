@@ -17,6 +17,7 @@
 #include "fleet/placement/storage.h"
 #include "fleet/placement/versions.h"
 #include "fleet/placement/vip.h"
+#include "fleet/vars.h"
 #include "fleet/words.h"
 
 namespace clusterctl::fleet {
@@ -75,6 +76,14 @@ void memory(const Placement& p, Findings& out) {
   }
 }
 
+// Prefers the variables that the operator has set, since the other port may be fixed by now.
+std::string variables_to_move(const Candidate& c, const PortUse& first, const PortUse& second) {
+  std::vector<std::string> changed{first.variable, second.variable};
+  std::erase_if(changed, [&](const std::string& name) { return !find_var(c.vars, name); });
+  if (!changed.empty()) return join(changed, " or ");
+  return second.variable.empty() ? first.variable : second.variable;
+}
+
 void ports(const Placement& p, Findings& out) {
   const auto name = [](const PortUse& u) {
     return u.service + (u.variable.empty() ? "" : " (" + u.variable + ")");
@@ -91,7 +100,7 @@ void ports(const Placement& p, Findings& out) {
       }
       const auto [it, fresh] = taken.emplace(use.port, &use);
       if (fresh) continue;
-      const std::string movable = use.variable.empty() ? it->second->variable : use.variable;
+      const std::string movable = variables_to_move(c, *it->second, use);
       out.refuse("port_conflict", c,
                  fmt::format("{}: {} and {} both use port {}", c.node->name, name(*it->second),
                              name(use), use.port),

@@ -25,6 +25,10 @@ bool is_healthy(const Node& node, const std::vector<std::string>& services) {
   });
 }
 
+bool carries_registry(const Placement& p, const std::vector<std::string>& services) {
+  return std::ranges::find_first_of(services, p.registry_services) != services.end();
+}
+
 }  // namespace
 
 std::vector<const ExistingNode*> existing_registry(const Placement& p) {
@@ -213,15 +217,29 @@ void check_registry_variables(const Placement& p, Findings& out) {
 
 void check_registry_provider(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
-    if (!p.registry.carried(c.capabilities) || c.registry_unmet != std::vector{kProvider}) continue;
-    out.refuse(
-        "registry_not_made", c,
-        fmt::format("{} would carry the registry ({}), but registry_provider is {}, so none would "
-                    "be installed",
-                    c.node->name, join(plain_capabilities(c.capabilities), ", "),
-                    shown(var_text(c.vars, kProvider))),
-        "an external registry needs no node: choose other capabilities, or `clusterctl global set "
-        "registry_provider-`");
+    if (!p.registry.carried(c.capabilities) || c.registry_unmet.empty()) continue;
+    const std::string provider = var_text(c.vars, kProvider);
+    const bool is_chosen = contains(c.registry_unmet, kProvider);
+    std::string message = fmt::format(
+        "{} would carry the registry ({}), but {}, so none would be installed", c.node->name,
+        join(plain_capabilities(c.capabilities), ", "),
+        is_chosen ? "registry_provider is " + shown(provider) : "DTR needs a cluster with UCP");
+    std::string hint =
+        is_chosen ? "an external registry needs no node: choose other capabilities, or `clusterctl "
+                    "global set registry_provider-`"
+                  : "for a new cluster with UCP and DTR, run `clusterctl global set "
+                    "scheduler_provider=ucp-swarm` (docs/datacenter.md); for the open registry, "
+                    "`clusterctl global set registry_provider=distribution`";
+    // One inventory may describe a fleet with UCP and DTR, and the same fleet without both.
+    const bool wants_neither = provider == "none" && c.registry_unmet.size() > 1;
+    const auto& applied = c.node->status.applied;
+    if (wants_neither ||
+        (is_commissioned(*c.node) && applied && p.registry.carried(applied->capabilities) &&
+         !carries_registry(p, applied->services))) {
+      out.warn("registry_not_made", c.node->name, std::move(message), std::move(hint));
+    } else {
+      out.refuse("registry_not_made", c, std::move(message), std::move(hint));
+    }
   }
 }
 
@@ -240,9 +258,7 @@ bool begins_image_names(std::string_view address) {
 void check_registry_address(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
     const std::string address = var_text(c.vars, "registry_address");
-    const bool carries = std::any_of(p.registry_services.begin(), p.registry_services.end(),
-                                     [&](const std::string& s) { return contains(c.services, s); });
-    if (address.empty() && carries) {
+    if (address.empty() && carries_registry(p, c.services)) {
       out.refuse(
           "registry_address_missing", c,
           fmt::format("{} would carry the registry, but registry_address is not set", c.node->name),

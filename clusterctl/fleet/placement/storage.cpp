@@ -108,7 +108,7 @@ void check_registry_storage(const Placement& p, Findings& out) {
   const auto existing = existing_registry(p);
   std::vector<const Candidate*> fresh;
   for (const Candidate& c : p.candidates) {
-    if (p.registry.carried(c.capabilities)) fresh.push_back(&c);
+    if (p.registry.carried(c.capabilities) && c.registry_unmet.empty()) fresh.push_back(&c);
   }
   if (fresh.empty()) return;
   const Json& vars_before = existing.empty() ? fresh[0]->vars : existing[0]->vars;

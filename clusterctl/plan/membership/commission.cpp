@@ -269,6 +269,11 @@ void Commission::check_unfinished() {
 }
 
 void Commission::check_rules() {
+  for (const Candidate& c : candidates_) {
+    const auto& given =
+        request_.capabilities.empty() ? c.node->spec.capabilities : request_.capabilities;
+    check_ucp_is_installed(context_, c, given, problems_, plan_.warnings);
+  }
   const fleet::Placement placement = placement_for(context_, candidates_, staying_, peer_);
   fleet::Findings findings = check_placement(placement);
   for (const Problem& p : findings.problems.list()) problems_.add(Code::kRefused, p);

@@ -173,7 +173,7 @@ void Decommission::check_managers() {
     for (Problem& p : check_last_members(context_, targets_))
       problems_.add(Code::kConflict, std::move(p));
   }
-  warn_about_loss(plan_);
+  warn_about_loss(context_.catalog(), plan_);
   if (!peer_ && !staying_.empty()) {
     problems_.add(
         Code::kConflict,

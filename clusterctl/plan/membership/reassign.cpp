@@ -62,6 +62,7 @@ class Reassign {
   void find_group();
   void check_node(const Node& node);
   Move move_of(const Node& node) const;
+  Names newly_given(const Node& node) const;
   bool check_manager_access();
   void check_rules();
   void check_members();
@@ -179,6 +180,17 @@ Move Reassign::move_of(const Node& node) const {
   return m;
 }
 
+// Returns the requested capabilities that the node lacks. A host group together with its own list
+// gives none, because that is how `apply` takes a node back to the defaults.
+Names Reassign::newly_given(const Node& node) const {
+  Names out = request_.capabilities;
+  if (out == catalog_.capabilities_for(request_.host_group, {})) return {};
+  std::erase_if(out, [&](const std::string& name) {
+    return contains(node.status.applied->capabilities, name);
+  });
+  return out;
+}
+
 // Checks that a manager remains to work through. Returns false if none would be left at all, since
 // any further problem would only follow from that.
 bool Reassign::check_manager_access() {
@@ -218,6 +230,8 @@ void Reassign::check_rules() {
         catalog_.capabilities_for(m.desired.host_group, m.desired.capabilities), m.after));
     candidates.back().availability = last_availability(*m.node);
     candidates.back().becomes_manager = m.joins();
+    check_ucp_is_installed(context_, candidates.back(), newly_given(*m.node), problems_,
+                           plan_.warnings);
   }
   fleet::Findings findings = check_placement(
       placement_for(context_, candidates, context_.managers(ids_of(targets_)), peer_));
@@ -230,7 +244,7 @@ void Reassign::check_members() {
   for (const Move& m : moves_) steps.push_back({m.node, m.from, m.to, m.after});
   for (Problem& p : check_reassigning(context_, steps, plan_.quorum))
     problems_.add(Code::kConflict, std::move(p));
-  warn_about_loss(plan_);
+  warn_about_loss(context_.catalog(), plan_);
 }
 
 std::string Reassign::title() const {

@@ -11,6 +11,7 @@
 #include "fleet/conditions.h"
 #include "fleet/identity/found.h"
 #include "fleet/words.h"
+#include "plan/capabilities.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
@@ -166,7 +167,7 @@ Request Replace::joining() const {
   r.kind = kind_name::kCommission;
   r.nodes = {new_->name};
   r.host_group = given.host_group;
-  r.capabilities = given.capabilities;
+  r.capabilities = without_idle_ucp(given.capabilities, context_.services_of(*old_));
   // The old node may have been drained, but some services can only set up an active node.
   const bool needs_tasks = std::ranges::any_of(context_.services_of(*old_), [&](const auto& name) {
     const catalog::Service* service = catalog_.service(name);
@@ -314,7 +315,7 @@ void Replace::join_halves() {
   }
   // The commission restores the tolerance that the decommission loses.
   std::erase_if(plan_.warnings, [](const Problem& p) { return p.code == "less_tolerance"; });
-  warn_about_loss(plan_);
+  warn_about_loss(context_.catalog(), plan_);
 }
 
 }  // namespace

@@ -1,8 +1,5 @@
 #include "plan/rules/machines.h"
 
-#include <algorithm>
-
-#include "base/strings.h"
 #include "plan/context.h"
 #include "plan/rules/candidates.h"
 
@@ -24,13 +21,6 @@ std::vector<Problem> check_machines(
   }
   fleet::Placement placement = placement_for(context, candidates, {}, nullptr);
   placement.just_checked = true;
-  // Registry capabilities place no demands on a machine where no registry is installed.
-  for (fleet::Candidate& c : placement.candidates) {
-    const bool installs =
-        std::any_of(placement.registry_services.begin(), placement.registry_services.end(),
-                    [&](const std::string& s) { return contains(c.services, s); });
-    if (!installs) c.capabilities.clear();
-  }
   return check_placement(placement, fleet::Rules::kHardware).problems.list();
 }
 

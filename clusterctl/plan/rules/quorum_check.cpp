@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "fleet/vars.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
@@ -50,10 +51,14 @@ class QuorumSimulation {
     std::sort(missing_.begin(), missing_.end());
     note_margin(count_.margin());
   }
-  // Nodes that this job reboots are back before the next one stops, so they count as available.
+  // Nodes that this job reboots are back before the next one stops, so they count as available. So
+  // do those that one command upgrades together, since it needs each of them.
   void come_back(const NodeList& nodes) {
+    const catalog::Service* upgraded =
+        request_.version.empty() ? nullptr : context_.catalog().service(request_.services[0]);
+    const bool together = upgraded && upgraded->upgrade == "cluster";
     for (const Node* node : nodes) {
-      if (node->status.maintenance && is_for_reboot(*node->status.maintenance))
+      if (node->status.maintenance && (together || is_for_reboot(*node->status.maintenance)))
         in_maintenance_.erase(node->name);
     }
   }
@@ -167,6 +172,16 @@ void note_disruption(const fleet::View& view, const QuorumSimulation& walk, Quor
   const Count now = view.count();
   out = {now.total, now.reachable, now.total, now.tolerates(),
          std::min(out.lowest_margin, walk.lowest_margin())};
+}
+
+std::string way_to_add_member(const catalog::Catalog& catalog, const std::string& name) {
+  const catalog::Service* service = catalog.service(name);
+  if (!service || !service->members_by_capability())
+    return "`clusterctl node promote NAME` or commission another manager";
+  const auto& placing = service->on[0].capabilities;
+  const std::string& replica = catalog.registry().replica;
+  return fmt::format("`clusterctl node commission NAME --capability {}`",
+                     contains(placing, replica) ? replica : placing[0]);
 }
 
 }  // namespace
@@ -345,7 +360,7 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
   return problems;
 }
 
-void warn_about_loss(Plan& plan) {
+void warn_about_loss(const catalog::Catalog& catalog, Plan& plan) {
   for (const auto& [service, q] : plan.quorum) {
     if (q.total_before == 0 || q.total_after >= q.total_before) continue;
     if (q.total_after == 0) {
@@ -363,9 +378,7 @@ void warn_about_loss(Plan& plan) {
                      q.total_before, q.total_after,
                      q.tolerates_after == 0 ? "none" : std::to_string(q.tolerates_after),
                      before.tolerates()),
-         "to restore the tolerance, run `clusterctl node promote NAME` or commission another "
-         "manager",
-         ""});
+         "to restore the tolerance, run " + way_to_add_member(catalog, service), ""});
   }
 }
 

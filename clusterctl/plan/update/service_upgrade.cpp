@@ -84,6 +84,11 @@ void ServiceUpgrade::check_variable() {
     problems_.add(Code::kInvalid,
                   Problem{"no_version", fmt::format("{} has no selectable version", name_),
                           "services that have one: " + join(with, ", "), ""});
+  } else if (request_.version.starts_with('v') && (service_->fetches || service_->version_whole)) {
+    problems_.add(
+        Code::kInvalid,
+        Problem{"bad_version", fmt::format("{} is not a version of {}", request_.version, name_),
+                "leave out the v", ""});
   } else if (service_->version_whole && version_numbers(request_.version).size() < 3) {
     problems_.add(Code::kInvalid,
                   Problem{"version_incomplete",
@@ -125,13 +130,15 @@ void ServiceUpgrade::check_steps() {
 }
 
 // The scheduler starts no task on a node that is drained or paused, so the service's own tool would
-// wait for that node in vain.
+// wait for that node in vain. The role of a service that is upgraded as a whole activates its nodes
+// meanwhile.
 void ServiceUpgrade::check_active() {
   if (request_.drain == "always") {
     problems_.add(Code::kConflict,
                   Problem{"not_active", fmt::format("{} cannot upgrade a drained node", name_),
                           "leave out --drain", ""});
   }
+  if (service_->upgrade == "cluster") return;
   for (const Node* node : context_.commissioned({})) {
     const bool away = node->status.maintenance.has_value();
     const fleet::Availability availability = last_availability(*node);
@@ -147,9 +154,12 @@ void ServiceUpgrade::check_active() {
         Problem{
             "not_active",
             fmt::format("{} {}, but {} can only upgrade active nodes", node->name, state, name_),
-            serves(*node) ? fmt::format("`clusterctl node {} {}` first",
-                                        away ? "maintenance exit" : "activate", node->name)
-                          : into_service_hint(*node),
+            serves(*node)
+                ? fmt::format("`clusterctl node {} {}` first; `clusterctl service upgrade {} "
+                              "--version {}` needs no maintenance, and restarts no other service",
+                              away ? "maintenance exit" : "activate", node->name, name_,
+                              request_.version)
+                : into_service_hint(*node),
             node->name});
   }
 }

@@ -220,6 +220,22 @@ void UpdateStages::add(Stage stage, int batch) {
   plan_.stages.push_back(std::move(stage));
 }
 
+// The role activates the batch's nodes for the tool, and leaves it to a drain to move the tasks
+// that have come meanwhile.
+void UpdateStages::end_activation(const NodeList& batch, int number) {
+  NodeList idle = batch;
+  std::erase_if(idle,
+                [](const Node* node) { return last_availability(*node) == Availability::kActive; });
+  if (idle.empty()) return;
+  plan_.warnings.push_back(
+      {"active_meanwhile",
+       fmt::format("{} can only be upgraded on active nodes, so the job activates {} for that "
+                   "time, and global services run there meanwhile",
+                   request_.services[0], some_names(idle)),
+       "", ""});
+  for (Stage& step : drain_in_maintenance(context_, idle)) add(std::move(step), number);
+}
+
 void UpdateStages::add_batch_of_tool(const NodeList& batch) {
   const int number = next_batch();
   Stage upgrade = convergence({batch[0]});
@@ -231,6 +247,7 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
     upgrade.services[id] = services_.after(*batch[i]);
   }
   add(std::move(upgrade), number);
+  if (context_.catalog().service(request_.services[0])->needs_tasks) end_activation(batch, number);
   add(stage(stage_name::kVerify, batch), number);
 }
 

@@ -32,6 +32,7 @@ class UpdateStages {
   Stage stage(const std::string& name, const NodeList& nodes) const;
   Stage convergence(const NodeList& nodes) const;
   void add(Stage stage, int batch);
+  void end_activation(const NodeList& batch, int number);
   int next_batch() const { return plan_.stages.empty() ? 1 : plan_.stages.back().batch + 1; }
   const Compared* comparison_of(const Node& node) const;
   std::vector<std::string> due_services(const NodeList& batch) const;

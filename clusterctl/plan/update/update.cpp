@@ -75,6 +75,7 @@ class Update {
  private:
   void check_services();
   void find_targets();
+  void add_rest_of_cluster();
   void check_targets();
   void check_narrowed(const Node& node);
   void set_aside_installed();
@@ -127,6 +128,7 @@ void Update::check_services() {
 void Update::find_targets() {
   if (!request_.nodes.empty()) {
     targets_ = context_.named(problems_);
+    add_rest_of_cluster();
     return leave_out_dead(request_, targets_, plan_.warnings);
   }
   for (const Node* node : context_.selected(problems_)) {
@@ -135,14 +137,19 @@ void Update::find_targets() {
         (node->status.applied && node->status.applied->host_group == request_.host_group);
     if (!can_be_updated(*node) || !in_group) continue;
     if (!services_.concerns(*node)) continue;
-    if (node->status.maintenance) {
+    if (node->status.maintenance && order() != "cluster") {
       plan_.warnings.push_back(
           {kLeftOut, fmt::format("{} is in maintenance and left out", node->name),
-           fmt::format("`clusterctl node maintenance exit {}`", node->name), node->name});
+           request_.version.empty() || order() != "node"
+               ? fmt::format("`clusterctl node maintenance exit {}`", node->name)
+               : fmt::format("`clusterctl service upgrade {} {} --version {}` upgrades it there",
+                             request_.services[0], node->name, request_.version),
+           node->name});
       continue;
     }
     targets_.push_back(node);
   }
+  add_rest_of_cluster();
   leave_out_dead(request_, targets_, plan_.warnings);
   if (targets_.empty() && problems_.empty()) {
     const std::string what = request_.services.empty() ? "there is no commissioned node to update"
@@ -151,6 +158,21 @@ void Update::find_targets() {
     problems_.add(Code::kNotFound,
                   Problem{"no_nodes", what, "`clusterctl node ls` shows the nodes", ""});
   }
+}
+
+// A tool that upgrades the whole cluster leaves no node out.
+void Update::add_rest_of_cluster() {
+  if (order() != "cluster" || targets_.empty()) return;
+  NodeList rest = context_.commissioned(ids_of(targets_));
+  std::erase_if(
+      rest, [&](const Node* node) { return !can_be_updated(*node) || !services_.concerns(*node); });
+  if (rest.empty()) return;
+  targets_.insert(targets_.end(), rest.begin(), rest.end());
+  plan_.warnings.push_back(
+      {"upgraded_together",
+       fmt::format("{} can only be upgraded on all of its nodes together, so the job includes {}",
+                   request_.services[0], some_names(rest)),
+       "", ""});
 }
 
 void Update::check_targets() {

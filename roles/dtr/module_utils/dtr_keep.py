@@ -6,7 +6,7 @@ from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.dtr_active import active
+from ansible.module_utils.dtr_active import active, all_active
 from ansible.module_utils.dtr_registry import Replica
 from ansible.module_utils.dtr_settings import port_words, secrets_of, settings_words
 from ansible.module_utils.dtr_versions import forbidden_step
@@ -57,8 +57,9 @@ def upgrade(node: Any) -> None:
 
 def run_upgrade(node: Any, everywhere: List[Replica], wanted: str) -> None:
     """Gives the vendor's command and checks its outcome."""
-    node.remember(upgrading=wanted)
-    fatal = node.tool("upgrade", ["--existing-replica-id", node.healthy(everywhere).id], wanted)
+    with all_active(node, [replica.node for replica in everywhere]):
+        node.remember(upgrading=wanted)
+        fatal = node.tool("upgrade", ["--existing-replica-id", node.healthy(everywhere).id], wanted)
     now = {replica.node: replica.version for replica in node.replicas()}
     if fatal or set(now.values()) != {wanted}:
         raise Problem(

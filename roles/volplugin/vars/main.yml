@@ -6,7 +6,7 @@ volplugin_settings:
   address: "{{ clusterctl_node.address }}"
   managers: "{{ hostvars | volplugin_managers(inventory_hostname) }}"
   store: "{{ clusterctl_role == 'manager' }}"
-  driver: "{{ clusterctl_role != 'manager' or 'can-run-user-containers' in clusterctl_capabilities | default([]) }}"
+  driver: "{{ clusterctl_role != 'manager' or clusterctl_capabilities | default([]) | intersect(['service-worker', 'can-run-user-containers']) | length > 0 }}"
   version: "{{ volplugin_version }}"
   archive: "{{ volplugin_source }}"
   archive_found: "{{ volplugin_source is file }}"

@@ -68,7 +68,10 @@ function machine({ id, role, spec, status, failure_domain: domain }) {
     Login: dotted(spec.ssh.user, `port ${spec.ssh.port}`),
     Status: plain(status.lifecycle),
     Group: plain(spec.host_group) || role,
-    Capabilities: plainCapabilities((status.applied ?? spec).capabilities).join(", "),
+    Capabilities: plainCapabilities(
+      (status.applied ?? spec).capabilities,
+      "ucp" in status.services,
+    ).join(", "),
     Model: dotted(hardware?.vendor, hardware?.model),
     Serial: hardware?.serial,
     Enclosure: domain?.chassis,
