@@ -34,6 +34,8 @@
 #                  service that only capabilities bring each of its nodes is one
 #   keeps_last     the last member goes only when this variable is true: what it keeps goes with it
 #   disrupts       nothing | service | node: what stops while it is converged, upgraded or restarted
+#   reloads        what it takes without a restart: `keys` of the dictionary `variable`, each with the service's own default;
+#                  `from` this version on, `except` in those that begin with one of these
 #   memory         the least memory it needs, or {manager: …, worker: …}
 #   observed       true: looked at together with the members (playbook observe.yml), because it moves by itself
 #   hands_over     true: it moves to another node on request (door `handover`), before its node goes into maintenance
@@ -140,6 +142,21 @@ services:
     least: {ucp: {"29": "3.8.11"}}  # Engine 29 refuses the old versions of its API.
     memory: 256M
     disrupts: node
+    reloads:
+      variable: docker_daemon_options
+      keys:
+        debug: false
+        default-ipc-mode: private
+        default-runtime: runc
+        default-shm-size: 64M
+        insecure-registries: []
+        labels: []
+        max-concurrent-downloads: 3
+        max-concurrent-uploads: 5
+        registry-mirrors: []
+        shutdown-timeout: 15
+      from: "19.03"
+      except: ["28", "29.0", "29.1", "29.2"]  # A reload erases their addresses for DNS and host-gateway (moby/moby#52060).
   docker_users:
     "on": all
     when: docker_users

@@ -207,6 +207,19 @@ Status read_backup_mode(const Json& entry, Service& out) {
   return {};
 }
 
+Status read_reloads(const Json& entry, Service& out) {
+  const Json& value = entry["reloads"];
+  if (!value.is_object() || !value.contains("variable") || !value.contains("keys") ||
+      !value["keys"].is_object())
+    return bad("`reloads` must be {variable: name, keys: {key: default}}");
+  if (auto known = check_keys(value, {"variable", "keys", "from", "except"}, "`reloads`"); !known)
+    return known;
+  for (const auto& [key, fallback] : value["keys"].items()) out.reloads.keys.push_back(key);
+  if (auto fine = take(get_string(value, "variable"), out.reloads.variable); !fine) return fine;
+  if (auto fine = take(get_string(value, "from", ""), out.reloads.from); !fine) return fine;
+  return take(get_strings(value, "except"), out.reloads.except);
+}
+
 // A key of an entry and how it is read, if it is there.
 struct Field {
   std::string key;
@@ -275,6 +288,7 @@ const std::vector<Field>& fields() {
       {"reads", [](J e, S s) { return take(get_strings(e, "reads"), s.reads); }},
       {"knows", [](J e, S s) { return take(get_strings(e, "knows"), s.knows); }},
       {"follows", [](J e, S s) { return take(get_bool(e, "follows"), s.follows); }},
+      {"reloads", read_reloads},
       {"backup", read_backup_mode},
       {"backup_live_from",
        [](J e, S s) { return take(get_string(e, "backup_live_from"), s.backup_live_from); }},

@@ -39,6 +39,14 @@ struct Memory {
   }
 };
 
+// The keys of a dictionary variable that a service takes without a restart.
+struct Reloads {
+  std::string variable;  // empty if it takes none
+  std::vector<std::string> keys;
+  std::string from;                 // the first version that does so
+  std::vector<std::string> except;  // beginnings of the versions that do not
+};
+
 // Says what the door `backup` of a service stops. A service with kNone has no such door.
 enum class BackupMode { kNone, kLive, kStopsMember, kStopsService };
 
@@ -77,6 +85,7 @@ struct Service {
   bool follows = false;                 // it is converged again when those nodes change
   BackupMode backup = BackupMode::kNone;
   std::string backup_live_from;  // from this version on, the backup stops nothing
+  Reloads reloads;
   std::vector<Port> ports;
   Memory memory;                     // the minimum
   std::vector<std::string> forbids;  // services that may not be on the same node

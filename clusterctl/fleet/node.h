@@ -65,6 +65,9 @@ struct Applied {
   std::map<std::string, std::string> catalog;  // service -> digest of its entry
   // Names of the managers that have moved since the node's hosts file was written. Never shown.
   std::vector<std::string> moved_managers;
+  // service -> digest of its settings without those that it reloads, if there are such. Never
+  // shown.
+  std::map<std::string, std::string> restart_settings = {};
   bool operator==(const Applied&) const = default;
 };
 

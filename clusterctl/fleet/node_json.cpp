@@ -56,6 +56,7 @@ static void convert(JsonFields& f, Applied& a) {
   digests.required("vars", a.vars);
   digests.required("catalog", a.catalog);
   f.unless_empty("moved_managers", a.moved_managers);
+  f.unless_empty("restart_settings", a.restart_settings);
 }
 
 static void convert(JsonFields& f, Member& m) {

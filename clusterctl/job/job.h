@@ -76,6 +76,7 @@ struct Comparison {
   bool disrupts = false;                           // Converging the node would stop its workloads.
   std::set<std::string> inactive = {};  // services that do not run there, or lack it as a member
   std::string variables = {};           // a digest of those with which the node was compared
+  std::set<std::string> reloaded = {};  // services whose differences only need a reload
 };
 
 // `from` is empty for a new package, and `to` for a removed one.

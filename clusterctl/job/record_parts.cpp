@@ -63,6 +63,7 @@ static void convert(JsonFields& f, Comparison& c) {
   f.required("disrupts", c.disrupts);
   f.field("inactive", c.inactive);
   f.field("variables", c.variables);
+  f.unless_empty("reloaded", c.reloaded);
 }
 
 static void convert(JsonFields& f, Downtime& downtime) {

@@ -32,7 +32,8 @@ inline constexpr size_t kBatchesAtOnce = 100;
 // The services of one node in which the check of an update has found something to do.
 struct Compared {
   std::set<std::string> differing;
-  std::set<std::string> inactive;  // They do not run there, or the node is no member of them.
+  std::set<std::string> inactive;       // They do not run there, or the node is no member of them.
+  std::set<std::string> reloaded = {};  // They only need a reload, and are not among `differing`.
   bool operator==(const Compared&) const = default;
 };
 

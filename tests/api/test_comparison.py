@@ -67,12 +67,31 @@ def test_every_node_is_converged_on_request(cluster, option):
         (["differs:w1:docker:x"], "auto", True),
         (["differs:w1:docker:x"], "never", False),
         (["differs:w1:base:x"], "auto", False),
+        (["reloads:w1:docker"], "auto", False),
+        (["reloads:w1:docker", "differs:w1:docker:x"], "auto", True),
         (["unhealthy:w1:docker", "unhealthy:w1:swarm"], "auto", False),
     ],
 )
 def test_a_running_engine_that_differs_is_drained(cluster, findings, drain, drained):
     job = update(cluster, *findings, drain=drain)
     assert targets(job, "site") == [["w1"]] and targets(job, "drain") == [["w1"]] * drained
+
+
+def test_the_plan_drains_only_for_settings_that_the_engine_cannot_reload(cluster):
+    def is_drained(options, **request):
+        if options:
+            cluster.send("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": options}}).ok()
+        plan = cluster.send("POST", "/v1/jobs", {"kind": "update", "nodes": ["w1"], "dry_run": True, **request}).ok()
+        return "drain" in [stage["name"] for stage in plan["plan"]["stages"]]
+
+    assert not is_drained({}, vars={"docker_daemon_options": {"debug": True}})
+    assert is_drained({}, vars={"docker_daemon_options": {"debug": True}, "docker_log_max_files": 5})
+    assert not is_drained({"labels": ["a=1"]})
+    assert is_drained({"labels": ["a=1"], "mtu": 1400})
+    update(cluster, "differs:w1:docker:x")
+    cluster.restart()
+    assert not is_drained({"labels": ["a=2"], "mtu": 1400}) and not is_drained({"mtu": 1400})
+    assert is_drained({"labels": ["a=1"]})
 
 
 def test_the_remaining_nodes_share_batches(workers):

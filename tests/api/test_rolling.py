@@ -199,7 +199,7 @@ def test_an_update_without_a_change_drains_nothing(workers):
 
 
 def test_changed_variables_are_applied_by_an_update(workers):
-    workers.send("PATCH", "/v1/nodes/w1", {"spec": {"vars": {"docker_daemon_options": {"debug": True}}}}).ok()
+    workers.send("PATCH", "/v1/nodes/w1", {"spec": {"vars": {"docker_daemon_options": {"mtu": 1400}}}}).ok()
     assert [c["type"] for c in workers.node("w1")["status"]["conditions"]] == ["Drifted"]
     before = workers.node("w1")["status"]["applied"]["vars_fingerprint"]
     job = workers.wait(workers.submit("update", nodes=["w1"])["id"], "succeeded")

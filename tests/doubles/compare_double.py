@@ -24,11 +24,15 @@ def note_variables(playbook, host, service):
 
 
 def differences(playbook, host):
-    """The orders are up-to-date and differs:HOST:SERVICE:TEXT."""
-    if playbook.orders.has("up-to-date") or playbook.orders.has("differs"):
+    """The orders are up-to-date, differs:HOST:SERVICE:TEXT and reloads:HOST:SERVICE."""
+    if any(map(playbook.orders.has, ("up-to-date", "differs", "reloads"))):
         return [
             {"service": words[1], "message": ":".join(words[2:])}
             for words in playbook.orders.all("differs")
+            if words[0] == host
+        ] + [
+            {"service": words[1], "message": "to do: reload it", "reload": True}
+            for words in playbook.orders.all("reloads")
             if words[0] == host
         ]
     noted = playbook.cluster.state["nodes"].get(host, {}).get("variables", {})

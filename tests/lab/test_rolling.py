@@ -114,7 +114,7 @@ def test_an_update_rolls_over_a_real_cluster(lab, c):
     c.do("commission", ["node2", "node3"])
     give_image(lab, "node2", "node3")
     before, first_leader = engine_starts(lab, ALL), leader(lab, "node1")
-    c.rest("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": {"debug": True}}}, status=200)
+    c.rest("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": {"experimental": True}}}, status=200)
     out = c.cli("node", "update", "--yes")
     assert "succeeded" in out.stdout
     job = c.job()
@@ -123,7 +123,7 @@ def test_an_update_rolls_over_a_real_cluster(lab, c):
     assert {e["state"] for e in job["undo"]} == {"undone"} and len(job["undo"]) == 4 + 3, "four drains and three handovers"
     after = engine_starts(lab, ALL)
     for node in ALL:
-        assert json.loads(lab.sh(node, "cat /etc/docker/daemon.json"))["debug"] is True
+        assert json.loads(lab.sh(node, "cat /etc/docker/daemon.json"))["experimental"] is True
         assert before[node] != after[node], "the engine was started anew"
         assert availability(lab, node) == "active" and c.lifecycle(node) == "Allocated"
     assert len(tasks(lab, "web")) == 2
@@ -151,22 +151,22 @@ def test_one_service_alone(lab, c):
     """What another service is converged with, and when it was started, stays."""
     before = {node: unit_starts(lab, node) for node in ("node1", "node2", "node3")}
     assert all(any("etcd" in unit for unit in units) for units in before.values()), before
-    c.rest("PATCH", "/v1/globals", {"vars": {"etcd_log_level": "debug", "docker_daemon_options": {"debug": False}}}, status=200)
+    c.rest("PATCH", "/v1/globals", {"vars": {"etcd_log_level": "debug", "docker_daemon_options": {"experimental": False}}}, status=200)
     out = c.cli("node", "update", "--service", "etcd", "--yes")
     assert "succeeded" in out.stdout and "drain" not in [s["name"] for s in c.job()["stages"]]
     for node, units in before.items():
         after = unit_starts(lab, node)
         assert [unit for unit in units if units[unit] != after[unit]] == [unit for unit in units if "etcd" in unit], (units, after)
         assert "debug" in lab.sh(node, "grep log-level /etc/etcd/etcd.yml")
-        assert json.loads(lab.sh(node, "cat /etc/docker/daemon.json"))["debug"] is True
+        assert json.loads(lab.sh(node, "cat /etc/docker/daemon.json"))["experimental"] is True
         assert [d["type"] for d in c.node(node)["status"]["conditions"]] == ["Drifted"]
-    c.rest("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": {"debug": True}}}, status=200)
+    c.rest("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": {"experimental": True}}}, status=200)
     assert not any(c.node(node)["status"]["conditions"] for node in ALL)
 
 
 @pytest.mark.full
 def test_a_power_cut_of_the_controller_in_an_update(lab, c):
-    job = c.submit("update", ["node4"], vars={"docker_daemon_options": {"debug": False}})
+    job = c.submit("update", ["node4"], vars={"docker_daemon_options": {"experimental": False}})
     c.until(lambda: any(s["name"] == "site" and s["state"] == "running" for s in c.job(job)["stages"]), 300, "the site stage")
     assert availability(lab, "node4") == "drain"
     c.power_cut()

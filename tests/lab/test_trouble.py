@@ -95,7 +95,7 @@ def test_a_node_reboots_in_the_middle(lab, c):
 def test_the_daemon_is_killed_in_a_rolling_update(lab, c):
     for node in ("node3", "node4"):
         c.do("commission", [node], host_group="service-worker")
-    job = c.submit("update", ["node1", "node3", "node4"], allow_outage=True, vars={"docker_daemon_options": {"debug": True}})
+    job = c.submit("update", ["node1", "node3", "node4"], allow_outage=True, vars={"docker_daemon_options": {"experimental": True}})
     for number in (1, 2, 3):
         c.until(lambda n=number: sum(s["name"] == "site" and bool(s["run"]) for s in c.job(job)["stages"]) >= n, 300, f"batch {number}")
         c.kill()
@@ -106,5 +106,5 @@ def test_the_daemon_is_killed_in_a_rolling_update(lab, c):
     assert len(starts) == len(set(starts)), "no run twice"
     for node in ("node1", "node3", "node4"):
         assert c.lifecycle(node) == "Allocated" and c.conditions(node) == set()
-        assert '"debug": true' in lab.sh(node, "cat /etc/docker/daemon.json")
+        assert '"experimental": true' in lab.sh(node, "cat /etc/docker/daemon.json")
         assert lab.sh("node1", "docker node inspect --format '{{.Spec.Availability}}' " + node) == "active"

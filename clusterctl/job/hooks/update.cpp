@@ -31,6 +31,11 @@ Comparison read_differences(const Job& job, const std::vector<std::string>& serv
     std::string service = get_string(entry, "service").value_or("");
     if (!contains(services, service)) service.clear();
     if (!service.empty() && !is_updated(job, service)) continue;  // `base` is always checked.
+    if (!get_bool(entry, "reload", false).value_or(false) || service.empty()) {
+      out.reloaded.erase(service);
+    } else if (!out.differences.contains(service)) {
+      out.reloaded.insert(service);
+    }
     std::string& line = out.differences[service];
     if (!line.empty()) line += "; ";
     line += one_line(get_string(entry, "message").value_or(""));
@@ -42,7 +47,10 @@ Comparison read_differences(const Job& job, const std::vector<std::string>& serv
       out.differences.try_emplace(service, "verify reported nothing");
     } else if (!status->second.healthy) {
       out.differences.try_emplace(service, status->second.message);
+    } else {
+      continue;
     }
+    out.reloaded.erase(service);
   }
   return out;
 }
@@ -65,7 +73,8 @@ bool stops_workloads(const Comparison& comparison, const NodeChange& seen,
     if (!service) continue;
     const bool engine = service->disrupts == "node";
     if (engine && status.cause == fleet::cause::kStopped) return false;
-    differs = differs || (engine && comparison.differences.count(name));
+    differs = differs ||
+              (engine && comparison.differences.count(name) && !comparison.reloaded.count(name));
     runs = runs || ((engine || service->schedules) && status.healthy);
   }
   return differs && runs;
@@ -209,7 +218,8 @@ plan::Request request_after_comparison(const Job& job) {
     if (!n.comparison || n.touched) continue;
     if (n.comparison->disrupts) out.disrupted.insert(n.node);
     plan::Compared& found = (*out.compared)[n.node];
-    for (const auto& [service, line] : n.comparison->differences) found.differing.insert(service);
+    for (const auto& [service, line] : n.comparison->differences)
+      (n.comparison->reloaded.contains(service) ? found.reloaded : found.differing).insert(service);
     found.inactive = n.comparison->inactive;
   }
   return out;

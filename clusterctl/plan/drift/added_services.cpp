@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "plan/drift/drift.h"
+#include "plan/drift/reloads.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -59,8 +60,9 @@ std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
   return out;
 }
 
-bool only_changes_other_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                                 const fleet::Node& node, const std::vector<std::string>& after) {
+bool spares_tasks(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                  const fleet::Node& node, const std::vector<std::string>& after,
+                  const Json& request_vars) {
   const fleet::Applied& applied = *node.status.applied;
   // An older record has no digests that could tell which variables have changed.
   if (applied.catalog.empty() || applied.vars_fingerprint.empty()) return false;
@@ -74,7 +76,15 @@ bool only_changes_other_services(const fleet::Snapshot& snapshot, const catalog:
     const catalog::Service* service = catalog.service(name);
     return service && (service->disrupts == "node" || service->schedules);
   };
-  const auto changed = variables_changed_on(snapshot, catalog, node);
+  const Json vars = effective_vars(snapshot, catalog, node, applied.host_group, request_vars);
+  const auto reloads = [&](const std::string& name) {
+    return is_reloaded(snapshot, catalog, node, name, vars);
+  };
+  auto changed = variables_changed_on(snapshot, catalog, node);
+  for (const auto& [name, value] : request_vars.items()) {
+    if (!reloads(name)) return false;
+    changed.insert(name);
+  }
   for (const catalog::Service& service : catalog.services()) {
     const auto has_changed = [&](const std::string& name) { return changed.contains(name); };
     if (runs_tasks(service.name) && std::ranges::any_of(service.reads, has_changed)) return false;
@@ -82,7 +92,7 @@ bool only_changes_other_services(const fleet::Snapshot& snapshot, const catalog:
   const auto selects = [&](const std::string& name) { return selects_a_service(catalog, name); };
   return !changed.empty() && std::ranges::all_of(changed, [&](const std::string& name) {
     const std::string owner = owner_of(catalog, name);
-    return owner.empty() ? selects(name) : !runs_tasks(owner);
+    return owner.empty() ? selects(name) : !runs_tasks(owner) || reloads(name);
   });
 }
 

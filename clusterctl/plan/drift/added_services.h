@@ -14,10 +14,11 @@ namespace clusterctl::plan {
 std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
                                            const catalog::Catalog& catalog, const Stage& stage);
 
-// Returns true if the node differs from what was applied only by variables that neither its engine
-// nor its scheduler reads. An added service must not disrupt the node, and a removed one must
-// disrupt nothing. `after` holds the node's future services.
-bool only_changes_other_services(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
-                                 const fleet::Node& node, const std::vector<std::string>& after);
+// Returns true if the node differs from what was applied only by variables that its engine and its
+// scheduler do not read, or take by a reload. An added service must not disrupt the node, and a
+// removed one must disrupt nothing. `after` holds the node's future services.
+bool spares_tasks(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                  const fleet::Node& node, const std::vector<std::string>& after,
+                  const Json& request_vars);
 
 }  // namespace clusterctl::plan

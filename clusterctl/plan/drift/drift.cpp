@@ -186,14 +186,17 @@ std::string followed_item(const std::string& service) {
   return "the nodes behind " + service;
 }
 
+std::string value_digest(const fleet::Snapshot& snapshot, const Json& value) {
+  return short_digest(with_secret_digests(snapshot, value));
+}
+
 std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snapshot,
                                                     const catalog::Catalog& catalog,
                                                     const fleet::Node& node,
                                                     std::string_view host_group) {
   std::map<std::string, std::string> out;
   const Json vars = operator_vars(snapshot, catalog, node, host_group);
-  for (const auto& [name, value] : vars.items())
-    out[name] = short_digest(with_secret_digests(snapshot, value));
+  for (const auto& [name, value] : vars.items()) out[name] = value_digest(snapshot, value);
   const auto& given =
       node.status.applied ? node.status.applied->capabilities : node.spec.capabilities;
   for (const catalog::Service& s : catalog.services()) {

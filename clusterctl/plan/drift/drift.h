@@ -32,6 +32,9 @@ std::string owner_among(const catalog::Catalog& catalog, const std::string& vari
 // Returns the item of drift_of() that says that the nodes which this service follows have changed.
 std::string followed_item(const std::string& service);
 
+// Returns the digest of one variable's value.
+std::string value_digest(const fleet::Snapshot& snapshot, const Json& value);
+
 // Returns the digest of each value of operator_vars, by variable name.
 std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snapshot,
                                                     const catalog::Catalog& catalog,

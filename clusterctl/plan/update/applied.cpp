@@ -3,6 +3,7 @@
 
 #include "base/strings.h"
 #include "plan/drift/drift.h"
+#include "plan/drift/reloads.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 #include "plan/update/compared.h"
@@ -42,6 +43,7 @@ fleet::Applied partly_applied(const fleet::Snapshot& snapshot, const catalog::Ca
   out.versions = merged(before.versions, out.versions, only, itself);
   out.vars_fingerprint = before.vars_fingerprint;
   if (!only.contains("base")) out.moved_managers = before.moved_managers;
+  out.restart_settings = merged(before.restart_settings, out.restart_settings, only, itself);
   if (before.catalog.empty()) return out;  // older records have no digests per service
   std::map<std::string, std::string> entries;
   for (const std::string& name : out.services) {
@@ -62,6 +64,8 @@ fleet::Applied partly_applied(const fleet::Snapshot& snapshot, const catalog::Ca
 // Adds the digests of the variables and catalog entries that the node now has.
 fleet::Applied with_digests(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                             const fleet::Node& node, fleet::Applied out, const NameSet& only) {
+  out.restart_settings = restart_settings_of(
+      snapshot, catalog, operator_vars(snapshot, catalog, node, out.host_group));
   if (!only.empty() && node.status.applied)
     return partly_applied(snapshot, catalog, node, std::move(out), only);
   out.vars_fingerprint = vars_fingerprint(snapshot, catalog, node, out.host_group);

@@ -62,10 +62,10 @@ const Compared* UpdateStages::comparison_of(const Node& node) const {
   return found.differing.contains("") ? nullptr : &found;
 }
 
-// Returns the services that differ on a node of the batch, and those that need them. It returns
-// none if every service has to be converged, as on a node that is not in order or loses a service.
-// A node whose scheduler differs is converged whole too, because the engine's role repairs the
-// scheduler's damaged files.
+// Returns the services that differ on a node of the batch, and those that need one that may
+// restart. It returns none if every service has to be converged, as on a node that is not in order
+// or loses a service. A node whose scheduler differs is converged whole too, because the engine's
+// role repairs the scheduler's damaged files.
 std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const {
   const catalog::Catalog& catalog = context_.catalog();
   const auto schedules = [&](const std::string& name) {
@@ -77,7 +77,7 @@ std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const
   for (const Node* node : batch) {
     const Compared* found = comparison_of(*node);
     const auto services = services_.after(*node);
-    if (!found || found->differing.empty() || !is_intact(node) ||
+    if (!found || (found->differing.empty() && found->reloaded.empty()) || !is_intact(node) ||
         std::ranges::any_of(found->differing, schedules) ||
         !context_.leftover_services(*node, services).empty())
       return {};
@@ -88,8 +88,9 @@ std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const
       if (std::ranges::any_of(catalog.needs_of(*catalog.service(name), vars), is_due))
         own.insert(name);
       if (!services_.covers(name)) continue;
-      if (is_due(name)) due.insert(name);
-      spares = spares || !is_due(name);
+      const bool converged = is_due(name) || found->reloaded.contains(name);
+      if (converged) due.insert(name);
+      spares = spares || !converged;
     }
   }
   return spares ? std::vector(due.begin(), due.end()) : std::vector<std::string>();
@@ -111,8 +112,8 @@ bool UpdateStages::stops_tasks(const Node& node) const {
   const bool disrupts = services_.disrupts(node, "node");
   // The comparison asks for a drain if another service changes the engine after all.
   const bool compares = kind_of(request_.kind).compares && !request_.always;
-  if (compares && request_.vars.empty() && is_intact(&node) &&
-      only_changes_other_services(context_.snapshot(), context_.catalog(), node, services))
+  if (compares && is_intact(&node) &&
+      spares_tasks(context_.snapshot(), context_.catalog(), node, services, request_.vars))
     return false;
   const fleet::Applied& applied = *node.status.applied;
   // Labels need no drain, nor does the new address of a manager, which is a line in the hosts file.

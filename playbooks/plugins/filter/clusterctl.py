@@ -22,6 +22,7 @@ SERVICE_KEYS = {
     "on", "when", "needs", "needs_when", "needs_cluster", "version", "version_required", "upgrade", "steps", "least", "quorum", "disrupts",
     "keeps_last", "memory", "ports", "forbids", "formerly", "observed", "schedules", "hands_over", "limits", "needs_tasks", "no_drain",
     "version_whole", "backup", "backup_live_from", "labels", "withdraws", "address", "fetches", "rollback", "host_files", "reads", "knows", "follows",
+    "reloads",
 }
 # Stands for `capabilities` in catalogs that were written before it existed. The controller has the same.
 FIRST_CAPABILITIES = {
@@ -229,6 +230,10 @@ def clusterctl_version_variable(service: str) -> str:
     return read_catalog()["services"][service]["version"]
 
 
+def clusterctl_reloads(service: str) -> dict:
+    return read_catalog()["services"][service].get("reloads", {})
+
+
 def clusterctl_select(services, only=None):
     """The services of a host, narrowed to `clusterctl_only_services` when that is set."""
     return [name for name in services if is_empty(only) or name in only]
@@ -410,6 +415,7 @@ class FilterModule(object):
             "clusterctl_schedulers": clusterctl_schedulers, "clusterctl_engines": clusterctl_engines,
             "clusterctl_handing_over": clusterctl_handing_over, "clusterctl_needed_by_tasks": clusterctl_needed_by_tasks,
             "clusterctl_marked": clusterctl_marked, "clusterctl_version_variable": clusterctl_version_variable,
+            "clusterctl_reloads": clusterctl_reloads,
             "clusterctl_select": clusterctl_select,
             "clusterctl_forgetting": clusterctl_forgetting,
             "clusterctl_peer_for": clusterctl_peer_for,

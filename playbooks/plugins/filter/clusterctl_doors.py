@@ -90,13 +90,14 @@ def clusterctl_differences(variables: Mapping[str, Any], services: List[str]) ->
         messages += [
             warning["message"] for warning in fact.get("warnings") or [] if warning.get("code") == "other_version"
         ]
+        kind = {"reload": True} if fact.get("reload") and not messages and not changes else {}
         unnamed = [
             change
             for change in dict.fromkeys([*fact.get("changes", []), *(changes or [])])
             if change not in "".join(messages)
         ]
         messages += ["to do: " + ", ".join(map(as_order, unnamed))] if unnamed else []
-        found += [{"service": service, "message": as_orders(message)} for message in messages]
+        found += [{"service": service, "message": as_orders(message), **kind} for message in messages]
     return found
 
 

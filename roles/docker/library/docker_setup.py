@@ -7,7 +7,7 @@ short_description: Check, apply or take back the settings of the Docker engine
 description:
   - O(op=check) returns C(problems) and C(notes) about the wanted settings, and changes nothing.
   - O(op=converge) writes daemon.json and O(files), and starts O(units) as M(clusterctl_unit) does. It returns the
-    wanted C(settings).
+    wanted C(settings), and whether it has C(reloaded) the engine instead of restarting it.
   - O(op=release) returns an emptied engine to the state in which the operator had it. C(sweep) tells whether its
     bridges and rules may go.
 options:
@@ -23,6 +23,7 @@ options:
   files: {type: list, elements: dict, default: [], description: Further files, as for M(clusterctl_unit).}
   absent: {type: list, elements: path, default: [], description: Paths that must not exist.}
   units: {type: list, elements: dict, default: [], description: Units, as for M(clusterctl_unit).}
+  reloads: {type: dict, default: {}, description: The entry C(reloads) of the catalog.}
   level: {type: str, default: state, description: The level of the cleanup.}
   wipe: {type: bool, default: false, description: Whether the cleanup deletes volumes that have content.}
   answers: {type: bool, default: true, description: Whether the engine answered when it was emptied.}
@@ -48,6 +49,7 @@ ARGUMENTS = {
     "swarm": {"type": "bool", "default": True},
     "keeps": {"type": "bool", "default": True},
     "marker": {"type": "path", "required": True},
+    "reloads": {"type": "dict", "default": {}},
     "level": {"type": "str", "default": "state"},
     "wipe": {"type": "bool", "default": False},
     "answers": {"type": "bool", "default": True},

@@ -26,6 +26,7 @@ from ansible.module_utils.clusterctl_systemd import Record, show
 from ansible.module_utils.docker_disks import CONTAINERD_DATA
 from ansible.module_utils.docker_flags import flag_settings
 from ansible.module_utils.docker_found import FOUND, SERVICE, as_found, program_stamp, read_found
+from ansible.module_utils.docker_reload import Reload, changed_keys, is_reloadable, reloadable_version
 from ansible.module_utils.docker_restart import (
     Containers,
     containers_of_operator,
@@ -278,6 +279,7 @@ class Service:
         if old_containerd and containerd.is_too_old(self.module, old_containerd):
             parts.units.forget(SERVICE)
         if self.module.check_mode:
+            reloaded = runs and self.try_reload(parts, wanted)
             parts.converge()
             disk_changes = [
                 change for unit, folder in folders.items() for change in compare_disk(self.module, unit, folder)
@@ -286,18 +288,22 @@ class Service:
             if runs:
                 self.changes += obstacles.continue_engine(parts.units.show(SERVICE).get("MainPID", "0"))
                 self.restart_without_damaged_tasks()
+            reloaded = runs and self.try_reload(parts, wanted)
+            if runs and not reloaded:
                 self.refuse_loss(wanted)
             for unit, folder in folders.items():
                 self.changes += require_disk(self.module, unit, folder)
             # A containerd that still works is no reason to stop containers, so it waits for the engine's next restart.
             is_outdated = bool(old_containerd) or containerd.is_outside_its_slice(self.module)
-            parts = self.start(parts, wanted, runs, is_outdated and (not runs or self.would_restart(wanted)))
+            with_containerd = is_outdated and not reloaded and (not runs or self.would_restart(wanted))
+            parts = self.start(parts, wanted, runs, with_containerd)
             self.hand_over_to_variables()
-        self.changes += parts.changes
+        self.changes += list(dict.fromkeys(parts.changes))
         states = {unit["name"]: parts.units.show(unit["name"]) for unit in parts.wanted["units"]}
         return {
             "settings": wanted,
             "restarted": parts.units.restarted,
+            "reloaded": reloaded,
             "started": parts.units.started,
             "disk_changes": disk_changes,
             "units": {
@@ -352,6 +358,35 @@ class Service:
         if removed:
             self.changes += removed
             Record(SERVICE).forget()
+
+    def can_reload(self, parts: Parts, present: settings.Settings, wanted: settings.Settings) -> bool:
+        """The engine must run with the present file, and have no other reason to restart."""
+        rule = self.params.get("reloads") or {}
+        return (
+            bool(rule)
+            and present != wanted
+            and SERVICE not in parts.units.forgotten
+            and is_reloadable(rule, reloadable_version(self.module), self.flags, present, wanted)
+            and not self.would_restart(present)
+        )
+
+    def try_reload(self, parts: Parts, wanted: settings.Settings) -> bool:
+        """Writes daemon.json and reloads the engine, if that is enough.
+
+        Writing removes the unit's record, so the next run restarts the engine if this one dies.
+        """
+        present = self.present()
+        if present is None or not self.can_reload(parts, present, wanted):
+            return False
+        item = next(one for one in parts.wanted["files"] if one["path"] == self.path)
+        if self.module.check_mode:
+            item["restart"] = False
+        else:
+            defaults = {key: self.params["reloads"]["keys"][key] for key in changed_keys(present, wanted)}
+            Reload(self.module, parts, self.path, defaults).change(item, present, wanted)
+        parts.units.spare({SERVICE})
+        parts.units.changes.append("reloaded " + SERVICE)
+        return True
 
     def would_restart(self, wanted: settings.Settings) -> bool:
         trial = self.parts(wanted, True)

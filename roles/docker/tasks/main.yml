@@ -9,6 +9,7 @@
     files: "{{ docker_files }}"
     absent: "{{ docker_absent }}"
     units: "{{ docker_units }}"
+    reloads: "{{ 'docker' | clusterctl_reloads }}"
 
 - name: Repair what containers need
   ansible.builtin.import_tasks: repair.yml

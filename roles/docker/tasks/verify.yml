@@ -9,6 +9,7 @@
     files: "{{ docker_files }}"
     absent: "{{ docker_absent }}"
     units: "{{ docker_units }}"
+    reloads: "{{ 'docker' | clusterctl_reloads }}"
   check_mode: true
   changed_when: false
   register: docker_seen
@@ -31,4 +32,5 @@
 - name: Report
   ansible.builtin.set_fact:
     clusterctl_service_docker: >-
-      {{ docker_examined | docker_verdict(docker_seen.changes, docker_version, docker_seen.units['docker.service'].enabled) | clusterctl_with_drift }}
+      {{ docker_examined | docker_verdict(docker_seen.changes, docker_version, docker_seen.units['docker.service'].enabled) | clusterctl_with_drift
+      | combine({'reload': true} if docker_seen.reloaded | default(false) else {}) }}
