@@ -42,6 +42,22 @@ std::set<std::string> variables_changed_on(const fleet::Snapshot& snapshot,
 
 }  // namespace
 
+std::vector<std::string> desired_services(const catalog::Catalog& catalog, const fleet::Node& node,
+                                          const Json& vars) {
+  const fleet::Applied& applied = *node.status.applied;
+  auto capabilities = catalog.capabilities_for(applied.host_group, applied.capabilities);
+  auto out = catalog.services_for(applied.host_group, capabilities, vars);
+  // Before 2.0.0, service-worker brought no volplugin. A node that was set up so stays without it.
+  const catalog::Service* driver = catalog.service("volplugin");
+  if (!driver || contains(applied.services, driver->name) ||
+      !applied.vars.contains(driver->version_variable))
+    return out;
+  std::erase(capabilities, "service-worker");
+  if (!catalog.places(*driver, applied.host_group, capabilities, vars))
+    std::erase(out, driver->name);
+  return out;
+}
+
 std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,
                                            const catalog::Catalog& catalog, const Stage& stage) {
   const auto is_applied = [](const auto& entry) { return entry.second.status.applied.has_value(); };

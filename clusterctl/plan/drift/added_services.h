@@ -9,6 +9,10 @@
 
 namespace clusterctl::plan {
 
+// Returns the services that a commissioned node should have with these effective variables.
+std::vector<std::string> desired_services(const catalog::Catalog& catalog, const fleet::Node& node,
+                                          const Json& vars);
+
 // Returns the managers' services with members that the stage brings and that no node has yet. Its
 // first target founds them. The first commission of a cluster has an initiator instead.
 std::vector<std::string> services_to_found(const fleet::Snapshot& snapshot,

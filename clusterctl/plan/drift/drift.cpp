@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "plan/drift/added_services.h"
 #include "plan/drift/carriers.h"
 #include "plan/drift/key_rotations.h"
 #include "plan/drift/labels.h"
@@ -87,9 +88,7 @@ class Comparison {
  private:
   void services() {
     const Json vars = effective_vars(snapshot_, catalog_, node_, applied_.host_group);
-    const auto wanted = catalog_.services_for(
-        applied_.host_group, catalog_.capabilities_for(applied_.host_group, applied_.capabilities),
-        vars);
+    const auto wanted = desired_services(catalog_, node_, vars);
     wanted_.insert(wanted.begin(), wanted.end());
     const std::set<std::string> have(applied_.services.begin(), applied_.services.end());
     for (const std::string& name : wanted_) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "plan/drift/added_services.h"
 
 namespace clusterctl::plan {
 
@@ -30,10 +31,7 @@ Json UpdatedServices::vars(const Node& node) const {
 }
 
 std::vector<std::string> UpdatedServices::desired(const Node& node) const {
-  const fleet::Applied& applied = *node.status.applied;
-  return context_.catalog().services_for(
-      applied.host_group,
-      context_.catalog().capabilities_for(applied.host_group, applied.capabilities), vars(node));
+  return desired_services(context_.catalog(), node, vars(node));
 }
 
 std::vector<std::string> UpdatedServices::after(const Node& node) const {

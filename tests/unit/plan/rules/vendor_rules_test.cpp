@@ -2,6 +2,10 @@
 // warns a cluster that already runs so.
 #include <gtest/gtest.h>
 
+#include "base/strings.h"
+#include "plan/drift/added_services.h"
+#include "plan/drift/drift.h"
+#include "plan/drift/reloads.h"
 #include "plan/plan_fixture.h"
 
 namespace clusterctl::plan {
@@ -110,6 +114,41 @@ TEST_F(VendorRules, EtcdMustFitItsUsers) {
     EXPECT_EQ(reasons(first_), alone ? Set{} : Set{"version_unsupported"}) << version;
     set("volplugin_version", "v0.3.0");
     EXPECT_EQ(reasons(first_), with_volplugin ? Set{} : Set{"version_unsupported"}) << version;
+  }
+}
+
+TEST_F(VendorRules, AServiceWorkerThatWasSetUpWithoutVolpluginStaysSo) {
+  cluster("3.8.8", "25.0.14");
+  set("volplugin_version", "v0.3.0");
+  fleet::Node& node = fleet_["w1"];
+  node.status.applied->capabilities = {"service-worker"};
+  const auto gets_driver = [&] {
+    return contains(desired_services(catalog_, node, fleet_.snapshot().globals), "volplugin");
+  };
+  EXPECT_TRUE(gets_driver());
+  node.status.applied->vars["volplugin_version"] = "a digest";
+  EXPECT_FALSE(gets_driver());
+  node.status.applied->services.emplace_back("volplugin");
+  EXPECT_TRUE(gets_driver());
+}
+
+TEST_F(VendorRules, TheEntryOfVolpluginIn110IsNoDrift) {
+  catalog::Service former = *catalog_.service("volplugin");
+  former.on[1].capabilities = {"can-run-user-containers"};
+  EXPECT_TRUE(contains(former.formerly, entry_digest(former)));
+}
+
+TEST_F(VendorRules, AnEngineWithAFaultyReloadIsRestarted) {
+  cluster("3.8.11", "");
+  const Json vars{{"docker_daemon_options", {{"debug", true}}}};
+  const std::pair<const char*, bool> cases[] = {{"18.09.9", false}, {"20.10.24+dfsg1", true},
+                                                {"28.5.2", false},  {"29.2.1", false},
+                                                {"29.20.0", true},  {"", false}};
+  for (const auto& [version, reloads] : cases) {
+    fleet_["w1"].status.services["docker"].version = version;
+    EXPECT_EQ(is_reloaded(fleet_.snapshot(), catalog_, fleet_["w1"], "docker_daemon_options", vars),
+              reloads)
+        << version;
   }
 }
 
