@@ -248,9 +248,12 @@ TEST_F(PlacementTest, ARegistryThatSomebodyElseProvides) {
   c.registry_unmet = {"registry_provider"};
   EXPECT_EQ(codes(), Codes{"registry_not_made"});
   c.registry_unmet = {"registry_provider", "scheduler_provider"};
-  EXPECT_EQ(codes(), Codes{}) << "without UCP its capabilities install nothing";
+  EXPECT_EQ(codes(), Codes{"registry_not_made"});
+  c.vars["registry_provider"] = "none";
+  EXPECT_EQ(codes(), Codes{}) << "the operator has chosen neither UCP nor a registry";
+  c.vars["registry_provider"] = "dtr";
   c.registry_unmet = {"scheduler_provider"};
-  EXPECT_EQ(codes(), Codes{});
+  EXPECT_EQ(codes(), Codes{"registry_not_made"});
 }
 
 TEST_F(PlacementTest, Memory) {
