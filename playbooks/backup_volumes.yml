@@ -1,6 +1,7 @@
 ---
 # Saves the services' volumes, or those of `clusterctl_workloads`, as the folder `clusterctl_volume_dir` describes. With `clusterctl_volume_preview`
 # it only says what it would take. The targets are all nodes, and one that does not answer fails only its own volumes.
+# `clusterctl_volume_step` makes it check, list or remove backups or old copies instead.
 - name: Back up the volumes
   hosts: clusterctl_targets
   strategy: linear

@@ -80,6 +80,15 @@ struct GuardsFailure {
   bool operator==(const GuardsFailure&) const = default;
 };
 
+// Says what a backup does with the data of one service.
+struct ServiceData {
+  std::string service;
+  std::vector<std::string> takes = {};  // its volumes and folders, each once for each copy
+  std::string lacks = {}, hint = {};    // the data that no backup can take
+  std::string left_out = {};            // what is not saved on purpose, and why
+  std::string every = {};               // its own interval, as the label has it
+};
+
 struct Workloads {
   Time observed{};
   std::vector<Workload> services;
@@ -92,8 +101,8 @@ struct Workloads {
   std::string data_failure = {};            // why `reboot` is missing and `risks` is incomplete
   bool judged = true;  // False until the manager has judged the data for the first time.
   std::optional<GuardWork> guards = {};
-  // The services whose volumes a backup would take. It has no value until the manager knows them.
-  std::optional<std::vector<std::string>> to_back_up = {};
+  // The services with data. It has no value until the manager knows them.
+  std::optional<std::vector<ServiceData>> to_back_up = {};
 };
 
 // The time in which a workload has lacked replicas. One whose tasks keep failing is whole at times.
@@ -127,10 +136,6 @@ struct Looked {
   std::map<std::string, Shortage> shortages;  // by the name of the workload
   std::shared_ptr<const Overlay> overlay = std::make_shared<Overlay>();
   std::optional<GuardsFailure> guards_failure;
-
-  std::optional<std::vector<std::string>> to_back_up() const {
-    return workloads ? workloads->to_back_up : std::nullopt;
-  }
 };
 
 // Facts from a manager count as current for this long.

@@ -7,7 +7,7 @@
 #include "base/time.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
-#include "fleet/backup/volumes.h"
+#include "fleet/backup/volume_rows.h"
 #include "health/finders.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/good_backups.h"
@@ -77,29 +77,59 @@ void find_unsaved_volumes(const Facts& facts, Findings& out) {
   if (!fleet::backups_of(facts.fleet).policy.volumes ||
       std::ranges::none_of(facts.fleet.nodes, is_member))
     return;
-  const auto services = facts.looked.to_back_up();
-  if (!services) {
+  const fleet::Workloads* seen = facts.looked.workloads.get();
+  if (!seen || !seen->to_back_up) {
     out.push_back({code::kVolumesNotBackedUp, nullptr, fleet::kVolumesUnseen});
     out.back().advice =
         facts.looked.off.empty() ? "wait for the next look at a manager" : facts.looked.off;
     return;
   }
-  auto verdicts = fleet::judge_volumes(facts.fleet, *services, facts.now);
-  std::erase_if(verdicts, [](const fleet::VolumeVerdict& one) { return one.lack.empty(); });
+  auto rows = fleet::volume_rows(facts.fleet, seen, facts.now);
+  std::erase_if(rows, [](const fleet::VolumeRow& row) {
+    return !row.counts() || row.state == fleet::VolumeState::kGood;
+  });
   // A row shows only its first messages.
-  std::ranges::stable_partition(verdicts, [](const auto& one) { return !one.problem.empty(); });
+  std::ranges::stable_partition(rows, [](const auto& row) { return !row.problem.empty(); });
   std::string command = "clusterctl cluster backup";
-  for (const fleet::VolumeVerdict& one : verdicts) {
-    if (verdicts.size() <= kMostInCommand) command += " --volumes-of " + one.service;
+  for (const fleet::VolumeRow& row : rows) {
+    if (rows.size() <= kMostInCommand && row.is_taken) command += " --volumes-of " + row.service;
   }
-  for (const fleet::VolumeVerdict& one : verdicts) {
+  for (const fleet::VolumeRow& row : rows) {
+    const std::string lack = row.lack.empty() && row.time
+                                 ? fmt::format("the last good backup of {} is from {}", row.service,
+                                               minute_of_backup(*row.time))
+                                 : row.lack;
+    out.push_back({.code = code::kVolumesNotBackedUp,
+                   .message = row.problem.empty() ? lack : lack + "; the last try: " + row.problem,
+                   .item = row.service,
+                   .advice = row.hint,
+                   .by_hand = !row.hint.empty(),
+                   .command = command});
+  }
+}
+
+void find_lost_volumes(const Facts& facts, Findings& out) {
+  if (fleet::volumes_of(facts.fleet).backups.empty()) return;
+  for (const fleet::VolumeRow& row :
+       fleet::volume_rows(facts.fleet, facts.looked.workloads.get(), facts.now)) {
+    if (row.missing > 0) {
+      out.push_back(
+          {.code = code::kBackupsMissing,
+           .message = fmt::format("{} has lost {} of its {} backups", row.service, row.missing,
+                                  row.missing + row.backups),
+           .item = row.service,
+           .by_hand = true,
+           .command = "clusterctl cluster backups check --volumes",
+           .otherwise = "if they are gone for good, run clusterctl cluster backups rm missing"});
+    }
+    if (!row.before_loss) continue;
     out.push_back(
-        {.code = code::kVolumesNotBackedUp,
-         .message = one.problem.empty() ? one.lack : one.lack + "; the last try: " + one.problem,
-         .item = one.service,
-         .advice = one.hint,
-         .by_hand = !one.hint.empty(),
-         .command = command});
+        {.code = code::kDataShrunk,
+         .message = row.loss,
+         .item = row.service,
+         .otherwise = fmt::format(
+             "to go back, run clusterctl workload restore {} --backup {} --from {} --to NODE",
+             row.service, row.before_loss->id, row.before_loss->node)});
   }
 }
 

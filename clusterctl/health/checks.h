@@ -99,6 +99,7 @@ namespace code {
 inline constexpr std::string_view kAddressHeldTwice = "AddressHeldTwice";
 inline constexpr std::string_view kAddressLost = "AddressLost";
 inline constexpr std::string_view kBackupNotCopied = "BackupNotCopied";
+inline constexpr std::string_view kBackupsMissing = "BackupsMissing";
 inline constexpr std::string_view kBackupTooOld = "BackupTooOld";
 inline constexpr std::string_view kBootNearlyFull = "BootNearlyFull";
 inline constexpr std::string_view kCertificateEnds = "CertificateEnds";
@@ -108,6 +109,7 @@ inline constexpr std::string_view kControllerTrouble = "ControllerTrouble";
 inline constexpr std::string_view kDataLeftBehind = "DataLeftBehind";
 inline constexpr std::string_view kDataLost = "DataLost";
 inline constexpr std::string_view kDataNotPinned = "DataNotPinned";
+inline constexpr std::string_view kDataShrunk = "DataShrunk";
 inline constexpr std::string_view kDataSplit = "DataSplit";
 inline constexpr std::string_view kDataAnonymous = "DataAnonymous";
 inline constexpr std::string_view kDisappeared = "Disappeared";

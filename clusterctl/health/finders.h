@@ -25,6 +25,7 @@ void find_faulty_engines(const Facts& facts, Findings& out);  // engine_finders.
 void find_own_problems(const Facts& facts, Findings& out);
 void find_old_backups(const Facts& facts, Findings& out);      // backup_finders.cpp
 void find_failed_copy(const Facts& facts, Findings& out);      // backup_finders.cpp
+void find_lost_volumes(const Facts& facts, Findings& out);     // backup_finders.cpp
 void find_unsaved_volumes(const Facts& facts, Findings& out);  // backup_finders.cpp
 void find_patch_trouble(const Facts& facts, Findings& out);    // patch_finders.cpp
 void find_data_risks(const Facts& facts, Findings& out);       // data_finders.cpp

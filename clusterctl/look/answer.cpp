@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/value_count.h"
+#include "fleet/backup/volumes.h"
 #include "fleet/input_checks.h"
 
 namespace clusterctl::look {
@@ -97,12 +98,19 @@ std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   return out;
 }
 
-std::optional<std::vector<std::string>> services_to_back_up(const Json& given) {
-  auto names = get_strings(given, "to_back_up");
-  if (!names || !given.value("to_back_up", Json()).is_array()) return std::nullopt;
-  std::erase_if(*names, [](const std::string& name) { return !fleet::is_workload_name(name); });
-  names->resize(std::min(names->size(), kMaxWorkloads));
-  return std::move(*names);
+std::optional<std::vector<fleet::ServiceData>> services_to_back_up(const Json& given) {
+  if (!given.value("to_back_up", Json()).is_array()) return std::nullopt;
+  std::vector<fleet::ServiceData> out;
+  for (const Json* one : objects_of(given, "to_back_up", kMaxWorkloads)) {
+    if (!fleet::is_workload_name(line_of(*one, "service"))) continue;
+    auto takes = get_strings(*one, "takes").value_or(std::vector<std::string>());
+    takes.resize(std::min(takes.size(), kMaxTasks));
+    for (std::string& source : takes) source = fleet::volume_text(source);
+    out.push_back({line_of(*one, "service"), std::move(takes), line_of(*one, "lacks", 500),
+                   line_of(*one, "hint", 500), line_of(*one, "left_out", 500),
+                   line_of(*one, "every")});
+  }
+  return out;
 }
 
 fleet::Workloads decode_workloads(const Json& given, Time asked) {

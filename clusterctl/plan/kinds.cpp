@@ -5,6 +5,7 @@
 #include "fleet/conditions.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/recovery.h"
+#include "plan/backup/tidy_volumes.h"
 #include "plan/backup/volumes.h"
 #include "plan/context.h"
 #include "plan/drift/key_rotations.h"
@@ -280,6 +281,18 @@ constexpr std::array kTable{
          .recheck = recheck_backup,
          .in_maintenance = true,
          .backup_cause = fleet::BackupCause::kManual,
+         .only_saves = true},
+    Kind{.name = kVolumeCheckKind,
+         .make = plan_volume_check,
+         .takes = {&R::workloads, &R::volume_backup},
+         .targets = Targets::kManagers,
+         .in_maintenance = true,
+         .only_saves = true},
+    Kind{.name = "volume-remove",
+         .make = plan_volume_removal,
+         .takes = {&R::workloads, &R::volume_backup},
+         .targets = Targets::kManagers,
+         .in_maintenance = true,
          .only_saves = true},
     Kind{.name = "rotate-etcd-ca",
          .make = plan_etcd_authority,

@@ -93,6 +93,7 @@ def job_rows(daemon, callers):
         "workload-move": {"workloads": ["db"], "from": "w1", "to": "w2"},
         "workload-pin": {"workloads": ["db"], "to": "w1"},
         "workload-start-empty": {"workloads": ["db"]},
+        "volume-remove": {"workloads": ["db"]},
         "workload-restore": {"workloads": ["db"], "to": "w1"},
     }
     kinds = daemon.get("/openapi.json").ok()["components"]["schemas"]["JobKind"]["enum"]

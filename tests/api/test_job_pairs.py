@@ -117,6 +117,8 @@ MEANWHILE = {
     "workload-move": [job("workload-move", workloads=["db"], to="w1", **{"from": "w2"})],
     "workload-pin": [job("workload-pin", workloads=["db"], to="w1")],
     "workload-start-empty": [job("workload-start-empty", workloads=["db"])],
+    "volume-check": [leave_backup_of_db, job("volume-check", workloads=["db"])],
+    "volume-remove": [leave_backup_of_db, job("volume-remove", workloads=["db"])],
     "workload-restore": [leave_backup_of_db, job("workload-restore", workloads=["db"], to="w2")],
 }
 PAIRS = [(rolling, "between", other) for rolling in ROLLING for other in MEANWHILE]

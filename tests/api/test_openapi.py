@@ -221,8 +221,11 @@ def tour_of_backups(daemon):
     daemon.double.orders(backup_volumes=["data:m1:db", "unsaved:db"])
     daemon.send("PATCH", "/v1/backups/policy?dry_run=true", {"volumes": True}).ok()
     daemon.double.orders()
-    for path in ("/v1/backups/volumes?limit=1", "/v1/backups/volumes?service=db", "/v1/status"):
+    daemon.double.orders(backup_volumes=["old-copy:m1:db_data.old-20270104-120000:8192"])
+    for path in ("/v1/backups/volumes?limit=1", "/v1/backups/volumes?service=db&id=0", "/v1/backups/old-copies", "/v1/status"):
         daemon.get(path).ok()
+    daemon.send("PATCH", "/v1/backups/policy?dry_run=true", {"keep": 1, "keep_hourly": 0, "keep_daily": 0, "keep_weekly": 0, "keep_monthly": 0}).ok()
+    daemon.double.orders()
     daemon.wait(daemon.submit("workload-restore", workloads=["db"], to="m1", drill=True)["id"], "succeeded")
     daemon.send("PATCH", "/v1/backups/policy", {"to": None, "volumes": False, "controller": False, "recipients": []}).ok()
 

@@ -88,20 +88,20 @@ def test_the_policy_needs_a_destination_restic_and_the_owner(
 
 
 def test_a_run_gets_the_secrets_and_leaves_them_nowhere(cluster: Any, key: pathlib.Path, s3: Any) -> None:
-    folder = copy_to(cluster, key, s3.url, *s3_options(s3), "--volumes", "--keep-copies", "5")
+    folder = copy_to(cluster, key, s3.url, *s3_options(s3), "--volumes")
     cluster.double.orders(backup_volumes=[*DATA, "leak"])
     assert "backups ls --volumes" in run(cluster, 0, "cluster", "backup")
     job, (store,) = cluster.job("last"), stores(cluster)
     assert (stages_run(job), set(outcomes(job).values())) == (["backup", "backup-volumes"], {"succeeded"})
     assert sorted(cluster.double.calls("backup_volumes")[0]["targets"]) == ["m1", "m2", "m3", "w1"]
     name = "volumes-" + hashlib.sha256(b"clusterctl volumes\n" + store["password"].encode()).hexdigest()[:8]
-    assert [store[field] for field in ("mode", "id", "folder", "secret_key", "repositories", "keep", "max_pause")] == [
+    assert [store[field] for field in ("mode", "id", "folder", "secret_key", "repositories", "cause", "max_pause")] == [
         0o600,
         job["id"],
         folder,
         s3_double.SECRET_KEY,
         [name],
-        5,
+        "manual",
         10,
     ]
     assert not os.path.exists(told(cluster, "backup_volumes")["clusterctl_volume_dir"])
@@ -120,7 +120,7 @@ def test_the_key_and_the_catalog_outlive_the_controller(cluster: Any, key: pathl
     run(cluster, 0, *POLICY, "--volumes")
     made = save(cluster, "w1:db")
     assert stores(cluster)[0]["password"] == password and len(password) == 64
-    (there / stores(cluster)[0]["repositories"][0] / "data").mkdir(parents=True)
+    (there / stores(cluster)[0]["repositories"][0] / "data").mkdir()
     settled(cluster)
     assert [(one["id"], one["state"]) for one in listed(cluster.restart())] == [(made, "verified")]
 

@@ -743,6 +743,16 @@ TABLE = [
         "api/test_backup_copies.py::test_a_failed_copy_is_a_health_check_until_its_remedy_has_run",
     ),
     Elsewhere(
+        "BackupsMissing",
+        "the repository was moved away",
+        "api/test_volume_rows.py::test_a_missing_repository_is_an_alarm_until_it_is_back",
+    ),
+    Elsewhere(
+        "DataShrunk",
+        "a volume was emptied",
+        "api/test_volume_rows.py::test_a_wipe_is_told_at_once_and_its_last_backup_stays",
+    ),
+    Elsewhere(
         "VolumesNotBackedUp",
         "a node has no room",
         "api/test_volume_backups.py::test_health_names_a_failed_volume_until_it_has_a_good_backup",

@@ -1,12 +1,17 @@
 """The stand-in's backups and restores of volumes.
 
-Its repository is one file in the stand-in's folder, and it keeps each store.json that it gets.
+Its list of backups is one file in the stand-in's folder, and it keeps each store.json that it gets. In a destination
+that is a folder, the repository has only the file `config`, without which its backups are gone. The rule for expiry is
+the real one.
 """
 
 import json
 import pathlib
+import sys
 import time
 from typing import Any, Dict, List, Optional
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"))
 
 
 def volumes_of(playbook: Any) -> List[Dict[str, Any]]:
@@ -20,7 +25,7 @@ def volumes_of(playbook: Any) -> List[Dict[str, Any]]:
             "data": more[1] if more[1:] else f"{name}@{host}",
         }
         for host, name, *more in playbook.orders.all("data")
-        if not only or name in only
+        if (not only or name in only) and name not in playbook.given.vars.get("clusterctl_not_due", [])
     ]
 
 
@@ -42,10 +47,59 @@ def work_on_first(playbook: Any, door: str) -> Optional[str]:
     return next(iter(playbook.alive(first)), None)
 
 
+def config_of(store: Dict[str, Any]) -> Optional[pathlib.Path]:
+    is_folder = store["url"].startswith("/")
+    return pathlib.Path(store["url"], store["folder"], store["repositories"][-1], "config") if is_folder else None
+
+
+def held(playbook: Any, store: Dict[str, Any]) -> List[Dict[str, Any]]:
+    file, config = pathlib.Path(playbook.orders.folder, "repository.json"), config_of(store)
+    is_there = file.exists() and (not config or config.exists())
+    return json.loads(file.read_text(encoding="utf-8")) if is_there else []
+
+
+def hold(playbook: Any, backups: List[Dict[str, Any]]) -> None:
+    pathlib.Path(playbook.orders.folder, "repository.json").write_text(json.dumps(backups), encoding="utf-8")
+
+
+def tidy(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
+    """Returns the catalog. The order damaged lets each check fail."""
+
+    def is_in(backup: Dict[str, Any], purpose: str) -> bool:
+        return any(all(one[key] == backup[key] for key in ("id", "node", "services")) for one in store[purpose])
+
+    backups = [one for one in held(playbook, store) if not is_in(one, "remove")]
+    if backups != held(playbook, store):
+        hold(playbook, backups)
+    checked = [dict(one, intact=not playbook.orders.has("damaged")) for one in backups if is_in(one, "check")]
+    return {"v": 1, "repositories": store["repositories"], "backups": backups, "checked": checked}
+
+
+def tidy_volumes(playbook: Any, step: str) -> None:
+    """The order old-copy:HOST:NAME:BYTES makes up a copy."""
+    store = open_store(playbook) if step == "tidy" else None
+    host = work_on_first(playbook, "backup_volumes")
+    if host and store:
+        pathlib.Path(playbook.given.vars["clusterctl_volume_dir"], "catalog.json").write_text(
+            json.dumps(tidy(playbook, store)), encoding="utf-8"
+        )
+    if host:
+        copies = [
+            {"node": node, "name": name, "bytes": int(size), "partial": False, "used_by": []}
+            for node, name, size in playbook.orders.all("old-copy")
+        ]
+        seen = playbook.alive(playbook.targets)
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [], "copies": copies, "seen": seen})
+
+
 def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
-    """Returns the catalog. The order unsaved:SERVICE lets that service fail."""
-    repository = pathlib.Path(playbook.orders.folder, "repository.json")
-    backups = json.loads(repository.read_text(encoding="utf-8")) if repository.exists() else []
+    """Returns the catalog. The order unsaved:SERVICE lets that service fail, and lacks:SERVICE:WHAT be partial."""
+    from clusterctl_volumes.expiry import expired  # pylint: disable=import-outside-toplevel
+
+    backups, config = held(playbook, store), config_of(store)
+    if config:
+        config.parent.mkdir(exist_ok=True)
+        config.touch()
     services: Dict[str, Any] = {name: {"left_out": "it has the label"} for name, in playbook.orders.all("left-out")}
     for one in volumes_of(playbook):
         name = one["service"]
@@ -58,7 +112,7 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
                 }
             }
             continue
-        services[name] = {"saved": True}
+        services[name] = {"saved": True, "lacks": dict(playbook.orders.all("lacks")).get(name, "")}
         backups.insert(
             0,
             {
@@ -68,16 +122,22 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
                 "services": [name],
                 "repository": store["repositories"][0],
                 "read_back": True,
+                "cause": store["cause"],
                 "bytes": one["bytes"],
                 "paused_ms": 300,
                 "volumes": [{"kind": "volume", "source": name + "_data", "bytes": one["bytes"], "data": one["data"]}],
             },
         )
-    repository.write_text(json.dumps(backups), encoding="utf-8")
+    gone = expired(backups, store["expire"], store["id"], time.time())
+    backups = [one for one in backups if one not in gone]
+    hold(playbook, backups)
     return {"v": 1, "repositories": store["repositories"], "backups": backups, "services": services}
 
 
 def backup_volumes(playbook: Any) -> None:
+    if "clusterctl_volume_step" in playbook.given.vars:
+        tidy_volumes(playbook, playbook.given.vars["clusterctl_volume_step"])
+        return
     store = None if playbook.given.vars.get("clusterctl_volume_preview") else open_store(playbook)
     host = work_on_first(playbook, "backup_volumes")
     if not host:

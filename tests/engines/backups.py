@@ -16,6 +16,7 @@ from clusterctl_volumes.fetching import Fetching
 from clusterctl_volumes.processes import Failure
 from clusterctl_volumes.saving import Saving
 from clusterctl_volumes.store import Store
+from clusterctl_volumes.tidying import Tidying
 
 import guard_runs
 from jobs import WAIT, members
@@ -62,6 +63,7 @@ class Backups:
             "folder": "cluster",
             "password": "secret",
             "repositories": ["volumes-0a"],
+            "cause": "manual",
             "keep": 0,
             "max_pause": 60,
             "lock": str(folder / "lock"),
@@ -70,7 +72,14 @@ class Backups:
         self.notices: list[Item] = []
         self.say = lambda line: None
 
+    def expiring(self) -> list[Item]:
+        """Stands in for the daemon's retention: each service keeps `keep` backups, with the next one."""
+        names = {name for one in self.catalog.get("backups", []) for name in one["services"]}
+        keep = self.settings["keep"]
+        return [dict(one, needs=[]) for name in names for one in self.of(name)[keep - 1 :]] if keep else []
+
     def store(self, **more: Any) -> Store:
+        more["expire"] = self.expiring()
         (self.folder / "store.json").write_text(json.dumps({**self.settings, "id": next(self.ids), **more}))
         return Store(str(self.folder), self.say)
 
@@ -97,10 +106,17 @@ class Backups:
         Saving(store).open()
         for group in choice["groups"]:
             Saving(store).save(as_seen_by_the_controller(self.swarm.nodes[group["host"]]), group)
-        self.notices = Closing(store).close(choice["problems"], choice["left_out"])["notices"]
+        self.notices = Closing(store).close(choice)["notices"]
         self.catalog = store.read("catalog")
         self.settings["repositories"] = self.catalog["repositories"]
         return self.catalog["services"]
+
+    def tidy(self, check: tuple[Item, ...] = (), remove: tuple[Item, ...] = ()) -> list[bool]:
+        """Returns whether each of the checked backups is intact."""
+        store = self.store(check=check, remove=remove)
+        Tidying(store).tidy()
+        self.catalog = store.read("catalog")
+        return [one["intact"] for one in self.catalog["checked"]]
 
     def of(self, service: str) -> list[Item]:
         """Returns the good ones, the newest first."""

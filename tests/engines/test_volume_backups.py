@@ -175,7 +175,7 @@ def test_the_replica_of_a_dead_node_is_restored_and_the_other_keeps_its_copy(new
 
 
 @pytest.mark.full
-def test_a_bind_mount_is_saved_on_request_and_a_restore_without_it_is_refused(new_swarm, tmp_path):
+def test_a_bind_mount_is_saved_unless_it_is_skipped_and_a_restore_without_it_is_refused(new_swarm, tmp_path):
     world, spec = World(new_swarm(2), tmp_path), definition("db", "rows")
     folder = world.swarm.memory / "uploads"
     folder.mkdir()
@@ -183,16 +183,16 @@ def test_a_bind_mount_is_saved_on_request_and_a_restore_without_it_is_refused(ne
     spec["TaskTemplate"]["ContainerSpec"]["Mounts"].append(
         {"Type": "bind", "Source": str(folder), "Target": "/uploads"}
     )
-    world.owner.start_on(spec, "node1")
+    world.owner.start_on(dict(spec, Labels={"clusterctl.backup-skip": "/uploads"}), "node1")
     assert world.backups.choose()["left_out"] == {
-        "db": f"the bind mount {folder} needs the label clusterctl.backup-binds=true"
+        "db": f"the bind mount {folder} is in the label clusterctl.backup-skip"
     }
     world.backups.back_up()
     with pytest.raises(
         StepFailed, match=f"the backup lacks the bind mount {folder} of db; if it may start empty, pass --leave-data db"
     ):
         world.backups.restore("db", "node2")
-    world.owner.update("db", lambda old: {**old, "Labels": {"clusterctl.backup-binds": "true"}})
+    world.owner.update("db", lambda old: {**old, "Labels": {}})
     world.backups.back_up()
     (folder / "picture").write_text("second")
     world.backups.restore("db", "node1")

@@ -9,6 +9,7 @@ import pytest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"))
 from clusterctl_volumes import catalog
+from clusterctl_volumes.expiry import expired
 
 GIB, LATER = 1 << 30, 2 * 10**9
 PLACE = {
@@ -29,6 +30,7 @@ def snapshot(number, read_back=True, parts=1, group="g", node="node1", **place):
         "group": group + node,
         "parts": parts,
         "paused_ms": 5,
+        "cause": "manual",
         "hostname": node,
         "services": ["db"],
         "user_mapping": [],
@@ -53,51 +55,39 @@ def test_odd_names_and_labels_survive_the_tags_and_foreign_snapshots_are_left_ou
     assert (backup["time"], backup["read_back"], catalog.file_of(odd)) == (1798768800, True, "srv-a-b-41.tar")
 
 
+def wish(number, *needs):
+    return {"id": f"job{number}", "node": "node1", "services": ["db"], "needs": list(needs)}
+
+
+NEW = {"source": "rows", "data": "a", "bytes": GIB // 2}
+
+
 @pytest.mark.parametrize(
-    "snapshots, gone",
+    "snapshots, wishes, gone",
     [
-        pytest.param([snapshot(1), snapshot(2), snapshot(3)], ["job1"], id="the oldest"),
         pytest.param(
-            [snapshot(1), snapshot(2), snapshot(3, False), snapshot(4, False)], [], id="unread ones displace none"
+            [snapshot(1), snapshot(2), snapshot(3)], [wish(1, NEW)], ["job1"], id="as the daemon has foreseen"
         ),
+        pytest.param([snapshot(1), snapshot(2)], [wish(1, NEW)], [], id="the new backup has failed"),
+        pytest.param([snapshot(1), snapshot(2), snapshot(3, bytes=9)], [wish(1, NEW)], [], id="the data has shrunk"),
+        pytest.param([snapshot(1), snapshot(2), snapshot(3, data="b")], [wish(1, NEW)], [], id="an empty start"),
+        pytest.param([snapshot(1), snapshot(3, data="b")], [wish(1)], [], id="the daemon is wrong about the last one"),
         pytest.param(
-            [snapshot(1, False), snapshot(2), snapshot(3, parts=2)],
+            [snapshot(1, False), snapshot(2), snapshot(3, parts=2), snapshot(4, False)],
+            [],
             ["job3", "job1"],
             id="unread and incomplete ones go",
         ),
-        pytest.param(
-            [snapshot(1), snapshot(2), *(snapshot(number, data="b") for number in (3, 4, 5))],
-            ["job3"],
-            id="an empty start",
-        ),
-        pytest.param(
-            [snapshot(1), snapshot(2), *(snapshot(number, bytes=GIB // 3) for number in (3, 4, 5))],
-            ["job3", "job1"],
-            id="the data has shrunk",
-        ),
-        pytest.param(
-            [snapshot(number, node=node) for number in (1, 2) for node in ("node1", "node2")],
-            [],
-            id="two nodes in one job count once",
-        ),
     ],
 )
-def test_backups_expire_when_two_stay(snapshots, gone):
+def test_a_run_deletes_only_what_its_new_backup_replaces(snapshots, wishes, gone):
     backups = catalog.backups_in(snapshots, "volumes-0a")
-    assert [one["id"] for one in catalog.expired(backups, 2, "volumes-0a", LATER)] == gone
-    assert all(not one["read_back"] for one in catalog.expired(backups, 0, "volumes-0a", LATER))
+    assert [one["id"] for one in expired(backups, wishes, "job3", LATER)] == gone
 
 
 def test_the_backup_of_a_job_that_is_still_at_work_stays():
     backups = catalog.backups_in([snapshot(1, False), snapshot(1, False, 2, "other"), snapshot(2)], "volumes-0a")
-    assert not catalog.expired(backups, 1, "volumes-0a", backups[-1]["time"] + 60)
-
-
-def test_backups_in_a_damaged_repository_stay_until_the_new_one_has_enough():
-    old = catalog.backups_in([snapshot(1), snapshot(2)], "volumes-0a")
-    for count, gone in ((1, []), (2, ["job2", "job1"])):
-        new = catalog.backups_in([snapshot(3), snapshot(4)][:count], "volumes-0a-2")
-        assert [one["id"] for one in catalog.expired(old + new, 2, "volumes-0a-2", LATER)] == gone
+    assert not expired(backups, [], "job2", backups[-1]["time"] + 60)
 
 
 def test_a_repeated_run_is_listed_once_and_its_instants_are_not_mixed():

@@ -292,6 +292,8 @@ LINKS = {
     "guards-off": "",
     "workload-pin": "workload=db&destination=w1",
     "workload-start-empty": "workload=db",
+    "volume-check": "workload=db",
+    "volume-remove": "workload=db",
     "workload-restore": "workload=db&destination=w1&drill=true",
 }
 # These kinds need a cluster in another state, so test_cluster.py and test_hardware.py plan them.

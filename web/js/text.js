@@ -61,6 +61,13 @@ export const count = (n, one, many = `${one}s`) => `${number(n)} ${n === 1 ? one
 /** @param {number} mb */
 export const size = mb => (mb < 1024 ? `${mb} MiB` : `${(mb / 1024).toFixed(1)} GiB`);
 
+/** @param {number} n */
+export function bytes(n) {
+  const unit = Math.max(0, Math.min(3, Math.floor(Math.log2(n) / 10) - 1));
+  const amount = n / 1024 ** (unit + 1);
+  return `${amount.toFixed(amount < 10 ? 1 : 0)} ${"KMGT"[unit]}iB`;
+}
+
 /**
  * Returns "a, b, c and 5 more".
  * @param {string[]} names

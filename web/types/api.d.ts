@@ -13,6 +13,7 @@ type AuditVerdict = BodyOf<Operations["verifyAudit"]>;
 type Backup = Schemas["Backup"];
 type BackupPolicy = Schemas["BackupPolicy"];
 type VolumeBackup = Schemas["VolumeBackup"];
+type OldCopies = BodyOf<Operations["listOldCopies"]>;
 type VolumeBackupList = BodyOf<Operations["listVolumeBackups"]>;
 type Bmc = Schemas["Bmc"];
 type Check = Schemas["Check"];

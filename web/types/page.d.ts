@@ -125,6 +125,8 @@ interface Preview {
   applicants?: Applicant[];
   note?: string;
   usage?: DiskUsage;
+  oldCopies?: OldCopies;
+  backupPolicy?: BackupPolicy;
   policy?: PatchPolicy;
   /** The result of the action, which stays in the dialog. */
   found?: Discovery | Adoption | Invitation | Deliveries;

@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include <limits>
+#include <set>
 
 #include "api/fields.h"
 #include "api/resources.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/time.h"
-#include "base/time_json.h"
 #include "controller/audit.h"
 #include "controller/backup/copies.h"
 #include "controller/backup/copy_check.h"
@@ -25,7 +25,8 @@
 #include "controller/health/looks.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/policy.h"
-#include "fleet/backup/volumes.h"
+#include "fleet/backup/volume_retention.h"
+#include "fleet/backup/volume_rows.h"
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/problem.h"
@@ -88,29 +89,48 @@ Result<Response> list_backups(controller::Core& core, const Request& r) {
 Result<Response> list_volume_backups(const controller::Controller& c, const Request& r) {
   const auto snapshot = c.core().fleet();
   const Time now = c.core().clock().now();
-  const std::string only = r.query_string("service");
+  const std::string only = r.query_string("service"), id = r.query_string("id");
   Json out{{"backups", Json::array()}, {"services", Json::array()}, {"summary", nullptr}};
   for (const fleet::VolumeBackup& backup : fleet::volumes_of(*snapshot).backups) {
-    if (only.empty() || contains(backup.services, only))
+    if ((only.empty() || contains(backup.services, only)) && backup.id.starts_with(id))
       out["backups"].push_back(fleet::volume_backup_view(backup));
   }
-  if (fleet::backups_of(*snapshot).policy.volumes) {
-    const auto seen = c.looks().looked()->to_back_up();
-    out["summary"] = fleet::summarize_volumes(*snapshot, seen, now);
-    std::vector<std::string> names = seen.value_or(std::vector<std::string>());
-    for (const auto& [name, service] : fleet::volumes_of(*snapshot).services) {
-      if (!seen) names.push_back(name);
-    }
-    for (const fleet::VolumeVerdict& one : fleet::judge_volumes(*snapshot, names, now)) {
-      if (!only.empty() && one.service != only) continue;
-      out["services"].push_back({{"name", one.service},
-                                 {"time", time_or_null(one.time)},
-                                 {"lack", one.lack},
-                                 {"problem", one.problem},
-                                 {"hint", one.hint}});
-    }
+  const auto seen = c.looks().looked()->workloads;
+  if (fleet::backups_of(*snapshot).policy.volumes)
+    out["summary"] = fleet::summarize_volumes(*snapshot, seen.get(), now);
+  for (const fleet::VolumeRow& row : fleet::volume_rows(*snapshot, seen.get(), now)) {
+    if (only.empty() || row.service == only) out["services"].push_back(volume_row_view(row));
   }
   return paged_answer(r, std::move(out), "backups", false, "key");
+}
+
+Result<Response> list_old_copies(controller::Core& core, const Request&) {
+  const auto found = controller::find_old_copies(core);
+  if (!found) return fail(found.error());
+  return Response::json(*found);
+}
+
+Json foresee_deleted_volumes(const controller::Controller& c, const fleet::BackupPolicy& policy) {
+  const auto snapshot = c.core().fleet();
+  const auto seen = c.looks().looked()->workloads;
+  const Time now = c.core().clock().now();
+  Json out = Json::array();
+  if (!policy.volumes || policy.to.url != fleet::backups_of(*snapshot).policy.to.url) return out;
+  std::vector<std::string> services;
+  for (const fleet::VolumeRow& row : fleet::volume_rows(*snapshot, seen.get(), now)) {
+    if (row.is_taken) services.push_back(row.service);
+  }
+  // The next backup is that of the schedule, unless somebody makes one before.
+  const Time then = std::max(now, fleet::next_backup_time(policy).value_or(now));
+  std::set<const fleet::VolumeBackup*> going;
+  for (const auto& [cause, time] : {std::pair{fleet::BackupCause::kManual, now},
+                                    std::pair{fleet::BackupCause::kSchedule, then}}) {
+    for (const auto& one :
+         foresee_volume_expiry(fleet::volumes_of(*snapshot), policy, services, cause, time))
+      going.insert(one.backup);
+  }
+  for (const fleet::VolumeBackup* backup : going) out.push_back(volume_backup_view(*backup));
+  return out;
 }
 
 Result<Response> show_backup(controller::Core& core, const Request& r) {
@@ -257,7 +277,8 @@ Result<Response> answer_copy_request(controller::Core& core, const Request& r) {
   return show_backup_policy(core, r);
 }
 
-Result<Response> answer_policy_change(controller::Core& core, const Request& r) {
+Result<Response> answer_policy_change(controller::Controller& c, const Request& r) {
+  controller::Core& core = c.core();
   const auto body = http::json_body(r);
   if (!body) return fail(body.error());
   const auto dry_run = r.query_bool("dry_run");
@@ -270,7 +291,9 @@ Result<Response> answer_policy_change(controller::Core& core, const Request& r) 
     const plan::Request none;
     const auto services = plan::services_with_data(plan::Context(*snapshot, core.catalog(), none));
     const auto expiring = fleet::foresee_expiry(*snapshot, *policy, services, core.clock().now());
-    out["deletes"] = {{"backups", expiring.backups}, {"sets", expiring.sets}};
+    out["deletes"] = {{"backups", expiring.backups},
+                      {"sets", expiring.sets},
+                      {"volumes", foresee_deleted_volumes(c, *policy)}};
     if (policy->volumes && body->contains("volumes")) {
       const controller::VolumePreview preview = controller::preview_volumes(core, none);
       out["volume_plan"] = {{"notes", preview.notes},
@@ -288,8 +311,8 @@ void add_backup_routes(Router& router, controller::Controller& c) {
   };
   router.get("/v1/backups", Right::kListBackups, with_core(list_backups), http::paged());
   router.get("/v1/backups/policy", Right::kRead, with_core(show_backup_policy));
-  router.patch("/v1/backups/policy", Right::kManageBackups, with_core(answer_policy_change),
-               {"dry_run"});
+  router.patch("/v1/backups/policy", Right::kManageBackups,
+               [&c](const Request& r) { return answer_policy_change(c, r); }, {"dry_run"});
   router.post("/v1/backups/expire", Right::kManageBackups, with_core(answer_backup_expiry));
   router.post("/v1/backups/copy", Right::kManageBackups, with_core(answer_copy_request));
   router.get("/v1/backups/controller", Right::kListBackups, with_core(show_controller_backup));
@@ -297,7 +320,8 @@ void add_backup_routes(Router& router, controller::Controller& c) {
              [&c](const Request& r) { return send_controller_backup(c, r); });
   router.get(
       "/v1/backups/volumes", Right::kListBackups,
-      [&c](const Request& r) { return list_volume_backups(c, r); }, http::paged({"service"}));
+      [&c](const Request& r) { return list_volume_backups(c, r); }, http::paged({"service", "id"}));
+  router.get("/v1/backups/old-copies", Right::kManageBackups, with_core(list_old_copies));
   router.get("/v1/backups/{b}", Right::kListBackups, with_core(show_backup));
   router.del("/v1/backups/{b}", Right::kManageBackups, with_core(answer_backup_removal));
   router.get("/v1/backups/{b}/archive", Right::kFetchEncryptedBackups,

@@ -3,6 +3,7 @@
 #include "api/fields.h"
 #include "api/resources.h"
 #include "base/strings.h"
+#include "base/time_json.h"
 #include "controller/cluster_settings.h"
 #include "controller/health/looks.h"
 #include "controller/state/core.h"
@@ -11,7 +12,7 @@
 #include "controller/views/health_view.h"
 #include "controller/views/inventory_view.h"
 #include "controller/views/views.h"
-#include "fleet/backup/volumes.h"
+#include "fleet/backup/volume_rows.h"
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/problem.h"
@@ -39,9 +40,13 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
   if (fields.wants("backup")) {
     const auto snapshot = c.core().fleet();
     Json& backup = out["backup"] = plan::backup_status_view(*snapshot, c.core().catalog());
-    if (backup.is_object() && fleet::backups_of(*snapshot).policy.volumes)
-      backup["volumes"] = fleet::summarize_volumes(*snapshot, c.looks().looked()->to_back_up(),
-                                                   c.core().clock().now());
+    if (backup.is_object() && fleet::backups_of(*snapshot).policy.volumes) {
+      const auto seen = c.looks().looked()->workloads;
+      const Time now = c.core().clock().now();
+      backup["volumes"] = fleet::summarize_volumes(*snapshot, seen.get(), now);
+      backup["oldest_volumes"] =
+          time_or_null(oldest_volume_backup(fleet::volume_rows(*snapshot, seen.get(), now)));
+    }
   }
   if (fields.wants("health")) out["health"] = controller::health_view(*c.health().assess());
   return fields.apply(std::move(out));

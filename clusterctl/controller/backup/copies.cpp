@@ -119,7 +119,8 @@ backup::DestinationSettings destination_settings(const Core& core,
 tl::unexpected<Error> no_key_for_copies() {
   return fail(Code::kConflict, "backup_key_missing",
               "copies and the controller's backup are always encrypted, and there is no key",
-              "give `cluster backup-policy` a --recipient, or set the variable backup_passphrase");
+              "make one with `age-keygen -o key.txt` and give its public key as --recipient, or "
+              "set the variable backup_passphrase");
 }
 
 Status try_destination(const Core& core, const fleet::BackupPolicy& policy,

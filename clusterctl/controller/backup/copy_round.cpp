@@ -18,6 +18,7 @@
 #include "controller/backup/opening.h"
 #include "controller/backup/upkeep.h"
 #include "controller/backup/volume_hooks.h"
+#include "controller/backup/volume_watch.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/sets.h"
 #include "plan/backup/good_backups.h"
@@ -389,8 +390,9 @@ class CopyRound {
 bool copy_backups(Core& core, const ControllerPaths& paths, const fleet::BackupPolicy& policy,
                   backup::Destination* there, bool reads, const std::stop_token& stop) {
   if (!there) return CopyRound(core, paths, policy, nullptr, stop).run(reads);
+  const bool watched = watch_volume_repositories(core, *there, policy.to, stop);
   CopyFolder folder(core, *there, policy.to);
-  return CopyRound(core, paths, policy, &folder, stop).run(reads);
+  return CopyRound(core, paths, policy, &folder, stop).run(reads) && watched;
 }
 
 }  // namespace clusterctl::controller

@@ -15,6 +15,7 @@
 #include "controller/state/permission.h"
 #include "fleet/backup/policy.h"
 #include "fleet/backup/sets.h"
+#include "fleet/problems.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -121,6 +122,25 @@ Status check_restic(const Core& core) {
               "run `apt install restic` there");
 }
 
+// A first attempt may lack several things, so it hears of all at once.
+Status check_needs_of_volumes(const Core& core, const Json& patch) {
+  if (!get_bool(patch, "volumes").value_or(false)) return {};
+  const auto snapshot = core.fleet();
+  fleet::BackupPolicy policy = fleet::backups_of(*snapshot).policy;
+  fleet::Problems problems;
+  if (policy.to.url.empty() && !patch.contains("to")) {
+    problems.add(fail(Code::kInvalid, "bad_value", "the backups of volumes need a destination",
+                      "name a folder on another disk, or an S3 bucket, with --to")
+                     .value());
+  }
+  if (patch.contains("recipients"))
+    policy.recipients = get_strings(patch, "recipients").value_or(policy.recipients);
+  if (!fleet::encrypts_backups(policy, snapshot->globals))
+    problems.add(no_key_for_copies().value());
+  problems.take(check_restic(core));
+  return problems.empty() ? Status() : problems.refuse("the policy is not changed");
+}
+
 // The catalog describes one destination. Any other change may cure the backups that have failed.
 void follow_with_volumes(const State& state, const fleet::BackupPolicy& after, Change& change) {
   if (after.volumes && !state.secrets.contains(fleet::kVolumeSecret))
@@ -154,11 +174,9 @@ Result<fleet::BackupPolicy> with_sets_there(const Core& core, const WantedPolicy
 
 Result<fleet::BackupPolicy> change_backup_policy(Core& core, const Json& patch, bool dry_run,
                                                  const Caller& caller) {
+  if (auto ok = check_needs_of_volumes(core, patch); !ok) return fail(ok.error());
   auto wanted = wanted_policy(core, *core.state(), patch, caller);
   if (!wanted) return fail(wanted.error());
-  if (auto ok = wanted->policy.volumes && patch.contains("volumes") ? check_restic(core) : Status();
-      !ok)
-    return fail(ok.error());
   const bool tries =
       sets_destination(patch) && !wanted->policy.to.url.empty() && !core.settings().trial;
   if (tries && wanted->policy.to.url != fleet::backups_of(*core.fleet()).policy.to.url)

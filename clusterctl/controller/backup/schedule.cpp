@@ -9,11 +9,12 @@
 #include "controller/backup/hooks.h"
 #include "controller/jobs/job_queue.h"
 #include "fleet/backup/policy.h"
-#include "fleet/backup/volumes.h"
+#include "fleet/backup/volume_rows.h"
 #include "fleet/patch_policy.h"
 #include "job/locks.h"
 #include "plan/backup/backup.h"
 #include "plan/backup/good_backups.h"
+#include "plan/backup/tidy_volumes.h"
 #include "plan/kinds.h"
 #include "plan/rules/shut_down.h"
 
@@ -100,11 +101,62 @@ bool queue_scheduled_backup(Edit& edit, fleet::BackupPolicy policy) {
   return job.has_value();
 }
 
+// There is one try, since the next backup lists them too. Returns false if no job can start yet.
+bool queue_volume_listing(Edit& edit) {
+  const auto snapshot = edit.fleet();
+  plan::Request request;
+  request.kind = plan::kVolumeCheckKind;
+  const auto plan = plan::make_plan(*snapshot, edit.core().catalog(), request);
+  if (!plan) return false;
+  auto catalog = std::make_shared<fleet::VolumeCatalog>(fleet::volumes_of(*snapshot));
+  catalog->stale = false;
+  edit.change.volume_catalog = std::move(catalog);
+  if (const auto job = commit_new_job(edit, request, *plan, Origin{kBackupScheduleInitiator}); !job)
+    log::warn("the backups of volumes cannot be listed: {}", job.error().line());
+  return true;
+}
+
+// The policy's backup reads them from the catalog, because it does not wait for a look.
+void note_own_intervals(Edit& edit, const std::vector<fleet::VolumeRow>& rows) {
+  const auto snapshot = edit.fleet();
+  const fleet::VolumeCatalog& before = fleet::volumes_of(*snapshot);
+  std::shared_ptr<fleet::VolumeCatalog> catalog;
+  for (const fleet::VolumeRow& row : rows) {
+    const auto own = row.has_own_interval ? row.every : std::nullopt;
+    const auto known = before.services.find(row.service);
+    if (known == before.services.end() ? !own : known->second.every == own) continue;
+    if (!catalog) catalog = std::make_shared<fleet::VolumeCatalog>(before);
+    catalog->services[row.service].every = own;
+  }
+  if (!catalog) return;
+  edit.change.volume_catalog = std::move(catalog);
+  (void)edit.commit();  // The next look tries again.
+}
+
+// A job that changes the cluster may be moving or restoring that very data. A service with an
+// interval of its own cannot wait for the end of a night's patches, so it waits only if it is down,
+// or if the job is about services.
+bool waits_for_job(const State& state, const fleet::Workloads& seen, const fleet::VolumeRow& row) {
+  const auto service = std::ranges::find(seen.services, row.service, &fleet::Workload::name);
+  const bool goes_on =
+      row.has_own_interval && service != seen.services.end() && !service->is_short();
+  return std::ranges::any_of(state.jobs, [&](const auto& entry) {
+    const job::Job& job = *entry.second;
+    if (job.state != job::State::kRunning || job::read_only(job)) return false;
+    const plan::Kind& kind = plan::kind_of(job.kind);
+    return !goes_on || kind.places_one_service || kind.moves_one_service || kind.gives_up_managers;
+  });
+}
+
 }  // namespace
 
 bool backup_is_under_way(const State& state) {
   return std::ranges::any_of(state.jobs, [](const auto& entry) {
-    return !job::is_final(entry.second->state) && plan::kind_of(entry.second->kind).only_saves;
+    const job::Job& job = *entry.second;
+    if (job::is_final(job.state) || !plan::kind_of(job.kind).only_saves) return false;
+    // A check may read for hours, and keeps no backup waiting. The schedule's own one only lists.
+    return !job::read_only(job) || job.initiator == kBackupScheduleInitiator ||
+           !plan::kind_of(job.kind).takes.has(&plan::Request::volume_backup);
   });
 }
 
@@ -133,23 +185,25 @@ void BackupSchedule::queue_due_job(Edit& edit) {
 
 void BackupSchedule::queue_due_volumes(Edit& edit, const fleet::Looked& looked) {
   const auto snapshot = edit.fleet();
+  const auto is_free = [&] {
+    return !snapshot->isolated_since && !backup_is_under_way(*edit.state());
+  };
+  if (fleet::volumes_of(*snapshot).stale && is_free() && queue_volume_listing(edit)) return;
   const auto& seen = looked.workloads;
   if (!seen || !seen->to_back_up || !fleet::backups_of(*snapshot).policy.volumes ||
-      std::exchange(memory_.get(edit).looked, seen->observed) == seen->observed)
+      std::exchange(memory_.get(edit).looked, seen->observed) == seen->observed || !is_free())
     return;
+  auto rows = fleet::volume_rows(*snapshot, seen.get(), edit.now());
+  note_own_intervals(edit, rows);
+  std::erase_if(
+      rows, [&](const fleet::VolumeRow& row) { return waits_for_job(*edit.state(), *seen, row); });
   plan::Request request;
   request.kind = plan::kind_name::kBackup;
-  request.workloads = fleet::volumes_due(*snapshot, *seen->to_back_up, edit.now());
-  // A job that changes the cluster may be moving or restoring that very data.
-  const auto is_at_work = [](const auto& entry) {
-    return entry.second->state == job::State::kRunning && !job::read_only(*entry.second);
-  };
-  if (request.workloads.empty() || snapshot->isolated_since || backup_is_under_way(*edit.state()) ||
-      std::ranges::any_of(edit.state()->jobs, is_at_work))
-    return;
+  request.workloads = fleet::volumes_due(*snapshot, rows, edit.now());
+  if (request.workloads.empty()) return;
   const auto plan = plan::make_plan(*snapshot, edit.core().catalog(), request);
   if (!plan) return;
-  auto catalog = std::make_shared<fleet::VolumeCatalog>(fleet::volumes_of(*snapshot));
+  auto catalog = std::make_shared<fleet::VolumeCatalog>(fleet::volumes_of(*edit.fleet()));
   for (const std::string& name : request.workloads) {
     catalog->services[name].tried = edit.now();
     ++catalog->services[name].tries;

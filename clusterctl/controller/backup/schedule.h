@@ -14,7 +14,8 @@ bool backup_is_under_way(const State& state);
 class BackupSchedule {
  public:
   void queue_due_job(Edit& edit);
-  // Backs up the volumes of the services that are new or have failed, and nothing else.
+  // Backs up the volumes of the services that are new, have failed or have an interval of their
+  // own. It also has the backups listed anew if the catalog is stale.
   void queue_due_volumes(Edit& edit, const fleet::Looked& looked);
 
  private:

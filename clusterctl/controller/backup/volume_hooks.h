@@ -1,4 +1,4 @@
-// These hooks are the controller's part in the stages that back up or restore volumes.
+// These hooks are the controller's part in the stages that back up, check or restore volumes.
 // controller/jobs/stage_hooks.h says when they run.
 #pragma once
 
@@ -13,9 +13,11 @@ std::string volume_password(const State& state);
 // These write the private file that tells a run where the repository is and how it opens.
 Result<Json> prepare_volume_backup(Core& core, const job::Job& job, const job::StageStatus& stage);
 Result<Json> prepare_volume_restore(Core& core, const job::Job& job, const job::StageStatus& stage);
+Result<Json> prepare_volume_tidying(Core& core, const job::Job& job, const job::StageStatus& stage);
 // Removes that file.
 Status close_volume_folder(Core& core, const job::Job& job, const job::StageStatus& stage);
-// Stores the catalog that the run has written, and fails if a service was not saved.
+// Stores the catalog that the run has written, and fails if a service was not saved or a
+// backup has proved lost.
 Status store_volume_catalog(Core& core, const job::Job& job, const job::StageStatus& stage);
 
 // Records at the end of a job which backups have failed or have proved damaged, and asks for a

@@ -17,14 +17,14 @@ tl::unexpected<Error> no_volume_preview(std::string why) {
   return fail(Code::kUnavailable, "backup_failed", std::move(why));
 }
 
-Result<Json> report_of_volume_preview(Core& core, const plan::Request& request) {
+Result<Json> report_of_volume_preview(Core& core, const plan::Request& request, const Json& vars) {
   if (core.settings().trial) return no_volume_preview("a trial of a backup contacts no node");
   const auto now = core.state();
   auto def = plan::volume_backup_stage({*now->fleet, core.catalog(), request});
   if (!def) return fail(def.error());
   job::StageStatus stage;
   stage.def = std::move(*def);
-  stage.def.vars.own["clusterctl_volume_preview"] = true;
+  stage.def.vars.own.update(vars);
   stage.nodes = stage.def.nodes;
   const auto input = side_run_input(core, now->fleet, now->secrets, {}, stage);
   if (!input) return fail(input.error());
@@ -49,7 +49,8 @@ Result<Json> report_of_volume_preview(Core& core, const plan::Request& request) 
 
 VolumePreview preview_volumes(Core& core, const plan::Request& request) {
   VolumePreview out;
-  const auto report = report_of_volume_preview(core, request);
+  const auto report =
+      report_of_volume_preview(core, request, {{"clusterctl_volume_preview", true}});
   if (!report) {
     out.warnings.push_back(
         {"preview_failed", "the volumes are not known: " + report.error().message, "", ""});
@@ -68,6 +69,31 @@ VolumePreview preview_volumes(Core& core, const plan::Request& request) {
   }
   if (out.notes.empty() && out.warnings.empty())
     out.notes.emplace_back("No service has volumes to back up.");
+  return out;
+}
+
+Result<Json> find_old_copies(Core& core) {
+  const auto report =
+      report_of_volume_preview(core, {}, {{"clusterctl_volume_step", "list-copies"}});
+  if (!report) return fail(report.error());
+  Json out{{"copies", Json::array()}, {"unseen", Json::array()}};
+  for (const Json& one : report->value("copies", Json())) {
+    if (!one.is_object()) continue;
+    const std::string node = one_line(get_string(one, "node").value_or("")),
+                      name = one_line(get_string(one, "name").value_or(""));
+    out["copies"].push_back(
+        {{"id", fmt::format("{}:{}", node, name)},
+         {"node", node},
+         {"name", name},
+         {"bytes", get_int(one, "bytes").value_or(0)},
+         {"partial", get_bool(one, "partial").value_or(false)},
+         {"used_by", get_strings(one, "used_by").value_or(std::vector<std::string>())}});
+  }
+  const auto seen = get_strings(*report, "seen").value_or(std::vector<std::string>());
+  const auto snapshot = core.fleet();
+  for (const fleet::Node* node : snapshot->sorted()) {
+    if (node->status.applied && !contains(seen, node->name)) out["unseen"].push_back(node->name);
+  }
   return out;
 }
 

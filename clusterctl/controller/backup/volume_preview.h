@@ -19,4 +19,8 @@ struct VolumePreview {
 // A failure is a warning. `request` may name the services.
 VolumePreview preview_volumes(Core& core, const plan::Request& request);
 
+// Asks the nodes for the copies that moves, restores and drills have left. Returns the answer of
+// GET /v1/backups/old-copies.
+Result<Json> find_old_copies(Core& core);
+
 }  // namespace clusterctl::controller

@@ -123,6 +123,25 @@ class BackupHooks : public WorkloadHooks {
   VolumePreview preview_;
 };
 
+// The node knows only of containers, and a service may have none at the moment.
+class VolumeRemovalHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Result<plan::Request> settle(const State&, const plan::Request& request) override {
+    const size_t colon = request.volume_backup.find(':');
+    if (colon == std::string::npos || !looked().workloads) return request;
+    const std::string name = request.volume_backup.substr(colon + 1);
+    const auto mounts_it = [&](const std::string& mount) { return mount.starts_with(name + ":"); };
+    for (const fleet::Workload& service : looked().workloads->services) {
+      if (std::ranges::any_of(service.mounts, mounts_it))
+        return fail(Code::kConflict, "in_use", service.name + " mounts " + name,
+                    "remove that service first");
+    }
+    return request;
+  }
+};
+
 template <typename Hooks>
 std::unique_ptr<RequestHooks> make_request_hooks(const RequestSurroundings& around) {
   return std::make_unique<Hooks>(around);
@@ -139,6 +158,7 @@ constexpr std::array kRequestHooks{
     HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
     HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
     HooksOfKind{"service-upgrade", make_request_hooks<UpgradeHooks>},
+    HooksOfKind{"volume-remove", make_request_hooks<VolumeRemovalHooks>},
     HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
     HooksOfKind{"workload-pin", make_request_hooks<WorkloadHooks>},
     HooksOfKind{"workload-start-empty", make_request_hooks<WorkloadHooks>},

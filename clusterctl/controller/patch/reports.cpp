@@ -6,7 +6,7 @@
 
 #include "base/strings.h"
 #include "controller/patch/calendar.h"
-#include "fleet/backup/volumes.h"
+#include "fleet/backup/volume_rows.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -42,7 +42,7 @@ void close_window(Edit& edit, fleet::PatchPolicy& policy, fleet::PatchResult res
   const auto snapshot = edit.fleet();
   const std::string volumes =
       looked && fleet::backups_of(*snapshot).policy.volumes
-          ? fleet::summarize_volumes(*snapshot, looked->to_back_up(), edit.now())
+          ? fleet::summarize_volumes(*snapshot, looked->workloads.get(), edit.now())
           : "";
   edit.change.add_event(event_type_of(result), "", run.jobs.empty() ? "" : run.jobs.back(),
                         sentences_of(report, policy, volumes));

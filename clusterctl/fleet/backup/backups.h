@@ -139,7 +139,13 @@ struct CopyProgress {
 
 inline constexpr std::chrono::seconds kUsualMaxPause{10};
 
-// The operator sets the members up to `max_pause`, and the daemon keeps the others.
+// For so many hours, days, weeks and months, the last backup of volumes in each stays.
+struct KeptByAge {
+  int hourly = 24, daily = 7, weekly = 4, monthly = 6;
+  bool operator==(const KeptByAge&) const = default;
+};
+
+// The operator sets the members up to `keep_by_age`, and the daemon keeps the others.
 struct BackupPolicy {
   std::optional<std::chrono::seconds> every;  // no value: there is no schedule
   std::optional<std::chrono::minutes> at;     // the time of day in UTC
@@ -151,6 +157,7 @@ struct BackupPolicy {
   std::optional<int> keep_copies;                   // no value: as many as `keep`
   bool volumes = false;                             // The services' volumes are backed up too.
   std::chrono::seconds max_pause = kUsualMaxPause;  // of a service, for the end of its copy
+  KeptByAge keep_by_age;
 
   Time since{};                   // when the schedule was set
   std::optional<Time> tried;      // when it last started a job

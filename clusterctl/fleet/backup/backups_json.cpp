@@ -173,6 +173,13 @@ static void convert(JsonFields& f, BackupDestination& to) {
   f.required("folder", to.folder);
 }
 
+static void convert(JsonFields& f, KeptByAge& kept) {
+  f.required("hourly", kept.hourly).at_least(0);
+  f.required("daily", kept.daily).at_least(0);
+  f.required("weekly", kept.weekly).at_least(0);
+  f.required("monthly", kept.monthly).at_least(0);
+}
+
 void convert(JsonFields& f, BackupPolicy& policy) {
   duration_or(0, f.member("every").must_exist(), policy.every);
   duration_or(-1, f.member("at").must_exist(), policy.at);
@@ -190,6 +197,7 @@ void convert(JsonFields& f, BackupPolicy& policy) {
   f.field("copy", policy.copy);
   f.unless_empty("volumes", policy.volumes);
   f.field_if(policy.max_pause != kUsualMaxPause, "max_pause", policy.max_pause).at_least(1);
+  f.field_if(policy.keep_by_age != KeptByAge(), "keep_by_age", policy.keep_by_age);
 }
 
 }  // namespace clusterctl::fleet

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <map>
 #include <set>
@@ -20,6 +21,10 @@ namespace {
 constexpr int kKeptByASchedule = 7, kMostKeptBackups = 1000;
 constexpr size_t kMostBackupRecipients = 20;
 constexpr std::chrono::minutes kShortBackupInterval{15}, kShortestReach{60};
+
+constexpr std::array kKeptByAgeFields{
+    std::pair{"keep_hourly", &KeptByAge::hourly}, std::pair{"keep_daily", &KeptByAge::daily},
+    std::pair{"keep_weekly", &KeptByAge::weekly}, std::pair{"keep_monthly", &KeptByAge::monthly}};
 
 tl::unexpected<Error> bad_policy(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
@@ -57,6 +62,14 @@ Result<int> read_kept_backups(const Json& patch, const char* key) {
                     fmt::format("give a number from 1 to {}, or all", kMostKeptBackups));
 }
 
+Result<int> read_periods(const Json& patch, const char* key) {
+  if (turns_off(patch[key])) return 0;
+  const auto count = get_int(patch, key);
+  if (count && *count >= 0 && *count <= kMostKeptBackups) return static_cast<int>(*count);
+  return bad_policy(fmt::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
+                    fmt::format("give a number from 0 to {}", kMostKeptBackups));
+}
+
 // Another URL inherits no setting, so that no key is sent to a server that it was not meant for.
 BackupDestination patched_destination(BackupDestination to, const Json& patch, Problems& problems) {
   if (patch.contains("to")) {
@@ -88,6 +101,9 @@ void patch_copies(BackupPolicy& policy, const Json& patch, Problems& problems) {
 
 void patch_volumes(BackupPolicy& policy, const Json& patch, Problems& problems) {
   policy.volumes = problems.take(get_bool(patch, "volumes", policy.volumes));
+  for (const auto& [key, member] : kKeptByAgeFields) {
+    if (patch.contains(key)) policy.keep_by_age.*member = problems.take(read_periods(patch, key));
+  }
   if (!patch.contains("max_pause")) return;
   const auto pause =
       parse_duration_within(plain_text(patch["max_pause"]), {.most = std::chrono::hours(1)});
@@ -168,11 +184,12 @@ Time last_time_of_day(Time time, std::chrono::minutes at) {
 Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now) {
   const BackupPolicy before = policy;
   Problems problems;
-  problems.take(check_keys(
-      patch,
-      {"every", "at", "keep", "allow_outage", "recipients", "controller", "to", "region",
-       "access_key", "secret_key", "ca", "allow_same_disk", "keep_copies", "volumes", "max_pause"},
-      "the policy for backups"));
+  problems.take(
+      check_keys(patch,
+                 {"every", "at", "keep", "allow_outage", "recipients", "controller", "to", "region",
+                  "access_key", "secret_key", "ca", "allow_same_disk", "keep_copies", "volumes",
+                  "max_pause", "keep_hourly", "keep_daily", "keep_weekly", "keep_monthly"},
+                 "the policy for backups"));
   if (patch.contains("every")) policy.every = problems.take(read_backup_interval(patch["every"]));
   if (!policy.every) policy.at.reset();
   if (patch.contains("at")) policy.at = problems.take(read_time_of_day(patch["at"]));
@@ -199,15 +216,16 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
   return policy;
 }
 
-std::chrono::seconds pause_after_tries(const BackupPolicy& policy, int tries) {
+std::chrono::seconds pause_after_tries(std::chrono::seconds every, int tries) {
   if (tries == 0) return {};
   const std::chrono::seconds wait = std::chrono::minutes(10) * (1 << std::min(tries - 1, 16));
-  return std::min(wait, policy.every.value_or(std::chrono::days(1)));
+  return std::min(wait, every);
 }
 
 Time earliest_retry(const BackupPolicy& policy) {
   if (policy.tries == 0 || !policy.tried) return {};
-  return *policy.tried + pause_after_tries(policy, policy.tries);
+  return *policy.tried +
+         pause_after_tries(policy.every.value_or(std::chrono::days(1)), policy.tries);
 }
 
 std::optional<Time> next_backup_time(const BackupPolicy& policy) {
@@ -231,7 +249,10 @@ bool schedule_allows_outage(const BackupPolicy& policy, Time now) {
 }
 
 std::chrono::seconds allowed_backup_age(const BackupPolicy& policy) {
-  const std::chrono::seconds every = policy.every.value_or(std::chrono::seconds(0));
+  return allowed_backup_age(policy.every.value_or(std::chrono::seconds(0)));
+}
+
+std::chrono::seconds allowed_backup_age(std::chrono::seconds every) {
   return every + std::min<std::chrono::seconds>(every, std::chrono::hours(6));
 }
 
@@ -271,24 +292,26 @@ Json backup_policy_view(const BackupPolicy& policy, const Json& globals) {
   if (policy.at) at = fmt::format("{:02}:{:02}", policy.at->count() / 60, policy.at->count() % 60);
   const char* const without_recipients =
       globals.contains(kBackupPassphrase) ? "passphrase" : "none";
-  return {{"every", policy.every ? Json(policy.every->count()) : Json()},
-          {"at", std::move(at)},
-          {"keep", policy.keep},
-          {"allow_outage", policy.allow_outage},
-          {"recipients", policy.recipients},
-          {"encryption", policy.recipients.empty() ? without_recipients : "recipients"},
-          {"next", time_or_null(next_backup_time(policy))},
-          {"trouble", policy.trouble},
-          {"controller", policy.controller},
-          {"to", policy.to.url},
-          {"region", policy.to.region},
-          {"access_key", policy.to.access_key},
-          {"private_ca", !policy.to.ca.empty()},
-          {"allow_same_disk", policy.to.allow_same_disk},
-          {"keep_copies", policy.keep_copies.value_or(policy.keep)},
-          {"volumes", policy.volumes},
-          {"max_pause", policy.max_pause.count()},
-          {"copy", copy_progress_view(policy)}};
+  Json out{{"every", policy.every ? Json(policy.every->count()) : Json()},
+           {"at", std::move(at)},
+           {"keep", policy.keep},
+           {"allow_outage", policy.allow_outage},
+           {"recipients", policy.recipients},
+           {"encryption", policy.recipients.empty() ? without_recipients : "recipients"},
+           {"next", time_or_null(next_backup_time(policy))},
+           {"trouble", policy.trouble},
+           {"controller", policy.controller},
+           {"to", policy.to.url},
+           {"region", policy.to.region},
+           {"access_key", policy.to.access_key},
+           {"private_ca", !policy.to.ca.empty()},
+           {"allow_same_disk", policy.to.allow_same_disk},
+           {"keep_copies", policy.keep_copies.value_or(policy.keep)},
+           {"volumes", policy.volumes},
+           {"max_pause", policy.max_pause.count()},
+           {"copy", copy_progress_view(policy)}};
+  for (const auto& [key, member] : kKeptByAgeFields) out[key] = policy.keep_by_age.*member;
+  return out;
 }
 
 }  // namespace clusterctl::fleet

@@ -24,7 +24,7 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
 std::optional<Time> next_backup_time(const BackupPolicy& policy);
 
 // Returns that wait after so many tries.
-std::chrono::seconds pause_after_tries(const BackupPolicy& policy, int tries);
+std::chrono::seconds pause_after_tries(std::chrono::seconds every, int tries);
 
 // Returns the time before which the daemon repeats no backup that has failed.
 Time earliest_retry(const BackupPolicy& policy);
@@ -34,6 +34,7 @@ bool schedule_allows_outage(const BackupPolicy& policy, Time now);
 
 // Returns the age from which a backup is too old. The policy must have a schedule.
 std::chrono::seconds allowed_backup_age(const BackupPolicy& policy);
+std::chrono::seconds allowed_backup_age(std::chrono::seconds every);
 
 // Returns the backups that go if `keep` usable ones of each service stay. Its newest good one and
 // its newest verified one stay too, as do copies from elsewhere and recent saves of a recovery.

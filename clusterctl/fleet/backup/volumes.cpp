@@ -8,31 +8,12 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "base/time.h"
-#include "fleet/backup/keys.h"
-#include "fleet/backup/policy.h"
 #include "fleet/input_checks.h"
 
 namespace clusterctl::fleet {
 namespace {
 
 using VolumeBackups = std::vector<const VolumeBackup*>;
-
-const VolumeService& volume_service(const VolumeCatalog& catalog, const std::string& name) {
-  static const VolumeService kNeverTried;
-  const auto found = catalog.services.find(name);
-  return found == catalog.services.end() ? kNeverTried : found->second;
-}
-
-std::optional<Time> time_of_complete_backup(const VolumeCatalog& catalog, const std::string& name) {
-  const std::string& id = volume_service(catalog, name).backup;
-  std::optional<Time> out;
-  for (const VolumeBackup& backup : catalog.backups) {
-    if (backup.id != id || !contains(backup.services, name)) continue;
-    if (!backup.is_good()) return std::nullopt;
-    out = std::min(backup.time(), out.value_or(Time::max()));
-  }
-  return out;
-}
 
 bool is_dead_or_gone(const Snapshot& snapshot, const std::string& name) {
   const Node* node = snapshot.by_name(name);
@@ -98,76 +79,65 @@ std::string minute_of(const VolumeBackup& backup) {
   return fmt::format("{} {} UTC", time.substr(0, 10), time.substr(11, 5));
 }
 
-std::vector<VolumeVerdict> judge_volumes(const Snapshot& snapshot,
-                                         const std::vector<std::string>& services, Time now) {
-  const BackupPolicy& policy = backups_of(snapshot).policy;
-  const VolumeCatalog& catalog = volumes_of(snapshot);
-  const bool has_key = policy.copy.volume_key == present_backup_key(snapshot);
-  const Status may_write = check_may_write(policy);
-  std::vector<VolumeVerdict> out;
-  for (const std::string& name : services) {
-    const VolumeService& known = volume_service(catalog, name);
-    VolumeVerdict one{name, time_of_complete_backup(catalog, name), "", known.problem, known.hint};
-    if (!one.time) {
-      one.lack = known.backup.empty()
-                     ? name + " has no backup"
-                     : fmt::format("the last backup of {} is damaged or gone", name);
-    } else if (policy.every && now - *one.time > allowed_backup_age(policy)) {
-      one.lack = fmt::format("the last backup of {} is from {}Z", name,
-                             format_time(*one.time).substr(0, 16));
-    } else if (!has_key) {
-      one.lack = "the key of the volumes' backups has not reached " + policy.to.url;
-      one.hint = "`clusterctl cluster backups copy` writes it";
-    }
-    if (!may_write && !one.lack.empty()) {
-      one.problem = may_write.error().message;
-      one.hint = may_write.error().hint;
-    }
-    out.push_back(std::move(one));
+std::string VolumeBackup::key() const {
+  return join({id, node, join(services, ",")}, ":");
+}
+
+// The successor of NAME is NAME-2, then NAME-3.
+bool VolumeCatalog::trusts(const VolumeBackup& backup) const {
+  const std::string family = backup.repository.substr(0, backup.repository.find('-', 8)) + "-";
+  const auto own = std::ranges::find(repositories, backup.repository);
+  return backup.is_good() && std::none_of(own, repositories.end(), [&](const std::string& name) {
+           return name != backup.repository && name.starts_with(family);
+         });
+}
+
+Result<VolumeBackups> select_volume_backups(const VolumeCatalog& catalog,
+                                            const std::vector<std::string>& services,
+                                            const std::string& ref) {
+  const auto is_named = [&](const std::string& name) { return contains(services, name); };
+  std::map<std::string, std::string> latest;
+  const auto is_meant = [&](const VolumeBackup& backup) {
+    if (ref.empty()) return std::ranges::all_of(backup.services, is_named);
+    if (!services.empty() && std::ranges::none_of(backup.services, is_named)) return false;
+    if (ref == "missing") return backup.missing;
+    if (ref != "latest") return backup.id.starts_with(ref);
+    return backup.is_good() && std::ranges::count_if(backup.services, [&](const std::string& name) {
+                                 return latest.emplace(name, backup.id).first->second == backup.id;
+                               }) > 0;
+  };
+  VolumeBackups out;
+  for (const VolumeBackup& backup : catalog.backups) {
+    if (!backup.services.empty() && is_meant(backup)) out.push_back(&backup);
   }
+  const std::string hint = volume_list_hint(services.size() == 1 ? services[0] : "");
+  if (out.empty()) {
+    return fail(
+        Code::kNotFound, "no_such_backup",
+        fmt::format(
+            "there is no backup {}of the volumes{}", ref.empty() ? "" : shown(ref) + " ",
+            services.empty() ? "" : (ref.empty() ? " of only " : " of ") + brief_names(services)),
+        hint);
+  }
+  const auto has_other_id = [&](const VolumeBackup* one) { return one->id != out[0]->id; };
+  if (!ref.empty() && out[0]->id.starts_with(ref) && std::ranges::any_of(out, has_other_id))
+    return fail(Code::kInvalid, "ambiguous", shown(ref) + " matches several backups", hint);
   return out;
 }
 
-std::string summarize_volumes(const Snapshot& snapshot,
-                              const std::optional<std::vector<std::string>>& services, Time now) {
-  if (!services) return kVolumesUnseen;
-  if (services->empty()) return "no service has volumes to back up";
-  std::vector<std::string> lacking, failed;
-  Time oldest = now;
-  for (const VolumeVerdict& one : judge_volumes(snapshot, *services, now)) {
-    if (!one.lack.empty()) {
-      lacking.push_back(one.service);
-      continue;
-    }
-    oldest = std::min(oldest, one.time.value_or(now));
-    if (!one.problem.empty()) failed.push_back(one.service);
-  }
-  const size_t good = services->size() - lacking.size();
-  std::string out = fmt::format("{} of {} service{} backed up", good, services->size(),
-                                services->size() == 1 ? "" : "s");
-  if (good > 0)
-    out += ", oldest " + format_duration(std::chrono::floor<std::chrono::seconds>(now - oldest));
-  if (!lacking.empty()) out += "; no good backup of " + brief_names(lacking);
-  if (!failed.empty()) out += "; the last try has failed for " + brief_names(failed);
-  return out;
+Result<VolumeBackups> select_to_check(const VolumeCatalog& catalog,
+                                      const std::vector<std::string>& services,
+                                      const std::string& ref) {
+  if (services.empty() && ref.empty()) return VolumeBackups();
+  return select_volume_backups(catalog, services, ref.empty() ? "latest" : ref);
 }
 
-std::vector<std::string> volumes_due(const Snapshot& snapshot,
-                                     const std::vector<std::string>& services, Time now) {
-  const BackupPolicy& policy = backups_of(snapshot).policy;
-  if (!policy.volumes || !policy.every || !check_may_write(policy)) return {};
-  const VolumeCatalog& catalog = volumes_of(snapshot);
-  // The whole backup gets time to come, and this one still comes before the warning.
-  const std::chrono::seconds late = (*policy.every + allowed_backup_age(policy)) / 2;
-  std::vector<std::string> out;
-  for (const std::string& name : services) {
-    const VolumeService& known = volume_service(catalog, name);
-    const auto time = time_of_complete_backup(catalog, name);
-    const bool waits = known.tried && *known.tried <= now &&
-                       now < *known.tried + pause_after_tries(policy, known.tries);
-    if (!waits && (!time || now - *time > late || !known.problem.empty())) out.push_back(name);
-  }
-  return out;
+std::string describe_volume_backups(const VolumeBackups& backups) {
+  std::set<std::string> services;
+  for (const VolumeBackup* one : backups)
+    services.insert(one->services.begin(), one->services.end());
+  return fmt::format("{} backup{} of {}", backups.size(), backups.size() == 1 ? "" : "s",
+                     brief_names({services.begin(), services.end()}));
 }
 
 Result<const VolumeBackup*> find_volume_backup(const Snapshot& snapshot, const std::string& service,

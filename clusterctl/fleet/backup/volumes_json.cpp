@@ -1,31 +1,86 @@
 // Converts the catalog of the volumes' backups. A run's list has the form of the record.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/json_fields.h"
 #include "base/strings.h"
 #include "base/time.h"
+#include "fleet/backup/volume_retention.h"
 #include "fleet/backup/volumes.h"
 #include "fleet/input_checks.h"
 
 namespace clusterctl::fleet {
 namespace {
 
-constexpr size_t kMostVolumeBackups = 5000, kLongestVolumeText = 600;
+constexpr size_t kMostVolumeBackups = 10000, kLongestVolumeText = 600;
 constexpr int64_t kLatestVolumeBackup = int64_t{1} << 33;
 
-std::string volume_text(const std::string& text) {
-  return truncate_utf8(one_line(text), kLongestVolumeText);
-}
+using BackupsByKey = std::map<std::string, const VolumeBackup*>;
 
 // A node has named the volumes, and the names end up in messages and commands.
-void tidy_volume_backup(const VolumeCatalog& before, VolumeBackup& backup) {
-  for (std::string* text : {&backup.id, &backup.node}) *text = volume_text(*text);
+void tidy_volume_backup(const BackupsByKey& before, VolumeBackup& backup) {
+  for (std::string* text : {&backup.id, &backup.node, &backup.cause}) *text = volume_text(*text);
   for (SavedVolume& volume : backup.volumes) volume.source = volume_text(volume.source);
   std::erase_if(backup.services, [](const std::string& name) { return !is_workload_name(name); });
-  backup.damaged = std::ranges::any_of(before.backups, [&](const VolumeBackup& old) {
-    return old.damaged && old.id == backup.id && old.node == backup.node &&
-           old.services == backup.services;
+  const auto old = before.find(backup.key());
+  backup.missing = false;
+  backup.damaged = old != before.end() && old->second->damaged;
+  backup.lacks = old == before.end() ? decltype(backup.lacks)() : old->second->lacks;
+}
+
+std::string loss_of(const std::vector<const VolumeBackup*>& lost) {
+  if (lost.empty()) return "";
+  return fmt::format("{} {} gone from the destination, from {} back to {}",
+                     describe_volume_backups(lost), lost.size() == 1 ? "is" : "are",
+                     minute_of(*lost.front()), minute_of(*lost.back()));
+}
+
+// A backup that has left the list stays in it as missing, unless its time had come.
+void keep_vanished_backups(BackupsByKey vanished, const VolumeCatalog& before,
+                           const BackupPolicy& policy, const VolumeRun& run, VolumeCatalog& out) {
+  const int64_t oldest = out.backups.size() < kMostVolumeBackups ? 0 : out.backups.back().seconds;
+  for (const VolumeBackup& backup : out.backups) vanished.erase(backup.key());
+  std::erase_if(vanished, [&](const auto& entry) {
+    return run.removed.contains(entry.first) || !entry.second->read_back ||
+           entry.second->seconds <= oldest;
   });
+  if (vanished.empty()) return;
+  for (const auto& [key, backup] : vanished) out.backups.push_back(*backup);
+  std::ranges::stable_sort(out.backups, std::greater(), &VolumeBackup::seconds);
+  const std::set<std::string> expired = expired_volume_backups(out, policy);
+  std::erase_if(out.backups, [&](const VolumeBackup& backup) {
+    const std::string key = backup.key();
+    return vanished.contains(key) && expired.contains(key);
+  });
+  std::vector<const VolumeBackup*> lost;
+  for (VolumeBackup& backup : out.backups) {
+    if (run.overlapped || !vanished.contains(backup.key())) continue;
+    if (!backup.missing || contains(before.absent, backup.repository)) lost.push_back(&backup);
+    backup.missing = true;
+  }
+  out.failure = loss_of(lost);
+}
+
+void take_checks(const Json& listed, VolumeCatalog& catalog) {
+  std::map<std::string, bool> intact;
+  for (const Json& one : listed.value("checked", Json::array())) {
+    if (!one.is_object()) continue;
+    VolumeBackup named;
+    named.id = get_string(one, "id").value_or("");
+    named.node = get_string(one, "node").value_or("");
+    named.services = get_strings(one, "services").value_or(named.services);
+    intact[named.key()] = get_bool(one, "intact").value_or(false);
+  }
+  std::vector<const VolumeBackup*> damaged;
+  for (VolumeBackup& backup : catalog.backups) {
+    if (!intact.contains(backup.key())) continue;
+    backup.damaged = !intact[backup.key()];
+    if (backup.damaged) damaged.push_back(&backup);
+  }
+  if (damaged.empty()) return;
+  catalog.failure += fmt::format("{}{} cannot be read", catalog.failure.empty() ? "" : "; ",
+                                 describe_volume_backups(damaged));
 }
 
 void take_volume_result(VolumeCatalog& catalog, const std::string& name, const Json& result,
@@ -35,8 +90,15 @@ void take_volume_result(VolumeCatalog& catalog, const std::string& name, const J
   };
   const Json problem = get_object(result, "problem").value_or(Json::object());
   if (get_bool(result, "saved").value_or(false)) {
-    catalog.services[name] = {};
-    catalog.services[name].backup = catalog.job;
+    VolumeService saved;
+    saved.backup = catalog.job;
+    saved.every = catalog.services[name].every;
+    catalog.services[name] = saved;
+    const std::string lacks = volume_text(text(result, "lacks"));
+    for (VolumeBackup& backup : catalog.backups) {
+      if (!lacks.empty() && backup.id == catalog.job && contains(backup.services, name))
+        backup.lacks[name] = lacks;
+    }
   } else if (!problem.empty()) {
     note_volume_problem(catalog.services[name], catalog.job, text(problem, "message"),
                         text(problem, "hint"));
@@ -50,7 +112,23 @@ void take_volume_result(VolumeCatalog& catalog, const std::string& name, const J
   }
 }
 
+void take_volume_results(Json results, const VolumeRun& run, VolumeCatalog& out) {
+  for (const std::string& name : run.named) results.emplace(name, Json::object());
+  std::erase_if(out.services, [&](const auto& entry) {
+    return run.named.empty() && !results.contains(entry.first) &&
+           !contains(run.not_due, entry.first);
+  });
+  for (const auto& [name, result] : results.items()) {
+    if (is_workload_name(name) && result.is_object())
+      take_volume_result(out, name, result, contains(run.named, name));
+  }
+}
+
 }  // namespace
+
+std::string volume_text(const std::string& text) {
+  return truncate_utf8(one_line(text), kLongestVolumeText);
+}
 
 static void convert(JsonFields& f, SavedVolume& volume) {
   f.required("kind", volume.kind);
@@ -71,6 +149,9 @@ static void convert(JsonFields& f, VolumeBackup& backup) {
   f.required("paused_ms", backup.paused_ms).at_least(0);
   f.required("volumes", backup.volumes);
   f.unless_empty("damaged", backup.damaged);
+  f.unless_empty("missing", backup.missing);
+  f.unless_empty("cause", backup.cause);
+  f.unless_empty("lacks", backup.lacks);
 }
 
 static void convert(JsonFields& f, VolumeService& service) {
@@ -80,6 +161,7 @@ static void convert(JsonFields& f, VolumeService& service) {
   f.unless_empty("job", service.job);
   f.unless_empty("tries", service.tries).at_least(0);
   f.unless_empty("tried", service.tried);
+  f.unless_empty("every", service.every).at_least(1);
 }
 
 static void listed_volume_fields(JsonFields& f, VolumeCatalog& catalog) {
@@ -91,6 +173,10 @@ void convert(JsonFields& f, VolumeCatalog& catalog) {
   listed_volume_fields(f, catalog);
   f.required("job", catalog.job);
   f.required("services", catalog.services);
+  f.unless_empty("failure", catalog.failure);
+  f.unless_empty("absent", catalog.absent);
+  f.unless_empty("unread", catalog.unread);
+  f.unless_empty("stale", catalog.stale);
 }
 
 void note_volume_problem(VolumeService& service, const std::string& job, const std::string& problem,
@@ -100,31 +186,54 @@ void note_volume_problem(VolumeService& service, const std::string& job, const s
   service.hint = volume_text(hint);
 }
 
-Result<VolumeCatalog> catalog_after(const VolumeCatalog& before, const Json& listed,
-                                    const std::string& job, const std::vector<std::string>& named) {
-  VolumeCatalog out{job, {}, {}, before.services};
+Result<VolumeCatalog> catalog_after(const VolumeCatalog& before, const BackupPolicy& policy,
+                                    const Json& listed, const VolumeRun& run) {
+  VolumeCatalog out;
+  out.job = run.job;
+  out.services = before.services;
+  out.stale = run.overlapped;
   if (auto ok = read_record(listed, [&](JsonFields& f) { listed_volume_fields(f, out); }); !ok)
     return fail(ok.error());
   std::ranges::stable_sort(out.backups, std::greater(), &VolumeBackup::seconds);
   out.backups.resize(std::min(out.backups.size(), kMostVolumeBackups));
-  for (VolumeBackup& backup : out.backups) tidy_volume_backup(before, backup);
-  Json results = get_object(listed, "services").value_or(Json::object());
-  for (const std::string& name : named) results.emplace(name, Json::object());
-  if (named.empty())
-    std::erase_if(out.services, [&](const auto& entry) { return !results.contains(entry.first); });
-  for (const auto& [name, result] : results.items()) {
-    if (is_workload_name(name) && result.is_object())
-      take_volume_result(out, name, result, contains(named, name));
-  }
+  BackupsByKey known;
+  for (const VolumeBackup& backup : before.backups) known[backup.key()] = &backup;
+  for (VolumeBackup& backup : out.backups) tidy_volume_backup(known, backup);
+  keep_vanished_backups(std::move(known), before, policy, run, out);
+  take_checks(listed, out);
+  if (listed.contains("services"))
+    take_volume_results(get_object(listed, "services").value_or(Json::object()), run, out);
+  const std::string present = out.repositories.empty() ? "" : out.repositories.back();
+  std::erase_if(out.repositories, [&](const std::string& name) {
+    return name != present && std::ranges::count(out.backups, name, &VolumeBackup::repository) == 0;
+  });
   return out;
+}
+
+std::string note_absent_repositories(VolumeCatalog& catalog, std::vector<std::string> absent) {
+  std::vector<const VolumeBackup*> lost;
+  for (VolumeBackup& backup : catalog.backups) {
+    if (backup.missing || !contains(absent, backup.repository)) continue;
+    backup.missing = true;
+    lost.push_back(&backup);
+  }
+  const auto is_back = [&](const std::string& name) { return !contains(absent, name); };
+  catalog.stale = catalog.stale || std::ranges::any_of(catalog.absent, is_back);
+  catalog.absent = std::move(absent);
+  return loss_of(lost);
 }
 
 Json volume_backup_view(const VolumeBackup& backup) {
   Json out = encode_view(backup);
-  out["key"] = join({backup.id, backup.node, join(backup.services, ",")}, ":").substr(0, 200);
+  out["key"] = backup.key().substr(0, 200);
   out["time"] = format_time(backup.time());
-  out["state"] = backup.damaged ? "damaged" : backup.read_back ? "verified" : "unchecked";
-  for (const char* key : {"read_back", "damaged"}) out.erase(key);
+  out["state"] = backup.missing     ? "missing"
+                 : backup.damaged   ? "damaged"
+                 : backup.read_back ? "verified"
+                                    : "unchecked";
+  out["cause"] = backup.cause;
+  out["lacks"] = backup.lacks;
+  for (const char* key : {"read_back", "damaged", "missing"}) out.erase(key);
   return out;
 }
 

@@ -226,7 +226,7 @@ Result<Plan> plan_workload_restore(const Context& context) {
 void note_volume_backups(const fleet::Snapshot& snapshot, const Request& request,
                          const fleet::Workloads* seen, Time now, Plan& plan) {
   if (fleet::volumes_of(snapshot).backups.empty()) return;
-  if (kind_of(plan.kind).takes.has(&Request::volume_backup)) {
+  if (kind_of(plan.kind).takes.has(&Request::drill)) {
     const auto backup = backup_to_restore(snapshot, request);
     if (!backup) return;
     std::vector<std::string> sources;

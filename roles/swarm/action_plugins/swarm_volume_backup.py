@@ -23,12 +23,14 @@ from clusterctl_volumes.nodes import Node
 from clusterctl_volumes.processes import Failure, Item
 from clusterctl_volumes.saving import Saving
 from clusterctl_volumes.store import Store
+from clusterctl_volumes.tidying import Tidying
 
 REPORT_SECONDS, REPEAT_SECONDS = 2, 60  # The controller stops a run that stays silent.
 STEPS: Dict[str, Callable[[Store, Node, Item], Item]] = {
     "open": lambda store, _node, _arguments: Saving(store).open(),
     "save": lambda store, node, arguments: Saving(store).save(node, arguments["group"]),
-    "close": lambda store, _node, arguments: Closing(store).close(arguments["problems"], arguments["left_out"]),
+    "close": lambda store, _node, arguments: Closing(store).close(arguments["choice"]),
+    "tidy": lambda store, _node, _arguments: Tidying(store).tidy(),
     "find": lambda store, _node, arguments: Fetching(store).find(arguments["service"]),
     "fetch": lambda store, node, arguments: Fetching(store).fetch(node, arguments["backup"]),
 }

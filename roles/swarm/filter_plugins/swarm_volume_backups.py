@@ -21,9 +21,24 @@ def swarm_backup_preview(hostvars: JsonObject, hosts: List[str], choice: JsonObj
         {"code": "left_out", "message": "%s has data that is left out: %s" % pair, "hint": ""}
         for pair in sorted(choice["left_out"].items())
     ]
-    return sorted(sizes, key=lambda one: str(one["message"])) + omissions + problems
+    return sorted(sizes, key=lambda one: str(one["message"])) + omissions + list(choice["notices"]) + problems
+
+
+def swarm_old_copies(hostvars: JsonObject, hosts: List[str]) -> JsonObject:
+    """Returns the report of the step `list-copies`."""
+    found = {host: (hostvars[host].get("swarm_listed_copies") or {}).get("copies") for host in hosts}
+    return {
+        "v": 1,
+        "warnings": [],
+        "copies": [dict(one, node=host) for host in hosts for one in found[host] or []],
+        "seen": [host for host in hosts if found[host] is not None],
+    }
 
 
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
-        return {"swarm_hosts_by_id": swarm_hosts_by_id, "swarm_backup_preview": swarm_backup_preview}
+        return {
+            "swarm_hosts_by_id": swarm_hosts_by_id,
+            "swarm_backup_preview": swarm_backup_preview,
+            "swarm_old_copies": swarm_old_copies,
+        }

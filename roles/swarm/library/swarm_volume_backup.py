@@ -12,14 +12,19 @@ description:
     C(install) gives it to the services. On both nodes, C(end_work) deletes the temporary copies.
   - On a manager, C(plan) and C(close_node) say which services get the restored data, C(note_home) moves its guards, and
     C(start) pins those services.
+  - C(list_folders) on a manager returns the paths of all bind mounts. On a node, C(list_copies) returns the old copies
+    of volumes and of those O(folders), and C(remove_copy) deletes one.
   - The action of the same name adds the steps that use restic on the control host. They are C(open), C(save) and
-    C(close), and C(find) and C(fetch).
+    C(close), C(find) and C(fetch), and C(tidy).
 options:
   op: {description: The step., type: str, required: true}
   storage: {description: "What the nodes have said about their volumes, by member id.", type: dict, default: {}}
   hosts: {description: "The nodes' names in the inventory, by member id.", type: dict, default: {}}
   services: {description: The only services to back up; or those that use the restored data., type: list, elements: str,
     default: []}
+  not_due: {description: The services that this backup passes over., type: list, elements: str, default: []}
+  folders: {description: The result of C(list_folders)., type: list, elements: str, default: []}
+  copy: {description: The name of an old copy., type: str, default: ""}
   groups: {description: From the result of C(choose)., type: list, elements: dict, default: []}
   max_pause: {description: Seconds for which containers may be paused., type: int, default: 10}
   work: {description: The result of C(begin_backup) or C(begin_restore)., type: str, default: ""}
@@ -43,12 +48,14 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.swarm.backup.choice import BackupChoice
+from ansible.module_utils.swarm.backup.old_copies import OldCopies
 from ansible.module_utils.swarm.backup.restore_pin import RestorePin
 from ansible.module_utils.swarm.backup.restore_target import RestoreTarget
 from ansible.module_utils.swarm.backup.source import BackupSource
 
 STEPS: Dict[str, Any] = {
-    "choose": BackupChoice,
+    **dict.fromkeys(("choose", "list_folders"), BackupChoice),
+    **dict.fromkeys(("list_copies", "remove_copy"), OldCopies),
     **dict.fromkeys(("preview", "begin_backup", "end_work"), BackupSource),
     **dict.fromkeys(("examine", "begin_restore", "publish", "install"), RestoreTarget),
     **dict.fromkeys(("plan", "close_node", "note_home", "start"), RestorePin),
@@ -59,6 +66,8 @@ ARGUMENTS: Dict[str, Any] = {
     **dict.fromkeys(("groups", "to"), {"type": "list", "elements": "dict", "default": []}),
     **dict.fromkeys(("services", "leave_data", "stopped"), {"type": "list", "elements": "str", "default": []}),
     **dict.fromkeys(("work", "service", "host", "program"), {"type": "str", "default": ""}),
+    **dict.fromkeys(("not_due", "folders"), {"type": "list", "elements": "str", "default": []}),
+    "copy": {"type": "str", "default": ""},
     "max_pause": {"type": "int", "default": 10},
     "wait": {"type": "int", "default": 600},
     "socket": {"type": "path", "default": "/var/run/docker.sock"},

@@ -1,6 +1,11 @@
 ---
 # The first host of the play leads, and reaches the others as delegates. It sets `swarm_volume_notices`.
+- name: Check, list or remove backups and old copies
+  ansible.builtin.include_tasks: tidy_volumes.yml
+  when: clusterctl_volume_step is defined
+
 - name: Back up the volumes
+  when: clusterctl_volume_step is not defined
   vars:
     swarm_acts: "{{ inventory_hostname == ansible_play_hosts_all[0] }}"
     swarm_choice: "{{ hostvars[ansible_play_hosts_all[0]].swarm_backup_chosen }}"
@@ -20,6 +25,7 @@
         storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
         hosts: "{{ hostvars | swarm_hosts_by_id(ansible_play_hosts, 'swarm_guarded') }}"
         services: "{{ clusterctl_workloads | default([]) }}"
+        not_due: "{{ clusterctl_not_due | default([]) }}"
       delegate_to: "{{ swarm_guard_asked }}"
       register: swarm_backup_chosen
       when: swarm_acts
@@ -59,8 +65,7 @@
           swarm_volume_backup:
             op: close
             store: "{{ clusterctl_volume_dir }}"
-            problems: "{{ swarm_choice.problems }}"
-            left_out: "{{ swarm_choice.left_out }}"
+            choice: "{{ swarm_choice }}"
           register: swarm_closed
 
         - name: Keep what there is to tell

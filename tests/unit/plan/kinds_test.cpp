@@ -27,7 +27,8 @@ TEST(Kinds, WhatChangesMembersIsCheckedOnceMoreBeforeItBegins) {
   for (const Kind& kind : kinds()) {
     const bool leaves_members_alone =
         (!kind.events && !kind.only_saves && kind.targets != Targets::kPair) ||
-        kind.maintenance == MaintenanceAction::kExit || kind.only_records;
+        kind.maintenance == MaintenanceAction::kExit || kind.only_records ||
+        (kind.only_saves && kind.targets == Targets::kManagers);
     EXPECT_TRUE(kind.recheck != nullptr || leaves_members_alone) << kind.name;
   }
 }

@@ -1,7 +1,7 @@
 // Loads what only the open view needs. A job is polled, which keeps the browser at one stream.
 import { address, href } from "../address.js";
 import { noticeOnArrival, redraw, state } from "../state.js";
-import { mayReadLog } from "../work/rights.js";
+import { has, mayReadLog } from "../work/rights.js";
 import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
 
 export const JOB_FIELDS = "id title state initiator created started ended error nodes.state"
@@ -61,6 +61,10 @@ function goOnTo(id) {
   location.replace(href(`/jobs/${id}`, { as: address().query.as }));
 }
 
+/** @param {Record<string, string>} query @returns {Promise<VolumeBackupList> | undefined} */
+const loadVolumeBackups = query =>
+  has("list-backups") ? get(href("backups/volumes", query).slice(1)) : undefined;
+
 /** @param {string} id @param {boolean} withOutput @returns {Promise<ViewData>} */
 async function loadJob(id, withOutput, polls = false) {
   const known = state.view;
@@ -70,12 +74,14 @@ async function loadJob(id, withOutput, polls = false) {
   if (followed && job.resumed_by && address().name === id) goOnTo(job.resumed_by);
   const path = jobPath(job.id);
   try {
-    const [log, timeline, output] = await Promise.all([
+    const saves = job.ended && job.kind === "backup";
+    const [log, timeline, output, volumes] = await Promise.all([
       mayReadLog(job) ? loadLog(path, known.log) : { results: [], problem: NO_LOG },
       job.nodes.length <= MOST_LANES ? get(`${path}/timeline`) : undefined,
       withOutput && mayReadLog(job) ? getText(`${path}/log?tail=${LOG_LINES}`) : undefined,
+      saves ? loadVolumeBackups({ id: job.id }) : undefined,
     ]);
-    return { job, log, timeline, output };
+    return { job, log, timeline, output, volumes };
   } catch (error) {
     if (problemOf(error).status !== 410) throw error;
     return { job, log: { results: [], problem: problemOf(error) } };
@@ -150,8 +156,9 @@ async function loadOpenView(polls = false) {
   if (view === "patching") return get("notifications");
   if (view === "workloads") {
     const ofService = id ? loadTasks({ service: name }) : undefined;
-    const [workloads, tasks] = await Promise.all([loadWorkloads(), ofService]);
-    return { workloads, tasks };
+    const saved = id ? loadVolumeBackups({ service: name, limit: "10" }) : undefined;
+    const [workloads, tasks, volumes] = await Promise.all([loadWorkloads(), ofService, saved]);
+    return { workloads, tasks, volumes };
   }
   if (view === "backups") {
     const [{ backups }, policy, volumes] = await Promise.all(

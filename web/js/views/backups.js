@@ -5,9 +5,10 @@ import { dotted, duration, number } from "../text.js";
 import { ROTATIONS } from "../work/cluster_actions.js";
 import { actionLink } from "../work/links.js";
 import { failure, placeholder, section, sign, table, time } from "./parts.js";
+import { volumeSection } from "./volume_backups.js";
 
 /** @type {Record<string, Mark>} */
-const STATE_MARKS = { ok: "well", verified: "well", unchecked: "unknown" };
+const STATE_MARKS = { ok: "well", unchecked: "unknown" };
 
 /** @param {Backup} one */
 function backupRow(one) {
@@ -32,47 +33,6 @@ function backupRow(one) {
   ];
 }
 
-/** @param {VolumeBackup} one */
-function volumeRow({
-  id,
-  time: when,
-  node,
-  services,
-  state: now,
-  bytes,
-  paused_ms: pause,
-  volumes,
-}) {
-  return [
-    [sign(STATE_MARKS[now] ?? "fault"), time(when), h("small", id)],
-    [`${services.join(", ")} on ${node}`, h("small", volumes.map(one => one.source).join(", "))],
-    dotted(now, `${number(Math.ceil(bytes / 1e6))} MB`, `paused for ${number(pause)} ms`),
-    h(
-      "div.acts",
-      actionLink("workload-restore", { workload: services[0], backup: id, origin: node }),
-    ),
-  ];
-}
-
-/** @param {VolumeBackupList} list @param {Parameters<typeof table>[1]} heads */
-function volumeSection({ backups, services, summary, next }, heads) {
-  const troubled = services.filter(one => one.lack || one.problem);
-  return section(
-    "Backups of volumes",
-    null,
-    h(
-      "p",
-      summary ? `${summary}.` : "Volumes are not included. The schedule's dialog turns that on.",
-    ),
-    troubled.map(({ name, lack, problem, hint }) =>
-      failure([lack || name, problem].filter(Boolean).join(": "), hint),
-    ),
-    backups.length > 0 && table("backups", heads, backups.map(volumeRow)),
-    next &&
-      h("p.none", h("code", "clusterctl cluster backups ls --volumes"), " lists the older ones."),
-  );
-}
-
 /** @param {BackupPolicy} policy */
 function copies({ controller, to, copy }) {
   if (!controller) return h("p.none", "The controller is not backed up, and nothing is copied.");
@@ -94,12 +54,16 @@ function copies({ controller, to, copy }) {
 }
 
 /** @param {BackupPolicy} policy */
-function schedule({ every, next, keep, encryption, trouble }) {
+function schedule({ every, next, keep, encryption, trouble, ...policy }) {
+  const { keep_hourly: hours, keep_daily: days, keep_weekly: weeks, keep_monthly: months } = policy;
   const words = every ? `One is made every ${duration(every * 1000)}` : "No schedule is set";
   return [
     h(
       "p.none",
       `${words}; ${keep || "all"} are kept. Encryption: ${encryption}.`,
+      policy.volumes &&
+        policy.keep_copies > 0 &&
+        ` Volumes also keep ${hours} hourly, ${days} daily, ${weeks} weekly and ${months} monthly ones.`,
       next && [" The next is due at ", time(next), "."],
     ),
     trouble && failure(trouble, ""),
@@ -109,7 +73,7 @@ function schedule({ every, next, keep, encryption, trouble }) {
 export function backupsView() {
   const { backups, policy, volumes, problem } = state.view;
   if (!backups || !policy || !volumes) return placeholder(problem);
-  const heads = () => ["Made", "Services", "State", h("span.unseen", "Action")];
+  const heads = ["Made", "Services", "State", h("span.unseen", "Action")];
   const keys = Object.keys(ROTATIONS).map(what => actionLink(`rotate-${what}`, {}, what));
   return [
     h("h1", "Backups and keys"),
@@ -118,9 +82,9 @@ export function backupsView() {
       [actionLink("backup"), actionLink("backup-policy"), actionLink("recover")],
       schedule(policy),
       copies(policy),
-      backups.length > 0 && table("backups", heads(), backups.map(backupRow)),
+      backups.length > 0 && table("backups", heads, backups.map(backupRow)),
     ),
-    volumeSection(volumes, heads()),
+    volumeSection(volumes),
     section("Rotate a key", null, h("p.acts", keys)),
   ];
 }

@@ -10,6 +10,7 @@ import { jobLog } from "./job_log.js";
 import { jobNotes, jobOutcome, jobPackages } from "./job_outcome.js";
 import { timelineChart } from "./job_timeline.js";
 import { failure, headline, link, placeholder, section, sign, table } from "./parts.js";
+import { volumeBackupTable } from "./volume_backups.js";
 
 const MOST_ROWS = 200;
 const MOST_CAUSES = 5;
@@ -115,6 +116,11 @@ function results(job) {
   );
 }
 
+function savedVolumes() {
+  const saved = volumeBackupTable(state.view.volumes?.backups ?? []);
+  return saved && section("Saved volumes", null, saved);
+}
+
 export function jobView() {
   const { job, timeline, log, output, problem } = state.view;
   if (!job || !log) return placeholder(problem);
@@ -128,6 +134,7 @@ export function jobView() {
     jobOutcome(job),
     job.freed?.map(one => h("p.note", `${one.node}: ${one.message}`)),
     timeline && job.started ? timelineChart(job, timeline, log) : progress(job),
+    savedVolumes(),
     jobPackages(job),
     jobNotes(job),
     jobLog(job, log, output),

@@ -6,7 +6,8 @@ import { jobMark } from "./job_list.js";
 import { briefOutcome } from "./job_outcome.js";
 import { card, link, withCode } from "./parts.js";
 
-const BACKUP_CHECKS = ["BackupTooOld", "BackupNotCopied", "VolumesNotBackedUp"];
+const BACKUP_CHECKS =
+  /^(BackupTooOld|BackupNotCopied|BackupsMissing|DataShrunk|VolumesNotBackedUp)$/;
 
 /** @type {Record<string, [Mark, string]>} */
 const WINDOW_RESULTS = {
@@ -92,13 +93,14 @@ function nextPatch({ next: [window], hold, current, left }) {
 /** @param {Fleet} fleet */
 function lastBackup({ status: { backup, health }, backupPolicy: policy }) {
   if (!backup) return null;
-  const { time, problem, read_back: copied } = backup;
+  const { problem, read_back: copied, oldest_volumes: oldest } = backup;
+  const time = backup.time && oldest && oldest < backup.time ? oldest : backup.time;
   const trouble = problem || policy.trouble || policy.copy.trouble;
-  const isInDoubt = trouble || health.checks.some(row => BACKUP_CHECKS.includes(row.code));
+  const isInDoubt = trouble || health.checks.some(row => BACKUP_CHECKS.test(row.code));
   const mark = isInDoubt ? "warning" : "well";
   return card(
     "Last backup",
-    time ? mark : null,
+    time || backup.volumes ? mark : null,
     link("#/backups", time ? `Verified ${distance(time)}` : "None verified"),
     trouble,
     time && dotted(clock(time), copied && "copied", !backup.volumes && "without volumes"),

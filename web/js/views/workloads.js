@@ -19,6 +19,7 @@ import {
   table,
   time,
 } from "./parts.js";
+import { volumeTables } from "./volume_backups.js";
 
 /** @param {Workload} workload */
 const replicas = ({ running, wanted }) => `${number(running)} of ${number(wanted)}`;
@@ -181,7 +182,8 @@ export function workloadView(fleet) {
   const one = list.workloads.find(workload => workload.name === name);
   const facts = one && dotted(`${replicas(one)} running`, one.mode, remark(one));
   const rows = list.reboot?.filter(row => row.kind === "service" && row.name === name);
-  const restores = fleet.backupPolicy.volumes && (!one || one.mounts.length > 0);
+  const { volumes } = state.view;
+  const restores = volumes?.backups.some(backup => backup.state === "verified");
   const links = [...(one ? workOn(one) : []), ...(restores ? ["workload-restore"] : [])].map(kind =>
     actionLink(kind, { workload: name }),
   );
@@ -193,5 +195,6 @@ export function workloadView(fleet) {
       h("div", taskSection("Tasks", tasks, fleet), rebootSection(list, rows)),
       one && definition(one),
     ),
+    volumes?.services[0] && section("Backups", null, volumeTables(volumes)),
   ];
 }

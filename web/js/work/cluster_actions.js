@@ -1,5 +1,6 @@
 // The rows of the table of actions that are about the whole cluster.
 import * as methods from "./cluster_methods.js";
+import { job } from "./methods.js";
 import { POLICY_ACTIONS } from "./policy_actions.js";
 
 /** @type {Record<string, string>} */
@@ -25,6 +26,16 @@ const onBackup = (label, verb, method) => ({
   method,
   required: ["backup"],
   positional: ["backup"],
+});
+
+/** @param {string} label @param {string} verb @returns {Action} */
+const onVolumes = (label, verb) => ({
+  label,
+  title: `${label} backups of volumes`,
+  command: `cluster backups ${verb} --volumes`,
+  method: job,
+  positional: ["workload", "backup"],
+  fields: ["workload", "backup"],
 });
 
 /** @type {Record<string, Action>} */
@@ -57,9 +68,37 @@ export const CLUSTER_ACTIONS = {
     title: "Set the schedule of backups",
     command: "cluster backup-policy",
     method: methods.backupPolicy,
-    fields: ["every", "at", "keep", "recipients", "to", "volumes", "allow_outage"],
-    more: ["access_key", "secret_key", "region", "keep_copies", "allow_same_disk", "max_pause"],
+    fields: [
+      "every",
+      "at",
+      "keep",
+      "recipients",
+      "to",
+      "allow_same_disk",
+      "volumes",
+      "allow_outage",
+    ],
+    more: [
+      "access_key",
+      "secret_key",
+      "region",
+      "keep_copies",
+      "max_pause",
+      "keep_hourly",
+      "keep_daily",
+      "keep_weekly",
+      "keep_monthly",
+    ],
+    presets: methods.backupPresets,
   },
+  "backup-old-copies": {
+    label: "Old copies",
+    title: "What moves, restores and drills have left on the nodes",
+    command: "cluster backups ls --old-copies",
+    method: methods.oldCopies,
+  },
+  "volume-check": onVolumes("Check", "check"),
+  "volume-remove": { ...onVolumes("Remove", "rm"), danger: true },
   "backup-copy": {
     label: "Copy now",
     title: "Copy the backups",

@@ -1,6 +1,7 @@
 // The requests for backups and for the adoption of a swarm.
 import { get, request, send } from "../daemon/requests.js";
-import { someNames } from "../text.js";
+import { state } from "../state.js";
+import { dotted } from "../text.js";
 import { badInput } from "./fields.js";
 import { follow, job } from "./methods.js";
 
@@ -52,20 +53,70 @@ export const fetchBackup = onBackup("is downloaded. It holds all secrets", async
   setTimeout(() => URL.revokeObjectURL(href), 60000);
 });
 
+/** Returns the present policy as the text of its fields. */
+export function backupPresets() {
+  /** @type {Values} */
+  const policy = state.fleet?.backupPolicy ?? {};
+  const units = /** @type {[number, string][]} */ ([
+    [86400, "d"],
+    [3600, "h"],
+    [60, "m"],
+    [1, "s"],
+  ]);
+  const [length, unit] = units.find(([seconds]) => policy.every % seconds === 0) ?? [1, "s"];
+  const texts = {
+    every: policy.every && policy.every / length + unit,
+    at: policy.at,
+    keep: policy.keep || (policy.every && "all"),
+    recipients: policy.recipients?.join(" "),
+    to: policy.to,
+    volumes: policy.volumes ? "on" : "off",
+    allow_outage: policy.allow_outage,
+    allow_same_disk: policy.allow_same_disk,
+  };
+  return Object.fromEntries(
+    Object.entries(texts).flatMap(([key, text]) => (text ? [[key, `${text}`]] : [])),
+  );
+}
+
+/** @param {Values} values @returns {Values} */
+const policyChange = ({ volumes, ...values }) => ({
+  ...values,
+  ...(volumes && { volumes: volumes === "on" }),
+  ...(values.recipients === null && { recipients: [] }),
+});
+
 /** @type {Method} */
 export const backupPolicy = {
   needsWriter: true,
-  // A destination is not contacted while its name is being typed.
-  async preview(_, { every, at, keep, keep_copies }) {
-    const body = { every, at, keep, keep_copies };
-    const { deletes } = await send("PATCH", "backups/policy?dry_run=true", body);
-    const ids = someNames([...deletes.backups, ...deletes.sets]) || "nothing";
-    return { note: `Empty fields stay as they are. The next backup and copy delete ${ids}.` };
+  async preview(_, values) {
+    const change = policyChange(values);
+    // A server is not contacted while its name or key is being typed.
+    const waits =
+      /^http/.test(change.to ?? "") || change.access_key || change.secret_key || change.region;
+    const { every, at, keep, keep_copies, keep_hourly, keep_daily, keep_weekly, keep_monthly } =
+      change;
+    const kept = { keep, keep_copies, keep_hourly, keep_daily, keep_weekly, keep_monthly };
+    const body = waits ? { every, at, ...kept } : change;
+    const ends = change.volumes === false && state.fleet?.backupPolicy.volumes;
+    return {
+      backupPolicy: await send("PATCH", "backups/policy?dry_run=true", body, "", PATIENT_MS),
+      note: dotted(
+        waits && "The destination is tried when you save.",
+        ends && "No volume is backed up any more. The present backups stay.",
+      ),
+    };
   },
-  async start(_, { volumes, ...values }) {
-    const body = { ...values, ...(volumes && { volumes: volumes === "on" }) };
-    await send("PATCH", "backups/policy", body, "", PATIENT_MS);
+  async start(_, values) {
+    await send("PATCH", "backups/policy", policyChange(values), "", PATIENT_MS);
   },
+};
+
+/** @type {Method} */
+export const oldCopies = {
+  preview: async () => ({
+    oldCopies: await send("GET", "backups/old-copies", undefined, "", PATIENT_MS),
+  }),
 };
 
 /** @type {Method} */

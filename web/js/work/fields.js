@@ -112,6 +112,10 @@ export const FIELDS = {
   },
   region: { label: "Region" },
   keep_copies: { label: "Copies to keep" },
+  keep_hourly: { label: "Hourly backups of volumes to keep", hint: "24" },
+  keep_daily: { label: "Daily ones", hint: "7" },
+  keep_weekly: { label: "Weekly ones", hint: "4" },
+  keep_monthly: { label: "Monthly ones", hint: "6" },
   allow_same_disk: { label: "Allow the controller's own disk", type: "flag" },
   volumes: {
     label: "Back up volumes too",

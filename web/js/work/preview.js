@@ -13,6 +13,7 @@ import {
   warnings,
   withCode,
 } from "../views/parts.js";
+import { backupPolicyView, oldCopiesView } from "../views/volume_backups.js";
 import { FIELDS } from "./fields.js";
 import { replan, setInput } from "./form.js";
 import { actionLink } from "./links.js";
@@ -222,7 +223,12 @@ function foundView(found) {
 }
 
 /** @param {Preview} preview @param {Form} form */
-export function previewView({ plan, changes, applicants, note, usage, policy, found }, form) {
+export function previewView(
+  { plan, changes, applicants, note, usage, policy, found, ...more },
+  form,
+) {
+  if (more.oldCopies) return oldCopiesView(more.oldCopies);
+  if (more.backupPolicy) return backupPolicyView(more.backupPolicy, note);
   if (found) return foundView(found);
   if (policy) return policyPreview(policy);
   if (usage) return usageView(usage);

@@ -1,8 +1,12 @@
 // These commands make a backup of the cluster's data, and set the policy for such backups.
 #include <fmt/format.h>
 
+#include <array>
+
+#include "base/strings.h"
 #include "cli/commands/backup/commands.h"
 #include "cli/commands/backup/destination_options.h"
+#include "cli/commands/backup/volume_lists.h"
 #include "cli/commands/job/command.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -35,13 +39,6 @@ class ClusterBackup final : public JobCommand {
   }
 };
 
-std::string backup_interval_text(int64_t seconds) {
-  for (const auto& [length, unit] : {std::pair{86400, 'd'}, {3600, 'h'}, {60, 'm'}}) {
-    if (seconds % length == 0) return fmt::format("{}{}", seconds / length, unit);
-  }
-  return fmt::format("{}s", seconds);
-}
-
 class ClusterBackupPolicy final : public Command {
  public:
   ClusterBackupPolicy()
@@ -54,8 +51,11 @@ class ClusterBackupPolicy final : public Command {
         "An encrypted schedule backs up the controller too. --to copies both backups, always\n"
         "encrypted, to a folder or to https://HOST/BUCKET[/PREFIX], and tries that place first.\n"
         "clusterctl restore brings them back from there.\n\n"
-        "--volumes adds the local volumes of the swarm's services, which restic stores at that\n"
-        "place. Each service is paused for a moment. With --plan, it shows the volumes.\n\n"
+        "--volumes adds the services' volumes and the bind mounts that they write, which restic\n"
+        "stores at that place. Each service is paused for a moment. With --plan, it shows the\n"
+        "volumes. A service with the label clusterctl.backup-every=1h has an interval of its own.\n"
+        "Beside the newest backups of volumes, the last of each recent hour, day, week and month\n"
+        "stays.\n\n"
         "Examples:\n"
         "  clusterctl cluster backup-policy --every 1d --at 02:30 --keep 14\n"
         "  clusterctl cluster backup-policy --recipient \"$(age-keygen -y key.txt)\"\n"
@@ -82,6 +82,10 @@ class ClusterBackupPolicy final : public Command {
     o.flag("--volumes", volumes_, "back up the volumes of the swarm's services too");
     o.flag("--no-volumes", no_volumes_, "stop that; the backups stay and can be restored");
     o.value("--max-pause", "DUR", max_pause_, "how long a service may be paused; default: 10s");
+    o.value("--keep-hourly", "N", by_age_[0], "hours that keep a backup of volumes; default: 24");
+    o.value("--keep-daily", "N", by_age_[1], "days that keep one; default: 7");
+    o.value("--keep-weekly", "N", by_age_[2], "weeks that keep one; default: 4");
+    o.value("--keep-monthly", "N", by_age_[3], "months that keep one; default: 6");
     o.flag("--plan", plan_, "show the policy and what it would delete, and save nothing");
   }
   Result<int> run(Session& session) override {
@@ -125,6 +129,10 @@ class ClusterBackupPolicy final : public Command {
     for (const auto& [key, value] : {std::pair{"to", to_},
                                      {"keep_copies", keep_copies_},
                                      {"max_pause", max_pause_},
+                                     {"keep_hourly", by_age_[0]},
+                                     {"keep_daily", by_age_[1]},
+                                     {"keep_weekly", by_age_[2]},
+                                     {"keep_monthly", by_age_[3]},
                                      {"region", s3->region},
                                      {"access_key", s3->access_key},
                                      {"secret_key", s3->secret_key},
@@ -157,6 +165,11 @@ class ClusterBackupPolicy final : public Command {
     if (field(policy, "volumes") == true)
       row("Volumes:", "backed up too, with a pause of at most " +
                           backup_interval_text(number(field(policy, "max_pause"))));
+    if (field(policy, "volumes") == true && number(field(policy, "keep_copies")) > 0) {
+      row("Also kept:", fmt::format("{} hourly, {} daily, {} weekly, {} monthly backups of volumes",
+                                    text(policy, "keep_hourly"), text(policy, "keep_daily"),
+                                    text(policy, "keep_weekly"), text(policy, "keep_monthly")));
+    }
     const Json& copy = field(policy, "copy");
     const std::string to = text(policy, "to");
     row("Copy to:", to.empty() ? "nowhere" : to + "/" + text(copy, "folder"));
@@ -176,6 +189,13 @@ class ClusterBackupPolicy final : public Command {
     show_deleted(session, "The next backup deletes these backups:", field(deletes, "backups"));
     show_deleted(session,
                  "The next copy deletes these sets at the destination:", field(deletes, "sets"));
+    if (!field(deletes, "volumes").empty())
+      session.line("The next backup deletes these backups of volumes:");
+    for (const Json& one : field(deletes, "volumes")) {
+      session.line(fmt::format("  {} of {} UTC: {} on {}", text(one, "id"),
+                               short_time(field(one, "time")),
+                               join(texts(field(one, "services")), ", "), text(one, "node")));
+    }
     show_volume_plan(session, field(policy, "volume_plan"));
   }
 
@@ -195,6 +215,7 @@ class ClusterBackupPolicy final : public Command {
   }
 
   std::string every_, at_, keep_, to_, keep_copies_, max_pause_;
+  std::array<std::string, 4> by_age_;
   bool volumes_ = false, no_volumes_ = false;
   S3Options s3_;
   bool controller_ = false, no_controller_ = false, same_disk_ = false;
@@ -204,6 +225,13 @@ class ClusterBackupPolicy final : public Command {
 
 }  // namespace
 
+std::string backup_interval_text(int64_t seconds) {
+  for (const auto& [length, unit] : {std::pair{86400, 'd'}, {3600, 'h'}, {60, 'm'}}) {
+    if (seconds % length == 0) return fmt::format("{}{}", seconds / length, unit);
+  }
+  return fmt::format("{}s", seconds);
+}
+
 CommandPtr make_cluster_backup(const JobKind& kind) {
   return std::make_unique<ClusterBackup>(kind);
 }
@@ -211,8 +239,9 @@ CommandPtr make_cluster_backup(const JobKind& kind) {
 std::string after_cluster_backup(Session& session, const Json& job,
                                  const std::vector<std::string>&) {
   for (const Json& stage : field(job, "stages")) {
-    if (text(stage, "name") == "backup-volumes")
-      return "clusterctl cluster backups ls --volumes lists the backups of the volumes";
+    if (text(stage, "name") != "backup-volumes") continue;
+    note_volume_losses(session);
+    return "clusterctl cluster backups ls --volumes lists the backups of the volumes";
   }
   std::string id = "latest";
   for (const Json& backup : session.get_all("/v1/backups", {}, "backups").value_or(Json::array())) {

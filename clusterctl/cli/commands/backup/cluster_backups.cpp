@@ -10,6 +10,7 @@
 #include "base/text_file.h"
 #include "cli/cells.h"
 #include "cli/commands/backup/commands.h"
+#include "cli/commands/backup/volume_lists.h"
 #include "cli/commands/bulk.h"
 #include "cli/session.h"
 #include "cli/text.h"
@@ -72,9 +73,15 @@ class ClusterBackups final : public Command {
         "fetch controller takes the controller's newest backup, and into a folder also the\n"
         "cluster's backups that belong to it. copy makes that backup anew, copies both to the\n"
         "policy's destination, and waits. retrieve gets a backup back from there.\n\n"
+        "check and rm also take the ids of ls --volumes, and run a job. With --volumes and a\n"
+        "service, check reads its newest backup, and rm deletes all of them, or only an id that\n"
+        "follows. check --volumes alone lists the backups anew. rm missing forgets those that are\n"
+        "gone, and rm NODE:NAME deletes an old copy.\n\n"
         "Examples:\n"
         "  clusterctl cluster backups\n"
+        "  clusterctl cluster backups ls --services\n"
         "  clusterctl cluster backups ls --volumes shop_db\n"
+        "  clusterctl cluster backups rm --volumes old_db\n"
         "  clusterctl cluster backups check latest --identity key.txt\n"
         "  clusterctl cluster backups fetch latest --to /mnt/offsite\n"
         "  clusterctl cluster backups fetch controller --to /srv/backups\n"
@@ -86,7 +93,11 @@ class ClusterBackups final : public Command {
                false)
         .choices = {"ls", "check", "fetch", "copy", "retrieve", "expire", "rm"};
     o.arguments("IDS", ids_, "for check, fetch, retrieve and rm: the backups");
-    o.flag("--volumes", volumes_, "for ls: the backups of volumes; a service's name may follow");
+    o.flag("--volumes", volumes_,
+           "for ls, check and rm: the backups of volumes; a service may follow");
+    o.flag("--services", services_, "for ls: each service with data, and how it is backed up");
+    o.flag("--old-copies", old_copies_,
+           "for ls: what moves, restores and drills have left on nodes");
     o.value(
         "--to", "PATH", to_,
         "for fetch: a new file, a folder, or - for standard output; default: the current folder");
@@ -96,19 +107,42 @@ class ClusterBackups final : public Command {
     o.flag("--take-over", take_over_,
            "for copy: write although another controller has written there last");
     o.number("--keep", "N", keep_, "for expire: how many backups stay; default: as in the policy");
-    o.flag("--plan", plan_, "for expire: show what would go without removing it");
+    o.flag("--plan", plan_, "for expire, and check and rm of volumes: only show the plan");
     o.flag("-y,--yes", yes_, "for rm: do not ask for confirmation");
   }
 
   Result<int> run(Session& session) override {
     if (action_.empty()) action_ = "ls";
     if (auto ok = check_options(); !ok) return fail(ok.error());
-    if (volumes_) return list_volume_backups(session, ids_.empty() ? "" : ids_[0]);
-    if (action_ == "ls") return list(session);
+    if (old_copies_) return list_old_copies(session);
+    if (services_) return list_services_with_data(session, ids_.empty() ? "" : ids_[0]);
+    if (action_ == "ls")
+      return volumes_ ? list_volume_backups(session, ids_.empty() ? "" : ids_[0]) : list(session);
     if (action_ == "expire") return expire(session);
     if (action_ == "copy") return copy_backups_now(session, take_over_);
     if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
     if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
+    const auto is_of_volumes = [&](const std::string& id) {
+      const auto known = session.get(backup_route(id));
+      return !known && known.error().code == Code::kNotFound && is_volume_id(session, id);
+    };
+    const auto of_volumes = static_cast<size_t>(std::ranges::count_if(ids_, is_of_volumes));
+    if (volumes_ || of_volumes > 0) return tidy(session, volumes_ || of_volumes == ids_.size());
+    if (plan_) return usage("--plan belongs to expire, and to check and rm of volumes");
+    return work_on_archives(session);
+  }
+
+ private:
+  Result<int> tidy(Session& session, bool only_volumes) const {
+    if (action_ != "check" && action_ != "rm") {
+      return fail(Code::kInvalid, "usage", action_ + " takes no backup of volumes",
+                  "clusterctl workload restore brings one back");
+    }
+    if (!only_volumes) return usage("name backups of the cluster and of volumes in two commands");
+    return tidy_volumes(session, ids_, {action_ == "rm", plan_, yes_});
+  }
+
+  Result<int> work_on_archives(Session& session) {
     if (auto ok = to_ == "-" ? check_archive_output(session) : Status(); !ok)
       return fail(ok.error());
     if (ids_.empty()) ids_ = {"latest"};
@@ -131,7 +165,6 @@ class ClusterBackups final : public Command {
     return results.end();
   }
 
- private:
   static tl::unexpected<Error> usage(std::string message) {
     return fail(Code::kInvalid, "usage", std::move(message), "clusterctl cluster backups --help");
   }
@@ -145,12 +178,16 @@ class ClusterBackups final : public Command {
          {Use{!to_.empty(), "--to", "fetch"}, Use{!identity_.empty(), "--identity", "check"},
           Use{!passphrase_.empty(), "--passphrase-file", "check"},
           Use{no_copy_, "--no-copy", "check"}, Use{take_over_, "--take-over", "copy"},
-          Use{keep_.has_value(), "--keep", "expire"}, Use{plan_, "--plan", "expire"},
-          Use{volumes_, "--volumes", "ls"}}) {
+          Use{keep_.has_value(), "--keep", "expire"},
+          Use{plan_ && action_ != "rm" && action_ != "check", "--plan", "expire"},
+          Use{services_, "--services", "ls"}, Use{old_copies_, "--old-copies", "ls"}}) {
       if (use.given && action_ != use.action)
         return usage(fmt::format("{} belongs to {}", use.option, use.action));
     }
-    if (volumes_) return ids_.size() > 1 ? usage("--volumes takes one service") : Status();
+    if (volumes_ && action_ != "ls" && action_ != "check" && action_ != "rm")
+      return usage("--volumes belongs to ls, check and rm");
+    if ((volumes_ || services_) && action_ == "ls" && !old_copies_)
+      return ids_.size() > 1 ? usage("ls takes one service") : Status();
     if (!ids_.empty() && (action_ == "ls" || action_ == "expire" || action_ == "copy"))
       return usage(action_ + " takes no ids");
     if (action_ != "fetch" && contains(ids_, "controller"))
@@ -276,6 +313,7 @@ class ClusterBackups final : public Command {
   std::vector<std::string> ids_;
   std::optional<int64_t> keep_;
   bool plan_ = false, yes_ = false, no_copy_ = false, take_over_ = false, volumes_ = false;
+  bool services_ = false, old_copies_ = false;
 };
 
 }  // namespace

@@ -18,8 +18,11 @@ CommandPtr make_workload_restore(const JobKind& kind);
 std::string after_workload_restore(Session& session, const Json& job,
                                    const std::vector<std::string>& nodes);
 
-// Lists the backups of the volumes of this service, or of all if it is empty.
-Result<int> list_volume_backups(Session& session, const std::string& service);
+std::string after_volume_tidying(Session& session, const Json& job,
+                                 const std::vector<std::string>& nodes);
+
+// Returns a text such as "1d".
+std::string backup_interval_text(int64_t seconds);
 
 // Returns the time that the id of a backup holds, in RFC 3339.
 std::string time_of_backup(const std::string& id);

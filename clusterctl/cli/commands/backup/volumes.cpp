@@ -1,9 +1,6 @@
-// Lists the backups of the services' volumes, and restores one with `workload restore`.
+// `workload restore` brings back a backup of a service's volumes.
 #include <fmt/format.h>
 
-#include "base/byte_size.h"
-#include "base/strings.h"
-#include "cli/cells.h"
 #include "cli/commands/backup/commands.h"
 #include "cli/commands/job/command.h"
 #include "cli/session.h"
@@ -11,37 +8,6 @@
 
 namespace clusterctl::cli {
 namespace {
-
-Table volume_backup_table(const Json& backups, Time now) {
-  Table table({"ID", "MADE", "SERVICES", "NODE", "SIZE", "PAUSE", "STATE"},
-              {.give_way = {"PAUSE", "SIZE"}});
-  for (const Json& backup : backups) {
-    const std::string state = text(backup, "state");
-    const int64_t bytes = number(field(backup, "bytes")),
-                  pause = number(field(backup, "paused_ms"));
-    const StateTone tone = state == "verified"    ? StateTone::kGood
-                           : state == "unchecked" ? StateTone::kWarning
-                                                  : StateTone::kBad;
-    table.add_cells({job_id_cell(text(backup, "id")), time_cell(field(backup, "time"), now),
-                     join(texts(field(backup, "services")), ","), text(backup, "node"),
-                     TableCell(std::to_string(bytes), format_bytes(bytes)),
-                     fmt::format("{:.1f}s", static_cast<double>(pause) / 1000),
-                     TableCell(state, state, tone)});
-  }
-  return table;
-}
-
-void note_volume_troubles(Session& session, const Json& services) {
-  for (const Json& service : services) {
-    const std::string lack = text(service, "lack"), problem = text(service, "problem");
-    std::vector<std::string> parts{
-        lack.empty() ? "the last try for " + text(service, "name") + " has failed" : lack, problem};
-    if (lack.empty() && problem.empty()) continue;
-    std::erase(parts, "");
-    const std::string hint = text(service, "hint");
-    session.note(join(parts, ": ") + (hint.empty() ? "" : "; " + hint));
-  }
-}
 
 class WorkloadRestore final : public JobCommand {
  public:
@@ -88,27 +54,6 @@ class WorkloadRestore final : public JobCommand {
 };
 
 }  // namespace
-
-Result<int> list_volume_backups(Session& session, const std::string& service) {
-  const std::string path = "/v1/backups/volumes";
-  Query query;
-  if (!service.empty()) query.emplace_back("service", service);
-  const auto backups = session.get_all(path, query, "backups");
-  if (!backups) return fail(backups.error());
-  if (session.structured()) {
-    session.data(*backups);
-  } else if (session.names_only()) {
-    for (const Json& backup : *backups) session.line(text(backup, "id"));
-  } else {
-    session.terminal.out(session.rendered(volume_backup_table(*backups, session.today())));
-    query.emplace_back("limit", "1");
-    const Json page = session.get(path, query).value_or(Json());
-    note_volume_troubles(session, field(page, "services"));
-    if (field(page, "summary").is_null())
-      session.next("clusterctl cluster backup-policy --volumes turns these backups on");
-  }
-  return kExitOk;
-}
 
 CommandPtr make_workload_restore(const JobKind& kind) {
   return std::make_unique<WorkloadRestore>(kind);

@@ -206,6 +206,12 @@ constexpr std::array kJobKinds{
             .make = make_cluster_backup,
             .next = after_cluster_backup,
             .completes = NameKind::kCommissioned},
+    JobKind{
+        .name = "volume-check", .noun = "cluster", .verb = "backups", .next = after_volume_tidying},
+    JobKind{.name = "volume-remove",
+            .noun = "cluster",
+            .verb = "backups",
+            .next = after_volume_tidying},
     JobKind{.name = "rotate-etcd-ca",
             .noun = "cluster",
             .verb = "rotate",

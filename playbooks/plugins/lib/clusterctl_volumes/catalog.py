@@ -1,4 +1,4 @@
-"""Reads backups from the tags of restic's snapshots, and says which have expired.
+"""Reads backups from the tags of restic's snapshots.
 
 A snapshot is one volume, as a tar archive.
 """
@@ -15,8 +15,7 @@ from clusterctl_volumes.processes import Item
 
 READ_BACK = "read-back"
 IN_PARTS = "layout=parts"  # Release 1.1.0 has stored the archive as one file.
-LONGEST_JOB = 2 * 86400
-SHRUNK_BYTES = 1 << 20  # Smaller data may halve by chance.
+LISTED_FIELDS = ("id", "time", "node", "services", "repository", "read_back", "bytes", "paused_ms", "cause")
 
 
 def file_of(place: Item) -> str:
@@ -31,6 +30,7 @@ def tags_of(backup: Item, place: Item) -> List[str]:
         ("parts", backup["parts"]),
         ("paused-ms", int(backup["paused_ms"])),
         ("member", backup["hostname"]),
+        ("cause", backup["cause"]),
         *(("service", name) for name in backup["services"]),
         *(("userns", one) for one in backup["user_mapping"]),
         (place["kind"], place["source"]),
@@ -79,6 +79,7 @@ def backups_in(snapshots: Iterable[Item], repository: str) -> List[Item]:
                 "read_back": True,
                 "paused_ms": int(tags["paused-ms"][0]),
                 "user_mapping": tags["userns"],
+                "cause": "".join(tags["cause"][:1]),
                 "parts": int(tags["parts"][0]),
                 "volumes": [],
                 "snapshots": [],
@@ -107,37 +108,6 @@ def newest_first(backups: Iterable[Item]) -> List[Item]:
     )
 
 
-def expired(backups: List[Item], keep: int, repository: str, now: float) -> List[Item]:
-    """Only good backups of the same data displace one, so those from before an empty start stay. So does the last
-    before the data halved.
-
-    Those in a former repository may be damaged, and count for nothing. One that has not been read back may belong to a
-    job that is still at work.
-    """
-    kept_ids: Dict[Tuple[str, str], Set[str]] = collections.defaultdict(set)
-    sizes: Dict[Tuple[str, str], int] = {}
-    gone = []
-    for backup in newest_first(backups):
-        volumes = {(one["source"], one["data"]): one["bytes"] for one in backup["volumes"]}
-        if not backup["read_back"]:
-            is_kept = now < backup["time"] + LONGEST_JOB or (
-                backup["whole"] and not all(kept_ids[key] for key in volumes)
-            )
-        else:
-            is_kept = any(
-                not keep
-                or len(kept_ids[key]) < keep
-                or backup["id"] in kept_ids[key]
-                or size > max(2 * sizes[key], SHRUNK_BYTES)
-                for key, size in volumes.items()
-            )
-            for key, size in volumes.items() if is_kept else ():
-                kept_ids[key] |= {backup["id"]} if backup["repository"] == repository else set()
-                sizes[key] = size
-        gone += [] if is_kept else [backup]
-    return gone
-
-
 def listed(backups: List[Item], most: int) -> List[Item]:
     """Returns what the daemon keeps of them. The newest good backup of each data is always among them."""
     found: List[Item] = []
@@ -149,10 +119,7 @@ def listed(backups: List[Item], most: int) -> List[Item]:
         if (len(found) < most or data - seen) and not own & names:
             found.append(
                 {
-                    **{
-                        key: backup[key]
-                        for key in ("id", "time", "node", "services", "repository", "read_back", "bytes", "paused_ms")
-                    },
+                    **{key: backup[key] for key in LISTED_FIELDS},
                     "volumes": [
                         {key: one[key] for key in ("kind", "source", "bytes", "data")} for one in backup["volumes"]
                     ],

@@ -11,7 +11,6 @@ import time
 from typing import List
 
 from clusterctl_volumes import catalog
-from clusterctl_volumes.closing import Closing
 from clusterctl_volumes.draft import UNFINISHED, Draft
 from clusterctl_volumes.nodes import Node, work_on
 from clusterctl_volumes.parts import Index
@@ -143,7 +142,7 @@ class Saving:
             summary = Receiving(work, drafts, title, self.say).run()
             options = ["--host", node.name, "--time", time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())]
             work.begun["done"] = True
-        backup = dict(group, id=self.settings["id"], cause=self.settings.get("cause"), group=os.urandom(4).hex())
+        backup = dict(group, id=self.settings["id"], cause=self.settings["cause"], group=os.urandom(4).hex())
         backup.update(parts=len(drafts), paused_ms=summary["paused_ms"], user_mapping=work.begun["user_mapping"])
         snapshots = []
         for number, (draft, ours) in enumerate(zip(drafts, group["places"])):
@@ -219,7 +218,9 @@ class Saving:
         """
         try:
             self.repository().check()
-            Closing(self.store).prune(self.repository(), [])
+            with self.store.locked(fcntl.LOCK_EX) as has_lock:  # A restore that reads has it.
+                if has_lock:
+                    self.repository().change("freeing room at the destination", "prune", "--max-repack-size", "0")
         except Failure:
             self.state["trouble"] = problem_of(failure)
 
@@ -229,6 +230,6 @@ class Saving:
         with self.store.locked(fcntl.LOCK_EX, "another backup", ".save"):
             outcome = {"problem": self.state["trouble"]} if self.state["trouble"] else self.save_or_explain(node, group)
         self.say("")
-        self.state["groups"].append(dict(outcome, services=group["services"], snapshots=[]))
+        self.state["groups"].append(dict(outcome, services=group["services"]))
         self.store.write("state", self.state)
         return {"msg": outcome["problem"]["message"]} if "problem" in outcome else {"changed": True}

@@ -2,86 +2,13 @@
 
 from typing import Any, Dict, List, Set, Tuple
 
-from ansible.module_utils.swarm.base.placement import lasting_mounts, listing
-from ansible.module_utils.swarm.base.service import BACKUP_LABEL, BINDS_LABEL, LEAVE_LABEL, JsonObject, Service
+from ansible.module_utils.swarm.backup.coverage import Coverage
+from ansible.module_utils.swarm.base.placement import lasting_mounts
+from ansible.module_utils.swarm.base.service import JsonObject
 from ansible.module_utils.swarm.data.move_record import moving_services
-from ansible.module_utils.swarm.data.rule import VENDOR_VOLUMES, LocalMount, DataRule, is_the_same_everywhere
+from ansible.module_utils.swarm.data.rule import LocalMount, DataRule
 from ansible.module_utils.swarm.data.strays import as_warnings, losses, strays
 from ansible.module_utils.swarm.data.waits import Waits
-
-
-def why_left_out(service: Service) -> str:
-    if service.label(BACKUP_LABEL) == "false":
-        return "it has the label %s=false" % BACKUP_LABEL
-    return (
-        "it has the label %s=true" % LEAVE_LABEL
-        if service.label(LEAVE_LABEL) == "true" and service.label(BACKUP_LABEL) != "true"
-        else ""
-    )
-
-
-def slots_and_nodes(rule: DataRule, service: Service) -> List[Tuple[int, str]]:
-    """If neither a task nor the map says where the data is, each copy with content counts."""
-    if service.runs_everywhere:
-        return sorted(
-            {
-                (0, task["NodeID"])
-                for task in service.tasks
-                if task.get("NodeID") in rule.nodes and task["Status"].get("ContainerStatus")
-            }
-        )
-    if rule.homes(service):
-        return sorted(rule.homes(service).items())
-    names = {name for seen in rule.storage.values() for name in seen.get("volumes") or {}}
-    return [
-        (use.slot or 1, node)
-        for use in rule.uses(service, names)
-        for node in sorted(rule.storage)
-        if not rule.seen(node, "volume", use.volume).get("empty", True)
-    ]
-
-
-def local_data(rule: DataRule, service: Service) -> Set[Tuple[str, LocalMount]]:
-    """The backup of the cluster covers the volumes of UCP and DTR."""
-    homes = slots_and_nodes(rule, service) if lasting_mounts(service.spec["TaskTemplate"]) else []
-    return {
-        (node, LocalMount(place.kind, place.source))
-        for slot, node in homes
-        for place in rule.places(service, node, slot)
-        if place.kind == "bind" or not (place.doubt or place.source.startswith(VENDOR_VOLUMES))
-    }
-
-
-def taken_data(rule: DataRule, service: Service) -> Set[Tuple[str, LocalMount]]:
-    with_binds = service.label(BINDS_LABEL) == "true"
-    return (
-        set()
-        if why_left_out(service)
-        else {pair for pair in local_data(rule, service) if with_binds or pair[1].kind == "volume"}
-    )
-
-
-def to_back_up(rule: DataRule) -> List[str]:
-    return sorted(service.name for service in rule.services + rule.jobs if taken_data(rule, service))
-
-
-def omissions(rule: DataRule, service: Service) -> List[str]:
-    """Returns which data of the service no backup takes, and why."""
-    if why_left_out(service):
-        return [why_left_out(service)] if local_data(rule, service) else []
-    binds = sorted({place.source for _node, place in local_data(rule, service) - taken_data(rule, service)})
-    found = (
-        ["the bind mount %s needs the label %s=true" % (listing(binds), BINDS_LABEL)]
-        if binds and not service.runs_everywhere
-        else []
-    )
-    is_shared = is_the_same_everywhere(service) or (bool(service.healthy) and not local_data(rule, service))
-    volumes = [
-        one["Source"]
-        for one in service.written_mounts()
-        if one["Type"] != "bind" and not one["Source"].startswith(VENDOR_VOLUMES)
-    ]
-    return found + (["the volume %s is on shared storage" % listing(volumes)] if volumes and is_shared else [])
 
 
 def grouped(data: Dict[str, Set[Tuple[str, LocalMount]]]) -> List[JsonObject]:
@@ -129,13 +56,13 @@ class BackupChoice:
         return found
 
     def choose(self) -> JsonObject:
-        """Returns the `groups` to save, each with its `host`, the `problems` by service, and what is `left_out` by
-        service.
+        """Returns the `groups` to save, each with its `host`, and the `notices`. By service, it returns the `problems`,
+        what is `left_out` on purpose, and what each backup `lacks`.
         """
         rule, named = Waits(self.engine, [], self.params["storage"]).read(), set(self.params["services"])
-        services = rule.services + rule.jobs
+        covered = {one.name: Coverage(rule, one) for one in rule.services + rule.jobs}
         obstacles, groups, problems = self.obstacles(rule), [], {}
-        for group in grouped({one.name: taken_data(rule, one) for one in services}):
+        for group in grouped({name: one.taken for name, one in covered.items()}):
             host = self.params["hosts"].get(group["node_id"])
             silent = {
                 "code": "no_answer",
@@ -145,25 +72,45 @@ class BackupChoice:
             problem = next(
                 (obstacles[name] for name in group["services"] if name in obstacles), None if host else silent
             )
-            if named and not named & set(group["services"]):
+            if (named and not named & set(group["services"])) or set(group["services"]) <= set(self.params["not_due"]):
                 continue
             if problem:
                 problems.update(dict.fromkeys(group["services"], problem))
             else:
                 groups.append(dict(group, host=host, hostname=rule.name_of(group["node_id"])))
-        left_out = {one.name: omissions(rule, one) for one in services}
-        for name in sorted({name for seen in rule.storage.values() for name in seen.get("anonymous") or {}}):
-            left_out.setdefault(name, []).append("its anonymous volume needs a name")
+        rows = {name: one.row() for name, one in covered.items() if not named or name in named}
         for name in named - set(problems) - {name for group in groups for name in group["services"]}:
+            row = rows.get(name) or {}
             problems[name] = {
                 "code": "no_volumes",
-                "message": "; ".join(left_out.get(name) or ["no service of that name has a local volume"]),
-                "hint": "clusterctl cluster backup --plan lists what a backup takes",
+                "message": (
+                    "no backup can take " + row["lacks"]
+                    if row.get("lacks")
+                    else row.get("left_out") or "no service of that name has a local volume"
+                ),
+                "hint": row.get("hint") or "clusterctl cluster backup --plan lists what a backup takes",
             }
         return {
             "groups": groups,
             "problems": problems,
-            "left_out": {
-                name: "; ".join(why) for name, why in left_out.items() if why and (not named or name in named)
-            },
+            "left_out": {name: row["left_out"] for name, row in rows.items() if row.get("left_out")},
+            "lacks": {name: row["lacks"] for name, row in rows.items() if row.get("lacks")},
+            "notices": [
+                {
+                    "code": "not_backed_up",
+                    "message": "no backup of %s has %s" % (name, row["lacks"]),
+                    "hint": row["hint"],
+                }
+                for name, row in sorted(rows.items())
+                if row.get("lacks")
+            ],
+        }
+
+    def list_folders(self) -> JsonObject:
+        """Returns the `folders` of the nodes that the services mount."""
+        templates = [one["Spec"]["TaskTemplate"] for one in self.engine.get("/services")]
+        return {
+            "folders": sorted(
+                {one["Source"] for each in templates for one in lasting_mounts(each) if one["Type"] == "bind"}
+            )
         }

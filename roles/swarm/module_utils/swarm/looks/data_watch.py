@@ -11,7 +11,7 @@ import time
 
 from typing import Any, Dict, List, Optional, Tuple
 
-from ansible.module_utils.swarm.backup.choice import to_back_up
+from ansible.module_utils.swarm.backup.coverage import to_back_up
 from ansible.module_utils.swarm.base.anonymous import anonymous_risks
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import JsonObject, idle_nodes, jobs_of, services_of
@@ -112,11 +112,15 @@ class DataWatch:
             request.get("leave_data"),
             swarm.volumes.exists or may_have_data(services),
         )
-        stamp = stamp_of(swarm, services, members), mode, leave_data, swarm.volumes.absent and time.time() // 60
+        storage = self.storage(members)
+        names = {name for seen in storage.values() for name in seen.get("anonymous") or {}}
+        anonymous = [one for one in swarm.services if one["Spec"]["Name"] in names and not may_be_concerned(one)]
+        minute = swarm.volumes.absent and time.time() // 60
+        stamp = stamp_of(swarm, services + anonymous, members), mode, leave_data, minute
         if not self.urgent or self.urgent[0] != stamp:
-            rule = rule_for(swarm, services, self.storage(members), leave_data)
+            rule = rule_for(swarm, services, storage, leave_data)
             survey = due_survey(rule, set(members), set(swarm.moving), mode) if needed else ""
-            saved = to_back_up(rule)
+            saved = to_back_up(rule) + (to_back_up(rule_for(swarm, anonymous, storage)) if anonymous else [])
             rule.services, rule.jobs = (
                 [one for one in some if one.id not in swarm.moving] for some in (rule.services, rule.jobs)
             )

@@ -1,0 +1,199 @@
+"""Each service with data has one row, from which all reports count. Backups expire, are checked and are removed.
+
+The stand-in plays the playbooks.
+"""
+
+import json
+import pathlib
+from typing import Any
+
+from copying import COPY, POLICY, run, settled
+from harness import wait_for
+from looking import SHOP_DB, health, start_looking
+from test_volume_backups import events
+from volume_backups import listed, save, stores, turn_on
+from working import do, told
+
+BACKUPS = ("cluster", "backups")
+ONLY_THE_NEWEST = {"keep_hourly": 0, "keep_daily": 0, "keep_weekly": 0, "keep_monthly": 0}
+ANONYMOUS = "the anonymous volume at /var/lib/postgresql"
+
+
+def rows(daemon: Any) -> dict[str, dict[str, Any]]:
+    return {one["name"]: one for one in daemon.get("/v1/backups/volumes").ok()["services"]}
+
+
+def checks(daemon: Any) -> dict[str, dict[str, Any]]:
+    return {one["code"]: one for one in health(daemon)["checks"]}
+
+
+def see(daemon: Any, *data: Any, **orders: Any) -> None:
+    """Lets the looks find these services with data, and no others."""
+    names = [one if isinstance(one, str) else one["service"] for one in data]
+    found = {"services": [dict(SHOP_DB, name=name) for name in names], "to_back_up": list(data)}
+    daemon.double.orders(workloads=found, **orders)
+
+    def has_seen() -> bool:
+        is_listed = daemon.get("/v1/workloads").ok()["workloads"]
+        return sorted(one["name"] for one in is_listed) == sorted(names)
+
+    wait_for(has_seen, "a look at the services")
+
+
+def words(daemon: Any, code: int, *command: Any) -> str:
+    return " ".join(run(daemon, code, *command).split())
+
+
+def repository(daemon: Any) -> pathlib.Path:
+    return pathlib.Path(stores(daemon)[0]["url"], stores(daemon)[0]["folder"], stores(daemon)[0]["repositories"][0])
+
+
+def test_all_data_counts_and_what_a_backup_lacks_shows_everywhere(cluster: Any) -> None:
+    see(
+        turn_on(start_looking(cluster)),
+        "db",
+        {"service": "pg", "takes": ["pg_data"], "lacks": ANONYMOUS, "hint": "name it"},
+        {"service": "nameless", "lacks": ANONYMOUS},
+        {"service": "cache", "left_out": "it has the label clusterctl.backup=false"},
+        backup_volumes=["data:w1:db", "data:w1:pg:8192", "lacks:pg:" + ANONYMOUS],
+    )
+    run(cluster, 0, "cluster", "backup")
+    states = {name: row["state"] for name, row in rows(cluster).items()}
+    assert states == {"db": "good", "pg": "partial", "nameless": "none", "cache": "left-out"}
+    said = words(cluster, 0, "status")
+    assert "1 of 3 services backed up" in said and "no good backup of nameless; only a part of pg" in said
+    assert checks(cluster)["VolumesNotBackedUp"]["workloads"] == ["nameless", "pg"]
+    assert listed(cluster, "?service=pg")[0]["lacks"] == {"pg": ANONYMOUS}
+    for option in ("--volumes", "--services"):
+        assert f"no backup of nameless has {ANONYMOUS}" in words(cluster, 0, *BACKUPS, "ls", option, "nameless")
+        assert "clusterctl.backup=false" in words(cluster, 0, *BACKUPS, "ls", option)
+        assert 'no service "typo"' in words(cluster, 65, *BACKUPS, "ls", option, "typo")
+
+
+def test_a_failed_try_is_not_green_although_an_older_backup_is_good(cluster: Any) -> None:
+    see(turn_on(start_looking(cluster)), "db")
+    save(cluster, "w1:db")
+    see(cluster, "db", backup_volumes=["data:w1:db", "unsaved:db"])
+    do(cluster, "backup", state="failed")
+    assert "the last try: w1 has no room" in checks(cluster)["VolumesNotBackedUp"]["detail"]
+    status = cluster.get("/v1/status").ok()["backup"]
+    assert status["oldest_volumes"] == listed(cluster)[0]["time"] and status["volumes"].startswith("0 of 1")
+
+
+def test_a_missing_repository_is_an_alarm_until_it_is_back(cluster: Any) -> None:
+    see(turn_on(start_looking(cluster)), "db")
+    save(cluster, "w1:db")
+    settled(cluster)
+    away = repository(cluster).rename(cluster.directory / "away")
+    run(cluster, 0, *COPY)
+    assert [one["state"] for one in listed(cluster)] == ["missing"] and rows(cluster)["db"]["state"] == "none"
+    assert "1 backup of db is gone" in events(cluster, "backup.damaged")[0]
+    alarm = checks(cluster)["BackupsMissing"]
+    away.rename(repository(cluster))
+    run(cluster, 0, *alarm["remedies"][0]["command"].split()[1:])
+    assert [one["state"] for one in listed(cluster)] == ["verified"] and not checks(cluster)
+
+
+def test_a_failed_drill_and_the_next_backup_name_the_lost_backups(cluster: Any) -> None:
+    lost = save(turn_on(cluster), "w1:db")
+    settled(cluster)
+    repository(cluster).rename(cluster.directory / "away")
+    cluster.double.orders(restore_volumes="fail", backup_volumes="data:w1:db")
+    do(cluster, "workload-restore", state="failed", workloads=["db"], to="m1", drill=True)
+    wait_for(lambda: listed(cluster)[0]["state"] == "missing", "the look at the destination")
+    assert "1 backup of db is gone" in do(cluster, "backup", state="failed", workloads=["db"])["error"]
+    assert [(one["id"] == lost, one["state"]) for one in listed(cluster)] == [(False, "verified"), (True, "missing")]
+    save(cluster, "w1:db")
+    assert "is gone" in words(cluster, 1, *BACKUPS, "check", lost)
+    run(cluster, 0, *BACKUPS, "rm", "missing", "--yes")
+    assert [one["state"] for one in listed(cluster)] == ["verified"] * 2
+
+
+def test_a_wipe_is_told_at_once_and_its_last_backup_stays(cluster: Any) -> None:
+    see(turn_on(start_looking(cluster), keep=1, **ONLY_THE_NEWEST), "db")
+    full = save(cluster, "w1:db:716800")
+    see(cluster, "db", backup_volumes="data:w1:db:12288")
+    for _backup in range(3):
+        assert "db_data of db has shrunk: it has 12 KiB" in words(cluster, 0, "cluster", "backup", "--volumes-of", "db")
+    assert "DataShrunk" in checks(cluster) and f"--backup {full}" in words(cluster, 1, "health")
+    assert listed(cluster)[-1]["id"] == full
+
+
+def test_the_preview_names_each_backup_that_the_next_one_deletes(cluster: Any) -> None:
+    turn_on(cluster, **ONLY_THE_NEWEST)
+    ids = [save(cluster, "w1:db") for _backup in range(3)]
+    shown = run(cluster, 0, *POLICY, "--keep", "2", "--plan")
+    assert [one in shown for one in ids] == [True, True, False]
+    run(cluster, 0, *POLICY, "--keep", "2")
+    newest = save(cluster, "w1:db")
+    assert [one["id"] for one in listed(cluster)] == [newest, ids[2]]
+    assert "from 0 to 1000" in run(cluster, 64, *POLICY, "--keep-daily", "many")
+
+
+def test_a_label_starts_backups_without_a_schedule_and_none_by_hand_displaces_them(cluster: Any) -> None:
+    turn_on(start_looking(cluster), keep=1, **ONLY_THE_NEWEST)
+    see(cluster, {"service": "db", "takes": ["db_data"], "every": "1h"}, "wiki", backup_volumes="data:w1:db")
+    (scheduled,) = wait_for(lambda: listed(cluster), "the scheduled backup")
+    by_hand = [save(cluster, "w1:db") for _backup in range(2)]
+    assert [(one["id"], one["cause"]) for one in listed(cluster)] == [
+        (by_hand[1], "manual"),
+        (scheduled["id"], "schedule"),
+    ]
+    assert [row["every"] for row in rows(cluster).values()] == [3600, None]
+
+
+def test_the_list_is_renewed_after_a_power_cut_in_a_backup(cluster: Any) -> None:
+    save(turn_on(cluster), "w1:db")
+    cluster.double.orders(backup_volumes="gate:never")
+    job = cluster.submit("backup", workloads=["db", "wiki"])["id"]
+    cluster.double.wait_gate("never")
+    cluster.power_cut()
+    file = cluster.double.directory / "repository.json"
+    (old,) = json.loads(file.read_text())
+    file.write_text(json.dumps([dict(old, id=job, services=["wiki"]), old]))
+    cluster.double.orders()
+    cluster.start()
+    wait_for(lambda: len(listed(cluster)) == 2, "the new list")
+    assert rows(cluster)["wiki"]["time"]
+
+
+def test_check_and_rm_take_the_ids_of_volumes_and_the_names_of_services(cluster: Any) -> None:
+    see(turn_on(start_looking(cluster)), "db", "old")
+    first, second = (save(cluster, "w1:db", "w1:old") for _backup in range(2))
+    see(cluster, "db")
+    assert rows(cluster)["old"]["state"] == "removed"
+    run(cluster, 0, *BACKUPS, "check", first[:14])
+    assert len(stores(cluster)[-1]["check"]) == 2
+    assert "workload restore" in words(cluster, 64, *BACKUPS, "fetch", first)
+    see(cluster, "db", backup_volumes="damaged")
+    assert "1 backup of db cannot be read" in words(cluster, 1, *BACKUPS, "check", "--volumes", "db")
+    assert [one["state"] for one in listed(cluster, "?service=db")] == ["damaged", "verified"]
+
+    assert "--yes" in run(cluster, 64, *BACKUPS, "rm", "--volumes", "old")
+    assert "name the backups" in words(cluster, 64, *BACKUPS, "rm", "--volumes", "--yes")
+    assert "neither" in words(cluster, 65, *BACKUPS, "rm", "--volumes", "db", "01typo", "--yes")
+    shown = words(cluster, 0, *BACKUPS, "rm", "--volumes", "old", "--plan")
+    assert first in shown and second in shown and "no good backup of old will be left" in shown
+    run(cluster, 0, *BACKUPS, "rm", "--volumes", "old", "--yes")
+    run(cluster, 0, *BACKUPS, "rm", second, "--yes")
+    assert [(one["id"], one["services"]) for one in listed(cluster)] == [(first, ["db"])]
+    assert list(rows(cluster)) == ["db"] and not checks(cluster)
+
+
+def test_old_copies_are_listed_with_their_sizes_and_removed_by_their_id(cluster: Any) -> None:
+    name = "db_data.restored-0a1b2c3d"
+    cluster.double.orders(backup_volumes=f"old-copy:w1:{name}:8192")
+    assert f"w1:{name} 8192" in words(cluster, 0, *BACKUPS, "ls", "--old-copies")
+    assert "is not an old copy" in words(cluster, 65, *BACKUPS, "rm", "w1:db_data", "--yes")
+    run(cluster, 0, *BACKUPS, "rm", "w1:" + name, "--yes")
+    assert told(cluster, "backup_volumes")["clusterctl_old_copy"] == {"node": "w1", "name": name}
+
+    staging = dict(SHOP_DB, name="staging", running=0, wanted=0, mounts=[name + ":/data"])
+    start_looking(cluster).double.orders(workloads={"services": [staging]})
+    wait_for(lambda: cluster.get("/v1/workloads").ok()["workloads"], "a look at the services")
+    assert "staging mounts" in words(cluster, 65, *BACKUPS, "rm", "w1:" + name, "--yes")
+
+
+def test_a_first_attempt_hears_of_all_that_is_missing(cluster: Any) -> None:
+    said = words(cluster, 64, *POLICY, "--volumes")
+    assert "need a destination" in said and "age-keygen" in said
