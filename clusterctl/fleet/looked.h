@@ -17,6 +17,27 @@
 
 namespace clusterctl::fleet {
 
+// The content of a volume on one member of the scheduler.
+struct DataCopy {
+  std::string member_id = {}, volume = {};
+  std::optional<Time> written = {};
+  int64_t bytes = 0;
+  bool aside = false;  // It was given up and renamed, and a pin can still take it back.
+};
+
+// Where a service has its local data, and what keeps it there (docs/dev/look-contract.md).
+struct WorkloadData {
+  std::string pinned = {};  // "", "file", "request" or "automatic"
+  std::string constraint = {};
+  int64_t max_replicas_per_node = 0;
+  std::vector<std::string> homes = {}, shares = {};  // members, and services
+  bool lost = false;
+  std::optional<DataCopy> in_use = {};  // It has only the size and the time.
+  std::vector<DataCopy> copies = {};    // those that are not in use
+
+  bool is_pinned_by_owner() const { return pinned == "file" || pinned == "request"; }
+};
+
 // A service of the cluster's users, as the scheduler reports it.
 struct Workload {
   std::string name, mode, image;
@@ -31,6 +52,7 @@ struct Workload {
   std::string cause = {};                   // a word for `reason`: "no_image", "given_up" or empty
   std::string stack = {};
   std::vector<std::string> ports = {}, mounts = {}, constraints = {};  // as in a stack file
+  std::optional<WorkloadData> data = {};
 
   bool is_short() const { return running < wanted; }
   bool has_written_mount() const {
@@ -54,7 +76,17 @@ struct PlainContainer {
 
 // A danger to the data of a service, as the scheduler's role has judged and worded it.
 struct DataRisk {
-  enum class Kind { kUnpinned, kSplit, kStrayed, kLost, kLed, kAnonymous };
+  enum class Kind {
+    kUnpinned,
+    kSplit,
+    kStrayed,
+    kLost,
+    kLed,
+    kAnonymous,
+    kDeploy,
+    kUnplaced,
+    kAside
+  };
 
   Kind kind = Kind::kUnpinned;
   std::string service, message, command;

@@ -18,8 +18,9 @@ bool lacks_storage_for(const fleet::DataRisk& alarm, const fleet::Workload& serv
     return task.service == service.name && task.desired == "running" && is_missed(task.member_id);
   });
   // The node with the data may never return, and the owner may have decided to do without it.
-  const bool decided =
-      alarm.kind == fleet::DataRisk::Kind::kLost ? service.running > 0 : is_pinned(service);
+  const bool decided = alarm.kind == fleet::DataRisk::Kind::kStrayed
+                           ? service.data && service.data->is_pinned_by_owner()
+                           : service.running > 0;
   return runs_unseen || (!decided && std::ranges::any_of(alarm.members, is_missed));
 }
 
@@ -37,7 +38,8 @@ bool has_ended(const fleet::DataRisk& alarm, const Facts& facts) {
 }  // namespace
 
 bool is_data_alarm(const fleet::DataRisk& risk) {
-  return risk.kind == fleet::DataRisk::Kind::kStrayed || risk.kind == fleet::DataRisk::Kind::kLost;
+  using enum fleet::DataRisk::Kind;
+  return risk.kind == kStrayed || risk.kind == kLost || risk.kind == kUnplaced;
 }
 
 bool data_is_settled(const Facts& facts) {
@@ -45,13 +47,6 @@ bool data_is_settled(const Facts& facts) {
   return workloads && facts.now - workloads->observed <= fleet::kManagersAge &&
          facts.busy.empty() &&
          facts.last_work < workloads->observed - facts.looked.interval * kLooksAfterWork;
-}
-
-bool is_pinned(const fleet::Workload& service) {
-  return std::ranges::any_of(service.constraints, [](const std::string& one) {
-    return (one.starts_with("node.hostname") || one.starts_with("node.id")) &&
-           one.find("==") != std::string::npos;
-  });
 }
 
 std::vector<fleet::DataRisk> open_data_alarms(const Facts& facts, const Memory& memory) {

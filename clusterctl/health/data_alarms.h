@@ -1,4 +1,4 @@
-// A data alarm says that a service has started without its data, or that its volume is gone.
+// A data alarm says that a service has started without its data, or stays down for lack of it.
 // It lasts until a look has shown its end, and not merely until looks stop reporting it.
 // Pure; any thread.
 #pragma once
@@ -13,8 +13,6 @@ namespace clusterctl::health {
 bool is_data_alarm(const fleet::DataRisk& risk);
 // Returns true if the workloads are current, and no job may have moved data since they were judged.
 bool data_is_settled(const Facts& facts);
-// Returns true if a constraint of the service names its node.
-bool is_pinned(const fleet::Workload& service);
 
 // Returns the alarms of the last look, and those of `memory` whose end nobody has seen.
 std::vector<fleet::DataRisk> open_data_alarms(const Facts& facts, const Memory& memory);

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/strings.h"
+#include "fleet/backup/volumes.h"
 #include "health/data_alarms.h"
 #include "health/down_services.h"
 #include "health/finders.h"
@@ -20,22 +21,23 @@ constexpr size_t kRowsOfOneRisk = 20;
 // The findings name no node, because nothing is wrong with it.
 Finding finding_of_risk(const fleet::DataRisk& risk) {
   static const std::map<RiskKind, std::string_view> kCodes{
-      {RiskKind::kUnpinned, code::kDataNotPinned}, {RiskKind::kAnonymous, code::kDataAnonymous},
-      {RiskKind::kSplit, code::kDataSplit},        {RiskKind::kStrayed, code::kDataLeftBehind},
-      {RiskKind::kLost, code::kVolumeLost},        {RiskKind::kLed, code::kGuardsHit}};
+      {RiskKind::kAnonymous, code::kDataAnonymous},
+      {RiskKind::kUnpinned, code::kDataNotPinned},
+      {RiskKind::kSplit, code::kDataSplit},
+      {RiskKind::kStrayed, code::kDataLeftBehind},
+      {RiskKind::kLost, code::kVolumeLost},
+      {RiskKind::kUnplaced, code::kPinWithoutNode},
+      {RiskKind::kDeploy, code::kDeployAtRisk},
+      {RiskKind::kAside, code::kCopySetAside},
+      {RiskKind::kLed, code::kGuardsHit}};
   return {kCodes.at(risk.kind), nullptr, risk.message, risk.service, risk.service, risk.since};
 }
 
 void add_cure_of_risk(const fleet::DataRisk& risk, Finding& finding) {
   finding.advice = risk.first;
   finding.otherwise = risk.otherwise;
-  if (!risk.command.starts_with("clusterctl workload start-empty")) {
-    finding.command = risk.command;
-    finding.by_hand = !risk.first.empty() && !risk.command.empty();
-  } else if (risk.otherwise.empty()) {
-    // The command gives the data up, so it is never offered as the cure.
-    finding.otherwise = "to start it without that data, run " + risk.command;
-  }
+  finding.command = risk.command;
+  finding.by_hand = !risk.first.empty() && !risk.command.empty();
 }
 
 void put_first(std::string& choices, const std::string& choice) {
@@ -55,11 +57,15 @@ void offer_restore(const Facts& facts, const fleet::DataRisk& alarm, Finding& fi
     // With a command, the volume is there and only new.
     const bool is_gone = answers && finding.command.empty();
     const std::string offer =
-        restore_sentence(facts.fleet, alarm.service, node.name, is_gone ? node.name : "NODE");
+        restore_sentence(facts, alarm.service, node.name, is_gone ? node.name : "NODE");
     put_first(finding.otherwise, offer.empty() && is_gone ? finding.advice : offer);
     if (is_gone) finding.advice = "if its disk still exists, mount it while Docker is stopped";
     if (is_gone || !offer.empty()) return;
   }
+  if (alarm.kind != RiskKind::kUnplaced) return;
+  // Its data may have been on a node that has left, or on none of this cluster.
+  if (const auto backup = fleet::find_volume_backup(facts.fleet, alarm.service, "", ""))
+    put_first(finding.otherwise, restore_sentence(facts, alarm.service, (*backup)->node, "NODE"));
 }
 
 // Counts the rows of each check, and moves a finding into a shared row if there are too many.

@@ -8,6 +8,7 @@
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "fleet/backup/volumes.h"
+#include "fleet/pins.h"
 
 namespace clusterctl::health {
 namespace {
@@ -85,8 +86,7 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
       out.push_back({service.name, member->second.node, service.running > 0 && !foreseen,
                      member->second.dead && !frozen && service.has_written_mount()});
       if (out.back().can_start_empty)
-        out.back().restore =
-            restore_sentence(facts.fleet, service.name, out.back().node->name, "NODE");
+        out.back().restore = restore_sentence(facts, service.name, out.back().node->name, "NODE");
     }
   }
   return out;
@@ -127,13 +127,18 @@ std::string down_sentence(const std::vector<DownService>& down) {
   return join(parts, "; ");
 }
 
-std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& service,
+std::string restore_sentence(const Facts& facts, const std::string& service,
                              const std::string& node, const std::string& to) {
-  const fleet::VolumeBackup* backup = fleet::last_backup_from(fleet, service, node);
+  const fleet::VolumeBackup* backup = fleet::last_backup_from(facts.fleet, service, node);
   if (!backup) return "";
+  const fleet::Workload* seen = fleet::find_workload(facts.looked.workloads.get(), service);
+  const auto copy = seen && seen->data ? seen->data->in_use : std::nullopt;
+  std::string instead = to == node ? "" : " without what was written since";
+  if (copy && copy->written && !seen->data->lost)
+    instead = " in place of data of " + fleet::minute_in_utc(*copy->written);
   // One command restores all services that share the volumes.
-  return fmt::format("to restore the backup of {}, run {}", minute_of(*backup),
-                     restore_command(fleet, backup->services.front(), *backup, to));
+  return fmt::format("to restore the backup of {}{}, run {}", minute_of(*backup), instead,
+                     restore_command(facts.fleet, backup->services.front(), *backup, to));
 }
 
 std::string other_choices(const std::vector<DownService>& down) {

@@ -23,7 +23,7 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
 // Returns "db is down until w1 returns", or "" for no services.
 std::string down_sentence(const std::vector<DownService>& down);
 // Returns the sentence that offers the backup of the service's data from that node, or "".
-std::string restore_sentence(const fleet::Snapshot& fleet, const std::string& service,
+std::string restore_sentence(const Facts& facts, const std::string& service,
                              const std::string& node, const std::string& to);
 // Returns the sentences that say how to restore them or start them without their data, or "".
 std::string other_choices(const std::vector<DownService>& down);

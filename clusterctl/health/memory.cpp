@@ -5,9 +5,11 @@
 namespace clusterctl::fleet {
 
 static void convert(JsonFields& f, DataRisk& alarm) {
-  bool lost = alarm.kind == DataRisk::Kind::kLost;
+  using enum DataRisk::Kind;
+  bool lost = alarm.kind != kStrayed, unplaced = alarm.kind == kUnplaced;
   f.required("lost", lost);
-  if (f.reading()) alarm.kind = lost ? DataRisk::Kind::kLost : DataRisk::Kind::kStrayed;
+  f.unless_empty("unplaced", unplaced);
+  if (f.reading()) alarm.kind = unplaced ? kUnplaced : lost ? kLost : kStrayed;
   f.required("service", alarm.service);
   f.required("message", alarm.message);
   f.required("command", alarm.command);

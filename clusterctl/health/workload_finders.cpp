@@ -5,7 +5,6 @@
 #include <cctype>
 #include <map>
 
-#include "health/data_alarms.h"
 #include "health/finders.h"
 #include "health/lasting_faults.h"
 #include "plan/context.h"
@@ -73,15 +72,14 @@ void add_cure_of_workload(const fleet::Workload& service, Finding& finding) {
   const auto needs_no_quotes = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '-' || c == '_';
   };
-  // Swarm may have given up because of the image. These are the engine's words.
-  if (service.cause == "no_image" || service.reason.find("No such image") != std::string::npos) {
+  if (service.cause == "no_image") {
     finding.advice =
         fmt::format("build and push {} to a registry that the nodes may read, or load it on them",
                     service.image);
     return;
   }
   if (service.cause != "given_up" || !std::ranges::all_of(service.name, needs_no_quotes)) return;
-  if (service.has_written_mount() && !is_pinned(service)) {
+  if (service.has_written_mount() && (!service.data || service.data->pinned.empty())) {
     finding.advice =
         "pin it to its data, which starts it there; a forced update could start it empty on "
         "another node";

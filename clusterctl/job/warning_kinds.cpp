@@ -25,6 +25,8 @@ constexpr std::pair<std::string_view, WarningKind> kWarningKinds[] = {
     {"runs_tasks", WarningKind::kNote},
     {"out_of_time", WarningKind::kNote},
     {"rebalanced", WarningKind::kNote},
+    {"pinned", WarningKind::kNote},
+    {"will_pin", WarningKind::kNote},
     {"data_moved", WarningKind::kNote},
     {"restored", WarningKind::kNote},
     {"data_loss", WarningKind::kNote},

@@ -1,6 +1,7 @@
 #include "look/answer.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include "ansible/events.h"
 #include "base/strings.h"
@@ -77,11 +78,41 @@ std::vector<std::string> settings_of(const Json& object, const char* key) {
   return out;
 }
 
+fleet::DataCopy decode_copy(const Json& given) {
+  fleet::DataCopy out{line_of(given, "node"), line_of(given, "volume"), std::nullopt,
+                      std::min(count_of(given, "bytes"), kLargestFigure),
+                      get_bool(given, "aside").value_or(false)};
+  if (const auto written = parse_time(line_of(given, "written"))) out.written = *written;
+  return out;
+}
+
+std::optional<fleet::WorkloadData> decode_data(const Json& service) {
+  const auto given = service.find("data");
+  if (given == service.end() || !given->is_object()) return std::nullopt;
+  fleet::WorkloadData out{line_of(*given, "pinned"),
+                          line_of(*given, "constraint"),
+                          count_of(*given, "max_replicas_per_node"),
+                          members_of(*given, "homes"),
+                          settings_of(*given, "shares"),
+                          get_bool(*given, "lost").value_or(false)};
+  // It goes into the owner's stack file, where any other character could add a setting.
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("._-= ").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  if (!std::ranges::all_of(out.constraint, is_plain)) out.constraint.clear();
+  if (given->contains("bytes")) out.in_use = decode_copy(*given);
+  for (const Json* one : objects_of(*given, "copies", kMaxMembers))
+    out.copies.push_back(decode_copy(*one));
+  return out;
+}
+
 std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   using enum fleet::DataRisk::Kind;
   static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{
-      {"unpinned", kUnpinned}, {"split", kSplit}, {"strayed", kStrayed},
-      {"lost", kLost},         {"led", kLed},     {"anonymous", kAnonymous}};
+      {"anonymous", kAnonymous}, {"unpinned", kUnpinned}, {"split", kSplit},
+      {"strayed", kStrayed},     {"lost", kLost},         {"deploy", kDeploy},
+      {"unplaced", kUnplaced},   {"aside", kAside},       {"led", kLed}};
   std::vector<fleet::DataRisk> out;
   for (const Json* one : objects_of(given, "risks", kMaxRisks)) {
     const auto kind = kRiskKinds.find(line_of(*one, "kind"));
@@ -125,8 +156,8 @@ fleet::Workloads decode_workloads(const Json& given, Time asked) {
          get_bool(*one, "failing", true).value_or(true), line_of(*one, "heaped_on"),
          get_bool(*one, "balanced").value_or(false), get_bool(*one, "published").value_or(false),
          members_of(*one, "waits_for"), line_of(*one, "cause"), line_of(*one, "stack"),
-         settings_of(*one, "ports"), settings_of(*one, "mounts"),
-         settings_of(*one, "constraints")});
+         settings_of(*one, "ports"), settings_of(*one, "mounts"), settings_of(*one, "constraints"),
+         decode_data(*one)});
   }
   for (const Json* one : objects_of(given, "tasks", kMaxTasks)) {
     out.tasks.push_back({line_of(*one, "id"), line_of(*one, "service"), count_of(*one, "slot"),

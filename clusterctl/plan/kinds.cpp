@@ -418,7 +418,7 @@ constexpr std::array kTable{
          .moves_one_service = true},
     Kind{.name = "workload-pin",
          .make = plan_workload_pin,
-         .takes = {&R::workloads, &R::to, &R::name_volumes},
+         .takes = {&R::workloads, &R::all, &R::to, &R::name_volumes},
          .targets = Targets::kManagers,
          .in_maintenance = true,
          .skips_queue = true,

@@ -101,6 +101,12 @@ STARTED_EMPTY = {
 }
 
 
+def with_data(name, **data):
+    """Returns a running service with a volume on w1. Its name begins with that of its stack."""
+    data = {"pinned": "", "constraint": f"node.labels.clusterctl.pin.{name} == true", "homes": ["w1"], **data}
+    return dict(SHOP_DB, name=name, stack=name.partition("_")[0], mounts=[name + ":/data"], data=data)
+
+
 def turn_looks_on(daemon, **settings):
     """Takes effect at the next start."""
     daemon.config["looks"] = dict(

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from harness import BINARY, Daemon
-from looking import WORKLOADS, turn_looks_on, wait_for_checks
+from looking import DB, WEB, WORKLOADS, turn_looks_on, wait_for_checks
 
 GOLDEN = pathlib.Path(__file__).parent / "golden"
 HOW = ("\nA new command: give it an entry in tests/api/golden/cases.yml. Then, or when the change is meant:\n"
@@ -148,7 +148,7 @@ def recorder():
         daemon.commission("m1", "m2", "m3", "w1")
         daemon.double.orders(site="fail-host:w2:docker:no space left on device")
         daemon.commission("w2", state="failed")
-        daemon.double.orders(workloads=WORKLOADS)
+        daemon.double.orders(workloads=dict(WORKLOADS, services=[WEB, dict(DB, mounts=["db:/data"])]))
         wait_for_checks(daemon, "ReplicasMissing", "Failed")
         assert daemon.cli("context", "set", "lab", "--server", "unix:/run/lab.sock", "--server", "http://lab.example.com:9007").returncode == 0
         yield Recorder(daemon, max(event["seq"] for event in daemon.get("/v1/events").ok()["events"] if event["type"] == "job.queued"))

@@ -5,7 +5,7 @@ them up.
 import pytest
 
 from callers import holder
-from looking import WORKLOADS, start_looking
+from looking import WEB, start_looking, with_data
 from test_maintenance import conditions
 from working import do, outcomes, pause_in, plan_of, resume, said, stages_run, told, wait_for_event, warnings_of
 
@@ -104,14 +104,13 @@ def test_a_pin_takes_turns_with_a_move(workers):
 
 def test_both_say_that_no_copy_is_deleted_and_refuse_bad_requests(cluster):
     cluster.add("n1")
-    cluster.double.orders(workloads=WORKLOADS)
+    cluster.double.orders(workloads={"services": [WEB, with_data("db", lost=True)]})
     start_looking(cluster)
     last = cluster.job("last")["id"]
     for kind in KINDS:
         assert "No copy of its data is deleted" in " ".join(plan_of(cluster, kind, **DB)["notes"])
         for change, status, code in (
             ({"workloads": []}, 400, "bad_workload"),
-            ({"workloads": ["db", "web"]}, 400, "pin_form"),
             ({"nodes": ["w1"]}, 400, "pin_form"),
             ({"from": "w1"}, 400, "not_for_kind"),
             ({"to": "n1"}, 409, "transition"),
@@ -121,6 +120,7 @@ def test_both_say_that_no_copy_is_deleted_and_refuse_bad_requests(cluster):
             cluster.send("POST", "/v1/jobs", {"kind": kind, **DB, **change}).problem(status, code)
         cluster.send("POST", "/v1/jobs", {"kind": kind}).problem(400, "pin_form")
         assert "needs a confirmation" in cluster.cli(*kind.split("-", 1), "db").stderr
+    cluster.send("POST", "/v1/jobs", {"kind": KINDS[1], "workloads": ["db", "web"]}).problem(400, "pin_form")
     assert cluster.job("last")["id"] == last
 
 

@@ -854,19 +854,18 @@ TABLE = [
     ),
     Elsewhere(
         "GuardsOff",
-        "the cluster was upgraded or adopted",
+        "the operator has turned them off",
         "api/test_data_alarms.py::test_the_offered_command_turns_guards_on_and_ends_the_offer",
-    ),
-    Untested(
-        "GuardsHit",
-        "a deploy has tried other nodes first",
-        "it is only a note, and its command is that of DataNotPinned",
     ),
     Elsewhere(
         "DataAnonymous",
         "a task has written to its image's VOLUME",
         "lab/test_kept_data.py::test_an_anonymous_volume_refuses_jobs_until_it_has_a_name",
     ),
+    Untested("GuardsHit", "a deploy has tried other nodes first", "the owner changes the stack file"),
+    Untested("DeployAtRisk", "a start-first service has no pin", "the owner changes the stack file"),
+    Untested("PinWithoutNode", "its data is only in a backup", "its second choice is the restore of VolumeLost"),
+    Untested("CopySetAside", "a node has returned after an empty start", "it is only a note"),
     Untested("DataSplit", "the service has run on another node", "its command is that of DataLeftBehind"),
     Elsewhere(
         "DataNotPinned",

@@ -129,10 +129,9 @@ def pin(playbook: Any) -> None:
     playbook.events.play("Pin a service", playbook.targets)
     first = playbook.begin(playbook.targets, ignore_unreachable=True)[:1]
     playbook.service_task(first, "swarm", "pin", lambda host: True)
-    notice = {
-        "code": "pinned",
-        "message": f"{playbook.given.vars['clusterctl_workloads'][0]} is pinned",
-        "hint": "add the constraint to its stack file",
-    }
+    notices = [
+        {"code": "pinned", "message": f"{name} is pinned", "hint": "add the constraint to its stack file"}
+        for name in playbook.given.vars["clusterctl_workloads"]
+    ]
     for host in playbook.alive(first):
-        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [notice]})
+        playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": notices})

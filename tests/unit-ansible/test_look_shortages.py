@@ -59,6 +59,7 @@ def test_a_service_that_swarm_has_given_up_lists_its_last_task():
 
 
 def test_a_missing_image_is_a_cause():
+    assert seen(("shutdown", "rejected", "No such image: app:2", "id-w1"))["cause"] == "no_image", "swarm has given up"
     assert (
         seen(("shutdown", "rejected", "No such image: own:1", "id-w1"), ("ready", "preparing", "", "id-m1"))["cause"]
         == "no_image"
@@ -73,9 +74,11 @@ def test_a_service_waits_only_for_a_closed_node_that_it_needs():
     assert "waits_for" not in seen(NO_NODE, node=paused_by_a_drain(), constraints=pin)
 
 
-@pytest.mark.parametrize("asker, healthy", [("", True), ("w1", False)], ids=["job", "look"])
-def test_the_pause_of_a_drain_is_a_fault_only_outside_jobs(plugin, asker, healthy):
-    witness = {"members": [member(swarm_node("m1", Leader=True)), member(paused_by_a_drain())]}
+@pytest.mark.parametrize("reason, asker, healthy", [("data", "", True), ("data", "w1", False), ("guards", "w1", True)])
+def test_only_the_pause_of_a_drain_is_a_fault_and_only_outside_jobs(plugin, reason, asker, healthy):
+    paused = paused_by_a_drain()
+    paused["Spec"]["Labels"] = {"clusterctl.paused-for-" + reason: "true"}
+    witness = {"members": [member(swarm_node("m1", Leader=True)), member(paused)]}
     known = {
         "w1": {
             "swarm_seen": {"state": "active", "node_id": "id-w1"},

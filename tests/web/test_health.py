@@ -7,7 +7,7 @@ from selenium.webdriver.common.keys import Keys
 
 from browser import START
 from harness import wait_for
-from looking import DATA, DB, NO_PLACE, PIN, STARTED_EMPTY, WEB, WORKLOADS, task
+from looking import DATA, DB, NO_PLACE, PIN, STARTED_EMPTY, WEB, WORKLOADS, task, with_data
 from test_connection import new_token
 from test_views import MARKUP
 
@@ -175,6 +175,24 @@ def test_the_page_says_what_a_reboot_would_do_and_how_to_pin_a_service(page, wat
     page.lists(".outlook td:last-child", ["its other replicas serve"])
     page.go("/nodes/w1")
     page.lists(".containers tbody tr > *", ["vpn", "starts again"])
+
+
+def test_the_page_shows_pins_and_copies_and_pins_a_stack_or_all(page, watched):
+    copy = {"node": "m2", "volume": MARKUP, "written": "2026-01-02T08:44:00Z", "bytes": 8192, "aside": True}
+    services = [with_data("shop_db", copies=[copy]), with_data("shop_files", pinned="automatic")]
+    watched.double.orders(workloads={"services": services})
+    page.open(watched, "/workloads").shows("pinned by clusterctl", ".workloads")
+    page.click("Pins for the stack file")
+    page.shows("constraints: [node.labels.clusterctl.pin.shop_db == true]", ".pins code")
+    for link, command in (("Pin stack…", "pin shop"), ("Pin all…", "pin --all")):
+        page.click(link)
+        page.find(START)
+        page.shows("clusterctl workload " + command, "dialog")
+        page.shows("Each then runs only on the node that has its data", "dialog")
+        page.go("/workloads")
+    page.go("/workloads/shop_db")
+    page.shows("not pinned", "dl")
+    page.shows(MARKUP + " on m2 · set aside", "dl")
 
 
 def test_workloads_that_nobody_reports_are_said_to_be_missing(page, cluster):

@@ -10,7 +10,7 @@ from selenium.webdriver.common.keys import Keys
 import joining
 from browser import START
 from harness import wait_for
-from looking import WORKLOADS
+from looking import DB, WEB, WORKLOADS
 from volume_backups import leave_backup_of_db, stores
 
 
@@ -358,7 +358,7 @@ def test_the_page_turns_backups_of_volumes_on_and_restores_one(page, cluster):
 
 
 def test_the_page_of_a_service_pins_it_and_starts_it_empty_only_if_it_lacks_a_task(page, watched):
-    watched.double.orders(workloads=WORKLOADS)
+    watched.double.orders(workloads=dict(WORKLOADS, services=[WEB, dict(DB, mounts=["db:/data"])]))
     wait_for(lambda: watched.get("/v1/workloads").ok()["workloads"], "the workloads")
     page.open(watched, "/workloads/web").lists(".acts .act", ["Move…", "Pin…"])
     for label, title in (("Pin…", "pin db to its data"), ("Start empty…", "start db empty")):

@@ -54,6 +54,7 @@ type TimelineStage = ItemOf<Timeline["stages"]>;
 type Workload = Schemas["Workload"];
 type WorkloadList = BodyOf<Operations["listWorkloads"]>;
 type WorkloadReport = Omit<WorkloadList, "workloads">;
+type PinFiles = BodyOf<Operations["listPins"]>;
 type WorkloadTask = Schemas["WorkloadTask"];
 
 /** Jobs in lists have only the fields that daemon/views.js asks for. */

@@ -45,6 +45,7 @@ interface ViewData {
   history?: HistoryEntry[];
   load?: NodeLoad[];
   workloads?: WorkloadList;
+  pins?: PinFiles;
   tasks?: TaskList;
   backups?: Backup[];
   policy?: BackupPolicy;

@@ -2,17 +2,20 @@
 
 #include "controller/health/health.h"
 
+#include <algorithm>
 #include <set>
 
 #include "api/fields.h"
 #include "api/node_search.h"
 #include "api/resources.h"
+#include "base/strings.h"
 #include "controller/health/dismissals.h"
 #include "controller/health/look_requests.h"
 #include "controller/state/permission.h"
 #include "controller/views/health_view.h"
 #include "controller/views/load_view.h"
 #include "controller/views/workloads_view.h"
+#include "fleet/input_checks.h"
 #include "http/body.h"
 #include "http/paging.h"
 
@@ -89,6 +92,20 @@ Result<Response> list_tasks(const Controller& c, const Request& request) {
   return paged_answer(request, std::move(*tasks), "tasks", false, "id");
 }
 
+Result<Response> list_pins(const Controller& c, const Request& request) {
+  const auto names = split(request.query_string("workloads"), ',', true);
+  if (const auto bad = std::ranges::find_if_not(names, fleet::is_workload_name);
+      bad != names.end()) {
+    return fail(Code::kInvalid, "bad_workload",
+                fleet::shown(*bad) + " is not the name of a service or a stack");
+  }
+  const std::string version = request.query_string("version", "3.8");
+  const auto pins = controller::pins_view(*c.looks().looked(), c.core().clock().now(), names,
+                                          version == "none" ? "" : version);
+  if (!pins) return fail(pins.error());
+  return Response::json(*pins);
+}
+
 Result<Response> list_load(const Controller& c, const Request& request) {
   const auto fleet = c.core().fleet();
   const auto named = nodes_of_filter(request, *fleet);
@@ -132,6 +149,8 @@ void add_health_routes(Router& router, Controller& c) {
   router.get(
       "/v1/workloads/tasks", Right::kRead, [&c](const Request& r) { return list_tasks(c, r); },
       http::paged({"node", "service"}));
+  router.get("/v1/workloads/pins", Right::kRead, [&c](const Request& r) { return list_pins(c, r); },
+             {"workloads", "version"});
   router.get(
       "/v1/load", Right::kRead, [&c](const Request& r) { return list_load(c, r); },
       http::paged({"node"}));

@@ -51,6 +51,8 @@ class WorkloadLs final : public Command {
         "Shows what the daemon's last look at a manager has found, and warns if that is old.\n"
         "Below the table, the scheduler says why a service lacks replicas. -o wide shows that\n"
         "as a column, and adds the digests of the images.\n\n"
+        "In a terminal, PIN says what keeps a service with its data: its own definition (file),\n"
+        "workload pin (request), clusterctl (automatic), or none.\n\n"
         "In a terminal, a second table says what a reboot of each node in turn would do to each\n"
         "service and plain container, the worst first. --reboot prints it alone, also into a file.";
   }
@@ -104,7 +106,7 @@ class WorkloadPs final : public Command {
         "Lists the tasks that have not ended, and the last failed one of each replica that is\n"
         "missing. Below the table, the scheduler says why a task does not run. -o wide shows\n"
         "that as a column, and adds the ids that -q prints.\n\n"
-        "In a terminal, the stack, ports, mounts and constraints of SERVICE follow.\n\n"
+        "In a terminal, the stack, ports, mounts, constraints and pin of SERVICE follow.\n\n"
         "Example:\n"
         "  clusterctl workload ps web --node worker7";
   }

@@ -1,67 +1,128 @@
 // The commands `workload pin` and `workload start-empty`, which say where a service belongs.
 #include <fmt/format.h>
 
+#include "base/files.h"
+#include "base/name_lists.h"
+#include "base/strings.h"
+#include "base/text_file.h"
 #include "cli/commands/job/command.h"
 #include "cli/commands/job/factories.h"
+#include "cli/session.h"
+#include "cli/text.h"
 
 namespace clusterctl::cli {
 namespace {
 
-class PlacingCommand : public JobCommand {
- protected:
-  PlacingCommand(const JobKind& kind, std::string line, std::string help_of_node)
-      : JobCommand(kind, std::move(line)), help_of_node_(std::move(help_of_node)) {}
-  const std::string& service() const { return service_; }
+// Returns "none" if it has none. Stack files often have merge keys, which our YAML reader refuses.
+Result<std::string> version_of_stack_file(const std::string& path) {
+  constexpr std::string_view kKey = "version:";
+  const auto bytes = read_file(path);
+  const auto file = bytes ? decode_text(*bytes, path) : fail(bytes.error());
+  if (!file) return fail(file.error());
+  for (const std::string& line : split(file->text, '\n', true)) {
+    if (!line.starts_with(kKey)) continue;
+    std::string value = line.substr(kKey.size(), line.find('#') - kKey.size());
+    std::erase_if(value, [](char c) { return c == '"' || c == '\'' || c == ' ' || c == '\t'; });
+    if (!value.empty()) return value;
+  }
+  return "none";
+}
+
+class WorkloadPin final : public JobCommand {
+ public:
+  explicit WorkloadPin(const JobKind& kind)
+      : JobCommand(kind, "Pin services to the nodes that have their data") {
+    details = job_help(
+        "A pin is a constraint on a node label that clusterctl keeps where the data is. The\n"
+        "service then runs only there, and is down whenever that node is away. --to is also the\n"
+        "way back after a service has started empty. No copy is deleted: another one is kept\n"
+        "under a new name. Asks for confirmation unless you pass --yes.\n\n"
+        "docker stack deploy drops a pin that its files lack. --override prints a second file\n"
+        "with the pins of one stack, which stays valid after a move or a restore.\n\n"
+        "Examples:\n"
+        "  clusterctl workload pin shop --override -c stack.yml > pins.yml\n"
+        "  docker stack deploy -c stack.yml -c pins.yml shop\n"
+        "  clusterctl workload pin shop_db --to worker3");
+  }
+
+  Result<int> run(Session& session) override {
+    if (names_.empty() != selects_all())
+      return usage("name services or stacks, or pass --all", "clusterctl workload ls lists them");
+    if (!overrides_ && !stack_file_.empty())
+      return usage("--compose-file belongs to --override", "add --override, or leave it out");
+    return overrides_ ? print_override(session) : JobCommand::run(session);
+  }
 
  private:
   void options(Options& o) override {
-    o.argument("SERVICE", service_, "the name of the swarm's service");
-    value(o, "to", "--to", "NODE", help_of_node_);
-    own_options(o);
+    o.arguments("NAMES", names_, "services or stacks of the swarm");
+    all(o, "pin every service that has local data");
+    value(o, "to", "--to", "NODE",
+          "the node whose copy counts, even if it is down; default: the one with the data");
+    flag(o, "name_volumes", "--name-volumes",
+         "first give its anonymous volumes names, with their files; it restarts the service");
+    o.flag("--override", overrides_,
+           "change nothing; print the pins as a second file for docker stack deploy");
+    o.value("-c,--compose-file", "FILE", stack_file_,
+            "your stack file, whose version that file must have too; default: version 3.8");
     limits(o);
     reason(o);
     run_modes(o);
   }
-  virtual void own_options(Options&) {}
   bool asks() const override { return true; }
   Status complete(Json& body) const override {
-    body["workloads"] = Json::array({service_});
+    if (!names_.empty()) body["workloads"] = names_;
     return {};
   }
-
-  std::string service_, help_of_node_;
-};
-
-class WorkloadPin final : public PlacingCommand {
- public:
-  explicit WorkloadPin(const JobKind& kind)
-      : PlacingCommand(
-            kind, "Pin a service to the node that has its data",
-            "the node whose copy counts, even if it is down; default: the one with the data") {
-    details = job_help(
-        "Adds a lasting constraint, which restarts the service. It then runs only on that node,\n"
-        "and is down whenever the node is away. This is also the way back after a service has\n"
-        "started empty. No copy is deleted: another one is kept under a new name.\n"
-        "Asks for confirmation unless you pass --yes.\n\n"
-        "Example:\n"
-        "  clusterctl workload pin shop_db --to worker3");
-  }
-
- private:
-  void own_options(Options& o) override {
-    flag(o, "name_volumes", "--name-volumes",
-         "first give its anonymous volumes names, with their files; it restarts the service");
-  }
   std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Pin {} to {}?", service(), given("to") ? given_value("to") : "its data");
+    const char* data = names_.size() == 1 ? "its data" : "their data";
+    return fmt::format("Pin {} to {}?", names_.empty() ? "these services" : brief_names(names_),
+                       given("to") ? given_value("to") : data);
   }
+
+  Result<int> print_override(Session& session) const {
+    if (given("to") || has_flag("name_volumes"))
+      return usage("--override changes nothing", "run --to or --name-volumes without it");
+    Query query;
+    if (!names_.empty()) query.emplace_back("workloads", join(names_, ","));
+    if (!stack_file_.empty()) {
+      const auto version = version_of_stack_file(stack_file_);
+      if (!version) return fail(version.error());
+      query.emplace_back("version", *version);
+    }
+    const auto answer = session.get("/v1/workloads/pins", query);
+    if (!answer) return fail(answer.error());
+    if (session.structured()) {
+      session.data(*answer);
+      return kExitOk;
+    }
+    std::vector<std::string> stacks;
+    for (const Json& file : field(*answer, "files")) stacks.push_back(text(file, "stack"));
+    if (stacks.empty()) {
+      return usage("none of these services is part of a stack and needs a pin",
+                   "without a stack, leave out --override: docker service update keeps the pin");
+    }
+    if (stacks.size() > 1) {
+      return usage("these services belong to several stacks: " + brief_names(stacks),
+                   "each stack needs its own file, so name one");
+    }
+    const std::string file = get_string(field(*answer, "files")[0], "text").value_or("");
+    for (const std::string& line : split(file, '\n', true))
+      session.terminal.out(clean(line) + "\n");
+    if (const std::string note = text(*answer, "note"); !note.empty())
+      session.note("warning: " + note);
+    return kExitOk;
+  }
+
+  std::vector<std::string> names_;
+  std::string stack_file_;
+  bool overrides_ = false;
 };
 
-class WorkloadStartEmpty final : public PlacingCommand {
+class WorkloadStartEmpty final : public JobCommand {
  public:
   explicit WorkloadStartEmpty(const JobKind& kind)
-      : PlacingCommand(kind, "Start a service without the data that it waits for",
-                       "start it on this node and pin it there; default: swarm chooses") {
+      : JobCommand(kind, "Start a service without the data that it waits for") {
     details = job_help(
         "Starts the service on an empty volume, if its node is away or its volume is gone.\n"
         "No copy is deleted: if the old one comes back, clusterctl workload pin returns to it.\n"
@@ -71,10 +132,25 @@ class WorkloadStartEmpty final : public PlacingCommand {
   }
 
  private:
+  void options(Options& o) override {
+    o.argument("SERVICE", service_, "the name of the swarm's service");
+    value(o, "to", "--to", "NODE",
+          "start it on this node and pin it there; default: swarm chooses");
+    limits(o);
+    reason(o);
+    run_modes(o);
+  }
+  bool asks() const override { return true; }
+  Status complete(Json& body) const override {
+    body["workloads"] = Json::array({service_});
+    return {};
+  }
   std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Start {} without its data{}?", service(),
+    return fmt::format("Start {} without its data{}?", service_,
                        given("to") ? " on " + given_value("to") : "");
   }
+
+  std::string service_;
 };
 
 }  // namespace

@@ -77,7 +77,11 @@ class AdoptionText {
     add_by_nodes("Host keys that will be pinned:",
                  [](const Json& m) { return split(text(m, "new_fingerprint"), ' ', true); });
     add_cluster();
-    add_remarks("Warnings:", field(adoption_, "warnings"));
+    Json warnings = Json::array(), pins = Json::array();
+    for (const Json& one : field(adoption_, "warnings"))
+      (text(one, "code") == "will_pin" ? pins : warnings).push_back(one);
+    add_remarks("Pins that clusterctl will set:", pins);
+    add_remarks("Warnings:", warnings);
     add_remarks("Later work, if you want it:", field(adoption_, "later"));
     add_needs();
     add_left_out();

@@ -20,6 +20,10 @@ constexpr std::array<std::string_view, 12> kGraveWarnings{
     "wiped",      "data_loss", "data_unknown", "more_losses", "leaves_data", "cannot_move",
     "data_stays", "autolock",  "stays_down",   "no_place",    "not_drained", "no_majority"};
 
+// These tell what a job has done well.
+constexpr std::array<std::string_view, 5> kGoodResults{"pinned", "will_pin", "data_moved",
+                                                       "restored", "rebalanced"};
+
 size_t gravity_rank(const RemarkGroup& group) {
   return static_cast<size_t>(std::ranges::find(kGraveWarnings, group.first.code) -
                              kGraveWarnings.begin());
@@ -96,7 +100,8 @@ void add_warnings(FittedText& out, const Json& warnings, bool asks) {
   for (RemarkGroup& group : groups) {
     if (!hints.insert(group.first.hint).second) group.first.hint.clear();
     const auto entry = [&](const Brevity& brevity) {
-      return remark_lines("warning: ", group, out.viewport(), brevity);
+      const bool is_good = std::ranges::count(kGoodResults, group.first.code) > 0;
+      return remark_lines(is_good ? "note: " : "warning: ", group, out.viewport(), brevity);
     };
     const bool grave = gravity_rank(group) < kGraveWarnings.size();
     const bool first_of_its_kind = codes.insert(group.first.code).second;

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <tuple>
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
 #include "cli/cells.h"
+#include "cli/views/pin_view.h"
 #include "cli/wrap.h"
 
 namespace clusterctl::cli {
@@ -48,6 +50,9 @@ std::string task_name(const Json& task) {
 Table workload_table(const Json& workloads, bool wide, bool in_terminal) {
   Lines headers{"NAME", "MODE", "RUNNING", "IMAGE"};
   if (in_terminal) headers.insert(headers.end(), {"NODES", "PORTS"});
+  const auto has_data = [](const Json& one) { return one.contains("data"); };
+  const bool shows_pins = in_terminal && std::any_of(workloads.begin(), workloads.end(), has_data);
+  if (shows_pins) headers.emplace_back("PIN");
   if (wide) headers.emplace_back("REASON");
   Table table(headers, {.give_way = {"MODE", "PORTS"}, .free_text = "IMAGE", .sorted_by = "NAME"});
   for (const Json& one : workloads) {
@@ -62,6 +67,7 @@ Table workload_table(const Json& workloads, bool wide, bool in_terminal) {
       cells.emplace_back(join(name_ranges(get_strings(one, "nodes").value_or(Lines())), ", "));
       cells.emplace_back(listed_setting(one, "ports"));
     }
+    if (shows_pins) cells.emplace_back(pin_cell(one));
     cells.emplace_back(text(one, "reason"));
     table.add_cells(std::move(cells));
   }
@@ -118,6 +124,8 @@ std::string workload_settings(const Json& workload, int width) {
   add("Ports:        ", listed_setting(workload, "ports"));
   add("Mounts:       ", listed_setting(workload, "mounts"));
   add("Constraints:  ", listed_setting(workload, "constraints"));
+  add("Pin:          ", pin_sentence(workload));
+  add("Other copies: ", unused_copies(workload));
   return lines_text(out);
 }
 

@@ -14,14 +14,14 @@ bool lacks_replicas(const Json& workload);
 std::string task_name(const Json& task);
 
 // The scheduler's reasons are long, so only wide tables have a column for them.
-// Only a terminal gets the columns for nodes and ports, because scripts count the others.
+// Only a terminal gets the columns for nodes, ports and pins, because scripts count the others.
 Table workload_table(const Json& workloads, bool wide, bool in_terminal);
 Table task_table(const Json& tasks, bool wide, Time now);
 // These return the reasons as sentences, wrapped at `width` unless it is 0.
 std::string workload_reasons(const Json& workloads, int width);
 std::string task_reasons(const Json& tasks, int width);
 
-// Lists the stack, ports, mounts and constraints that a service has.
+// Lists the stack, ports, mounts, constraints, pin and copies that a service has.
 std::string workload_settings(const Json& workload, int width);
 
 // Names the containers of no service in an answer of /v1/workloads/tasks, or returns "".

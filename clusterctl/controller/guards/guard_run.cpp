@@ -10,6 +10,7 @@
 #include "controller/jobs/guard_rules.h"
 #include "controller/jobs/side_runs.h"
 #include "fleet/identity/recognize.h"
+#include "fleet/pins.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
 
@@ -53,6 +54,7 @@ job::StageStatus guard_stage(const State& state, const catalog::Catalog& catalog
   plan::RunVars vars = context.run_vars(managers, hosts.peer, context.manager_vars(managers));
   vars.own["clusterctl_guards"] = order.mode;
   vars.own["clusterctl_leave_data"] = data_left_by_jobs(state);
+  vars.own["clusterctl_backed_up"] = fleet::services_with_backups(*state.fleet);
   vars.own["clusterctl_guards_survey"] = order.surveys;
   vars.own["clusterctl_guards_lead"] = order.leads;
   job::StageStatus out;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/strings.h"
 #include "job/hooks/early_activation.h"
 #include "plan/kinds.h"
 #include "plan/rules/shut_down.h"
@@ -16,6 +17,15 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kGuardTick{500}, kLongestAwait{250};
 constexpr std::chrono::seconds kPatienceOfRepair{10};
+
+bool may_have_data(const fleet::Node& node, const fleet::Looked& looked) {
+  if (!looked.workloads) return true;
+  return std::ranges::any_of(looked.workloads->services, [&](const fleet::Workload& service) {
+    return service.data && std::ranges::any_of(node.status.services, [&](const auto& entry) {
+             return contains(service.data->homes, entry.second.member_id);
+           });
+  });
+}
 
 }  // namespace
 
@@ -154,7 +164,24 @@ void GuardKeeper::follow(const State& state) {
   const bool released = std::erase_if(holders_, has_ended) > 0;
   const bool outdated = std::erase_if(changers_, has_ended) > 0 && on;
   if (switched || released || outdated) pacing_.request(SteadyClock::now());
+  follow_returns(*state.fleet);
   pacing_.take_look(looks_.looked()->workloads.get(), core_.clock().now());
+}
+
+// A node with data returns paused, so its services stay down until a run has checked its volumes.
+void GuardKeeper::follow_returns(const fleet::Snapshot& fleet) {
+  const auto looked = looks_.looked();
+  std::set<std::string> away;
+  for (const auto& [id, node] : fleet.nodes) {
+    if (!node.status.applied) continue;
+    if (node.status.presence == fleet::Presence::kDisappeared) {
+      away.insert(id);
+    } else if (away_.contains(id)) {
+      pacing_.forget_tries();
+      if (may_have_data(node, *looked)) pacing_.request(SteadyClock::now());
+    }
+  }
+  away_ = std::move(away);
 }
 
 // Returns the run that starts now, if any, and its hosts.

@@ -51,6 +51,7 @@ class GuardKeeper final : public GuardGate {
   GuardLimit present_limit(const State& state, const std::string& except) const REQUIRES(mutex_);
   void loop(const std::stop_token& stop) EXCLUDES(mutex_);
   void follow(const State& state) REQUIRES(mutex_);
+  void follow_returns(const fleet::Snapshot& fleet) REQUIRES(mutex_);
   std::optional<GuardOrder> take_order(const State& state, GuardHosts& hosts) REQUIRES(mutex_);
   void answer_jobs(Turn::Phase phase, const Result<Json>& report) REQUIRES(mutex_);
   void run(const State& state, const GuardHosts& hosts, const GuardOrder& order,
@@ -66,6 +67,7 @@ class GuardKeeper final : public GuardGate {
   std::map<std::string, Turn> turns_ GUARDED_BY(mutex_);  // by job id
   std::set<std::string> holders_ GUARDED_BY(mutex_);      // unfinished jobs that need the guards
   std::set<std::string> changers_ GUARDED_BY(mutex_);     // those that may outdate them
+  std::set<std::string> away_ GUARDED_BY(mutex_);         // the nodes that do not answer
   std::optional<GuardOrder> running_ GUARDED_BY(mutex_);
   bool setting_ GUARDED_BY(mutex_) = false;
   bool held_ GUARDED_BY(mutex_) = false;

@@ -23,8 +23,10 @@ class GuardPacing {
   void take_look(const fleet::Workloads* workloads, Time now);
   // Returns what the manager says, or null if no fresh look has asked it since `since`.
   const fleet::GuardWork* seen(Time since = {}) const;
-  // Asks for a run, because a job has ended or the setting has changed.
+  // Asks for a run, because a job has ended, a node is back or the setting has changed.
   void request(look::Steady now);
+  // Ends the pauses between the repetitions of the same work, because it may succeed now.
+  void forget_tries() { tries_.clear(); }
   Due due(look::Steady now) const;
 
   void begin_run(bool surveys, look::Steady now);

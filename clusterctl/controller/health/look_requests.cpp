@@ -90,7 +90,9 @@ bool needs_busy_managers(const State& state, const catalog::Catalog& catalog,
     return plan::serves(entry.second) && !work.busy.contains(entry.first) &&
            plan::role_of(catalog, entry.second) == fleet::Role::kManager;
   };
-  const bool guards = looked.workloads->guards && guards_mode(state) != "off";
+  // Pins follow their data also while guards are off.
+  const auto& work_for_guards = looked.workloads->guards;
+  const bool guards = work_for_guards && (work_for_guards->needed || guards_mode(state) != "off");
   return (guards || !looked.workloads->risks.empty() ||
           std::ranges::any_of(looked.workloads->reboot, may_wait)) &&
          std::ranges::none_of(state.fleet->nodes, is_free_manager);

@@ -10,6 +10,7 @@
 #include "controller/health/under_work.h"
 #include "controller/jobs/guard_rules.h"
 #include "controller/nodes/node_records.h"
+#include "fleet/pins.h"
 #include "look/merge.h"
 #include "look/shortages.h"
 #include "plan/context.h"
@@ -171,6 +172,7 @@ look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& no
   if (request.contains("workloads")) {
     request["guards"] = guards_mode(*state);
     request["leave_data"] = data_left_by_jobs(*state);
+    request["backed_up"] = fleet::services_with_backups(fleet);
   }
   const auto peers = busy ? std::vector<look::OverlayPeer>()
                           : ask_for_overlay(*state, core_.catalog(), *looked(), id, request);

@@ -10,6 +10,8 @@
 #include "controller/jobs/move_source.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
+#include "fleet/pins.h"
+#include "plan/maintenance/pin_outlook.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -97,6 +99,36 @@ class WorkloadHooks : public RequestHooks {
   }
 };
 
+class PinHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Result<plan::Request> settle(const State&, const plan::Request& request) override {
+    auto services = fleet::services_to_pin(looked().workloads.get(), request.workloads);
+    if (!services) return fail(services.error());
+    plan::Request out = request;
+    out.workloads = std::move(*services);
+    out.all = false;
+    return out;
+  }
+};
+
+// Lets a function of plan/maintenance/pin_outlook.h complete the plan.
+template <typename Base, auto foresee>
+class WithLastLook : public Base {
+ public:
+  using Base::Base;
+
+  Result<plan::Plan> make_plan(const State& now, const plan::Request& request) override {
+    auto plan = Base::make_plan(now, request);
+    if (!plan) return plan;
+    const plan::Context context(*now.fleet, this->core().catalog(), request);
+    if (auto ok = foresee(context, this->looked(), this->core().clock().now(), *plan); !ok)
+      return fail(ok.error());
+    return plan;
+  }
+};
+
 class BackupHooks : public WorkloadHooks {
  public:
   using WorkloadHooks::WorkloadHooks;
@@ -156,12 +188,17 @@ constexpr std::array kRequestHooks{
     HooksOfKind{"adopt", make_request_hooks<AdoptionHooks>},
     HooksOfKind{"backup", make_request_hooks<BackupHooks>},
     HooksOfKind{"recover", make_request_hooks<RecoveryHooks>},
+    HooksOfKind{"release",
+                make_request_hooks<WithLastLook<RequestHooks, plan::foresee_lost_guards>>},
     HooksOfKind{"restore", make_request_hooks<RestoreHooks>},
     HooksOfKind{"service-upgrade", make_request_hooks<UpgradeHooks>},
     HooksOfKind{"volume-remove", make_request_hooks<VolumeRemovalHooks>},
     HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
-    HooksOfKind{"workload-pin", make_request_hooks<WorkloadHooks>},
-    HooksOfKind{"workload-start-empty", make_request_hooks<WorkloadHooks>},
+    HooksOfKind{"workload-pin", make_request_hooks<WithLastLook<PinHooks, plan::foresee_pin>>},
+    HooksOfKind{"workload-restore",
+                make_request_hooks<WithLastLook<RequestHooks, plan::foresee_replaced_copy>>},
+    HooksOfKind{"workload-start-empty",
+                make_request_hooks<WithLastLook<WorkloadHooks, plan::foresee_empty_start>>},
 };
 
 }  // namespace

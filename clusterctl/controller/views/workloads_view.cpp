@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/time_json.h"
+#include "fleet/pins.h"
 #include "fleet/service_causes.h"
 
 namespace clusterctl::controller {
@@ -58,9 +59,9 @@ NamesByMember names_by_member(const fleet::Snapshot& fleet) {
 }
 
 // A member that is no node of the fleet goes by its id.
-std::string_view node_of_task(const fleet::WorkloadTask& task, const NamesByMember& names) {
-  const auto known = names.find(task.member_id);
-  return known == names.end() ? std::string_view(task.member_id) : known->second;
+std::string_view name_of_member(std::string_view member_id, const NamesByMember& names) {
+  const auto known = names.find(member_id);
+  return known == names.end() ? member_id : known->second;
 }
 
 std::map<std::string_view, std::set<std::string>> places_by_service(
@@ -69,7 +70,7 @@ std::map<std::string_view, std::set<std::string>> places_by_service(
   for (const fleet::WorkloadTask& task : workloads.tasks) {
     // The swarm keeps calling a task running when it has lost the node.
     if (task.state == "running" && task.desired != "shutdown" && task.desired != "remove")
-      places[task.service].emplace(node_of_task(task, names));
+      places[task.service].emplace(name_of_member(task.member_id, names));
   }
   return places;
 }
@@ -78,11 +79,14 @@ constexpr std::string_view kSeeHealth = "clusterctl health says what to do";
 
 // Returns why the service is down if that is for its volume, or "".
 std::string loss_of(const fleet::Workload& one, const fleet::Workloads& workloads) {
-  const auto is_loss = [&](const fleet::DataRisk& risk) {
-    return risk.kind == fleet::DataRisk::Kind::kLost && risk.service == one.name;
-  };
-  if (one.running >= one.wanted || std::ranges::none_of(workloads.risks, is_loss)) return "";
-  return fmt::format("its volume is gone, empty or new; {}", kSeeHealth);
+  using enum fleet::DataRisk::Kind;
+  for (const fleet::DataRisk& risk : workloads.risks) {
+    if (!one.is_short() || risk.service != one.name) continue;
+    if (risk.kind == kLost) return fmt::format("its volume is gone, empty or new; {}", kSeeHealth);
+    if (risk.kind == kUnplaced)
+      return fmt::format("its pin gets no node without its data; {}", kSeeHealth);
+  }
+  return "";
 }
 
 // The manager's reason is Docker's error at a guard if the volume is lost. Nor can the manager
@@ -100,13 +104,38 @@ std::string reason_of_workload(const fleet::Workload& one, const fleet::Workload
   return one.reason;
 }
 
+void add_size_and_time(const fleet::DataCopy& copy, Json& out) {
+  out["bytes"] = copy.bytes;
+  if (copy.written) out["written"] = format_time(*copy.written);
+}
+
+Json workload_data_json(const fleet::Workload& one, const NamesByMember& names) {
+  const fleet::WorkloadData& data = *one.data;
+  Json out{{"pinned", data.pinned}, {"constraint", data.constraint}, {"nodes", Json::array()},
+           {"lost", data.lost},     {"shares", data.shares},         {"copies", Json::array()}};
+  for (const std::string& home : data.homes) out["nodes"].push_back(name_of_member(home, names));
+  if (data.max_replicas_per_node > 0) out["max_replicas_per_node"] = data.max_replicas_per_node;
+  if (fleet::lacks_pin_in_file(one)) out["lines"] = fleet::lines_of_pin(data);
+  if (data.in_use) add_size_and_time(*data.in_use, out);
+  for (const fleet::DataCopy& copy : data.copies) {
+    out["copies"].push_back({{"node", name_of_member(copy.member_id, names)},
+                             {"volume", copy.volume},
+                             {"aside", copy.aside}});
+    add_size_and_time(copy, out["copies"].back());
+  }
+  return out;
+}
+
 Json workload_json(const fleet::Workload& one, const std::set<std::string>& nodes,
-                   const fleet::Workloads& workloads, const fleet::Snapshot& fleet) {
+                   const fleet::Workloads& workloads, const fleet::Snapshot& fleet,
+                   const NamesByMember& names) {
   const std::string reason = reason_of_workload(one, workloads, fleet);
-  return {{"name", one.name},       {"mode", one.mode},     {"image", one.image},
-          {"running", one.running}, {"wanted", one.wanted}, {"updating", one.updating},
-          {"reason", reason},       {"stack", one.stack},   {"nodes", nodes},
-          {"ports", one.ports},     {"mounts", one.mounts}, {"constraints", one.constraints}};
+  Json out{{"name", one.name},       {"mode", one.mode},     {"image", one.image},
+           {"running", one.running}, {"wanted", one.wanted}, {"updating", one.updating},
+           {"reason", reason},       {"stack", one.stack},   {"nodes", nodes},
+           {"ports", one.ports},     {"mounts", one.mounts}, {"constraints", one.constraints}};
+  if (one.data) out["data"] = workload_data_json(one, names);
+  return out;
 }
 
 // Adds what the manager's forecast leaves out: that a volume is lost, or that a guard is still due.
@@ -140,14 +169,35 @@ Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, T
   if (!looked.workloads) return out;
   std::vector<fleet::Workload> sorted = looked.workloads->services;
   std::ranges::sort(sorted, {}, &fleet::Workload::name);
-  auto places = places_by_service(*looked.workloads, names_by_member(fleet));
+  const NamesByMember names = names_by_member(fleet);
+  auto places = places_by_service(*looked.workloads, names);
   for (const fleet::Workload& one : sorted)
-    list.push_back(workload_json(one, places[one.name], *looked.workloads, fleet));
+    list.push_back(workload_json(one, places[one.name], *looked.workloads, fleet, names));
   if (!looked.workloads->unseen.empty())
     out["reboot_note"] =
         "the volumes and plain containers of " + looked.workloads->unseen + " have not been seen";
   if (!looked.workloads->reboot.empty())
     out["reboot"] = fleet::outlooks_json(reboot_rows(*looked.workloads, fleet.cluster));
+  return out;
+}
+
+Result<Json> pins_view(const fleet::Looked& looked, Time now, const std::vector<std::string>& names,
+                       const std::string& version) {
+  const fleet::Workloads* seen = looked.workloads.get();
+  const auto chosen = fleet::services_to_pin(seen, names);
+  if (!chosen) return fail(chosen.error());
+  std::map<std::string, std::vector<const fleet::Workload*>> stacks;
+  for (const std::string& name : *chosen) {
+    const fleet::Workload* one = fleet::find_workload(seen, name);
+    if (one && !one->stack.empty() && fleet::takes_pin(*one)) stacks[one->stack].push_back(one);
+  }
+  Json out = workloads_head(looked, now);
+  Json& list = out["files"] = Json::array();
+  for (const auto& [stack, services] : stacks) {
+    const auto text = fleet::override_file(services, version);
+    if (!text) return fail(text.error());
+    list.push_back({{"stack", stack}, {"text", *text}});
+  }
   return out;
 }
 
@@ -162,11 +212,11 @@ Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looke
     const auto found = std::ranges::find(services, service, &fleet::Workload::name);
     if (found == services.end()) return fail(no_such_workload(*looked.workloads, service));
     out["workload"] = workload_json(*found, places_by_service(*looked.workloads, names)[service],
-                                    *looked.workloads, fleet);
+                                    *looked.workloads, fleet, names);
   }
   std::vector<std::pair<const fleet::WorkloadTask*, std::string_view>> tasks;
   for (const fleet::WorkloadTask& task : looked.workloads->tasks) {
-    const std::string_view on = node_of_task(task, names);
+    const std::string_view on = name_of_member(task.member_id, names);
     if ((service.empty() || task.service == service) && (!node || on == node->name))
       tasks.emplace_back(&task, on);
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/json.h"
 #include "controller/health/health.h"
@@ -13,5 +14,9 @@ Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, T
 // `node` may be null and `service` empty. Fails with kNotFound "no_such_workload".
 Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now,
                         const fleet::Node* node, const std::string& service);
+
+// Returns the override files with the pins of these services and stacks, or else of all.
+Result<Json> pins_view(const fleet::Looked& looked, Time now, const std::vector<std::string>& names,
+                       const std::string& version);
 
 }  // namespace clusterctl::controller

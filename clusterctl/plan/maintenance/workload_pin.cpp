@@ -3,7 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "base/name_lists.h"
 #include "fleet/identity/recognize.h"
+#include "fleet/pins.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/maintenance.h"
 #include "plan/request_rules.h"
@@ -67,6 +69,7 @@ Result<Plan> plan_placing(const Context& context, const char* stage_name, const 
   Stage stage = std::move(*on_members);
   stage.vars.own["clusterctl_workloads"] = context.request().workloads;
   stage.vars.own["clusterctl_guards"] = context.snapshot().cluster.keeps_guards() ? "on" : "job";
+  stage.vars.own["clusterctl_backed_up"] = fleet::services_with_backups(context.snapshot());
   if (to) {
     stage.vars.own["clusterctl_move_to"] = Json::array({to->name});
     if (stage.services.emplace(to->id, context.services_of(*to)).second)
@@ -83,14 +86,15 @@ Result<Plan> plan_workload_pin(const Context& context) {
   if (!to) return fail(to.error());
   auto plan = plan_placing(context, "pin", *to);
   if (!plan) return plan;
-  const std::string& service = context.request().workloads[0];
-  plan->title = fmt::format("pin {} to {}", service, *to ? (*to)->name : "its data");
+  const std::vector<std::string>& services = context.request().workloads;
+  const bool is_one = services.size() == 1;
+  plan->title = fmt::format("pin {} to {}", brief_names(services),
+                            *to      ? (*to)->name
+                            : is_one ? "its data"
+                                     : "their data");
   plan->notes = {
-      fmt::format(
-          "{} restarts on {}. From then on it runs only there, and is down whenever that "
-          "node is away.",
-          service,
-          *to ? (*to)->name + ", with the data that is there" : "the node that has its data"),
+      fmt::format("{} then runs only on {}, and is down whenever that node is away.",
+                  is_one ? services[0] : "Each", *to ? (*to)->name : "the node that has its data"),
       "No copy of its data is deleted. A copy on another node is kept under a new name."};
   if (*to && !can_receive_data(context, **to)) {
     plan->notes.push_back(fmt::format("It stays down until {} takes tasks again.", (*to)->name));
@@ -127,13 +131,21 @@ Status check_pin_form(const Request& request) {
                 "\"name_volumes\" takes one service in \"workloads\", and no \"to\"",
                 "the volumes get their names on the nodes where the service runs");
   }
-  const bool is_complete =
-      request.workloads.size() == 1 && request.nodes.empty() && request.selector.empty();
-  if (is_complete || !kind_of(request.kind).places_one_service) return {};
-  return fail(
-      Code::kInvalid, "pin_form",
-      fmt::format("{} takes one service in \"workloads\", and a node only in \"to\"", request.kind),
-      "`clusterctl workload ls` lists the services");
+  const Kind& kind = kind_of(request.kind);
+  const bool takes_several = kind.takes.has(&Request::all);
+  const bool has_services = !takes_several ? request.workloads.size() == 1
+                            : request.all  ? request.workloads.empty() && request.to.empty()
+                                           : !request.workloads.empty();
+  if ((has_services && request.nodes.empty() && request.selector.empty()) ||
+      !kind.places_one_service)
+    return {};
+  return fail(Code::kInvalid, "pin_form",
+              takes_several
+                  ? request.kind +
+                        " takes services or stacks in \"workloads\" and a node only in \"to\", or "
+                        "else only \"all\""
+                  : request.kind + " takes one service in \"workloads\", and a node only in \"to\"",
+              "`clusterctl workload ls` lists the services");
 }
 
 }  // namespace clusterctl::plan

@@ -12,7 +12,7 @@ Result<const Node*> chosen_node(const Context& context);
 // Builds a stage on all members that answer. The first one is the manager through which it works.
 Result<Stage> stage_on_members(const Context& context, const char* stage_name);
 
-// Plans a job with such a stage for the request's service. Its only node is that manager.
+// Plans a job with such a stage for the request's services. Its only node is that manager.
 Result<Plan> plan_placing(const Context& context, const char* stage_name, const Node* to);
 
 }  // namespace clusterctl::plan

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/pins.h"
 #include "plan/kinds.h"
 #include "plan/rules/data_stages.h"
 
@@ -24,6 +25,24 @@ std::string named_volumes_of(const fleet::Workloads& workloads, const std::strin
   }
   if (names.empty()) return "data";
   return (names.size() == 1 ? "volume " : "volumes ") + join(names, ", ");
+}
+
+// Returns a text such as " (8 KiB, last written …; the other copy: 9 KiB, in use now)".
+std::string ages_of_copies(const fleet::Workloads& seen, const std::string& name,
+                           const Node& node) {
+  const fleet::Workload* service = fleet::find_workload(&seen, name);
+  if (!service || !service->data) return "";
+  std::vector<std::string> ages;
+  for (const auto& [role, status] : node.status.services) {
+    if (contains(service->data->homes, status.member_id) ||
+        std::ranges::count(service->data->copies, status.member_id, &fleet::DataCopy::member_id) >
+            0)
+      ages.push_back(fleet::size_and_age(seen, *service, status.member_id));
+  }
+  const std::vector<std::string> used = fleet::members_in_use(seen, *service);
+  if (ages.empty() || used.empty()) return "";
+  return fmt::format(" ({}; the other one: {})", ages[0],
+                     fleet::size_and_age(seen, *service, used[0]));
 }
 
 bool has_copy_on(const fleet::DataRisk& risk, const Node& node) {
@@ -92,9 +111,9 @@ void note_left_copies(const fleet::Snapshot& snapshot, const fleet::Workloads& l
           "copy_stays",
           fmt::format("{} keeps its copy of the {} of {}: {}", node.name,
                       named_volumes_of(last_look, risk.service), risk.service, risk.message),
-          fmt::format("do not wipe that machine; to use its copy, keep it in the cluster and run "
+          fmt::format("do not wipe that machine; to use its copy{}, keep it in the cluster and run "
                       "`clusterctl workload pin {} --to {}`",
-                      risk.service, node.name),
+                      ages_of_copies(last_look, risk.service, node), risk.service, node.name),
           node.name};
       if (risk.kind == fleet::DataRisk::Kind::kStrayed)
         mark_as_losing_data(risk.service, node.name, warning, plan);

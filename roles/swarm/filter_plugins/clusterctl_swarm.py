@@ -191,7 +191,9 @@ def swarm_verdict(hostvars, host, has_unlock_key=False, asker=""):
         members = judge.own_word(seen, availability)  # Managers that do not answer are no fault of each worker.
     # The drain of another job may have paused the node for a moment. A look runs beside no job, and reports a pause that was left behind.
     own = next((one for one in members or [] if one["id"] == seen.get("node_id")), {})
-    if not asker and own.get("paused_by_drain") and (own["availability"], availability) == ("pause", "active"):
+    # A node with data returns paused, until the next run for guards has checked its volumes.
+    is_our_pause = own.get("paused_for_guards") or (not asker and own.get("paused_by_drain"))
+    if is_our_pause and (own["availability"], availability) == ("pause", "active"):
         availability = "pause"
     # An earlier run may have broken off after it had activated the node for its waiting services.
     if host in (mine.get("clusterctl_awaited") or []) and own.get("availability") == "active":

@@ -32,6 +32,7 @@ def member(node):
         "availability": (node.get("Spec") or {}).get("Availability", ""),
         "voter": bool(manager),
         **({"paused_by_drain": True} if any(key.startswith("clusterctl.paused-for-") for key in (node.get("Spec") or {}).get("Labels") or {}) else {}),
+        **({"paused_for_guards": True} if "clusterctl.paused-for-guards" in ((node.get("Spec") or {}).get("Labels") or {}) else {}),
         # A new leader calls all nodes unknown until they have registered again. A manager votes in the meantime.
         **({"still_votes": True} if status.get("State") == "unknown" and manager.get("Reachability") == "reachable" else {}),
     }

@@ -346,9 +346,9 @@ workload move:
   refuse: ["workload move db", "workload move db --from w1 --to w1 --plan", "workload move db/1 --to m1 --plan", "workload move db --to m1"]
   complete: ["workload move db --to m"]
 workload pin:
-  show: ["workload pin db --plan", "workload pin db --to w1 --plan"]
+  show: ["workload pin db web --plan", "workload pin db --plan", "workload pin db --to w1 --plan"]
   json: ["workload pin db --plan"]
-  refuse: ["workload pin", "workload pin db/1 --plan", "workload pin db --to nobody --plan", "workload pin db"]
+  refuse: ["workload pin", "workload pin db/1 --plan", "workload pin db --to nobody --plan", "workload pin db", "workload pin db --all"]
   complete: ["workload pin db --to m"]
 workload restore:
   refuse: ["workload restore db", "workload restore db --to w1", "workload restore db --to w1 --plan"]

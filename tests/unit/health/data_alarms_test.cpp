@@ -129,19 +129,25 @@ TEST_F(DataAlarmTest, APinToTheNewCopyEndsTheAlarmAlthoughTheOldNodeStaysUnseen)
   workloads_->risks.clear();
   workloads_->unseen = "w1";
   looked_.storage_missed = {{member("w1"), fleet::at(now_)}};
-  db().constraints = {"node.hostname == w2"};
+  db().data = {.pinned = "automatic"};
+  EXPECT_THAT(rows(), testing::SizeIs(1)) << "only the owner can give data up";
+  db().data = {.pinned = "request"};
   EXPECT_THAT(rows(), IsEmpty());
 }
 
-TEST_F(DataAlarmTest, ALostVolumeIsCriticalDuringAJobAndAnEmptyStartIsNotItsCure) {
+TEST_F(DataAlarmTest, ALostVolumeIsCriticalDuringAJob) {
   busy_ = {fleet_["w1"].id};
-  workloads_->risks = {
-      {kLost, "db", "it is gone", "clusterctl workload start-empty db", "restore it"}};
+  workloads_->risks = {{kLost, "db", "it is gone", "", "restore it", {}, "start it empty"}};
   EXPECT_EQ(verdict(), "critical: the data of db is gone");
-  EXPECT_THAT(
-      memory_.incidents.at(0).details,
-      ElementsAre("Found: it is gone", "What to do: restore it",
-                  "Or: to start it without that data, run clusterctl workload start-empty db", ""));
+  EXPECT_THAT(memory_.incidents.at(0).details,
+              ElementsAre("Found: it is gone", "What to do: restore it", "Or: start it empty", ""));
+}
+
+TEST_F(DataAlarmTest, APinWithoutANodeOutlastsARestart) {
+  workloads_->risks = {{kUnplaced, "db", "its data is only in a backup", ""}};
+  look_for(5);
+  restart_daemon();
+  EXPECT_THAT(rows(), ElementsAre("PinWithoutNode/db"));
 }
 
 TEST_F(DataAlarmTest, AnAlarmThatIsNoLongerFoundDuringAJobSaysSoAndOffersNoCommand) {
@@ -201,7 +207,7 @@ TEST_F(DataAlarmTest, TheLastReportOfADeadManagerSaysWhatIsDownWithIt) {
 
 TEST_F(DataAlarmTest, GuardsAreOfferedOnceWhileTheyAreOffAndNoNoteIsTold) {
   workloads_->risks = {
-      {kUnpinned, "a", "", "pin"}, {kUnpinned, "b", "", "pin"}, {kLed, "c", "", ""}};
+      {kUnpinned, "a", "", "pin"}, {kUnpinned, "b", "", "pin"}, {kAside, "c", "", ""}};
   workloads_->risks[0].guardable = workloads_->risks[1].guardable = true;
   fleet_.snapshot().cluster.guards = "off";
   look_for(700);

@@ -114,10 +114,9 @@ TEST_F(DuringWorkTest, TheCureOfAServiceFollowsItsCause) {
   db.mounts = {"rows:/rows"};
   verdict();
   EXPECT_EQ(first_finding().command, "clusterctl workload pin db");
-  db.reason = "No such image: postgres";
+  db.data = {.pinned = "file"};
   verdict();
-  EXPECT_EQ(first_finding().command, "");
-  db.reason.clear();
+  EXPECT_EQ(first_finding().command, "docker service update --detach --force db");
   db.cause = "no_image";
   verdict();
   EXPECT_THAT(first_finding().advice, HasSubstr("push postgres"));

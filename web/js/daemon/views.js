@@ -101,6 +101,15 @@ async function loadWorkloads(fields = "") {
   return list;
 }
 
+/**
+ * The list of services is still of use if the daemon cannot word their pins.
+ * @param {WorkloadList} list @returns {Promise<PinFiles | undefined>}
+ */
+async function loadPins({ workloads }) {
+  if (!workloads.some(one => one.stack && one.data)) return undefined;
+  return get("workloads/pins").catch(() => undefined);
+}
+
 /** @param {string} list */
 async function loadAll(list) {
   let page = await get(list);
@@ -158,7 +167,7 @@ async function loadOpenView(polls = false) {
     const ofService = id ? loadTasks({ service: name }) : undefined;
     const saved = id ? loadVolumeBackups({ service: name, limit: "10" }) : undefined;
     const [workloads, tasks, volumes] = await Promise.all([loadWorkloads(), ofService, saved]);
-    return { workloads, tasks, volumes };
+    return { workloads, tasks, volumes, pins: id ? undefined : await loadPins(workloads) };
   }
   if (view === "backups") {
     const [{ backups }, policy, volumes] = await Promise.all(

@@ -12,6 +12,9 @@ export const isShort = ({ running, wanted }) => running < wanted;
 const DATA_STATES = {
   DataLeftBehind: ["fault", "without its data"],
   VolumeLost: ["fault", "its data is gone"],
+  PinWithoutNode: ["fault", "no node has its data"],
+  GuardsHit: ["warning", "a deploy has missed its data"],
+  DeployAtRisk: ["warning", "its next deploy may not arrive"],
   DataSplit: ["warning", "its data is split"],
   DataAnonymous: ["warning", "its volume has no name"],
 };

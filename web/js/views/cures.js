@@ -40,7 +40,11 @@ function workOf({ request, action, job, nodes, accept_downtime }, node) {
   if (request?.workloads)
     return {
       kind: request.kind,
-      values: { workload: request.workloads[0], destination: request.to },
+      values: {
+        workload: request.workloads[0],
+        destination: request.to,
+        name_volumes: request.name_volumes,
+      },
     };
   const name = action ?? "";
   const { kind, ...values } = request ?? {

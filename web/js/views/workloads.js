@@ -19,6 +19,7 @@ import {
   table,
   time,
 } from "./parts.js";
+import { pinFacts, pinFile, pinLink, pinWords } from "./pins.js";
 import { volumeTables } from "./volume_backups.js";
 
 /** @param {Workload} workload */
@@ -98,7 +99,7 @@ const workloadRow = (one, list) => [
   [someNames([...one.nodes].sort(naturalOrder)) || "none", h("small", remark(one))],
   lines(one.ports),
   lines(one.mounts.map(mount => mount.replace(/:[^:]*/, ""))),
-  lines(one.constraints),
+  [lines(one.constraints), one.data && h("small", pinWords(one))],
 ];
 
 /** @param {Workload} one @param {string} filter */
@@ -112,7 +113,7 @@ function matches({ name, stack, image, nodes, ports, mounts, constraints }, filt
 
 /** @param {Fleet} fleet */
 export function workloadsView(fleet) {
-  const { workloads: list, problem } = state.view;
+  const { workloads: list, pins, problem } = state.view;
   if (!list) return placeholder(problem);
   const { q: filter = "" } = address().query;
   const found = list.workloads.filter(one => matches(one, filter));
@@ -121,12 +122,16 @@ export function workloadsView(fleet) {
   const stacks = byStack(found).map(([stack, services]) =>
     section(
       stack ? `Stack ${stack}` : "Without a stack",
-      h("span.dim", count(services.length, "service")),
+      [
+        h("span.dim", count(services.length, "service")),
+        stack && pinLink(services, { workload: stack }, "Pin stack"),
+      ],
       table(
         "workloads",
         heads,
         services.map(one => workloadRow(one, list)),
       ),
+      pinFile(stack, pins),
     ),
   );
   const hasAny = list.workloads.length > 0;
@@ -134,7 +139,13 @@ export function workloadsView(fleet) {
   return [
     h("h1", "Workloads"),
     hasAny &&
-      h("div.tools.controls", { key: "tools" }, h("div.filter", field), actionLink("rebalance")),
+      h(
+        "div.tools.controls",
+        { key: "tools" },
+        h("div.filter", field),
+        pinLink(list.workloads, { all: "true" }, "Pin all"),
+        actionLink("rebalance"),
+      ),
     freshness(list),
     stacks,
     hasAny && !found.length && h("p.none.big", "No service matches this filter."),
@@ -154,14 +165,15 @@ export function workloadsView(fleet) {
 }
 
 /** @param {Workload} workload */
-function definition({ stack, image, ports, mounts, constraints }) {
+function definition(workload) {
+  const { stack, image, ports, mounts, constraints } = workload;
   const [Ports, Mounts, Constraints] = [ports, mounts, constraints].map(texts =>
     texts.length ? lines(texts) : h("span.dim", "none"),
   );
   return section(
     "Definition",
     null,
-    factList({ Stack: stack, Image: image, Ports, Mounts, Constraints }),
+    factList({ Stack: stack, Image: image, Ports, Mounts, Constraints, ...pinFacts(workload) }),
   );
 }
 

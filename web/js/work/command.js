@@ -11,7 +11,7 @@ function valuesOf({ key, text, field }) {
   if (field.type === "labels" || field.type === "variables") return assignments(field, text);
   if (field.type !== "list") return [text];
   const items = text.split(/[\s,]+/).filter(Boolean);
-  return key === "nodes" ? items : [items.join()];
+  return ["nodes", "workload"].includes(key) ? items : [items.join()];
 }
 
 /** @param {Entry} entry */

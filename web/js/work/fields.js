@@ -151,7 +151,7 @@ export const FIELDS = {
   abrupt: { label: "Stop all tasks of a node at once", type: "flag" },
   change_services: { label: "Change services even if they lose their rollback", type: "flag" },
   workloads: { label: "Services", type: "list", hint: "all" },
-  workload: { label: "Service" },
+  workload: { label: "Service", type: "list" },
   source: { label: "Node that has the data", option: "--from", choices: members },
   destination: { label: "Node that will run it", option: "--to", choices: members },
   leave_data: { label: "Services that may start without their data", type: "list", private: true },
@@ -269,7 +269,8 @@ export const jobRequest = (
   },
 ) => ({
   ...values,
-  ...(workload && { workloads: [workload], from: source ?? origin, to: destination }),
+  ...(workload && { workloads: workload, from: source ?? origin }),
+  ...(destination && { to: destination }),
   ...(only && { workloads: only }),
   ...((identity || passphrase) && {
     vars: { backup_identity: identity, backup_passphrase: passphrase },

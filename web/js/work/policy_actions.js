@@ -131,7 +131,9 @@ export const POLICY_ACTIONS = {
     command: "cluster update --guards on",
     method: switchingGuards(
       "on",
-      "A service with a local volume then stays down while its node is dead, and returns with it.",
+      "A service with a local volume then stays down while its node is dead, and returns with it. " +
+        "A deploy without its pin may meet a guard, which delays it or rolls it back. " +
+        "The page Workloads has the pins for each stack.",
     ),
   },
   "guards-off": {

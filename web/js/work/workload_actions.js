@@ -12,11 +12,10 @@ export const WORKLOAD_ACTIONS = {
   },
   "workload-pin": {
     label: "Pin",
-    title: "Pin a service to its data",
+    title: "Pin services or stacks to their data",
     command: "workload pin",
-    required: ["workload"],
     positional: ["workload"],
-    fields: ["destination"],
+    fields: ["workload", "destination"],
     more: ["name_volumes"],
   },
   "workload-start-empty": {

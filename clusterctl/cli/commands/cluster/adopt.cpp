@@ -262,7 +262,8 @@ std::string after_adoption(Session&, const Json& job, const std::vector<std::str
   for (const Json& warning : field(job, "warnings")) {
     if (text(warning, "code") == "etcd_authority_lost") return "clusterctl cluster rotate etcd-ca";
   }
-  return "clusterctl status shows the cluster, clusterctl node ls its nodes";
+  return "clusterctl status shows the cluster, clusterctl workload pin STACK --override the pins "
+         "for a stack with data";
 }
 
 }  // namespace clusterctl::cli

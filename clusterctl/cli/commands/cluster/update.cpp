@@ -1,9 +1,18 @@
 #include "cli/commands/cluster/commands.h"
+#include "cli/commands/health_requests.h"
 #include "cli/session.h"
 #include "cli/text.h"
+#include "cli/views/pin_view.h"
 
 namespace clusterctl::cli {
 namespace {
+
+// The setting is saved already, so a failure costs only the advice.
+void advise_on_pins(Session& session) {
+  const auto answer = read_workloads(session, "/v1/workloads", {}, "workloads");
+  if (!answer) return;
+  for (const std::string& line : advice_on_pins(field(*answer, "workloads"))) session.note(line);
+}
 
 class ClusterUpdate final : public Command {
  public:
@@ -62,6 +71,7 @@ class ClusterUpdate final : public Command {
                text(*cluster, "max_unavailable"), text(*cluster, "drift_policy"),
                text(*cluster, "guards")});
     if (!session.names_only()) session.terminal.out(session.rendered(table));
+    if (guards_ == "on") advise_on_pins(session);
     if (plan_) session.next("nothing was done; run it again without --plan to proceed");
     return kExitOk;
   }

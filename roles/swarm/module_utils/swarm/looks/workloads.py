@@ -168,9 +168,12 @@ def summary(service: Dict[str, Any], tasks: List[Task], down: Set[str]) -> Dict[
 
 
 def why_short(reason: str, given_up: bool) -> Dict[str, str]:
+    """Swarm may have given up because of the image, and a new task would then fail too."""
+    if NO_IMAGE.search(reason):
+        return {"reason": reason, "cause": "no_image"}
     if given_up:
         return {"reason": reason or "its restart policy allows no further task", "cause": "given_up"}
-    return {"reason": reason, "cause": "no_image"} if NO_IMAGE.search(reason) else {"reason": reason}
+    return {"reason": reason}
 
 
 def awaited_nodes(service: Dict[str, Any], tasks: List[Task], nodes: List[Dict[str, Any]]) -> Dict[str, List[str]]:
