@@ -11,11 +11,12 @@ import time
 from collections.abc import Callable, Iterator
 
 from ansible.module_utils.clusterctl_engine import EngineError, as_numbers
+from ansible.module_utils.swarm.base.pin import pin_line, without_pin
 from ansible.module_utils.swarm.base.service import hit_guard
 
 from jobs import WAIT, Jobs
 from keeper import Keeper
-from owner import KEEP, Owner, definition
+from owner import KEEP, Owner, definition, release_of, with_line
 from real_swarm import Item, Node, RealSwarm, until
 from reports import Fault, Report, now
 from role_modules import StepFailed
@@ -46,11 +47,13 @@ SHAPES: list[list[Item]] = [
 UNGUARDED = ("leaver", "web")
 REPLICAS = {"db": (0, 1), "limited": (0, 1), "pinned": (0, 1), "ring": (1, 2, 3), "web": (1, 2, 3)}
 MOVABLE = ("db", "ring", "limited", "eager", "shop_app", "pinned")
+RELEASED = ("db", "eager", "shop_app", "pinned")  # Their deploys and rollbacks are judged.
 WEIGHTS = {
     "reboot": 2,
     "enter_maintenance": 3,
     "move": 3,
-    "deploy": 6,
+    "deploy": 4,
+    "try_release": 6,
     "roll_back": 3,
     "scale": 3,
     "deploy_anew": 3,
@@ -95,21 +98,31 @@ class Storm:
             raise AssertionError(f"seed {self.seed}: {error}\n{self.story()}") from error
 
     def set_up(self) -> None:
+        """About half of the stack files have the pin."""
         shapes = json.loads(json.dumps([SHAPES[0], *self.random.sample(SHAPES[1:], OTHER_SHAPES)]))
+        specs = [spec for shape in shapes for spec in shape]
+        lined = [
+            one for one in specs if one["Name"] not in (*UNGUARDED, "agent", "pinned") and self.random.random() < 0.5
+        ]
+        for spec in (one for one in specs if one["Name"] in RELEASED):
+            spec["UpdateConfig"]["FailureAction"] = self.random.choice(("pause", "continue", "rollback"))
         on_one_worker = [spec for shape in shapes for spec in shape if shape is shapes[0] or len(shape) > 1]
         home = self.random.choice(("node2", "node3"))
         for spec in on_one_worker:
             self.owner.start_on(spec, home)
-        for spec in (one for shape in shapes for one in shape if one not in on_one_worker):
-            self.owner.create(spec)
-        self.say(
-            "start "
-            + ", ".join(
-                f"{name} on {' '.join(self.owner.await_service(name)) or 'any node'}" for name in self.owner.files
-            )
-        )
-        self.note_promises()
+        self.keeper.look()
         self.keeper.start()
+        for spec in specs:
+            if spec not in on_one_worker:
+                self.owner.create(with_line(spec) if spec in lined else spec)
+            elif spec in lined:
+                self.owner.update(spec["Name"], lambda _old, spec=with_line(spec): spec)
+        for spec in specs:
+            nodes = " ".join(self.owner.await_service(spec["Name"])) or "any node"
+            self.say(
+                f"start {spec['Name']} on {nodes}, {'with' if spec in lined else 'without'} the line, {spec.get('UpdateConfig', {}).get('FailureAction')}"
+            )
+        self.note_promises()
 
     def calm_down(self) -> None:
         while self.mend() is not False:
@@ -222,9 +235,9 @@ class Storm:
             )
         )
 
-    def definitions(self) -> list[tuple[Item, Item | None]]:
+    def definitions(self) -> list[tuple[Item, Item]]:
         services = (self.owner.service(name) for name in self.owner.files if name not in UNGUARDED)
-        return [(service["Spec"], service.get("PreviousSpec")) for service in services]
+        return [(without_pin(one["Spec"]), without_pin(one.get("PreviousSpec", one["Spec"]))) for one in services]
 
     def story(self) -> str:
         starts = [
@@ -332,8 +345,7 @@ class Storm:
         source = self.random.choice(sources)
         self.job(f"move {name} from {source} to {target.name}", lambda: self.jobs.move(name, source, target.name))
         if name == "pinned":  # The job tells the owner to do so.
-            pins = self.owner.service(name)["Spec"]["TaskTemplate"]["Placement"]["Constraints"]
-            self.owner.files[name]["TaskTemplate"]["Placement"]["Constraints"] = pins[:1]
+            self.owner.files[name]["TaskTemplate"]["Placement"]["Constraints"] = [pin_line(name)]
         return True
 
     def add_node(self) -> bool:
@@ -357,8 +369,58 @@ class Storm:
         self.allow_start_first(name)
         self.owner.deploy(name)
 
+    def runs(self, name: str, release: list[str]) -> bool:
+        tasks = self.swarm.running(name)
+        return self.owner.works(name) and [release_of(task["Spec"]) for task in tasks] == [release]
+
+    def try_release(self) -> bool:
+        """A good release arrives unless a guard makes swarm or us undo it, and a rollback returns to the former one."""
+        name = self.pick_service(lambda one: one in RELEASED and self.swarm.running(one))
+        if not name or not self.is_calm():
+            return False
+        former, broken = release_of(self.owner.service(name)["Spec"]["TaskTemplate"]), self.random.random() < 0.5
+        known, self.keeper.dies = {task["ID"] for task in self.swarm.tasks(name)}, self.random.random() < 0.5
+        self.say(
+            f"deploy a {'broken' if broken else 'good'} release of {name}"
+            + ", and let the controller die" * self.keeper.dies
+        )
+        self.allow_start_first(name)
+        self.owner.deploy(name, broken)
+        hits: set[str] = set()
+
+        def has_ended() -> bool:
+            self.check()
+            present, tasks = release_of(self.owner.service(name)["Spec"]["TaskTemplate"]), [
+                one for one in self.swarm.tasks(name) if one["ID"] not in known
+            ]
+            hits.update(task["ID"] for task in tasks if hit_guard(task))
+            has_crashed = any("non-zero exit (1)" in task["Status"].get("Err", "") for task in tasks)
+            return has_crashed if "BROKEN=1" in present else self.runs(name, present)
+
+        until(has_ended, f"the deploy of {name} ends")
+        with self.keeper.lock:
+            self.keeper.dies = False
+            self.keeper.run()
+            service, config = self.owner.service(name), self.owner.files[name]["UpdateConfig"]
+            is_undone = release_of(service["Spec"]["TaskTemplate"]) == former
+            is_lined = pin_line(name) in self.owner.files[name]["TaskTemplate"]["Placement"].get("Constraints", [])
+            assert not (hits and is_lined), f"{name} has met a guard despite its line"
+            may_be_undone = (config["FailureAction"] == "rollback" and (hits or broken)) or (
+                config["Order"] == "start-first" and not is_lined
+            )
+            assert may_be_undone or not is_undone, f"the release of {name} has not arrived"
+            if not is_undone and not (broken and config["FailureAction"] == "rollback"):
+                self.say(f"roll back {name}")
+                self.allow_start_first(name)
+                self.owner.roll_back(name)
+        until(lambda: self.check() or self.runs(name, former), f"{name} runs its former release")
+        return True
+
     def roll_back(self) -> bool:
-        name = self.pick_service(lambda one: one not in ("cron", "batch") and "PreviousSpec" in self.owner.service(one))
+        name = self.pick_service(
+            lambda one: one not in ("cron", "batch")
+            and "BROKEN" not in str(self.owner.service(one).get("PreviousSpec", "BROKEN"))
+        )
         if name:
             self.say(f"roll back {name}")
             self.allow_start_first(name)

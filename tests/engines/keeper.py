@@ -3,9 +3,12 @@ are due.
 """
 
 import contextlib
+import copy
+import functools
 import threading
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
@@ -31,6 +34,7 @@ class Keeper(contextlib.AbstractContextManager):
             0,
         )  # the digest of the last run, its end, and the pause before the same digest counts again
         self.crash = ""
+        self.dies = False  # The next run that writes a service ends right after that, as if the controller had died.
         self.log: list[tuple[float, str]] = []
 
     def start(self) -> None:
@@ -74,12 +78,22 @@ class Keeper(contextlib.AbstractContextManager):
                 self.log.append((now(), f"    no look or run of the guards: {error}"))
 
     def run(self, with_survey: bool = True) -> None:
-        self.log.append((now(), "    the guards run" + ("" if with_survey else ", only to lead")))
-        guard_runs.run_guards(self.swarm.manager, self.swarm.reachable(), self.mode, with_survey=with_survey)
+        self.log.append((now(), "    the guards run" + ("" if with_survey else ", without a survey")))
+        manager = copy.copy(self.swarm.manager)
+        manager.post = functools.partial(self.post, manager.post)
+        guard_runs.run_guards(manager, self.swarm.reachable(), self.mode, with_survey=with_survey)
+
+    def post(self, post: Callable[..., Any], path: str, *arguments: Any, **options: Any) -> Any:
+        answer = post(path, *arguments, **options)
+        if self.dies and path.startswith("/services/"):
+            self.dies = False
+            raise Problem("the controller has died between two writes")
+        return answer
 
     @contextlib.contextmanager
     def job(self) -> Iterator[None]:
         with self.lock:
+            self.dies = False
             self.run()
             yield
             self.run()

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible.module_utils.clusterctl_engine import EngineError
+from ansible.module_utils.swarm.base.pin import pin_line
 
 from real_swarm import IMAGE, SECOND, Item, RealSwarm, until
 from reports import now
@@ -56,6 +57,17 @@ def definition(
     if "ReplicatedJob" not in spec["Mode"]:
         spec["UpdateConfig"] = {"Parallelism": 1, "Order": order, "Monitor": SECOND, "FailureAction": "pause"}
     return spec
+
+
+def with_line(spec: Item) -> Item:
+    """Adds the pin, as the owner does in the stack file."""
+    placement = spec["TaskTemplate"]["Placement"]
+    placement["Constraints"] = [*placement.get("Constraints", []), pin_line(spec["Name"])]
+    return spec
+
+
+def release_of(template: Item) -> list[str]:
+    return template["ContainerSpec"]["Env"]
 
 
 class Owner:
@@ -116,13 +128,14 @@ class Owner:
                 if "out of sequence" not in str(error):
                     raise
 
-    def deploy(self, name: str) -> None:
+    def deploy(self, name: str, broken: bool = False) -> None:
         """A new release replaces the whole definition.
 
         Like `docker stack deploy`, it keeps only the counter of forced updates.
         """
         spec = copy.deepcopy(self.files[name])
         spec["TaskTemplate"]["ContainerSpec"]["Env"].append(f"RELEASE={next(RELEASES)}")
+        spec["TaskTemplate"]["ContainerSpec"]["Env"] += ["BROKEN=1"] * broken
         self.update(
             name,
             lambda old: {

@@ -2,6 +2,8 @@
 # The program of every test service. Each line of its output is "UPTIME EVENT DATA TASK GENERATION", which reports.py reads.
 # It counts its starts and stops in its volume, so an empty volume has the generation 0, and a stale copy has too low a one.
 
+[ -z "$BROKEN" ] || exit 1
+
 note_time() { read -r now _ </proc/uptime; }
 say() { echo "$now $1 $DATA $TASK $generation"; }
 

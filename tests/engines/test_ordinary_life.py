@@ -5,6 +5,7 @@ import subprocess
 import time
 
 import pytest
+from ansible.module_utils.swarm.base.pin import pin_labels
 from ansible.module_utils.swarm.base.service import hit_guard
 
 import guard_runs
@@ -84,9 +85,7 @@ def test_a_stack_that_is_removed_and_deployed_again_is_led_to_its_data(life):
     life.keeper.look()
     life.owner.create(life.owner.files["db"])
     start = life.await_start("db", 2)
-    assert (start.node, start.generation) == ("node2", 2) and "Constraints" not in life.owner.service("db")["Spec"][
-        "TaskTemplate"
-    ]["Placement"]
+    assert (start.node, start.generation) == ("node2", 2)
 
 
 def test_a_task_that_swarm_has_given_up_at_a_guard_is_led_to_its_data(life):
@@ -148,7 +147,7 @@ def test_a_start_first_deploy_while_the_node_is_away_leaves_one_writer(life, abs
             jobs.take_out("node2")
         else:
             node.cut_power()
-        until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
+            until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
         until(
             lambda: len(life.wanted_tasks("db")) == 2 or life.owner.deploy("db") or time.sleep(3),
             "the slot has a second task",
@@ -159,11 +158,12 @@ def test_a_start_first_deploy_while_the_node_is_away_leaves_one_writer(life, abs
             )  # In a reboot, the guards need not run before the activation.
             jobs.put_back("node2")
     if absence == "power cut":
-        until(lambda: len(life.wanted_tasks("db")) == 1, "the second task ends")
+        until(lambda: pin_labels(life.owner.service("db")["Spec"]), "db is pinned")
         node.power_on()
         node.await_engine()
     life.await_start("db", 2)
-    assert len(life.wanted_tasks("db")) == 1 and not life.swarm.reports.faults()
+    until(lambda: len(life.wanted_tasks("db")) == 1, "the second task ends")
+    assert len(life.swarm.reports.starts("db")) == 2 and not life.swarm.reports.faults()
 
 
 def test_leading_a_task_does_not_spread_the_failed_update_of_a_global_service(life):

@@ -2,6 +2,7 @@
 
 import collections
 
+from ansible.module_utils.swarm.base.pin import PIN_LABEL, has_own_pin, without_pin
 from swarm_world import Swarm, definition
 
 NFS = {"VolumeOptions": {"DriverConfig": {"Options": {"type": "nfs"}}}}
@@ -23,7 +24,7 @@ class DataSwarm(Swarm):
 
     def __init__(self, *nodes):
         super().__init__(*nodes)
-        self.homes, self.alone = {}, set()
+        self.homes, self.alone, self.interchangeable = {}, set(), set()
 
     def add(self, name, places, mount=None, previous="v0", stays=True, container=None, **settings):
         """By default the service has a local volume and was deployed twice. Returns its definition."""
@@ -50,6 +51,7 @@ class DataSwarm(Swarm):
                 extra = collections.Counter(node for _slot, node in placed) - collections.Counter(
                     self.homes[name].values()
                 )
+                extra = set(extra) - set(self.homes[name].values()) if name in self.interchangeable else extra
                 swapped = "Task.Slot" in str(service["Spec"]) and not set(placed) <= set(self.homes[name].items())
                 assert (
                     not extra and not swapped
@@ -61,9 +63,19 @@ class DataSwarm(Swarm):
         self.settle()
 
     def assert_as_deployed(self, *specs):
+        """Only the pins and their labels may be left of our work."""
         for spec in specs:
-            assert (
-                self.services[spec["Name"]]["Spec"] == spec
-                and len(self.places(spec["Name"]).split()) == spec["Mode"]["Replicated"]["Replicas"]
-            )
-        assert "clusterctl." not in str(self.nodes)
+            now = self.services[spec["Name"]]["Spec"]
+            assert without_pin(now) == without_pin(spec), now
+            assert len(self.places(spec["Name"]).split()) == spec["Mode"]["Replicated"]["Replicas"]
+        assert "clusterctl." not in str(self.nodes).replace(PIN_LABEL, "")
+
+    def is_pinned(self, name):
+        return has_own_pin(self.services[name]["Spec"])
+
+    def labelled(self, name):
+        return " ".join(key for key, node in self.nodes.items() if PIN_LABEL + name in node["Spec"]["Labels"])
+
+    def images(self, name):
+        """Returns the present image and that of the rollback version."""
+        return [self.services[name][key]["TaskTemplate"]["ContainerSpec"]["Image"] for key in ("Spec", "PreviousSpec")]

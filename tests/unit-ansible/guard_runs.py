@@ -12,33 +12,33 @@ from ansible.module_utils.swarm.base.storage import survey
 from ansible.module_utils.swarm.data.guard_orders import Guarding
 from ansible.module_utils.swarm.data.holders import hold, release_holders
 from ansible.module_utils.swarm.data.node_guards import carry_out, take_back
-from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.data.pin_command import PinCommand
 from ansible.module_utils.swarm.drain.needs import read_needs
 from ansible.module_utils.swarm.looks.data_watch import DataWatch
 from ansible.module_utils.swarm.looks.workloads import list_swarm, workloads_of
 
 
-def surveys(nodes):
+def surveys(nodes, paths=()):
     found = {}
     for key, engine in nodes.items():
         with contextlib.suppress(EngineError):
-            found[key] = json.loads(json.dumps(survey(engine)))
+            found[key] = json.loads(json.dumps(survey(engine, paths)))
     return found
 
 
-def renew(manager, nodes, mode="keep", leave_data=(), managed=None):
+def renew(manager, nodes, mode="keep", leave_data=(), managed=None, paths=()):
     """This is tasks/guard.yml. Returns the notices."""
     params = {
         "mode": mode,
         "lead": True,
-        "storage": surveys(nodes),
+        "storage": surveys(nodes, paths),
         "leave_data": list(leave_data),
         "managed": managed or [node["ID"] for node in manager.get("/nodes")],
     }
     orders, notices = Guarding(manager, params).plan()["orders"], []
     for key, order in orders.items():
         with contextlib.suppress(EngineError):
-            done = carry_out(nodes[key], order, key)
+            done = carry_out(nodes[key], order, key, paths)
             params["storage"][key] = done["storage"]
             notices += done["notices"]
     if orders:
@@ -47,11 +47,12 @@ def renew(manager, nodes, mode="keep", leave_data=(), managed=None):
 
 
 def run_guards(manager, nodes, mode="on", leave_data=(), managed=None, with_survey=True):
-    step = Guarding(manager, {"storage": {}, "leave_data": list(leave_data)})
-    if not step.ask()["needed"]:
+    asked = Guarding(manager, {"storage": {}, "leave_data": list(leave_data)}).ask()
+    if not asked["needed"]:
         return []
-    notices = renew(manager, nodes, mode, leave_data, managed) if with_survey else []
-    return notices + Guarding(manager, {"storage": {}, "leave_data": list(leave_data)}).lead()["notices"]
+    notices = renew(manager, nodes, mode, leave_data, managed, asked["paths"]) if with_survey else []
+    storage = surveys(nodes, asked["paths"]) if with_survey else {}
+    return notices + Guarding(manager, {"storage": storage, "leave_data": list(leave_data)}).lead()["notices"]
 
 
 def look(manager, storage, mode="on", leave_data=()):
@@ -100,11 +101,13 @@ def after_return(node):
 
 def pin(manager, nodes, service, to="", empty=False, mode="on"):
     """`to` is a member id. Returns the notices."""
-    params = {"service": service, "to": [{"name": to, "ids": [to]}] if to else [], "empty": empty, "wait": 90}
+    params = {"services": service.split(), "to": [{"name": to, "ids": [to]}] if to else [], "empty": empty, "wait": 90}
     notices = renew(manager, nodes, mode)
-    copies = Pin(manager, dict(params, storage=surveys(nodes))).find_given_up()["copies"] if to and not empty else {}
+    copies = (
+        PinCommand(manager, dict(params, storage=surveys(nodes))).find_given_up()["copies"] if to and not empty else {}
+    )
     notices += take_back(nodes[to], copies, to)["notices"] if copies else []
-    homes = Pin(manager, dict(params, storage=surveys(nodes))).choose()["homes"]
+    homes = PinCommand(manager, dict(params, storage=surveys(nodes))).choose()["homes"]
     notices += renew(manager, nodes, mode)
-    notices += Pin(manager, dict(params, storage=surveys(nodes), homes=homes)).pin()["notices"]
+    notices += PinCommand(manager, dict(params, storage=surveys(nodes), homes=homes)).pin()["notices"]
     return notices + renew(manager, nodes, mode)

@@ -1,11 +1,12 @@
 """A swarm in memory whose nodes have volumes and guards. tests/engines tries the same on real engines."""
 
+import collections
 import copy
 import json
 
 from ansible.module_utils.swarm.base.placement import lasting_mounts
 from ansible.module_utils.swarm.data.guard_orders import Guarding
-from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.data.pin_command import PinCommand
 from ansible.module_utils.swarm.data.volume_map import read_map
 from ansible.module_utils.swarm.looks.data_watch import DataWatch
 from ansible.module_utils.swarm.looks.workloads import Listing, by_service, slim, workloads_of
@@ -22,7 +23,7 @@ class GuardSwarm(DataSwarm):
     """
 
     def __init__(self, *nodes):
-        self.volumes, self.made = {}, []
+        self.volumes, self.binds, self.boots, self.made = {}, collections.defaultdict(dict), collections.Counter(), []
         super().__init__(*nodes)
 
     def join(self, name, node_id=None):
@@ -42,10 +43,14 @@ class GuardSwarm(DataSwarm):
         return [
             one["Source"].replace("{{.Task.Slot}}", str(task["Slot"]))
             for one in lasting_mounts(task["Spec"])
-            if one["Type"] == "volume"
+            if one["Type"] == "volume" and "VolumeOptions" not in one
         ]
 
     def mount(self, task):
+        for path in (one["Source"] for one in lasting_mounts(task["Spec"]) if one["Type"] == "bind"):
+            if self.binds[task["NodeID"]].get(path, {"empty": True})["empty"]:
+                self.binds[task["NodeID"]][path] = dict(PLAIN, path=path)
+                self.made.append((task["NodeID"], path))
         for name in (one for one in self.names_of(task) if one not in self.volumes[task["NodeID"]]):
             self.volumes[task["NodeID"]][name] = dict(PLAIN, born=int(self.clock.now), filled=True, for_task=True)
             self.made.append((task["NodeID"], name))
@@ -71,7 +76,13 @@ class GuardSwarm(DataSwarm):
             nodes.split() if nodes else [key for key, node in self.nodes.items() if node["Status"]["State"] == "ready"]
         )
         return {
-            node: {"root": "/var/lib/docker", "volumes": copy.deepcopy(self.volumes[node]), "containers": []}
+            node: {
+                "root": "/var/lib/docker",
+                "volumes": copy.deepcopy(self.volumes[node]),
+                "binds": copy.deepcopy(self.binds[node]),
+                "up_since": self.boots[node],
+                "containers": [],
+            }
             for node in ready
         }
 
@@ -91,11 +102,14 @@ class GuardSwarm(DataSwarm):
             self.carry_out(node, order)
         Guarding(self, dict(params, storage=self.storage(nodes))).plan()
 
-    def keep_guards(self, mode="on", leave_data=()):
+    def keep_guards(self, mode="on", leave_data=(), backed_up=()):
         """Does what guards.yml does."""
         self.renew(mode, leave_data=leave_data)
-        Guarding(self, {"storage": {}, "leave_data": leave_data}).lead()
+        notices = Guarding(self, {"storage": self.storage(), "leave_data": leave_data, "backed_up": backed_up}).lead()[
+            "notices"
+        ]
         self.settle()
+        return notices
 
     def take_out(self, nodes, **options):
         return take_out(self, nodes, storage=self.storage(nodes), **options)
@@ -105,15 +119,15 @@ class GuardSwarm(DataSwarm):
         return put_back(self, nodes, storage=self.storage(nodes), **options)
 
     def pin(self, name, to="", empty=False):
-        params = {"service": name, "to": members(to), "empty": empty, "wait": 90}
+        params = {"services": name.split(), "to": members(to), "empty": empty, "wait": 90}
         self.renew()
-        homes = Pin(self, dict(params, storage=self.storage())).choose()
+        homes = PinCommand(self, dict(params, storage=self.storage())).choose()
         self.renew()
-        notices = Pin(self, dict(params, storage=self.storage(), **homes)).pin()["notices"]
+        notices = PinCommand(self, dict(params, storage=self.storage(), **homes)).pin()["notices"]
         self.renew()
         return notices
 
-    def look(self, mode="on", storage=None):
+    def look(self, mode="on", storage=None, backed_up=()):
         """The daemon keeps the last report of a node that is down."""
         storage = self.storage(" ".join(self.nodes)) if storage is None else storage
         listing = Listing(
@@ -122,7 +136,9 @@ class GuardSwarm(DataSwarm):
         fleet = {
             key: {"name": key, "storage": json.dumps(storage[key]) if key in storage else ""} for key in self.nodes
         }
-        found = DataWatch().added_to(workloads_of(listing), listing, fleet, 60, {"guards": mode})
+        found = DataWatch().added_to(
+            workloads_of(listing), listing, fleet, 60, {"guards": mode, "backed_up": backed_up}
+        )
         assert "data_failure" not in found, found
         return found
 

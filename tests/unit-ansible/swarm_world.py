@@ -173,12 +173,12 @@ class Swarm:
         if query["version"] != self.get(f"/{kind}/{key}")["Version"]["Index"]:
             raise EngineError("update out of sequence", 500)
         if kind == "configs":
-            self.configs[key]["Spec"] = body
+            self.configs[key]["Spec"] = copy.deepcopy(body)
             return
         if kind == "services":
             self.deploy(body)
         else:
-            self.nodes[key]["Spec"] = body
+            self.nodes[key]["Spec"] = copy.deepcopy(body)
             self.enforce_constraints(key)
         self.act()
         if self.posts_until_killed is not None:
@@ -267,41 +267,53 @@ class Swarm:
                 desired="remove",
             )
 
-    def update(self, service):
+    def is_outdated(self, task, service):
         """A task whose node fits a new placement stays."""
+        template = service["Spec"]["TaskTemplate"]
+        if task["Spec"] == template:
+            return False
+        is_moved = not task["NodeID"] or not self.fits(template, task["NodeID"])
+        return (
+            is_moved
+            or dict(task["Spec"], Placement={}) != dict(template, Placement={})
+            or task.get("HiddenLogin")
+            and task["Spec"].get("Placement") != template.get("Placement")
+        )
+
+    def update(self, service):
+        """A slot keeps a task that is up to date, or gets a new one.
+
+        With start-first, the others end once that runs.
+        """
         template, config = service["Spec"]["TaskTemplate"], service["Spec"].get("UpdateConfig") or {"Parallelism": 1}
-        slots = collections.defaultdict(list)
+        version, slots, outdated = service["Version"]["Index"], collections.defaultdict(list), []
         for task in self.wanted(service["ID"]):
             slots[task["Slot"]].append(task)
         assert "Placement" in template or not any(
             "Placement" in tasks[0]["Spec"] for tasks in slots.values()
         ), "the leader would crash"
-        for tasks in (
-            tasks for tasks in slots.values() if len(tasks) == 2 and tasks[1]["Status"]["State"] == "running"
-        ):
-            self.end(tasks.pop(0))
-        outdated = [
-            task
-            for task, *newer in slots.values()
-            if not newer
-            and task["Spec"] != template
-            and (
-                task["Spec"]["ContainerSpec"] != template["ContainerSpec"]
-                or not task["NodeID"]
-                or not self.fits(template, task["NodeID"])
-            )
-        ]
+        if service.get("Reconciled") == version:  # Only a write starts the updater.
+            return
+        for tasks in slots.values():
+            good = next((task for task in tasks if not self.is_outdated(task, service)), None)
+            if good and (good["Status"]["State"] == "running" or good["SpecVersion"] != version):
+                for task in (one for one in tasks if one is not good):
+                    self.end(task)
+            outdated += [] if good else [tasks]
         busy = sum(
-            tasks[-1]["Status"]["State"] != "running" and tasks[-1].get("ByUpdate") == service["Version"]["Index"]
-            for tasks in slots.values()
+            task["Status"]["State"] != "running" and task.get("ByUpdate") == version
+            for task in self.wanted(service["ID"])
         )
-        for task in outdated[: (config["Parallelism"] or len(slots)) - busy]:
-            if config.get("Order") != "start-first" or task["Status"]["State"] != "running":
+        if outdated and not service.get("UpdateStatus"):
+            service["UpdateStatus"] = {"StartedAt": self.clock.stamp()}
+        for tasks in outdated[: (config["Parallelism"] or len(slots)) - busy]:
+            for task in tasks if config.get("Order") != "start-first" else []:
                 self.end(task)
-            self.add_task(service, task["Slot"])
-            self.tasks[-1]["ByUpdate"] = service["Version"]["Index"]
+            self.add_task(service, tasks[0]["Slot"])
+            self.tasks[-1]["ByUpdate"] = version
+        service["Reconciled"] = None if outdated or busy else version
         if outdated or busy or service.get("UpdateStatus"):
-            service["UpdateStatus"] = {"State": "updating" if outdated or busy else "completed"}
+            service["UpdateStatus"]["State"] = "updating" if outdated or busy else "completed"
 
     def advance(self, task):
         """The scheduler forgets a task of an older version of its service once it has found no node for it."""

@@ -10,6 +10,7 @@ import pytest
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.kept_labels import kept_labels
+from ansible.module_utils.swarm.base.pin import has_own_pin, without_pin
 from ansible.module_utils.swarm.copying.move_choice import Choice
 from ansible.module_utils.swarm.copying.move_plan import named_volumes
 from ansible.module_utils.swarm.copying.move_services import Services
@@ -95,6 +96,10 @@ def planned(plugin):
     return choose
 
 
+def owners(swarm):
+    return without_pin(swarm.services["db"]["Spec"])
+
+
 def take(swarm, move, steps, **params):
     result = {}
     for step in steps.split():
@@ -164,7 +169,7 @@ def test_the_volumes_of_all_slots_and_of_global_services_are_kept():
     "before, after, others",
     [
         (database(update={"Order": "start-first", "Parallelism": 1}), None, []),
-        (database(constraints=["node.hostname==b"]), database(constraints=["node.hostname == c"]), []),
+        (database(constraints=["node.hostname==b"]), database(), []),
         (database(replicas=2, sources=["db{{.Task.Slot}}"]), None, ["a"]),
     ],
 )
@@ -187,12 +192,11 @@ def test_after_a_break_at_any_request_the_tasks_have_run_only_on_the_true_copy(
         assert swarm.places("db").split() == others + ["c" if committed else "b"]
         assert [task["NodeID"] for task in swarm.tasks if task["NodeID"] not in ("", "b")] == others + ["c"] * committed
         assert max(swarm.running["db"]) == len(others) + 1
-        assert (
-            swarm.services["db"]["Spec"]
-            == swarm.services["db"]["PreviousSpec"]
-            == (after if committed and after else before)
-        )
-        assert not swarm.configs and not any(node["Spec"]["Labels"] for node in swarm.nodes.values())
+        assert owners(swarm) in [
+            without_pin(one) for one in ([after] if committed and after else [before, after or before])
+        ] and not recorded_moves(swarm)
+        assert "paused" not in str(swarm.nodes)
+        assert [key for key, node in swarm.nodes.items() if node["Spec"]["Labels"]] == swarm.places("db").split()
 
 
 def test_a_deploy_while_the_service_is_stopped_brings_it_back_to_the_source(swarm, planned):
@@ -216,9 +220,7 @@ def test_a_deploy_at_another_time_does_not_end_the_move(swarm, planned, earlier,
     take(swarm, move, earlier)
     swarm.deploy(database(constraints=["node.hostname==b"], labels={"new": "label"}))
     take(swarm, move, later)
-    assert swarm.places("db") == "c" and swarm.services["db"]["Spec"] == database(
-        constraints=["node.hostname == c"], labels={"new": "label"}
-    )
+    assert swarm.places("db") == "c" and owners(swarm) == database(labels={"new": "label"})
 
 
 def test_the_service_waits_for_a_target_that_dies_after_the_commit_until_that_is_removed(swarm, planned):
@@ -238,7 +240,11 @@ def test_the_service_waits_for_a_target_that_dies_after_the_commit_until_that_is
 def test_the_constraint_stays_while_a_member_may_have_a_stale_copy(swarm, planned):
     swarm.create(database(), "b")
     take(swarm, planned(swarm), "begin stop commit start end", problems=dict(TIDY, source="b does not answer"))
-    assert swarm.workload("db").wait["waits"] == {"1": ["c", "c"]} and moving_services(swarm) == {"db"}
+    assert (
+        has_own_pin(swarm.workload("db").spec)
+        and not swarm.nodes["b"]["Spec"]["Labels"]
+        and moving_services(swarm) == {"db"}
+    )
     del swarm.nodes["b"]
     assert moving_services(swarm) == set()
 
@@ -252,17 +258,20 @@ def test_a_move_reports_the_volume_its_size_and_the_downtime_and_offers_the_pin(
         {
             "code": "data_moved",
             "message": "db is now on c with its volume db (20 MiB); it was down for 35 s",
-            "hint": "it is not pinned there; to pin it, run clusterctl workload pin db",
+            "hint": (
+                "so that its next deploy finds it there, give it the constraint node.labels.clusterctl.pin.db == true"
+            ),
         }
     ]
 
 
-def test_no_write_of_a_move_lets_swarm_restart_the_other_replicas_together(swarm, planned):
-    swarm.create(database(replicas=3, sources=["db{{.Task.Slot}}"], update={"Parallelism": 0}), "a b d")
+def test_only_the_label_moves_once_replicas_have_their_pin(swarm, planned):
+    swarm.create(database(replicas=3, sources=["db{{.Task.Slot}}"]), "a b d")
     move = planned(swarm)
-    for step in ("begin", "stop", "commit", "start"):
-        take(swarm, move, step)
-        assert [swarm.services["db"][key]["UpdateConfig"]["Parallelism"] for key in ("Spec", "PreviousSpec")] == [1, 1]
+    take(swarm, move, "begin")
+    version = swarm.services["db"]["Version"]
+    take(swarm, move, "stop commit start end")
+    assert swarm.places("db") == "a c d" and swarm.services["db"]["Version"] == version
 
 
 def test_replicas_that_have_swapped_their_nodes_end_the_move(swarm, planned):
@@ -278,7 +287,7 @@ def test_a_move_that_release_1_0_0_began_ends_on_the_target(swarm, planned):
     swarm.create(database(), "b")
     move = planned(swarm)
     take(swarm, move, "begin stop commit")
-    (config,) = swarm.configs.values()
+    config = swarm.configs["clusterctl-move-" + move["id"]]
     record = {
         key: value for key, value in recorded_moves(swarm)[0].items() if key not in ("guarded", "stopped", "last_runs")
     }
@@ -290,7 +299,7 @@ def test_a_move_that_release_1_0_0_began_ends_on_the_target(swarm, planned):
     assert [notice["message"] for notice in take(swarm, record, "start end")["notices"]] == [
         "db is now on c with its data"
     ]
-    assert swarm.places("db") == "c" and swarm.services["db"]["Spec"] == database() and not swarm.configs
+    assert swarm.places("db") == "c" and owners(swarm) == database() and not recorded_moves(swarm)
 
 
 # ---- jobs, and services without a task --------------------------------------------------------
@@ -403,7 +412,7 @@ def test_the_label_that_pins_data_goes_over_with_that_data_and_back_with_an_undo
         assert move["title"] == "db, dump" and "db" not in labels(swarm, "c")
         take(swarm, move, "commit start end", verdict=verdict)
         assert swarm.places("db") == home and labels(swarm, home)["db"] == "true" and "db" not in labels(swarm, other)
-        assert swarm.services["db"]["Spec"] == pinned and swarm.services["dump"]["Version"]["Index"] == 1
+        assert owners(swarm) == pinned and swarm.services["dump"]["Version"]["Index"] == 1
 
 
 def test_a_label_that_was_held_back_goes_over_when_no_data_is_left_to_move(swarm):
@@ -435,7 +444,7 @@ def test_a_preview_judges_a_target_that_has_yet_to_join(swarm):
         ("new", {"db": []})
     ]
     add_job(swarm, constraints=["node.hostname==b"])
-    assert 'deploy it with "node.hostname == new"' in plan(swarm, **asked)["refusal"]
+    assert 'deploy it with "node.labels.clusterctl.pin.dump == true"' in plan(swarm, **asked)["refusal"]
 
 
 def test_a_preview_does_not_refuse_the_repetition_of_a_move_that_broke_off(swarm, planned):

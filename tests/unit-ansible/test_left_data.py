@@ -2,11 +2,14 @@
 
 import pytest
 from data_world import NFS, DataSwarm, bind, volume
+from guard_world import PLAIN
 from swarm_jobs import members, scheduler, take_out
 
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm.base.pin import without_pin
+from ansible.module_utils.swarm.data.guard_orders import Guarding
 from ansible.module_utils.swarm.data.left_data import before_change, before_removal
-from ansible.module_utils.swarm.data.waits import Waits
+from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.membership.labels import Labeller
 
 
@@ -41,14 +44,19 @@ def test_after_a_recovery_a_service_with_local_data_waits_until_its_machine_join
     swarm, mount, constraint, waits
 ):
     spec = swarm.add("db", "a", mount, stays=waits, Placement={"Constraints": [constraint]} if constraint else {})
-    said = [one["message"].partition(": ")[2] for one in before_removal(Waits(swarm, []), {"a": "a"}, True)]
+    said = [one["message"].partition(": ")[2] for one in before_removal(Pins(swarm, []), {"a": "a"}, True)]
     assert said == ["db (volume data on a)"] * waits
     del swarm.nodes["a"]
     swarm.settle()
     swarm.join("a", "again")
     swarm.nodes["again"]["Spec"]["Labels"] = {"tier": "db"}
-    Waits(swarm, []).settle(["again"], 90)
-    assert swarm.services["db"]["Spec"] == spec and (not waits or swarm.places("db") == "again")
+    found = {"again": {"volumes": {"data": dict(PLAIN, born=1, filled=True)}}}
+    Guarding(swarm, {"mode": "keep", "lead": True, "storage": found, "leave_data": [], "managed": []}).plan()
+    Pins(swarm, []).settle()
+    swarm.settle()
+    assert without_pin(swarm.services["db"]["Spec"]) == without_pin(spec) and (
+        not waits or swarm.places("db") == "again"
+    )
 
 
 @pytest.mark.parametrize("minutes, place", [(1, ""), (5, "b")])
@@ -57,7 +65,7 @@ def test_a_recovery_takes_back_only_a_replacement_that_has_just_started(swarm, m
     swarm.clock.sleep(600)
     swarm.switch("a", "down")
     swarm.clock.sleep(60 * (minutes - 1))
-    before_removal(Waits(swarm, []), {"a": "a"}, True)
+    before_removal(Pins(swarm, []), {"a": "a"}, True)
     swarm.settle()
     assert swarm.places("db") == place
 
@@ -65,18 +73,19 @@ def test_a_recovery_takes_back_only_a_replacement_that_has_just_started(swarm, m
 def test_a_recovery_keeps_the_database_of_a_late_worker_and_releases_it_at_its_end(swarm):
     spec = swarm.add("db", "b")
     swarm.nodes["b"]["Status"]["State"] = "unknown"
-    before_removal(Waits(swarm, []), {"lost": "lost"}, True)
+    before_removal(Pins(swarm, []), {"lost": "lost"}, True)
     swarm.switch("b", "down")
     swarm.nodes["b"]["Status"]["State"] = "ready"
     scheduler(swarm, "a").release()
+    swarm.settle()
     swarm.assert_as_deployed(spec)
 
 
 def test_a_recovery_keeps_the_slot_numbers_of_a_service_that_was_scaled_down(swarm):
     spec = swarm.add("db", "a b", volume("data{{.Task.Slot}}"), stays=False)
     swarm.tasks[0]["Slot"] = 3
-    before_removal(Waits(swarm, []), {}, True, {"a", "b"})
-    Waits(swarm, []).settle(patience=90)
+    before_removal(Pins(swarm, []), {}, True, {"a", "b"})
+    Pins(swarm, []).settle()
     assert {task["Slot"]: task["NodeID"] for task in swarm.wanted("db")} == {3: "a", 2: "b"}
     swarm.assert_as_deployed(spec)
 
@@ -88,7 +97,7 @@ def test_a_restore_holds_a_database_only_if_todays_labels_do_not_pin_it(swarm, r
     swarm.nodes["b"]["Status"]["State"] = "unknown"
     if renewed:
         swarm.nodes["a"]["Spec"]["Labels"] = {"disk": "b"}
-    before_removal(Waits(swarm, []), {}, True, {"a"}, {"a": {"disk": "b"}, "b": old_place})
+    before_removal(Pins(swarm, []), {}, True, {"a"}, {"a": {"disk": "b"}, "b": old_place})
     assert (swarm.services["db"]["Spec"] != spec) == held
 
 
@@ -99,7 +108,7 @@ def test_a_replacement_that_inherits_the_label_does_not_start_the_database_empty
     if dead:
         found = scheduler(swarm, "", gone=[dict(members("a")[0], dead=True)]).predict()["prediction"]["findings"]
         assert [one["message"] for one in found] == ["db stays down, because its volume data is on a"]
-        before_removal(Waits(swarm, []), {"a": "a"}, False)
+        before_removal(Pins(swarm, []), {"a": "a"}, False)
         del swarm.nodes["a"]
     swarm.join("new")
     said = [
@@ -134,5 +143,5 @@ def test_a_label_or_role_that_would_send_a_database_elsewhere_is_refused(swarm):
     with pytest.raises(Problem, match="db would start without its data"):
         labeller(swarm, "a", wanted={}, given={"tier": "db"}).label()
     with pytest.raises(Problem, match="db would start without its data"):
-        before_change(Waits(swarm, []), "a", {"Role": "manager"})
-    before_change(Waits(swarm, [], leave_data=["db"]), "a", {"Role": "manager"})
+        before_change(Pins(swarm, []), "a", {"Role": "manager"})
+    before_change(Pins(swarm, [], leave_data=["db"]), "a", {"Role": "manager"})

@@ -4,9 +4,10 @@ import json
 import threading
 
 import pytest
-from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.data.pin_command import PinCommand
 from ansible.module_utils.swarm.looks import data_watch
 from ansible.module_utils.swarm.looks.workloads import Listing, by_service, slim, workloads_of
+from ansible.module_utils.swarm.data.volume_map import read_map
 from data_world import NFS, DataSwarm, volume
 from look_world import node_with_engine  # pylint: disable=unused-import
 from swarm_jobs import members, put_back, take_out
@@ -26,7 +27,9 @@ def holding(name="data", containers=(), **seen):
 
 
 def look(swarm, watch=None, patience=60, **storage):
-    listing = Listing(swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))))
+    listing = Listing(
+        swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))), read_map(swarm)
+    )
     fleet = {
         key: {
             "name": "node-" + key,
@@ -57,13 +60,13 @@ def run(swarm, command, **storage):
     """Does what the command of a risk would do on the manager."""
     _clusterctl, _workload, verb, name, *to = command.split()
     params = {
-        "service": name,
+        "services": name.split(),
         "to": members(to[-1].removeprefix("node-")) if to else [],
         "empty": verb == "start-empty",
         "wait": 90,
         "storage": storage,
     }
-    notices = Pin(swarm, dict(params, **Pin(swarm, params).choose())).pin()["notices"]
+    notices = PinCommand(swarm, dict(params, **PinCommand(swarm, params).choose())).pin()["notices"]
     swarm.settle()
     return notices
 
@@ -81,23 +84,18 @@ def test_a_service_that_is_pinned_as_advised_survives_the_death_of_its_node_and_
     assert swarm.places("db") == places
 
 
-def test_the_pin_starts_no_second_writer_and_names_one_machine(swarm):
+def test_a_pin_changes_no_update_order_and_prints_its_lines(swarm):
     swarm.add("db", "a", update={"Order": "start-first", "Parallelism": 1})
-    swarm.join("A", "twin")
     (told,) = run(swarm, risks(swarm, a=holding())["unpinned"]["command"])
-    spec = swarm.services["db"]["Spec"]
+    spec, line = swarm.services["db"]["Spec"], "node.labels.clusterctl.pin.db == true"
     assert (
-        spec["TaskTemplate"]["Placement"] == {"Constraints": ["node.id == a"]}
-        and spec["UpdateConfig"]["Order"] == "stop-first"
+        spec["TaskTemplate"]["Placement"] == {"Constraints": [line]} and spec["UpdateConfig"]["Order"] == "start-first"
     )
     assert told["hint"].endswith(
-        'labels: {clusterctl.accept-downtime: "true"} and placement: {constraints: [node.id == a]}'
+        'labels: {clusterctl.accept-downtime: "true"} and placement: {constraints: [%s]}' % line
     )
-
-
-def test_uneven_replicas_get_no_command(swarm):
-    swarm.add("db", "a a b")
-    assert "command" not in risks(swarm, a=holding())["unpinned"]
+    assert swarm.images("db") == ["v1", "v0"] and swarm.tasks[0] in swarm.wanted("db")
+    assert look(swarm, a=holding())["services"][0]["data"] == {"pinned": "request", "constraint": line, "homes": ["a"]}
 
 
 @pytest.mark.parametrize(
@@ -117,9 +115,9 @@ def test_what_has_nothing_to_lose_or_nowhere_to_go_is_no_risk(swarm, settings, s
 
 def test_split_data_gets_a_pin_for_each_copy(swarm):
     swarm.add("db", "a")
-    (found,) = risks(swarm, a=holding(), b=holding(), c=holding(empty=True)).values()
+    (found,) = risks(swarm, a=holding(), b=holding(written=86400), c=holding(empty=True)).values()
     assert (found["message"], found["nodes"]) == (
-        "db is on node-a, but its volume data also has content on node-b",
+        "db is on node-a, but its volume data also has content on node-b, last written at 1970-01-02 00:00 UTC",
         ["b"],
     )
     assert (
@@ -151,11 +149,13 @@ def test_the_command_after_a_deploy_during_a_wait_returns_the_service_to_its_dat
         swarm.deploy(spec)
         swarm.settle()
     found = risks(swarm)["strayed"]
-    assert "db started empty on node-" in found["message"] and found["message"].endswith("UTC; its data is on node-a")
+    assert "db started empty on node-" in found["message"] and found["message"].endswith(
+        "UTC; its data is on node-a, as it was when db left it"
+    )
     run(swarm, found["command"])
     assert look(swarm)["services"][0]["waits_for"] == ["a"] and not risks(swarm)
     put_back(swarm, "a")
-    assert swarm.places("db") == places and "clusterctl." not in str(swarm.nodes)
+    assert swarm.places("db") == swarm.labelled("db") == places
 
 
 def test_the_table_has_plain_containers_and_says_which_nodes_it_lacks(swarm):

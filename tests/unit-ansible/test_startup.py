@@ -8,7 +8,7 @@ import types
 
 import pytest
 
-from ansible.module_utils.base_startup import await_start, boot_seconds
+from ansible.module_utils.base_startup import await_start
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plugins/lib"))
 from clusterctl_bundle.ssh_port import SshPort, direct_port
@@ -44,12 +44,6 @@ def test_a_boot_reaches_each_goal_without_the_units_that_it_does_not_need(given,
     assert [
         goal for goal in ("verify", "tasks", "system") if await_start(machine(**given), 0, goal)[1]
     ] == reached.split()
-
-
-@pytest.mark.parametrize("firmware, kind, seconds", [(0, "", None), (200, "", 212), (0, "kvm", 12), (0, "docker", 9)])
-def test_the_time_of_a_boot_is_unknown_if_a_real_machine_does_not_report_its_firmware(firmware, kind, seconds):
-    shown = f"FirmwareTimestampMonotonic={firmware}000000\nUserspaceTimestampMonotonic=3000000\nFinishTimestampMonotonic=12000000\nVirtualization={kind}\n"
-    assert boot_seconds(machine(shown=shown, container=kind == "docker")) == seconds
 
 
 def test_the_port_is_watched_only_if_it_is_open_and_no_jump_host_stands_before_it():

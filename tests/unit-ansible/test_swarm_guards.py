@@ -10,9 +10,10 @@ from swarm_world import definition
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.service import LEAVE_LABEL
-from ansible.module_utils.swarm.data.leading import END_SURPLUS, RESTART, due_leads
+
 from ansible.module_utils.swarm.data.volume_map import LABEL, NAME, change_map, read_map
-from ansible.module_utils.swarm.data.waits import Waits
+from ansible.module_utils.swarm.data.pin_rule import reason_to_pin
+from ansible.module_utils.swarm.data.pins import Pins
 
 SLOTS = volume("data{{.Task.Slot}}")
 
@@ -64,7 +65,6 @@ def test_a_new_service_makes_one_run_due(swarm):
         ("c", {"labels": {LEAVE_LABEL: "true"}}),
         ("c", {"mount": volume(**NFS)}),
         ("c", {"mount": volume("data-{{.Node.ID}}")}),
-        ("b c", {}),
         ("c", {"mount": volume("ucp-node-certs")}),
     ],
 )
@@ -74,31 +74,31 @@ def test_no_guard_stands_where_it_is_not_wanted_or_would_join_two_writers(swarm,
     assert "guard" not in str(swarm.volumes) and not swarm.look()["guards"]["due"]
 
 
-def test_a_global_service_that_mounts_the_volume_lifts_its_guards(swarm, db):
+def test_a_global_service_that_mounts_the_volume_lifts_its_guards_and_a_pin_takes_their_place(swarm, db):
     swarm.create(definition("agent", 0, ContainerSpec=db["TaskTemplate"]["ContainerSpec"]), "a b c")
     swarm.keep_guards()
-    assert swarm.guards() == "" and "no guard can protect" in swarm.risks()["unpinned"]["message"]
+    assert swarm.guards() == "" and swarm.is_pinned("db") and swarm.tasks[0] in swarm.wanted("db")
 
 
-def test_an_old_copy_stays_and_the_service_waits_by_a_constraint(swarm):
+def test_an_old_copy_stays_and_the_service_is_pinned(swarm):
     swarm.volumes["a"]["data"] = dict(PLAIN, born=1, filled=True)
     swarm.volumes["b"]["data"] = dict(PLAIN, born=1, filled=False, empty=True)
     swarm.add("db", "c")
     swarm.keep_guards()
     swarm.take_out("c")
-    assert swarm.guards() == "b" and swarm.volumes["a"]["data"]["filled"] and swarm.workload("db").wait
+    assert swarm.guards() == "b" and swarm.volumes["a"]["data"]["filled"] and swarm.is_pinned("db")
 
 
 @pytest.mark.parametrize("deploys", [False, True])
-def test_a_reboot_changes_no_definition_and_starts_nothing_empty(swarm, db, deploys):
+def test_a_reboot_leaves_a_pin_keeps_the_rollback_version_and_starts_nothing_empty(swarm, db, deploys):
     assert table(swarm, "c")["db"]["why"] == "its volume data is on c"
     swarm.take_out("c")
     if deploys:
         deploy(swarm, changed(db, Image="v2"))
     assert swarm.places("db") == "" and swarm.look()["services"][0]["waits_for"] == ["c"]
-    assert not swarm.put_back("c")
-    assert (swarm.places("db"), swarm.made, swarm.services["db"]["Version"]["Index"]) == ("c", [], 1 + deploys)
-    assert "clusterctl." not in str(swarm.nodes) and not read_map(swarm).absent
+    assert codes(swarm.put_back("c")) == ["pinned"] * deploys
+    assert (swarm.places("db"), swarm.made, swarm.images("db")) == ("c", [], ["v2", "v1"] if deploys else ["v1", "v0"])
+    assert swarm.is_pinned("db") and "paused" not in str(swarm.nodes) and not read_map(swarm).absent
 
 
 def test_replicas_with_their_own_volumes_come_back_from_a_shutdown_unchanged(swarm):
@@ -140,27 +140,29 @@ def test_a_power_cut_that_takes_the_last_restart_attempt_is_made_up_for(swarm, m
 
 
 @pytest.mark.parametrize(
-    "error, actions", [("mount /proc/clusterctl-guard/the-data-is-on-c", [RESTART]), ("task: non-zero exit (1)", [])]
+    "error, is_due", [("mount /proc/clusterctl-guard/the-data-is-on-c", True), ("task: non-zero exit (1)", False)]
 )
-def test_a_crash_is_made_up_for_if_a_guard_has_taken_an_earlier_attempt(swarm, error, actions):
+def test_a_crash_is_made_up_for_if_a_guard_has_taken_an_earlier_attempt(swarm, error, is_due):
     swarm.add("db", "c", RestartPolicy={"MaxAttempts": 1})
     swarm.keep_guards()
     swarm.end(swarm.tasks[0], "failed", error)
     swarm.restart(swarm.tasks[0])
     swarm.tasks[1]["NodeID"] = "c"
     swarm.end(swarm.tasks[1], "failed", "task: non-zero exit (255)")
-    assert [lead.action for lead in due_leads(Waits(swarm, []).read(), swarm.clock.now)] == actions
+    rule = Pins(swarm, []).read()
+    assert bool(reason_to_pin(rule, rule.services[0])) == is_due
 
 
-@pytest.mark.parametrize("seconds, actions", [(-1, [END_SURPLUS]), (1, [])])
-def test_a_task_that_swarm_has_made_after_a_scale_to_0_is_ended(swarm, db, seconds, actions):
+@pytest.mark.parametrize("seconds, is_due", [(-1, True), (1, False)])
+def test_a_task_that_swarm_has_made_after_a_scale_to_0_is_ended(swarm, db, seconds, is_due):
     """Swarm ends a task by itself that is older than the change."""
     swarm.end(swarm.tasks[0], "failed", "mount /proc/clusterctl-guard/the-data-is-on-c")
     swarm.restart(swarm.tasks[0])
     swarm.tasks[1]["NodeID"] = "c"
     swarm.clock.now += seconds
     swarm.services["db"].update(Spec=changed(db, replicas=0), UpdatedAt=swarm.clock.stamp())
-    assert [lead.action for lead in due_leads(Waits(swarm, []).read(), swarm.clock.now)] == actions
+    rule = Pins(swarm, []).read()
+    assert bool(reason_to_pin(rule, rule.services[0])) == is_due
 
 
 def test_a_report_from_before_the_old_copy_was_renamed_raises_no_alarm(swarm, db):
@@ -191,15 +193,14 @@ def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_t
     assert not swarm.look()["guards"]["due"]
 
 
-def test_a_task_that_hits_a_guard_is_led_to_its_data_and_the_owner_learns_the_line(swarm, db):
+def test_a_task_that_hits_a_guard_is_pinned_to_its_data_and_the_owner_learns_the_line(swarm, db):
     swarm.create(definition("web", 2), "c c")
     deploy(swarm, changed(db, Image="v2"))
     due = swarm.look()["guards"]
     assert swarm.places("db") == "" and due["due"] and not due["survey"]
     swarm.keep_guards()
-    assert swarm.places("db") == "c" and swarm.risks()["led"]["first"].endswith(
-        "placement: {constraints: [node.hostname == c]}"
-    )
+    assert swarm.places("db") == "c" and swarm.images("db") == ["v2", "v1"]
+    assert swarm.risks()["led"]["first"].endswith("placement: {constraints: [node.labels.clusterctl.pin.db == true]}")
 
 
 def test_a_node_that_was_down_when_a_service_came_takes_no_task_before_its_guard(swarm):
@@ -230,8 +231,9 @@ def test_a_slot_that_is_scaled_away_while_it_hits_guards_is_not_restarted(swarm,
     swarm.tasks[:] = [
         task for task in swarm.tasks if task["DesiredState"] != "remove"
     ]  # Swarm keeps only the slot's earlier tasks.
+    version = swarm.services["db"]["Version"]
     assert not swarm.put_back("c")
-    assert swarm.services["db"]["Version"]["Index"] == 2 and not swarm.look()["guards"]["due"]
+    assert swarm.services["db"]["Version"] == version and not swarm.look()["guards"]["due"]
 
 
 def test_a_scale_up_during_a_wait_puts_one_task_on_the_data_and_leaves_no_constraint(swarm, db):
@@ -271,14 +273,17 @@ def test_a_volume_that_moves_to_nfs_loses_its_guards(swarm, db):
 
 
 def test_without_the_setting_guards_stay_only_while_a_node_is_away(swarm):
-    swarm.add("db", "c")
+    spec = swarm.add("db", "c")
     swarm.keep_guards("job")
     swarm.take_out("c")
     swarm.keep_guards("off")
     assert swarm.guards() == "a b"
     swarm.put_back("c")
     swarm.keep_guards("off")
-    assert (swarm.guards(), swarm.configs, swarm.look("off")["reboot"][0]["death"]) == ("", {}, "starts_empty")
+    assert (swarm.guards(), swarm.labelled("db"), swarm.look("off")["reboot"][0]["death"]) == ("", "c", "waits")
+    deploy(swarm, spec)
+    swarm.keep_guards("off")
+    assert (swarm.configs, swarm.look("off")["reboot"][0]["death"]) == ({}, "starts_empty")
     assert swarm.risks("off")["unpinned"]["guardable"]
 
 
@@ -291,7 +296,9 @@ def test_a_volume_that_is_gone_after_the_work_fails_the_return_and_starts_nothin
     assert (swarm.places("db"), swarm.made, list(swarm.risks())) == ("", [], ["lost"])
     swarm.take_out("c")
     assert not swarm.put_back("c"), "the same loss fails no later job"
-    assert codes(swarm.pin("db", empty=True)) == ["started_empty"] and len(swarm.made) == 1 and not swarm.risks()
+    assert (
+        codes(swarm.pin("db", empty=True)) == ["pinned", "started_empty"] and len(swarm.made) == 1 and not swarm.risks()
+    )
 
 
 def test_a_node_stays_drained_if_its_volume_has_other_content_until_the_owner_accepts_that(swarm, db):
@@ -307,7 +314,7 @@ def test_a_node_stays_drained_if_its_volume_has_other_content_until_the_owner_ac
 def test_a_batch_fails_if_a_service_without_guards_has_changed_its_node(swarm):
     swarm.add("app", "c", bind("/srv/app"))
     swarm.create(definition("web", 1), "c")
-    swarm.keep_guards()
+    swarm.keep_guards("job")
     note = call(swarm, "note", "b")["worked"]
     swarm.stop(swarm.wanted("app")[0]["ID"], "task: non-zero exit (1)")
     swarm.settle()
@@ -324,7 +331,8 @@ def test_after_an_empty_start_the_alarm_lasts_until_a_pin_which_deletes_neither_
         (alarm,) = swarm.look("off", storage)["risks"]
         assert (
             alarm["kind"] == "strayed"
-            and alarm["message"] == "db started empty on a at 2027-01-15 08:01 UTC; its data is on c"
+            and alarm["message"]
+            == "db started empty on a at 2027-01-15 08:01 UTC; its data is on c, as it was when db left it"
         )
     swarm.end(swarm.tasks[0])
     swarm.switch("c", "ready")

@@ -1,5 +1,6 @@
 """Random swarms go through random work. The swarm in memory checks the rule for data at every step."""
 
+import collections
 import contextlib
 import os
 import random
@@ -52,6 +53,9 @@ def random_swarm(draw, monkeypatch):
             update={"Parallelism": draw.choice([0, 1, 1, 2]), "Order": draw.choice(["start-first", "stop-first"])},
             Networks=[{"Target": draw.choice("xy")}],
         )
+        counts = collections.Counter(swarm.places(name).split())
+        if "Slot" not in mount["Source"] and len(set(counts.values())) > 1:
+            swarm.interchangeable.add(name)
         if not written:
             swarm.alone.remove(name)
     swarm.count()
@@ -141,7 +145,7 @@ def test_no_task_leaves_its_data_through_crashes_late_nodes_and_other_jobs_and_a
         swarm.alone.remove(name)
         swarm.deploy(specs[name])
     swarm.settle()
-    assert sorted(one.service.name for one in strays(scheduler(swarm, late).waits().read())) == sorted(wiped)
+    assert sorted(one.service.name for one in strays(scheduler(swarm, late).pins().read())) == sorted(wiped)
     swarm.switch(late, "ready")
     with_a_crash(swarm, draw, lambda: put_back(swarm, f"{late} {other}", leave_data=wiped))
     call(swarm, "undo", NODES)

@@ -47,7 +47,7 @@ def test_a_database_that_keeps_failing_after_the_boot_is_named_early_and_stays_w
         finding["message"]
         == "db has not come back after the work on a: its task keeps failing on a (task: non-zero exit (1))"
     )
-    assert swarm.clock.now - began < 300 and bool(swarm.workload("db").wait) == (not settings)
+    assert swarm.clock.now - began < 300 and swarm.is_pinned("db") == (not settings)
 
 
 def test_a_service_on_another_node_that_breaks_during_the_batch_is_named(swarm):
@@ -163,13 +163,6 @@ def test_a_task_whose_image_no_other_node_has_waits_for_its_node(swarm, previous
     swarm.assert_as_deployed(spec)
 
 
-def test_a_task_whose_image_no_other_node_has_waits_for_a_restart_without_a_drain(swarm):
-    swarm.create(definition(replicas=1), "a")
-    scheduler(swarm, "a", storage=lacking_image(swarm, "b c")).hold()
-    swarm.crash("web", 1)
-    assert [task["NodeID"] for task in swarm.tasks] == ["a", "a"] and swarm.workload("web").wait
-
-
 @pytest.mark.parametrize("crashes", [0, 3])
 def test_a_start_ends_the_wait_of_a_database_even_if_the_shutdown_took_its_last_attempt(swarm, crashes):
     spec = swarm.add("db", "a", **THREE_ATTEMPTS)
@@ -223,7 +216,7 @@ def test_the_end_of_a_maintenance_starts_only_the_service_that_gave_up_without_i
             swarm.crash(name, 1)
     put_back(swarm, "a")
     assert [name for name in swarm.services if swarm.places(name)] == ["db", "worker"]
-    assert swarm.services["worker"]["Spec"] == spec
+    swarm.assert_as_deployed(spec)
 
 
 def test_a_start_gives_another_try_to_a_service_that_was_up_before_its_database(swarm, monkeypatch):
@@ -244,12 +237,7 @@ def test_a_start_gives_another_try_to_a_service_that_was_up_before_its_database(
     swarm.assert_as_deployed(*specs)
 
 
-@pytest.mark.parametrize(
-    "end_wait",
-    [lambda swarm: put_back(swarm, "a"), lambda swarm: call(swarm, "rebalance", "a b c")],
-    ids=["activate", "rebalance"],
-)
-def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(swarm, end_wait):
+def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(swarm):
     specs = [swarm.add("db", "a"), swarm.create(definition("worker", 1, **THREE_ATTEMPTS), "b", "v0").spec]
     whole_cluster(swarm, "stop")
     swarm.switch("a", "down")
@@ -260,7 +248,7 @@ def test_a_service_that_gave_up_runs_again_when_the_wait_for_a_late_node_ends(sw
         "Timestamp"
     ] = swarm.clock.stamp()  # After its boot, the node reports the stopped task again.
     assert not swarm.places("worker")
-    end_wait(swarm)
+    put_back(swarm, "a")
     swarm.assert_as_deployed(*specs)
 
 

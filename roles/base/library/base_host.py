@@ -29,7 +29,6 @@ author: [clusterctl]
 RETURN = r"""
 findings: {description: entries of the fact clusterctl_foreseen, type: list, elements: dict, returned: by survey}
 units: {description: the number of units that work, type: int, returned: by note}
-boots_quickly: {description: whether the last boot took only seconds, type: bool, returned: by note}
 not_back: {description: findings about units that do not work again, type: list, elements: dict, returned: by compare}
 notices: {description: warnings that stop no job, type: list, elements: dict, returned: by compare}
 """
@@ -38,12 +37,9 @@ from typing import Any, Dict
 
 from ansible.module_utils.base_addresses import held_addresses
 from ansible.module_utils.base_host_return import compare_with_note, note_what_works
-from ansible.module_utils.base_startup import boot_seconds
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_unattended import unattended_reboots
-
-QUICK_BOOT_SECONDS = 15
 
 
 def survey(module: Any) -> Dict[str, Any]:
@@ -52,9 +48,7 @@ def survey(module: Any) -> Dict[str, Any]:
 
 
 def note(module: Any) -> Dict[str, Any]:
-    return dict(
-        note_what_works(module), boots_quickly=(boot_seconds(module) or QUICK_BOOT_SECONDS) < QUICK_BOOT_SECONDS
-    )
+    return note_what_works(module)
 
 
 def main() -> None:

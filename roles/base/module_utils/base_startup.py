@@ -5,7 +5,7 @@ import glob
 import re
 import time
 
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, List, Tuple
 
 STARTING = ("", "initializing", "starting")
 NEEDED_BY_TASKS = (
@@ -80,18 +80,3 @@ def may_limit_connections(module: Any) -> bool:
         return True
     nft = module.get_bin_path("nft")
     return bool(nft and re.search(r"\blimit\b", module.run_command([nft, "--terse", "list", "ruleset"])[1]))
-
-
-def boot_seconds(module: Any) -> Optional[float]:
-    """Returns how long the last boot took.
-
-    That is unknown on a real machine whose firmware does not report its own time.
-    """
-    names = ("FirmwareTimestampMonotonic", "UserspaceTimestampMonotonic", "FinishTimestampMonotonic")
-    out = module.run_command(["systemctl", "show", "--property=" + ",".join(names + ("Virtualization",))])[1]
-    shown = dict(line.partition("=")[::2] for line in out.splitlines())
-    firmware, userspace, finish = (int(shown.get(name) or 0) / 1e6 for name in names)
-    if not finish or not (firmware or shown.get("Virtualization")):
-        return None
-    is_container = module.run_command(["systemd-detect-virt", "--quiet", "--container"])[0] == 0
-    return finish - userspace if is_container else firmware + finish

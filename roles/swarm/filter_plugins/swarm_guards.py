@@ -2,7 +2,18 @@
 
 from typing import Any, Callable, Dict, List, Union
 
-KEPT = ("volumes", "binds", "shares", "containers", "changed", "truncated", "holders", "anonymous", "mounted")
+KEPT = (
+    "volumes",
+    "binds",
+    "shares",
+    "containers",
+    "changed",
+    "up_since",
+    "truncated",
+    "holders",
+    "anonymous",
+    "mounted",
+)
 
 
 def swarm_volumes(hostvars: Dict[str, Any], hosts: List[str], results: List[str]) -> Dict[str, Any]:

@@ -31,7 +31,11 @@ from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import has_autolock, member
-from ansible.module_utils.swarm.base.service import owners_labels
+from ansible.module_utils.swarm.base.service import LEAVE_LABEL, SHARED_LABEL, owners_labels
+from ansible.module_utils.swarm.data.guard_plan import expected_map
+from ansible.module_utils.swarm.data.pin_rule import is_loose, why_no_pin
+from ansible.module_utils.swarm.data.pins import Pins
+from ansible.module_utils.swarm.data.rule import DataRule
 
 TEXT = {"type": "str", "default": ""}
 ARGUMENTS = {
@@ -138,6 +142,27 @@ def describe_addresses(told: Description, address: str, node: Dict[str, Any]) ->
     told.vars.update({"swarm_data_address": data_address} if data_address else {})
 
 
+def describe_pins(told: Description, rule: DataRule) -> None:
+    """Only the definitions are known yet, so a folder that proves to be shared or empty gets no pin after all."""
+    rule = rule.with_map(expected_map(rule))
+    names = [
+        one.name
+        for one in rule.services
+        if rule.stays(one, set(rule.data(one)))
+        and is_loose(rule, one)
+        and not why_no_pin(one)
+        and (len(rule.data(one)) > 1 or rule.allowed(one) - set(rule.data(one)))
+    ]
+    if names:
+        told.remark(
+            "will_pin",
+            "no guard can protect the data of these services, so each is pinned to its node, which restarts nothing "
+            "but overwrites its rollback version: " + ", ".join(names),
+            "to spare one, first give it the label %s=true or %s=true, or pin it in its stack file"
+            % (LEAVE_LABEL, SHARED_LABEL),
+        )
+
+
 def describe(module: Any) -> Dict[str, Any]:
     told, info = Description("swarm"), engine_info()
     here = told.fields["swarm"] = (
@@ -152,6 +177,7 @@ def describe(module: Any) -> Dict[str, Any]:
             told.cluster_vars.update(cluster_variables(info["Swarm"]))
             try:
                 here["members"] = members(Engine().get("/nodes", timeout=20))
+                describe_pins(told, Pins(Engine(), []).read())
             except EngineError as error:
                 here["error"] = str(error)
     if here.get("autolock"):

@@ -9,9 +9,10 @@ description:
     keep its volumes in use, and
     C(lift_all) its guards too.
   - On a manager, C(ask) says whether any guard is C(needed), C(plan) renews the map of volumes and returns C(orders) by
-    member id, C(lead) leads
-    tasks to their data, and C(end) removes the map.
-  - On a manager, C(choose) notes which copy of O(service) counts and returns C(homes), and C(pin) then pins it there.
+    member id, C(lead) keeps the pins and
+    leads tasks to their data, and C(end) removes the map.
+  - On a manager, C(choose) notes which copy of each of the O(services) counts and returns C(homes), and C(pin)
+    then pins it there.
   - Before that, C(find_given_up) on a manager returns the renamed O(copies) of the chosen node, and C(take_back) gives
     them their names back there.
 options:
@@ -29,7 +30,9 @@ options:
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   order: {description: This node's entry of C(orders)., type: dict, default: {}}
   host: {description: This node's name in the inventory., type: str, default: ""}
-  service: {description: The service to pin., type: str, default: ""}
+  services: {description: The services to pin., type: list, elements: str, default: []}
+  backed_up: {description: The services of which a backup exists., type: list, elements: str, default: []}
+  paths: {description: The result of C(ask). A node describes these too., type: list, elements: str, default: []}
   to: {description: "The node to pin it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
   empty: {description: The service gives up the data that it cannot reach., type: bool, default: false}
   copies: {description: The result of C(find_given_up)., type: dict, default: {}}
@@ -49,16 +52,16 @@ from ansible.module_utils.swarm.base.storage import survey
 from ansible.module_utils.swarm.data.guard_orders import Guarding
 from ansible.module_utils.swarm.data.holders import release_holders
 from ansible.module_utils.swarm.data.node_guards import carry_out, lift_all, take_back
-from ansible.module_utils.swarm.data.pin import Pin
+from ansible.module_utils.swarm.data.pin_command import PinCommand
 
 ON_A_MANAGER: Dict[str, Any] = {
     "ask": Guarding,
     "plan": Guarding,
     "lead": Guarding,
     "end": Guarding,
-    "find_given_up": Pin,
-    "choose": Pin,
-    "pin": Pin,
+    "find_given_up": PinCommand,
+    "choose": PinCommand,
+    "pin": PinCommand,
 }
 TEXT, NAMES, MAP = (
     {"type": "str", "default": ""},
@@ -81,7 +84,9 @@ ARGUMENTS = {
     "managed": NAMES,
     "leave_data": NAMES,
     "host": TEXT,
-    "service": TEXT,
+    "services": NAMES,
+    "backed_up": NAMES,
+    "paths": NAMES,
     "to": {"type": "list", "elements": "dict", "default": []},
     "wait": {"type": "int", "default": 90},
 }
@@ -102,9 +107,9 @@ def answer(module: Any) -> Dict[str, Any]:
         found = take_back(engine, params["copies"], params["host"])
     else:
         found = (
-            {"storage": survey(engine), "changes": []}
+            {"storage": survey(engine, params["paths"]), "changes": []}
             if params["op"] == "survey"
-            else carry_out(engine, params["order"], params["host"])
+            else carry_out(engine, params["order"], params["host"], params["paths"])
         )
     return dict(found, node_id=at(engine.info(), "Swarm.NodeID") or "")
 

@@ -7,10 +7,8 @@ short_description: Stop all tasks of a swarm where they run, and start them agai
 description:
   - C(await_leader) waits until this manager is part of a majority.
   - C(examine) changes nothing, and fails if the swarm would come back locked or a task might start without its data.
-  - C(stop) drains all O(members) without moving a task. A service with data on its nodes gets a temporary constraint to
-    them.
-  - C(start) gives all O(members) their availability at the same time, waits for the tasks, and removes those
-    constraints.
+  - C(stop) drains all O(members) without moving a task. A service with data on its nodes is pinned to them.
+  - C(start) gives all O(members) their availability at the same time, and waits for the tasks.
 options:
   op: {description: The step., type: str, required: true, choices: [await_leader, examine, stop, start]}
   members: {description: "All nodes, as C({name, addr, ids, availability}).", type: list, elements: dict, default: []}
@@ -28,8 +26,7 @@ author: [clusterctl]
 
 RETURN = r"""
 findings: {description: warnings for the job, type: list, elements: dict, returned: except by await_leader}
-waits_for_data: {description: a service has kept its constraint because its nodes are not back, type: bool, returned: by
-  start}
+waits_for_data: {description: a service waits for nodes that are not back, type: bool, returned: by start}
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -33,7 +33,6 @@ options:
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
   storage: {description: "What the nodes have said about their mounts, by member id.", type: dict, default: {}}
   returns: {description: The job puts the nodes back into service (account and compare)., type: bool, default: false}
-  returns_soon: {description: The nodes are expected back within seconds (evacuate)., type: bool, default: false}
   awaits: {description: The result of C(account) for this node (await_return)., type: dict, default: {}}
   worked: {description: The last result of C(note) or C(compare)., type: dict, default: {}}
   undrained: {description: The nodes restart under their tasks (note)., type: bool, default: false}
@@ -104,7 +103,6 @@ ARGUMENTS = {
     "accept_downtime": FLAG,
     "returns": FLAG,
     "undrained": FLAG,
-    "returns_soon": FLAG,
     "stranded": NAMES,
     "services": NAMES,
     "to": NAMES,

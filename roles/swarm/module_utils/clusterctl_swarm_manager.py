@@ -19,9 +19,10 @@ from ansible.module_utils.swarm.base.kept_labels import keep_labels, kept_labels
 from ansible.module_utils.swarm.data.left_data import before_change, before_removal
 from ansible.module_utils.swarm.base.lost_log import LOST_LOG, has_lost_its_log
 from ansible.module_utils.swarm.base.nodes import update
+from ansible.module_utils.swarm.base.pin import PIN_LABEL
 from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL
-from ansible.module_utils.swarm.data.volume_map import read_map
-from ansible.module_utils.swarm.data.waits import Waits
+from ansible.module_utils.swarm.data.volume_map import VolumeMap, bound_paths, read_map
+from ansible.module_utils.swarm.data.pins import Pins
 
 
 def entries_of(wanted: dict, members: list) -> list:
@@ -34,8 +35,8 @@ def entries_of(wanted: dict, members: list) -> list:
 
 
 class Manager(Swarm):
-    def waits(self) -> Waits:
-        return Waits(self.engine, self.changes, self.params.get("storage"), self.params.get("leave_data", []))
+    def pins(self) -> Pins:
+        return Pins(self.engine, self.changes, self.params.get("storage"), self.params.get("leave_data", []))
 
     def own_entry(self, members):
         return next((m for m in members if self.params["node_id"] and m["id"] == self.params["node_id"]), None)
@@ -57,12 +58,15 @@ class Manager(Swarm):
             raise Problem(LOST_LOG)  # A worker that joined the empty swarm would lose its tasks.
         # The engine joins through the first one. A manager that was just promoted may not know the leader yet.
         managers = sorted((m for m in members if m["role"] != "worker" and m["reachable"] and m["addr"]), key=lambda m: not m["leader"])
+        volumes = VolumeMap() if own and self.as_wanted(own) else read_map(self.engine)
+        has_guards = bool(volumes.volumes or volumes.services)
         return {
             "known": own is not None,
             "settled": own is not None and self.as_wanted(own),
             "older": [m["id"] for m in self.older_entries(members)],
             "labels_wait": bool(kept_labels(swarm, self.params.get("names", []))),
-            "has_guards": not (own and self.as_wanted(own)) and bool(read_map(self.engine).volumes),
+            "has_guards": has_guards,
+            "paths": bound_paths([], volumes) if has_guards else [],
             "cluster_id": swarm["ID"],
             "operators": Before().has_operators_swarm(),
             "managers": [with_port(m["addr"], self.params["port"]) for m in managers],
@@ -99,7 +103,8 @@ class Manager(Swarm):
             if old["id"] in p["older"] and old["id"] != own["id"] and (old["state"] != "ready" or old["voter"] and not old["reachable"]):
                 self.drop(old)
         if own["availability"] == "pause" and p["availability"] == "active" and not self.check:
-            self.waits().undo_all(own["id"])  # Swarm would stop the tasks that a broken-off drain keeps off this node.
+            self.pins().undo_all(own["id"])  # Swarm would stop the tasks that a broken-off drain keeps off this node.
+            self.pins().keep_pins()
         if own["availability"] != p["availability"] or (own["role"] != "worker") != (p["role"] == "manager"):
             self.guard_data(own)
             self.set_spec(own["id"], Role=p["role"], Availability=p["availability"])
@@ -113,8 +118,8 @@ class Manager(Swarm):
         admitted = self.wait_for("%s to be a reachable %s" % (p["name"], p["role"]), settled)
         if admitted["voter"] and not own["voter"]:
             self.await_writes(own["id"])
-        with contextlib.suppress(EngineError):  # A wait that is not ended here does no harm, and the next job ends it.
-            self.waits().settle([own["id"]], p["wait"])
+        with contextlib.suppress(EngineError):  # The next run of the guards does what is left.
+            self.pins().settle()
         return {"member": admitted, "promoted": admitted["voter"] and not own["voter"]}
 
     def refuse_faulty_leader(self) -> None:
@@ -125,18 +130,18 @@ class Manager(Swarm):
                 version = ((node.get("Description") or {}).get("Engine") or {}).get("EngineVersion", "")
                 refuse_loss(self.params["faults"], version, size, "upgrade the managers to %s or later before you add one")
 
-    def guard_change(self, waits: Waits, node_id: str, values: dict) -> None:
+    def guard_change(self, pins: Pins, node_id: str, values: dict) -> None:
         """A machine for which a recovery has kept labels returns to its own services, although its old id may be another node's by now."""
         if not self.params.get("names"):
             require_none_displaced(self.engine, self.params.get("storage") or {}, node_id, values, self.params.get("leave_data", []))
-            before_change(waits, node_id, values)
+            before_change(pins, node_id, values)
 
     def guard_data(self, own: dict) -> None:
         """Keeps the role and the availability that `admit` is about to set from parting a service from its data."""
         if not self.check:
-            self.guard_change(self.waits(), own["id"], {"Role": self.params["role"]})
+            self.guard_change(self.pins(), own["id"], {"Role": self.params["role"]})
             if self.params["availability"] == "drain":
-                self.waits().keep({own["id"]})
+                self.pins().keep({own["id"]}, drains=True)
 
     def await_writes(self, node_id: str) -> None:
         """A new manager is listed as reachable while it still reads the log. If the majority needs it, the swarm takes no change until then.
@@ -159,7 +164,7 @@ class Manager(Swarm):
         labels = dict((node["ID"], node["Spec"].get("Labels") or {}) for node in self.nodes())
         merged = {key: value for key, value in kept.items() if key not in recorded}
         for entry in self.params["older"]:  # The pause of an older entry ends with it.
-            merged.update({key: value for key, value in labels.get(entry, {}).items() if key not in (PAUSED_LABEL, UNGUARDED_LABEL)})
+            merged.update({key: value for key, value in labels.get(entry, {}).items() if not key.startswith((PIN_LABEL, PAUSED_LABEL, UNGUARDED_LABEL))})
         merged.update(labels.get(node_id, {}))
         if merged != labels.get(node_id, {}):
             self.set_spec(node_id, Labels=merged)
@@ -261,4 +266,4 @@ class Manager(Swarm):
     def left_data(self) -> list:
         ids = {key for wanted in self.params["members"] for key in wanted.get("ids") or []}
         lost = {entry["id"]: entry["name"] for entry in self.members() if entry["id"] in ids}
-        return before_removal(self.waits(), lost, bool(self.params.get("keep_labels"))) if lost and not self.check else []
+        return before_removal(self.pins(), lost, bool(self.params.get("keep_labels"))) if lost and not self.check else []

@@ -12,7 +12,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.membership.autolock import restart_problem
 from ansible.module_utils.clusterctl_swarm_manager import Manager, entries_of
 from ansible.module_utils.clusterctl_tasks import blockers, excerpt, held_slots, in_one_line, is_live, slot_of, state_of
-from ansible.module_utils.swarm.drain.destinations import hold_for_need, unmet_need, why_rejected
+from ansible.module_utils.swarm.drain.destinations import why_rejected
 from ansible.module_utils.swarm.drain.foresight import foresee, read_rule
 from ansible.module_utils.swarm.data.rule import DataRule
 from ansible.module_utils.swarm.drain.stepper import pause_after
@@ -21,9 +21,8 @@ from ansible.module_utils.swarm.base.nodes import is_ready
 from ansible.module_utils.swarm.data.revival import Dependants, revive_drained
 from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL, services_of
 from ansible.module_utils.swarm.data.strays import check_return, unguarded_losses
-from ansible.module_utils.swarm.data.volume_map import Absence, end_absence, read_map
-from ansible.module_utils.swarm.data.wait_rules import marked_nodes
-from ansible.module_utils.swarm.data.waits import FORGOTTEN_SECONDS
+from ansible.module_utils.swarm.data.volume_map import end_absence, read_map
+from ansible.module_utils.swarm.data.pin_writer import FORGOTTEN_SECONDS
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
 RESTART_SECONDS = 3 * 3600  # for so long, other jobs leave the wait for a node that restarts without a drain
@@ -80,78 +79,73 @@ class Scheduler(Manager):
             return {"listed": False, "availability": self.params["availability"], "slots": []}
         entry = self.wait_for("the list of members", self.listed)
         slots = held_slots(self.tasks(node=[entry["id"]]), entry["id"])
-        waits, wanted = self.waits(), self.params["availability"]
+        pins, wanted = self.pins(), self.params["availability"]
         absent = read_map(self.engine).absent
+        was_away = entry["availability"] == "drain" or entry["id"] in absent
         if not self.check:
-            self.prepare_services(waits, entry, absent)
-        dependants = Dependants(waits, {entry["id"]}, entry["availability"] == "drain") if wanted == "active" and not self.check else None
+            self.prepare_services(pins, entry, absent)
+        dependants = Dependants(pins, {entry["id"]}) if wanted == "active" and was_away and not self.check else None
         if self.listed()["availability"] != wanted:
             self.set_spec(entry["id"], Availability=wanted)
         if wanted != "drain" and not self.check:
             if entry["availability"] == "drain":
-                revive_drained(waits, entry["id"])
-            waits.settle([entry["id"]], self.params["wait"])
+                revive_drained(pins, entry["id"])
+            pins.settle()
         if dependants:
             dependants.revive(self.params["wait"])
-        if wanted != "drain" and not self.check and (entry["availability"] == "drain" or entry["id"] in absent):
-            self.check_data(waits, {entry["id"]}, absent)
+        if wanted != "drain" and not self.check and was_away:
+            self.check_data(pins, {entry["id"]}, absent)
         now = entry if self.check else self.listed()
-        return {"before": entry["availability"], "availability": now["availability"], "slots": slots, "notices": waits.warnings}
+        return {"before": entry["availability"], "availability": now["availability"], "slots": slots, "notices": pins.warnings}
 
-    def check_data(self, waits, back: set, absent: dict) -> None:
-        """A node that the map does not list as absent may still have the label of a wait. A node that is not back stays absent."""
-        rule = waits.read_unmoved()
+    def check_data(self, pins, back: set, absent: dict) -> None:
+        """A node that is not back stays absent."""
+        rule = pins.read_unmoved()
         back = {node for node in back if is_ready(rule.nodes.get(node))}
-        waits.warnings += check_return(rule, {node: absent.get(node, Absence(0)) for node in back if node in absent or marked_nodes([rule.nodes[node]])})
+        pins.warnings += check_return(rule, {node: absent[node] for node in back if node in absent})
         if back & set(absent):
             end_absence(self.engine, back)
 
-    def prepare_services(self, waits, entry: dict, absent: dict) -> None:
+    def prepare_services(self, pins, entry: dict, absent: dict) -> None:
         node, wanted, returns = entry["id"], self.params["availability"], self.params.get("absence") == "returns"
         # A drain that broke off may have left constraints against this node. Once it is active, swarm stops all tasks that break them.
-        waits.undo_all(node)
+        pins.undo_all(node)
         if wanted == "drain":
-            waits.keep({node})
-        elif node in absent:
-            rule = waits.read_unmoved()
-            if entry["availability"] == "drain" and unguarded_losses(rule, node):
+            pins.keep({node}, drains=True)
+        else:
+            rule = pins.keep_pins()
+            if entry["availability"] == "drain" and node in absent and unguarded_losses(rule, node):
                 raise Problem(unguarded_losses(rule, node), "data_missing")
-            waits.end_surplus_tasks(rule)
-            waits.hold_crowded(rule)
         if (entry["availability"], wanted) == ("pause", "active"):
-            waits.nodes.require_changeable(node)
+            pins.nodes.require_changeable(node)
         if wanted == "pause" and entry.get("paused_by_drain"):  # This pause is the owner's now.
-            waits.nodes.edit(node, {PAUSED_LABEL: None, UNGUARDED_LABEL: None})
+            pins.nodes.edit(node, {PAUSED_LABEL: None, UNGUARDED_LABEL: None})
         # A paused node would not take back the tasks that wait for it.
         if (entry["availability"], wanted) != ("drain", "pause") or not returns:
             return
-        if self.params.get("stranded") or node in absent or any(node in one.wait.get("for", []) for one in waits.read().services):
+        if self.params.get("stranded") or node in absent:
             self.set_spec(node, Availability="active")
             time.sleep(FORGOTTEN_SECONDS)
-            waits.settle([node], self.params["wait"])
+            pins.settle()
 
     def hold(self) -> dict:
         """Keeps the services with their data while the members restart without a drain."""
-        waits = self.waits()
+        pins = self.pins()
         if not self.check:
             nodes = self.listed_ids()
             if any(seen.get("anonymous") for seen in (self.params.get("storage") or {}).values()):
                 rule = read_rule(self.engine, self.params)
                 require_none(rule.storage, rule.services, nodes, rule.leave_data, rule.name_of)
-            waits.keep(nodes, RESTART_SECONDS)
-            rule = read_rule(self.engine, self.params)
-            for service in (one for one in rule.services if unmet_need(rule, one, nodes)):
-                hold_for_need(waits, rule, service, nodes, False, RESTART_SECONDS)
-        return {"notices": waits.warnings}
+            pins.keep(nodes, seconds=RESTART_SECONDS)
+        return {"notices": pins.warnings}
 
     def release(self) -> dict:
-        waits = self.waits()
+        pins = self.pins()
         if not self.check:
             back, absent = self.listed_ids(), read_map(self.engine).absent
-            if waits.settle(back, self.params["wait"]):
-                waits.settle(patience=self.params["wait"])  # After a recovery, services wait for workers that are no targets of the job.
-            self.check_data(waits, back, absent)
-        return {"notices": waits.warnings}
+            pins.settle()
+            self.check_data(pins, back, absent)
+        return {"notices": pins.warnings}
 
     def listed_ids(self) -> set:
         members = self.wait_for("the list of members", self.members)

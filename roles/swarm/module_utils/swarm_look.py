@@ -7,15 +7,16 @@ import time
 from typing import Any, Dict, List, Optional
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.clusterctl_network import with_port
-from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.clusterctl_swarm import Swarm, probed_manager
-from ansible.module_utils.look_engine import LookEngine, answering_engine
-from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
+from ansible.module_utils.swarm.base.contents import add_ages
 from ansible.module_utils.swarm.base.engine_folder import DAMAGE_NOTE, SwarmFolder
 from ansible.module_utils.swarm.base.storage import survey
 from ansible.module_utils.swarm.looks.overlay import try_overlay
 from ansible.module_utils.swarm.looks.workloads import list_swarm, workloads_of
+from ansible.module_utils.clusterctl_network import with_port
+from ansible.module_utils.clusterctl_notes import read_note
+from ansible.module_utils.look_engine import LookEngine, answering_engine
+from ansible.module_utils.look_node import Fact, Fault, Node, fact, side_by_side
 from ansible.module_utils.swarm_verdict import lacks_majority, own_word, verdict, with_own_data
 
 DEFAULTS = {"swarm_port": 2377}
@@ -178,7 +179,7 @@ def task_starts(node: Node) -> Dict[str, str]:
 def storage(node: Node) -> Optional[Dict[str, Any]]:
     try:
         engine = LookEngine(node, 4)
-        return dict(survey(engine), started=task_starts(node))
+        return dict(add_ages(survey(engine)), started=task_starts(node))
     except (Fault, EngineError):
         return None
 

@@ -6,10 +6,6 @@
       op: evacuate
       members: "{{ hostvars | swarm_drained(ansible_play_hosts) }}"
       stranded: "{{ hostvars | swarm_stranded(ansible_play_hosts) }}"
-      # The manager that ends the pause must not be one that restarts.
-      returns_soon: >-
-        {{ swarm_absence == 'returns' and swarm_through not in ansible_play_hosts
-        and (not clusterctl_restart_follows | default(false) or swarm_host_noted.boots_quickly | default(false)) }}
 
 - name: Report that the node is only paused
   ansible.builtin.set_fact:

@@ -3,6 +3,7 @@
 - name: Describe the volumes
   swarm_guards:
     op: survey
+    paths: "{{ swarm_guard_paths | default([]) }}"
   register: swarm_guarded
   failed_when: false
   ignore_unreachable: true

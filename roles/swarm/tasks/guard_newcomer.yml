@@ -3,6 +3,7 @@
 - name: Describe the volumes
   swarm_guards:
     op: survey
+    paths: "{{ swarm_asked.paths }}"
   register: swarm_guarded
 
 - name: Place the guards
@@ -10,4 +11,5 @@
   vars:
     swarm_guard_hosts: ["{{ inventory_hostname }}"]
     swarm_guard_result: swarm_guarded
+    swarm_guard_paths: "{{ swarm_asked.paths }}"
     swarm_guard_manager: "{{ swarm_peer or inventory_hostname }}"

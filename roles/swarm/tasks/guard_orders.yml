@@ -23,6 +23,7 @@
     - name: Place and lift the guards
       swarm_guards:
         op: carry_out
+        paths: "{{ swarm_guard_paths | default([]) }}"
         order: "{{ hostvars[swarm_guard_hosts[0]].swarm_ordered.orders[swarm_guard_id] }}"
         host: "{{ inventory_hostname }}"
       register: swarm_placed

@@ -10,15 +10,18 @@
   when: hostvars[ansible_play_hosts_all[0]].swarm_guards_asked.needed | default(false)
   vars:
     swarm_guard_mode: "{{ clusterctl_guards | default('job') | swarm_guard_mode }}"
+    swarm_guard_paths: "{{ hostvars[ansible_play_hosts_all[0]].swarm_guards_asked.paths }}"
     swarm_guard_manager: "{{ swarm_guard_asked }}"
   block:
     - name: Place and lift them
       ansible.builtin.include_tasks: guard.yml
       when: clusterctl_guards_survey | default(true)
 
-    - name: Lead the tasks that hit them to their data
+    - name: Keep the pins, and lead the tasks that hit guards to their data
       swarm_guards:
         op: lead
+        storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded', 'swarm_placed']) }}"
+        backed_up: "{{ clusterctl_backed_up | default([]) }}"
         leave_data: "{{ swarm_leave_data }}"
       delegate_to: "{{ swarm_guard_asked }}"
       register: swarm_led

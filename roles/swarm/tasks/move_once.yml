@@ -5,7 +5,6 @@
     op: "{{ swarm_move.op }}"
     members: "{{ swarm_move.members }}"
     stranded: "{{ swarm_move.stranded | default([]) }}"
-    returns_soon: "{{ swarm_move.returns_soon | default(false) }}"
     services: "{{ swarm_move.services | default([]) }}"
     to: "{{ swarm_move.to | default([]) }}"
     due: "{{ hostvars | swarm_all_scheduled(clusterctl_still_due | default([])) if clusterctl_still_due | default([]) | length <= 20 else [] }}"

@@ -1,20 +1,28 @@
 ---
 # The guards are renewed before the choice, which needs the map, after it, and when the other copies are no longer in use.
-- name: Pin the service
+- name: Pin the services
   vars:
     swarm_guard_mode: "{{ clusterctl_guards | default('job') | swarm_guard_mode }}"
     swarm_guard_manager: "{{ swarm_guard_asked }}"
     swarm_guard_leave: []
+    swarm_guard_paths: "{{ hostvars[ansible_play_hosts_all[0]].swarm_guards_asked.paths | default([]) }}"
     swarm_acts: "{{ inventory_hostname == ansible_play_hosts_all[0] }}"
     swarm_has_failed: "{{ ansible_play_hosts_all[0] not in ansible_play_hosts }}"
   block:
+    - name: Ask which folders the services bind
+      swarm_guards:
+        op: ask
+      delegate_to: "{{ swarm_guard_asked }}"
+      register: swarm_guards_asked
+      when: swarm_acts
+
     - name: Find out where the data is
       ansible.builtin.include_tasks: guard.yml
 
     - name: Look for copies that the chosen node has renamed
       swarm_guards:
         op: find_given_up
-        service: "{{ clusterctl_workloads[0] }}"
+        services: "{{ clusterctl_workloads }}"
         to: "{{ hostvars | swarm_all_scheduled(clusterctl_move_to) }}"
         storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
       delegate_to: "{{ swarm_guard_asked }}"
@@ -35,7 +43,7 @@
         - name: Choose the copy that counts
           swarm_guards:
             op: choose
-            service: "{{ clusterctl_workloads[0] }}"
+            services: "{{ clusterctl_workloads }}"
             to: "{{ hostvars | swarm_all_scheduled(clusterctl_move_to | default([])) }}"
             empty: "{{ clusterctl_start_empty | default(false) }}"
             storage: >-
@@ -56,10 +64,10 @@
       ansible.builtin.include_tasks: guard.yml
       when: not swarm_has_failed
 
-    - name: Start the service there
+    - name: Start the services there
       swarm_guards:
         op: pin
-        service: "{{ clusterctl_workloads[0] }}"
+        services: "{{ clusterctl_workloads }}"
         homes: "{{ swarm_chosen.homes }}"
         empty: "{{ clusterctl_start_empty | default(false) }}"
         storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"

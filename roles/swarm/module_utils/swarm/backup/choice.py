@@ -6,9 +6,9 @@ from ansible.module_utils.swarm.backup.coverage import Coverage
 from ansible.module_utils.swarm.base.placement import lasting_mounts
 from ansible.module_utils.swarm.base.service import JsonObject
 from ansible.module_utils.swarm.data.move_record import moving_services
+from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.data.rule import LocalMount, DataRule
 from ansible.module_utils.swarm.data.strays import as_warnings, losses, strays
-from ansible.module_utils.swarm.data.waits import Waits
 
 
 def grouped(data: Dict[str, Set[Tuple[str, LocalMount]]]) -> List[JsonObject]:
@@ -59,7 +59,7 @@ class BackupChoice:
         """Returns the `groups` to save, each with its `host`, and the `notices`. By service, it returns the `problems`,
         what is `left_out` on purpose, and what each backup `lacks`.
         """
-        rule, named = Waits(self.engine, [], self.params["storage"]).read(), set(self.params["services"])
+        rule, named = Pins(self.engine, [], self.params["storage"]).read(), set(self.params["services"])
         covered = {one.name: Coverage(rule, one) for one in rule.services + rule.jobs}
         obstacles, groups, problems = self.obstacles(rule), [], {}
         for group in grouped({name: one.taken for name, one in covered.items()}):

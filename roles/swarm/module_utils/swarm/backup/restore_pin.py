@@ -3,7 +3,6 @@
 They find the services that get the data, move its guards, and pin those services.
 """
 
-import collections
 
 from typing import Any, Dict, List, Set
 
@@ -12,21 +11,22 @@ from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
+from ansible.module_utils.swarm.base.pin import pin_line
 from ansible.module_utils.swarm.base.placement import lasting_mounts, listing, satisfies
 from ansible.module_utils.swarm.base.service import JsonObject, Service
 from ansible.module_utils.swarm.data.move_record import moving_services
-from ansible.module_utils.swarm.data.pin import Pin, constraint_for
+from ansible.module_utils.swarm.data.pin_command import Pin, start_pinned
+from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.data.rule import (
     PIN,
     DataRule,
-    constraints_of,
     consent_for,
+    constraints_of,
     has_data_per_slot,
     is_allowed_on,
 )
-from ansible.module_utils.swarm.data.volume_map import Home, Volume, VolumeMap, change_map, with_homes
-from ansible.module_utils.swarm.data.wait_rules import Homes
-from ansible.module_utils.swarm.data.waits import Waits
+from ansible.module_utils.swarm.data.service_homes import note_homes
+from ansible.module_utils.swarm.data.volume_map import Home, Homes, Volume, VolumeMap, change_map, with_homes
 
 
 def refused(message: str) -> Problem:
@@ -34,7 +34,7 @@ def refused(message: str) -> Problem:
 
 
 def can_be_pinned(rule: DataRule, homes: Homes) -> bool:
-    return set(homes.values()) <= set(rule.nodes) and len(set(collections.Counter(homes.values()).values())) == 1
+    return set(homes.values()) <= set(rule.nodes)
 
 
 class RestorePin:
@@ -43,8 +43,8 @@ class RestorePin:
     def __init__(self, engine: Any, module: Any) -> None:
         self.engine, self.params, self.backup = engine, module.params, module.params["backup"]
         self.changes: List[str] = []
-        self.waits = Waits(engine, self.changes, self.params["storage"], self.params["leave_data"])
-        self.rule, self.sources = self.waits.read(), {place["source"] for place in self.backup["volumes"]}
+        self.pins = Pins(engine, self.changes, self.params["storage"], self.params["leave_data"])
+        self.rule, self.sources = self.pins.read(), {place["source"] for place in self.backup["volumes"]}
         found = entries_of(self.params["to"][0], list(map(member, self.rule.nodes.values())))
         if not found:
             raise refused("%s is no member of the swarm; name another node" % self.params["to"][0]["name"])
@@ -172,7 +172,7 @@ class RestorePin:
     def close_node(self) -> JsonObject:
         """No task may reach the node between the removal of a guard and the arrival of the data."""
         found = self.plan()
-        self.waits.nodes.pause_if_harmless({self.target})
+        self.pins.nodes.pause_if_harmless({self.target})
         return found
 
     def note_home(self) -> JsonObject:
@@ -195,7 +195,6 @@ class RestorePin:
             return new._replace(
                 former=sorted({*new.former, *order["left"]} - set(homes)),
                 users=sorted({*old.users, *self.params["orders"]}),
-                led=0,
             )
 
         def change(old: VolumeMap) -> VolumeMap:
@@ -209,37 +208,24 @@ class RestorePin:
 
         if orders and change_map(self.engine, change):
             self.changes.append("noted where the restored data is")
+        for service in (one for one in self.rule.services if self.params["orders"].get(one.name, {}).get("homes")):
+            homes = {int(slot): node for slot, node in self.params["orders"][service.name]["homes"].items()}
+            note_homes(self.engine, self.rule, service, homes, decided=True)
         return {}
 
     def start(self) -> JsonObject:
-        """Pins all services before it waits for any, because one may need another."""
-
         def have_stopped() -> bool:
-            rule = self.waits.read()
+            rule = self.pins.read()
             return not any(
                 task["ID"] in self.params["stopped"] for service in rule.services for task in service.healthy
             )
 
         comes_true(have_stopped, 30)
-        pins = {name: self.pin_of(name, order["dropped"]) for name, order in self.params["orders"].items()}
-        homes = {
-            name: {int(slot): node for slot, node in order["homes"].items()}
+        wanted = {
+            self.pin_of(name, order["dropped"]): {int(slot): node for slot, node in order["homes"].items()}
             for name, order in self.params["orders"].items()
         }
-        try:
-            notices = [notice for name, pin in pins.items() for notice in pin.place(homes[name])]
-        finally:
-            self.waits.nodes.unpause()
-        for service in (pin.read() for pin in pins.values()):
-            is_unchanged = any(
-                one.id == service.id and one.spec["TaskTemplate"] == service.spec["TaskTemplate"]
-                for one in self.rule.services
-            )
-            if is_unchanged and service.dead_slots():
-                self.waits.force_update(service)
-        self.waits.lead()
-        notices += [notice for name, pin in pins.items() for notice in pin.await_tasks(set(homes[name].values()))]
-        self.changes += [change for pin in pins.values() for change in pin.changes]
+        notices = start_pinned(self.pins, wanted)
         away = {
             node
             for order in self.params["orders"].values()
@@ -260,7 +246,7 @@ class RestorePin:
                 {
                     "code": "not_pinned",
                     "message": "the swarm has no service %s, so only its data is back" % self.params["service"],
-                    "hint": "deploy it with the constraint " + constraint_for(self.rule, self.target),
+                    "hint": "deploy it with the constraint " + pin_line(self.params["service"]),
                 }
             )
         return {"notices": notices}

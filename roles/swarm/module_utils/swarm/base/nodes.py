@@ -114,11 +114,18 @@ class Nodes:
     def __init__(self, engine: Any) -> None:
         self.engine = engine
         self._overbooked: Optional[Dict[str, List[str]]] = None
+        self._fragile: Optional[Set[str]] = None
 
     def overbooked(self) -> Dict[str, List[str]]:
         if self._overbooked is None:
             self._overbooked = overbooked_nodes(self.engine)
         return self._overbooked
+
+    def fragile(self) -> Set[str]:
+        """Returns the nodes on which any change may stop a task."""
+        if self._fragile is None:
+            self._fragile = nodes_before_an_update(self.engine) | set(self.overbooked())
+        return self._fragile
 
     def require_changeable(self, node_id: str) -> None:
         jobs = self.overbooked().get(node_id)
@@ -144,16 +151,16 @@ class Nodes:
 
         update(self.engine, "/nodes/" + segment(node_id), change)
 
-    def pause(self, node_ids: Iterable[str], label: str = PAUSED_LABEL, value: str = "true") -> None:
+    def pause(self, node_ids: Iterable[str], label: str = PAUSED_LABEL) -> None:
         """The label lets any later run end the pause. A node is left out if the end of its pause would stop a task."""
         for node_id in sorted(node_ids):
             if node_id not in self.overbooked():
-                self.edit(node_id, {label: value}, {"active": "pause"})
+                self.edit(node_id, {label: "true"}, {"active": "pause"})
 
-    def pause_if_harmless(self, node_ids: Iterable[str], value: str = "true") -> None:
+    def pause_if_harmless(self, node_ids: Iterable[str]) -> None:
         """Leaves out the nodes to which that would bring an update that may have failed elsewhere."""
         wanted = set(node_ids)
-        self.pause(wanted - nodes_before_an_update(self.engine) if wanted else (), value=value)
+        self.pause(wanted - nodes_before_an_update(self.engine) if wanted else ())
 
     def unpause(self, only: Optional[Set[str]] = None, label: str = PAUSED_LABEL) -> None:
         for node in self.engine.get("/nodes", timeout=20):

@@ -8,22 +8,11 @@ from typing import TYPE_CHECKING, Any, Dict, List
 if TYPE_CHECKING:  # Python 3.6 lacks TypedDict.
     from typing import TypedDict
 
-    # It lies in a label of the waiting service. Each pair has the owner's value and the one that is in force during the
-    # wait.
-    Wait = TypedDict(
-        "Wait",
-        {
-            "waits": Dict[str, List[str]],  # the id and the host name of each slot's node
-            "for": List[str],  # the nodes that have to be in service before the wait ends
-            "until": int,  # Before this time, only a run about those nodes ends the wait.
-            "most": List[int],  # the pair for the most replicas on a node
-            "replicas": List[int],  # the pair for the number of replicas, while their slots are started one by one
-            "update": List[Any],  # the pair for the UpdateConfig
-            "nodes": List[str],  # the ids in the added constraints "node.id != …"
-            "closed": List[str],  # the sides of a move on which no task may run
-        },
-        total=False,
-    )
+    class Wait(TypedDict, total=False):
+        """It lies in a label of a service whose slots start one by one. Releases before 2.0 had it for each wait."""
+
+        waits: Dict[str, List[str]]  # the id and the host name of each slot's node
+        replicas: List[int]  # the owner's number of replicas, and the one that is in force
 
     class Watched(TypedDict, total=False):
         """What a drain knows about one service."""

@@ -13,6 +13,7 @@ import time
 from typing import Any, Dict, List, Optional, Set, cast
 
 from ansible.module_utils.clusterctl_tasks import WANTED, is_live, reason_of, slot_of, state_of
+from ansible.module_utils.swarm.base.pin import PIN_LABEL, all_constraints, has_own_pin, without_pin
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts
 from ansible.module_utils.swarm.base.records import Wait
 from ansible.module_utils.swarm.base.storage import SYSTEM_PATH
@@ -27,11 +28,11 @@ WRITERS_LABEL = "clusterctl.concurrent-writers"
 DOWNTIME_LABEL = "clusterctl.accept-downtime"
 BACKUP_LABEL, BINDS_LABEL = "clusterctl.backup", "clusterctl.backup-binds"
 FLAG_LABELS = (CHANGE_LABEL, LEAVE_LABEL, SHARED_LABEL, WRITERS_LABEL, DOWNTIME_LABEL, BACKUP_LABEL, BINDS_LABEL)
-DATA_LABEL = "clusterctl.data."  # With the name of a service, it marks the nodes for which that service waits.
+# Releases before 2.0 marked the nodes for which a service waited with this label and its name.
+DATA_LABEL = "clusterctl.data."
 PAUSED_LABEL = "clusterctl.paused-for-data"  # The node is paused for a moment, so that a new task goes to another one.
-UNGUARDED_LABEL = (  # The node was down when its guards were due, and takes no task until it has them.
-    "clusterctl.paused-for-guards"
-)
+# The node was down, and takes no task until it has its guards and its data is checked.
+UNGUARDED_LABEL = "clusterctl.paused-for-guards"
 GUARD_PATH = "/proc/clusterctl-guard/"  # A guard is bound to a path below this one, which nobody can create.
 MOVED_PATH = "/proc/data-was-moved-to-"  # the same for the guard that a move leaves behind
 # While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the
@@ -43,6 +44,7 @@ NO_PLACEMENT = (
     "its definition has no Placement, and its next update would then crash the managers of Docker before 29.7"
 )
 RECENT_SECONDS = 300
+FRESH_SECONDS = 120  # A task that is older has written data of its own.
 PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
 OLD_TASK_SECONDS = 60  # Swarm starts a replacement after this time, even if the old task is still stopping.
 WATCH_SECONDS, LONGEST_WATCH = 5, 60  # swarm's default for update_config.monitor, and our limit for it
@@ -87,16 +89,16 @@ def data_constraint(name: str) -> str:
 def wait_of(spec: JsonObject) -> Wait:
     """The record counts only together with its constraint, which the owner may have removed."""
     record = record_of(spec)
-    constraints = at(spec, "TaskTemplate.Placement.Constraints") or []
-    return cast(Wait, record if "waits" in record and data_constraint(spec["Name"]) in constraints else {})
+    is_held = data_constraint(spec["Name"]) in all_constraints(spec) or has_own_pin(spec)
+    return cast(Wait, record if "waits" in record and is_held else {})
 
 
 def owners_labels(labels: Optional[Dict[str, str]]) -> Dict[str, str]:
-    """Returns the labels of a node without those of a wait."""
+    """Returns the labels of a node without those of pins and pauses."""
     return {
         key: value
         for key, value in (labels or {}).items()
-        if not key.startswith((DATA_LABEL, PAUSED_LABEL, UNGUARDED_LABEL))
+        if not key.startswith((PIN_LABEL, DATA_LABEL, PAUSED_LABEL, UNGUARDED_LABEL))
     }
 
 
@@ -139,6 +141,19 @@ def hit_guard(task: JsonObject) -> bool:
     return state_of(task) in ("failed", "rejected") and any(
         path in reason_of(task) for path in (GUARD_PATH, MOVED_PATH)
     )
+
+
+def was_turned_away(task: JsonObject, homes: Set[str]) -> bool:
+    """A node that lacks the image or a path rejects a task before it reaches the guard.
+
+    Swarm also calls a task rejected that has long ended, if its node loses a label. That one has had a container.
+    """
+    has_run = at(task, "Status.ContainerStatus.ContainerID")
+    return hit_guard(task) or (state_of(task) == "rejected" and task.get("NodeID") not in homes and not has_run)
+
+
+def is_fresh(task: JsonObject) -> bool:
+    return time.time() - seconds_of(task["CreatedAt"]) < FRESH_SECONDS
 
 
 def has_failed(task: JsonObject) -> bool:
@@ -203,8 +218,12 @@ class Service:
 
     @property
     def wait(self) -> Wait:
-        """Returns the record of a wait for the nodes with the service's data, or {}."""
+        """Returns the record of a start in the order of the slots, or of a wait of a release before 2.0, or {}."""
         return wait_of(self.raw["Spec"])
+
+    @property
+    def starts_in_order(self) -> bool:
+        return "replicas" in self.wait and self.wait["replicas"][1] == at(self.raw, "Spec.Mode.Replicated.Replicas")
 
     @property
     def update_state(self) -> str:
@@ -395,7 +414,7 @@ class Service:
 
     def has_rollback_target(self) -> bool:
         previous = self.raw.get("PreviousSpec")
-        return previous is not None and owners_spec(previous) != self.spec
+        return previous is not None and without_pin(owners_spec(previous)) != without_pin(self.spec)
 
     def loses_rollback_unasked(self) -> bool:
         """Returns True if a temporary change would cost something to which the service's own label has not agreed."""

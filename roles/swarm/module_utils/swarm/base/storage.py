@@ -9,9 +9,10 @@ import os
 import re
 import stat
 
-from typing import Any, Collection, Dict, List, NamedTuple, Tuple
+from typing import Any, Collection, Dict, Iterable, List, NamedTuple, Tuple
 
 from ansible.module_utils.clusterctl_engine import HOLDER, PROBE_LABEL, EngineError, is_probe
+from ansible.module_utils.swarm.base.contents import was_emptied_in_use
 
 JsonObject = Dict[str, Any]
 
@@ -122,6 +123,8 @@ def describe(path: str, systems: Dict[str, FileSystem]) -> JsonObject:
             return dict(found, data=stat.S_ISREG(mode))
         with os.scandir(real) as entries:
             return dict(found, empty=next(entries, None) is None)
+    except FileNotFoundError:
+        return dict(found, gone=True)
     except OSError:
         return found
 
@@ -330,7 +333,7 @@ def read_storage(engine: Any) -> JsonObject:
             "paused",
         )
         if service:
-            note_mounts(found, service, container, systems)
+            note_mounts(engine, found, service, container, systems)
             slot = container["Labels"].get("com.docker.swarm.task.name", "").rpartition(".")[0]
             if slot and sources_of(container) and (runs or slot not in found.get("mounted", {})):
                 found.setdefault("mounted", {})[slot] = sources_of(container)
@@ -343,17 +346,24 @@ def read_storage(engine: Any) -> JsonObject:
     return found
 
 
-def survey(engine: Any) -> JsonObject:
-    """Returns read_storage, and in `changed` when a volume was last created or removed, in ms."""
+def survey(engine: Any, paths: Iterable[str] = ()) -> JsonObject:
+    """Returns read_storage, also for the bound `paths`.
+
+    `changed` says when a volume was last created or removed, in ms, and `up_since` when the engine got its socket.
+    """
     root = engine.info()["DockerRootDir"]
     try:
         changed = int(os.stat(root + "/volumes").st_mtime * 1000)
     except OSError:
         changed = 0
-    return dict(read_storage(engine), root=root, changed=changed)
+    found, systems = read_storage(engine), file_systems()
+    found["binds"].update({path: describe(path, systems) for path in paths if path not in found["binds"]})
+    return dict(found, root=root, changed=changed, up_since=int(os.stat(engine.path).st_mtime))
 
 
-def note_mounts(found: JsonObject, service: str, container: JsonObject, systems: Dict[str, FileSystem]) -> None:
+def note_mounts(
+    engine: Any, found: JsonObject, service: str, container: JsonObject, systems: Dict[str, FileSystem]
+) -> None:
     for mount in container.get("Mounts") or []:
         path = os.path.normpath(mount.get("Source") or "/")
         if mount["Type"] == "bind" and path not in found["binds"]:
@@ -363,6 +373,14 @@ def note_mounts(found: JsonObject, service: str, container: JsonObject, systems:
             place and abs(container.get("Created", 0) - place.get("born", -60)) <= 5
         ):  # The engine has made the volume for this task.
             place["for_task"] = True
+        is_empty = place and place["data"] and "guard" not in place and not place.get("filled", not place["empty"])
+        if (
+            place
+            and is_empty
+            and not place.get("emptied")
+            and was_emptied_in_use(engine, place["path"] or path, container)
+        ):
+            place["emptied"] = True
         if place and place["data"] and place["mount_point"] != "/":
             add_to(found["mount_points"], place["mount_point"], [service])
 

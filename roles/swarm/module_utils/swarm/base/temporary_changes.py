@@ -4,7 +4,7 @@ import copy
 import json
 import time
 
-from typing import Any, List, Optional
+from typing import Any, List
 
 from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_tasks import is_live
@@ -92,13 +92,16 @@ class Changes:
         """An older version of the API would drop the fields of a definition that it does not know."""
         self.engine.api = self.engine.version()["ApiVersion"]
 
-    def write(self, service: JsonObject, spec: JsonObject) -> bool:
-        """Returns False if somebody else has changed or removed the service since it was read."""
+    def write(self, service: JsonObject, spec: JsonObject, login: str = "spec") -> bool:
+        """Returns False if somebody else has changed or removed the service since it was read.
+
+        `login` says whose registry login it gets: that of the `spec` in force, or of the `previous-spec`.
+        """
         try:
             self.engine.post(
                 "/services/%s/update" % segment(service["ID"]),
                 spec,
-                {"version": service["Version"]["Index"], "registryAuthFrom": "spec"},
+                {"version": service["Version"]["Index"], "registryAuthFrom": login},
             )
         except EngineError as error:
             if error.status == 404 or is_conflict(error):
@@ -107,35 +110,12 @@ class Changes:
         return True
 
     def apply(self, service: Service, spec: JsonObject) -> bool:
-        previous = service.raw.get("PreviousSpec")
         if not self.write(service.raw, spec):
             return False
         self.changes.append("changed the service %s to move its tasks" % service.name)
-        if previous and owners_spec(previous) != service.spec:
+        if service.has_rollback_target():
             self.warn_of_rollback(service.name)
         return True
-
-    def unchanged(self, service: Service) -> Optional[Service]:
-        """Reads the definition again with all its fields. Returns None if somebody has changed it."""
-        self.use_newest_api()
-        listed = self.engine.get("/services", {"filters": json.dumps({"id": [service.id]})})
-        return next(
-            (
-                Service(one, [], set())
-                for one in listed
-                if (one["ID"], one["Version"]) == (service.id, service.raw["Version"])
-            ),
-            None,
-        )
-
-    def force_update(self, service: Service) -> None:
-        """Replaces all tasks, also those that swarm has given up."""
-        fresh = self.unchanged(service)
-        if fresh:
-            template = fresh.spec["TaskTemplate"]
-            self.apply(
-                fresh, dict(fresh.spec, TaskTemplate=dict(template, ForceUpdate=template.get("ForceUpdate", 0) + 1))
-            )
 
     def warn_of_rollback(self, name: str) -> None:
         self.warnings.append(

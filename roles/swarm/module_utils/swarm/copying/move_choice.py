@@ -12,6 +12,7 @@ from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.kept_labels import keep_labels
 from ansible.module_utils.swarm.base.nodes import labels_of, overbooked_nodes
+from ansible.module_utils.swarm.base.pin import FILE
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing
 from ansible.module_utils.swarm.base.service import JsonObject, Service, idle_nodes, jobs_of, services_of
 from ansible.module_utils.swarm.copying.move_labels import (
@@ -28,13 +29,13 @@ from ansible.module_utils.swarm.copying.move_plan import (
     named_volumes,
     new_pins,
     places_on,
-    runs_when_changed,
     shape_of,
     why_not_moved,
     why_not_there,
 )
 from ansible.module_utils.swarm.data.move_record import COPYING, Move, recorded_moves
-from ansible.module_utils.swarm.data.rule import PIN, DataRule, consent_for, constraints_of
+from ansible.module_utils.swarm.data.pin_rule import pinned_by, runs_when_changed
+from ansible.module_utils.swarm.data.rule import DataRule, consent_for
 from ansible.module_utils.swarm.data.volume_map import read_map
 
 NEWCOMER = "newcomer"  # the id of a target that has yet to join
@@ -282,6 +283,6 @@ def entry_of(rule: DataRule, service: Service, source: str) -> JsonObject:
         "idle": not service.current,
         "rests": runs_when_changed(service),
         "places": [place.source for place in places_on(rule, service, source)],
-        "pinned": any(map(PIN.match, constraints_of(service))),
+        "pinned": pinned_by(rule, service) == FILE,
         "anonymous": rule.storage.get(source, {}).get("anonymous", {}).get(service.name, []),
     }

@@ -11,7 +11,7 @@ import re
 from typing import Collection, Iterable, List, Optional
 
 from ansible.module_utils.clusterctl_tasks import is_live, state_of
-from ansible.module_utils.swarm.base import anonymous
+from ansible.module_utils.swarm.base.pin import has_own_pin, pin_line, without_pin
 from ansible.module_utils.swarm.base.placement import (
     Room,
     at,
@@ -29,7 +29,6 @@ from ansible.module_utils.swarm.base.service import (
     JsonObject,
     Service,
     digest_of,
-    has_failed,
     hit_guard,
     is_job,
     seconds_of,
@@ -40,12 +39,13 @@ from ansible.module_utils.swarm.copying.move_labels import needed_labels
 from ansible.module_utils.swarm.data.rule import (
     PIN,
     STARTED,
-    LocalMount,
     DataRule,
+    LocalMount,
     constraints_of,
     has_data_per_slot,
     is_allowed_on,
 )
+from ansible.module_utils.swarm.base.anonymous import at_stake, obstacle as anonymous_obstacle
 
 MOST_IDLE_SLOTS = 100  # A service without tasks does not tell how many slots it had.
 
@@ -101,15 +101,6 @@ def left_behind(rule: DataRule, source: str) -> List[Service]:
         and not rule.may_leave(one)
         and (rule.stays(one, {source}) or (not one.current and places_on(rule, one, source)))
     ]
-
-
-def runs_when_changed(service: Service) -> bool:
-    """Returns True for a job, and for a service between two runs. A change of its constraints would start a run."""
-    has_finished = any(
-        state_of(task) == "complete" or (has_failed(task) and service.restart_condition == "none")
-        for task in service.tasks[-1:]
-    )
-    return is_job(service.raw) or bool(has_finished and service.wanted and not service.current and not service.wait)
 
 
 def path_of(rule: DataRule, place: LocalMount, source: str) -> str:
@@ -210,17 +201,14 @@ def why_not_moved(rule: DataRule, service: Service, source: str, copy_binds: boo
             "why": "its volume is gone from that node",
             "cure": "restore it, or run clusterctl workload start-empty " + service.name,
         }
-    unnamed = anonymous.at_stake(rule.storage, service, {source}, rule.leave_data)
+    unnamed = at_stake(rule.storage, service, {source}, rule.leave_data)
     if unnamed:
-        return dict(anonymous.obstacle(service, unnamed))
+        return dict(anonymous_obstacle(service, unnamed))
     if is_job(service.raw):
         running = {"why": "it is a job that is running", "cure": "wait until it has ended"}
         return running if any(map(is_live, service.tasks)) else why_not_copied(rule, service, source, copy_binds)
-    if service.label(CHANGE_LABEL) == "false":
-        return {
-            "why": "its label %s=false forbids the constraints that lead it" % CHANGE_LABEL,
-            "cure": "remove that label",
-        }
+    if service.label(CHANGE_LABEL) == "false" and not has_own_pin(service.spec):
+        return {"why": "its label %s=false forbids the pin that leads it" % CHANGE_LABEL, "cure": "remove that label"}
     if (service.updating and not service.wait and service.outdated(service.current)) or service.outdated(
         service.healthy
     ):
@@ -237,7 +225,7 @@ def why_not_moved(rule: DataRule, service: Service, source: str, copy_binds: boo
 
 
 def new_pins(rule: DataRule, service: Service, source: str, target: str) -> List[List[str]]:
-    """Returns each constraint that selects only the source, with the one that has to take its place."""
+    """Returns each constraint that selects only the source, with the pin that has to take its place."""
 
     def selects_source(constraint: str) -> bool:
         meeting = [key for key, node in rule.nodes.items() if satisfies(node, constraint)]
@@ -245,18 +233,7 @@ def new_pins(rule: DataRule, service: Service, source: str, target: str) -> List
             meeting == [source] or (names_one_node(constraint) and source in meeting and target not in meeting)
         )
 
-    return [
-        [
-            one,
-            (
-                "node.id == " + target
-                if one.strip().lower().startswith("node.id")
-                else "node.hostname == " + rule.name_of(target)
-            ),
-        ]
-        for one in constraints_of(service)
-        if selects_source(one)
-    ]
+    return [[one, pin_line(service.name)] for one in constraints_of(service) if selects_source(one)]
 
 
 def with_pins(spec: JsonObject, pins: List[List[str]]) -> JsonObject:
@@ -290,7 +267,7 @@ def why_not_there(rule: DataRule, group: List[Service], source: str, target: str
                 'the job %s is pinned by "%s", and would run if that were changed; remove the job, and after the move'
                 ' deploy it with "%s"' % (service.name, *pins[0])
             )
-        moved = dict(service.raw, Spec=with_pins(service.spec, pins))
+        moved = dict(service.raw, Spec=without_pin(with_pins(service.spec, pins)))
         for _task in range(max(homes.count(source), 1) if service.replicated else 1):
             rooms, reason = rooms_for(moved, [room])
             if not rooms:

@@ -1,13 +1,10 @@
 """The steps of a move on a manager, which lead the services from one node to the other.
 
-Throughout, the services wait for their data (data/waits.py). A constraint against the source stops them there, and
-their new tasks find no node until the target gets the label of the wait. So two tasks of a slot never run at once, and
-other replicas keep running.
-A job, or a service between two runs, only rests: a change of its definition would start a run, so the guards alone keep
-it with its data.
+Each service gets its pin, and the source loses the label. Its new tasks find no node until the target gets that label.
+So two tasks of a slot never run at once, and other replicas keep running. A job, or a service between two runs, only
+rests: a change of its definition would start a run, so its own pin or the guards keep it with its data.
 """
 
-import collections
 import json
 import time
 
@@ -15,24 +12,22 @@ from typing import Any, Iterable, List, Tuple
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_tasks import is_live, reason_of, state_of
-from ansible.module_utils.swarm.base.nodes import TRIES, comes_true, is_open, labels_of
-from ansible.module_utils.swarm.base.placement import at, listing
-from ansible.module_utils.swarm.base.records import Wait
+from ansible.module_utils.swarm.base.nodes import comes_true, is_open
+from ansible.module_utils.swarm.base.pin import has_own_pin, pin_labels, pin_line
+from ansible.module_utils.swarm.base.placement import at, listing, satisfies
 from ansible.module_utils.swarm.base.service import (
-    DATA_LABEL,
     JsonObject,
     Service,
+    changed_at,
     has_failed,
     hit_guard,
     idle_nodes,
     jobs_of,
-    record_of,
     services_of,
 )
-from ansible.module_utils.swarm.base.temporary_changes import with_record
 from ansible.module_utils.swarm.base.volumes import size_of, title_of
 from ansible.module_utils.swarm.copying.move_labels import set_labels
-from ansible.module_utils.swarm.copying.move_plan import shape_of, with_pins
+from ansible.module_utils.swarm.copying.move_plan import shape_of
 from ansible.module_utils.swarm.data.move_record import (
     COMMITTED,
     COPYING,
@@ -40,19 +35,19 @@ from ansible.module_utils.swarm.data.move_record import (
     UNDONE,
     change_record,
     create_record,
-    moving_services,
     recorded_moves,
     remove_record,
     true_side,
 )
-from ansible.module_utils.swarm.data.rule import DataRule, has_data_per_slot
-from ansible.module_utils.swarm.data.volume_map import move_home, read_map
-from ansible.module_utils.swarm.data.wait_rules import SCHEDULER_PATIENCE, Homes, waiting_spec, with_new_placement
-from ansible.module_utils.swarm.data.waits import Waits
+from ansible.module_utils.swarm.data.pin_rule import has_start_first, is_loose
+from ansible.module_utils.swarm.data.pin_writer import Order, finish_pins
+from ansible.module_utils.swarm.data.pins import SCHEDULER_PATIENCE, Pins
+from ansible.module_utils.swarm.data.rule import DataRule, constraints_of, has_data_per_slot
+from ansible.module_utils.swarm.data.service_homes import note_homes
+from ansible.module_utils.swarm.data.volume_map import Homes, move_home, read_map
 
 STEADY_SECONDS = 5  # Swarm watches an updated task for as long.
 REPORT_PAUSE = 5
-UPDATER_SECONDS = 1  # Within this time, swarm begins to replace the tasks that a write has outdated.
 
 
 class Services:
@@ -61,7 +56,7 @@ class Services:
     def __init__(self, engine: Any, module: Any) -> None:
         self.engine, self.params, self.move = engine, module.params, dict(module.params["move"])
         self.changes: List[str] = []
-        self.waits, self.rule, self.began = Waits(engine, self.changes), DataRule([], []), time.time()
+        self.pins, self.rule, self.began = Pins(engine, self.changes), DataRule([], []), time.time()
         self.running_since = 0.0
 
     def read(self) -> List[Tuple[Service, JsonObject]]:
@@ -82,7 +77,9 @@ class Services:
         nodes = self.engine.get("/nodes", timeout=20)
         found = services_of(listed, tasks, idle_nodes(nodes)) + jobs_of(listed, tasks)
         resting = [one for one in found if entries[one.id].get("rests") and not entries[one.id]["pins"]]
-        self.rule = DataRule(nodes, [one for one in found if one not in resting], jobs=resting)
+        self.rule = DataRule(
+            nodes, [one for one in found if one not in resting], jobs=resting, volumes=read_map(self.engine)
+        )
         return [(service, entries[service.id]) for service in self.rule.services]
 
     def load(self) -> bool:
@@ -102,63 +99,44 @@ class Services:
     def waited(self) -> float:
         return float(self.params["waited"] + time.time() - self.began)
 
-    # ---- constraints --------------------------------------------------------------------------
-
-    def led_spec(self, service: Service, entry: JsonObject, side: str, closed: List[str]) -> JsonObject:
-        homes = self.homes(entry, side)
-        counts = collections.Counter(homes.values())
-        pins = entry["pins"] if closed else [pair[::-1] for pair in entry["pins"]]
-        pinned = Service(dict(service.raw, Spec=with_pins(service.spec, pins)), [], set())
-        wait: Wait = {
-            "waits": {str(slot): [node, self.rule.name_of(node)] for slot, node in homes.items()},
-            "for": [self.node(side)],
-        }
-        # Swarm waits for a replaced task to run, so all those of a closed node have to stop together.
-        most, at_once = counts[self.node(side)] if len(counts) > 1 else 0, (
-            max(1, counts[self.node(side)]) if closed else 1
-        )
-        spec = with_new_placement(pinned, waiting_spec(pinned, wait, most, parallelism=at_once), closed)
-        return with_record(spec, pinned.spec, dict(record_of(spec), closed=closed))
+    # ---- pins
+    # ----------------------------------------------------------------------------------------------------------
 
     def lead(self, side: str, closed: Iterable[str] = ()) -> None:
-        """Lets the services wait for one side, and keeps their tasks off the `closed` sides.
-
-        The second update is for docker service rollback.
-        """
-        for _try in range(TRIES):
-            if not self.write_once(side, [self.node(one) for one in closed]):
-                return
-        raise Problem("the definition keeps changing")
-
-    def write_once(self, side: str, closed: List[str]) -> bool:
-        """Returns False if no definition needed that."""
-        due = []
+        """Gives this side the labels, unless it is `closed`, and stops the tasks on the closed sides."""
+        shut, orders, labels = {self.node(one) for one in closed}, [], {}
         for service, entry in self.read():
-            self.label_homes(service, entry, side)
-            spec = self.led_spec(service, entry, side, closed)
-            records = (service.wait, record_of(service.raw.get("PreviousSpec") or {}))
-            if any(record.get(key) != record_of(spec)[key] for record in records for key in ("waits", "closed")):
-                due.append((service, spec))
-        for service, spec in due:
-            self.waits.write(service.raw, spec)
-        return bool(due)
-
-    def label_homes(self, service: Service, entry: JsonObject, side: str) -> None:
-        for node in set(self.homes(entry, side).values()) & set(self.rule.nodes):
-            if DATA_LABEL + service.name not in labels_of(self.rule.nodes[node]):
-                self.waits.nodes.edit(node, {DATA_LABEL + service.name: "true"})
-
-    def unlabel_others(self, side: str) -> None:
-        for service, entry in self.read():
-            homes = self.homes(entry, side).values()
-            self.waits.remove_labels(
-                service.name,
-                [
-                    node
-                    for key, node in self.rule.nodes.items()
-                    if key not in homes and DATA_LABEL + service.name in labels_of(node)
-                ],
+            homes = self.homes(entry, side)
+            there = self.rule.nodes.get(self.node("target" if shut else side), {})
+            pins = {one for pair in entry["pins"] for one in pair} & set(constraints_of(service))
+            stale = [one for one in pins if not satisfies(there, one)]
+            is_loose_now = (
+                not has_own_pin(service.spec)
+                and not (self.rule.is_pinned(service) and not shut)
+                and (shut or service.missing() or service.wanted > 1 or is_loose(self.rule, service))
             )
+            is_given_up = self.node(side) not in shut and not entry["idle"] and service.dead_slots()
+            if self.node(side) in shut and has_start_first(service.spec) and (stale or is_loose_now):
+                # A write that outdated its task would start a second one, so only the label may stop it.
+                self.pins.pin([Order(service.name, homes, insists=True, dropped=stale)])
+                stale = []
+            if (
+                stale
+                or service.wait
+                or is_loose_now
+                or is_given_up
+                or any(task.get("NodeID") in shut for task in service.current)
+            ):
+                dead = [slot[-1].get("NodeID", "") for slot in service.dead_slots()] if is_given_up else []
+                orders.append(Order(service.name, homes, insists=True, closed=shut, dead=dead, dropped=stale))
+            else:
+                labels[service.name] = set(homes.values()) - shut
+        labels.update({job.name: {self.node(side)} - shut for job in self.rule.jobs if pin_labels(job.spec)})
+        self.pins.label(self.pins.read(), labels)
+        self.pins.pin(orders)
+        self.pins.nodes.unpause()  # An earlier run may have broken off.
+        for notice in (one for one in self.pins.warnings if one["code"] == "rollback_lost"):
+            self.note(notice["code"], notice["message"], notice["hint"])
 
     def settle_data(self, side: str) -> None:
         """Gives this side the labels that pin the data, and its place in the map of volumes. It can be repeated."""
@@ -174,6 +152,9 @@ class Services:
         ]
         if names:
             move_home(self.engine, names, self.node(other), self.node(side), self.rule.name_of(self.node(side)))
+        for service, entry in self.read():
+            if self.rule.noted_homes(service) != self.homes(entry, side):
+                note_homes(self.engine, self.rule, service, self.homes(entry, side), decided=True)
 
     def strays(self, service: Service, entry: JsonObject, side: str) -> List[str]:
         """Returns the nodes on which a task was started away from the data of its slot.
@@ -211,7 +192,7 @@ class Services:
             if (
                 shape_of(service) != entry["shape"]
                 or self.strays(service, entry, "source")
-                or (stopped and not service.wait.get("closed"))
+                or (stopped and not has_own_pin(service.spec))
             ):
                 raise Problem("%s was deployed, scaled or started elsewhere meanwhile" % service.name)
         for job in self.rule.jobs:
@@ -222,40 +203,35 @@ class Services:
     # ---- steps --------------------------------------------------------------------------------
 
     def begin(self) -> JsonObject:
-        """Any write may restart every task, so the first one comes alone, while no place is free for a replica to go
-        astray.
-        """
-        self.waits.use_newest_api()
+        """A single replica that guards keep gets its pin only when it stops, and so keeps its rollback version."""
         if not self.load():
             self.require_unchanged()
-            for service in (one for one in self.rule.services if one.loses_rollback_unasked()):
-                self.waits.warn_of_rollback(service.name)
-            create_record(self.engine, dict(self.move, notices=self.waits.warnings))
-            self.unlabel_others("source")
-            self.write_once("source", [])
-            time.sleep(
-                UPDATER_SECONDS if any(len(set(entry["homes"].values())) > 1 for entry in self.move["services"]) else 0
-            )
+            create_record(self.engine, dict(self.move, notices=[]))
+            self.load()
+        finish_pins(self.pins)
+        self.lead("source")
         if not comes_true(lambda: not self.restarts_replicas(), REPORT_PAUSE):
             if self.waited() > self.params["wait"]:
                 raise Problem("swarm has restarted its replicas, and they are not back")
             return {"line": "waiting for the restarts of its replicas"}
-        self.lead("source")
         self.changes.append("began to move " + self.move["title"])
         return {}
 
     def restarts_replicas(self) -> bool:
-        """The update does not end while a replica waits for its node."""
+        """A pin restarts those that differ in a registry login.
+
+        The update does not end while one waits for its node.
+        """
         return any(
             service.updating
-            and len(set(entry["homes"].values())) > 1
+            and service.wanted > 1
             and all(is_open(self.rule.nodes.get(node)) for node in entry["homes"].values())
             for service, entry in self.read()
         )
 
     def stop(self) -> JsonObject:
         """The source itself waits for the containers that have been told to stop."""
-        self.waits.use_newest_api()
+        finish_pins(self.pins)
         self.require_unchanged()
         if at(self.rule.nodes.get(self.node("target")), "Status.State") != "ready":
             raise Problem("%s is not ready" % self.move["target"]["name"])
@@ -268,7 +244,7 @@ class Services:
         return self.await_stop("source", told=True)
 
     def halt(self) -> JsonObject:
-        self.waits.use_newest_api()
+        finish_pins(self.pins)
         self.lead("target", ["source", "target"])
         return self.await_stop("target")
 
@@ -291,7 +267,7 @@ class Services:
         return {}
 
     def commit(self) -> JsonObject:
-        self.waits.use_newest_api()
+        finish_pins(self.pins)
         if not self.load() or self.move["phase"] == UNDONE:
             raise Problem("another run has taken over the move")
         if self.move["phase"] == COPYING:
@@ -303,17 +279,13 @@ class Services:
             change_record(self.engine, self.move, phase=COMMITTED)
         self.read()
         self.settle_data("target")
-        for service, entry in self.read():
-            self.label_homes(service, entry, "target")
-        # The next update would replace the tasks that have no node yet, which takes longer.
-        comes_true(lambda: all(task.get("NodeID") for service, _entry in self.read() for task in service.current), 2)
         self.lead("target", ["source"])
         self.changes.append("gave %s to %s" % (self.move["title"], self.move["target"]["name"]))
         return {}
 
     def start(self) -> JsonObject:
         """Runs the services on the true copy. Returns the record, and the `trouble` if they do not run."""
-        self.waits.use_newest_api()
+        finish_pins(self.pins)
         if not self.load() or "left" in self.move:  # Without a record, the move has not begun.
             return {
                 "move": dict(self.move, phase=UNDONE) if self.move["phase"] == COPYING else self.move,
@@ -369,17 +341,24 @@ class Services:
     def await_old_tasks(self) -> JsonObject:
         """Swarm would start a task on the source beside the one that is still stopping there."""
 
+        def may_run(service: Service, task: JsonObject) -> bool:
+            """A task whose node has lost the label counts as rejected at once, and no later state is reported."""
+            grace = (at(service.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 10**10) / 1e9
+            return is_live(task) or (
+                state_of(task) == "rejected" and time.time() - changed_at(task) < grace + REPORT_PAUSE
+            )
+
         def is_stopping() -> bool:
             old = [
                 task
                 for service, _entry in self.read()
-                if service.wait.get("closed")
                 for task in service.tasks
-                if task not in service.current
+                if task not in service.current and may_run(service, task)
             ]
-            return any(task.get("NodeID") == self.node("source") and is_live(task) for task in old) and at(
-                self.rule.nodes.get(self.node("source")), "Status.State"
-            ) not in ("down", None)
+            is_there = at(self.rule.nodes.get(self.node("source")), "Status.State") not in ("down", None)
+            return (
+                is_there and "stopped" in self.move and any(task.get("NodeID") == self.node("source") for task in old)
+            )
 
         if self.move["phase"] != UNDONE or comes_true(lambda: not is_stopping(), REPORT_PAUSE):
             return {}
@@ -393,13 +372,12 @@ class Services:
             change_record(self.engine, self.move, notices=self.move["notices"] + [notice], **fields)
 
     def await_start(self, side: str) -> JsonObject:
-        """The constraints are renewed all the while, because a deploy removes them."""
+        """The pins are renewed all the while, because a deploy removes them."""
         name, steady, since = self.move[side]["name"], None, 0.0
-        self.unlabel_others(side)
         while True:
             for service, entry in self.read():
                 if self.strays(service, entry, side):
-                    who = "swarm started a replica of %s" if service.wait else "a deploy started %s"
+                    who = "swarm started a replica of %s" if has_own_pin(service.spec) else "a deploy started %s"
                     self.note(
                         "data_split",
                         "%s on %s during its move" % (who % service.name, listing(self.strays(service, entry, side))),
@@ -447,13 +425,11 @@ class Services:
         return len(there) >= min(len(slots), service.wanted)
 
     def end(self) -> JsonObject:
-        """`problems` says why a side has not tidied up. A service that does not run keeps waiting for the true copy."""
+        """`problems` says why a side has not tidied up."""
         if not self.load() or self.move["phase"] in (COPYING, COMMITTED):
             return {"notices": []}
-        side, is_first = true_side(self.move), "left" not in self.move
-        for service, entry in self.read():
-            if is_first and not service.missing():
-                self.waits.hold(self.rule, service, self.homes(entry, side), {self.node(side)})
+        is_first = "left" not in self.move
+        self.read()
         left = [
             one
             for one in self.move.get("left", ["source", "target"])
@@ -463,15 +439,7 @@ class Services:
             change_record(self.engine, self.move, left=left)
         else:
             remove_record(self.engine, self.move)
-        held = moving_services(self.engine)
-        for service, entry in self.read():
-            if (
-                service.id not in held
-                and service.wait.get("for") == [self.node(side)]
-                and is_open(self.rule.nodes.get(self.node(side)))
-            ):
-                if entry["idle"] or not service.missing():
-                    self.waits.release(service)
+        self.pins.end_released_waits(self.pins.read_unmoved())
         untidy = [
             {
                 "code": "move_untidy",
@@ -511,7 +479,7 @@ def notice_of_arrival(move: JsonObject, entry: JsonObject) -> JsonObject:
         "hint": (
             ""
             if entry.get("pinned", True)
-            else "it is not pinned there; to pin it, run clusterctl workload pin " + name
+            else "so that its next deploy finds it there, give it the constraint " + pin_line(name)
         ),
     }
 
@@ -524,12 +492,12 @@ def results_of(move: JsonObject) -> List[JsonObject]:
             {
                 "code": "constraint_changed",
                 "message": "%s is now pinned to %s, but its next deploy would undo that" % (name, target),
-                "hint": 'in its stack file, change the constraint "%s" to "%s"' % tuple(pair),
+                "hint": 'in its stack file, change the constraint "%s" to "%s"' % (pair[0], pin_line(name)),
             }
             for pair in entry["pins"]
         ]
         if entry["idle"] and not entry["pins"]:
-            hint = 'give it this constraint before you start it: "node.hostname == %s"' % target
+            hint = 'give it this constraint before you start it: "%s"' % pin_line(name)
             found.append(
                 {
                     "code": "data_moved",

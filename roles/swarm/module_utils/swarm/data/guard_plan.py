@@ -1,6 +1,4 @@
 """Decides where guards have to stand, from the services, the last map and what the nodes have said. It asks no engine.
-
-A node without an entry in `rule.storage` has not been seen, and counts as being what the last map says.
 """
 
 import collections
@@ -9,10 +7,13 @@ from typing import Dict, List, NamedTuple, Optional, Set
 
 from ansible.module_utils.clusterctl_tasks import state_of
 from ansible.module_utils.swarm.base.nodes import is_open, is_ready
+from ansible.module_utils.swarm.base.pin import pin_labels
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import LEAVE_LABEL, JsonObject, Service, hit_guard
+from ansible.module_utils.swarm.data.members import Members
 from ansible.module_utils.swarm.data.rule import DataRule, Use, is_allowed_on, tasks_at_once
-from ansible.module_utils.swarm.data.volume_map import ALL, Absence, Home, Volume, VolumeMap
+from ansible.module_utils.swarm.data.service_homes import ServiceHomes
+from ansible.module_utils.swarm.data.volume_map import ALL, Facts, Home, Volume, VolumeMap, facts_of, is_intact
 
 ON, JOB, OFF = "on", "job", "off"  # Guards stand at all times, for a job, or only while a service still needs them.
 MOST_VOLUMES, MOST_LISTED = 500, 50
@@ -71,13 +72,8 @@ class Planner:
 
     def __init__(self, rule: DataRule, managed: Set[str], moving: Set[str], now: float) -> None:
         self.rule, self.old, self.moving, self.now = rule, rule.volumes, moving, int(now)
-        self.down = {key for key, node in rule.nodes.items() if at(node, "Status.State") == "down"}
-        self.seen = {
-            key: one.get("volumes") or {}
-            for key, one in rule.storage.items()
-            if key in rule.nodes and "volumes" in one and not one.get("truncated")
-        }
-        self.managed = (managed | set(self.seen)) & set(rule.nodes)
+        self.members = Members(rule, managed, now)
+        self.seen, self.managed = self.members.seen, self.members.managed
         self.copies: Dict[str, Dict[str, JsonObject]] = collections.defaultdict(dict)  # by name and node; guards too
         for node, volumes in self.seen.items():
             for name, seen in volumes.items():
@@ -93,27 +89,41 @@ class Planner:
         found = {name: self.judge(name) for name in names}
         kept = {name for name, volume in found.items() if volume is NO_HOME or self.is_being_moved(name)}
         known = [(name, volume) for name, volume in found.items() if volume is not None and volume is not NO_HOME]
-        volumes = {
-            name: volume if name in kept else self.with_gaps(name, volume) for name, volume in known[:MOST_VOLUMES]
-        }
-        changes = {
-            node: self.rule.storage[node].get("changed", 0) if node in self.seen else self.old.nodes.get(node, 0)
-            for node in self.rule.nodes
-        }
-        absent, began = self.absences(volumes), {node: one.since for node, one in self.old.absent.items()}
-        last_absent = {
-            node: since
-            for node, since in {**self.old.last_absent, **began}.items()
-            if node in self.rule.nodes and node not in absent
-        }
-        new = VolumeMap(volumes, changes, absent, [], mode == ON, True, last_absent)
+        new = self.completed(
+            {name: volume if name in kept else self.with_gaps(name, volume) for name, volume in known[:MOST_VOLUMES]},
+            mode,
+        )
         if mode == OFF and not self.is_needed(new):
-            return Plan(VolumeMap(), self.orders(VolumeMap(), set()))
-        rule = self.rule.with_map(new)
-        local = [one.name for one in rule.services if rule.stays(one, set(rule.data(one))) and not rule.is_guarded(one)]
+            pinned = {one.name for one in self.rule.services if pin_labels(one.spec)}
+            new, kept = self.completed({}, mode, pinned), set()
         orders = self.orders(new, kept)
-        may_have_left_guards = self.old.exists and (orders or self.managed - set(self.seen))
-        return Plan(new._replace(local=local, exists=bool(volumes or local or may_have_left_guards)), orders)
+        may_have_left_guards = self.old.exists and mode != OFF and (orders or self.managed - set(self.seen))
+        return Plan(new._replace(exists=bool(new.volumes or new.services or may_have_left_guards)), orders)
+
+    def completed(self, volumes: Dict[str, Volume], mode: str, only: Optional[Set[str]] = None) -> VolumeMap:
+        """Returns the map with these volumes. Without guards, it has `only` the services that have a pin."""
+        new = self.old._replace(volumes=volumes, lasting=mode == ON, exists=True)
+        if only is not None:  # Their nodes pass from the volumes to the services.
+            homes = {one.name: self.rule.mapped_homes(one) for one in self.rule.services if one.name in only}
+            handed = {
+                name: Volume(
+                    {
+                        node: Home(self.rule.name_of(node), slots=[slot for slot in slots if slots[slot] == node])
+                        for node in slots.values()
+                    }
+                )
+                for name, slots in homes.items()
+                if slots
+            }
+            new = new._replace(services={**handed, **new.services})
+        services = ServiceHomes(self.rule.with_map(new), self.members, self.moving).plan()
+        present = {one.name for one in self.rule.services}
+        return self.members.added_to(
+            new._replace(
+                services={name: one for name, one in services.items() if only is None or name in only},
+                deploys={name: one for name, one in new.deploys.items() if name in present},
+            )
+        )
 
     # ---- where the data is ------------------------------------------------------------------------------------------
 
@@ -156,7 +166,11 @@ class Planner:
 
     def first_home(self, name: str, volume: Volume, uses: List[Use]) -> Optional[Volume]:
         copies = {node: seen for node, seen in self.copies[name].items() if "guard" not in seen}
-        nodes = set(running_nodes(uses))
+        nodes, users = set(running_nodes(uses)), sorted({use.service.name for use in uses})
+        dead = self.members.down - set(volume.former) - set(self.seen)
+        for use in (one for one in uses if one.service.wanted == 1 and dead):  # Its node died before the first survey.
+            for node in set(self.rule.homes_before(use.service, dead).values()) & dead:
+                return volume._replace(homes={node: self.home(name, node)}, users=users)
         if not nodes and volume.former and uses:
             is_idle = not any(use.service.current or use.service.dead_slots() for use in uses)
             if not is_idle or not all(node in self.seen and is_open(self.rule.nodes[node]) for node in volume.former):
@@ -177,73 +191,57 @@ class Planner:
             users=[],
             former=[node for node in volume.former if node not in nodes],
         )
-        return found._replace(users=sorted({use.service.name for use in uses})) if self.can_guard(found, uses) else None
+        return found._replace(users=users) if self.can_guard(found, uses) else None
 
     def with_replicas(self, name: str, volume: Volume, uses: List[Use]) -> Volume:
         """Replicas of which each node has one share the volume's name, so their homes follow a change of their
         number.
         """
-        if len(uses) != 1 or not uses[0].has_copy_per_replica:
+        if len(uses) != 1 or uses[0].slot:
             return volume
         wanted, running, homes = tasks_at_once(uses[0].service), set(running_nodes(uses)), dict(volume.homes)
-        for node in sorted(running - set(homes))[: max(0, wanted - len(homes))]:
+        for node in sorted(running - set(homes))[: max(0, wanted - len(homes)) if uses[0].has_copy_per_replica else 0]:
             homes[node] = self.home(name, node)
         if 0 < wanted == len(running & set(homes)):
             homes = {node: home for node, home in homes.items() if node in running}
         return volume._replace(homes=homes)
 
     def home(self, name: str, node: str) -> Home:
-        seen = self.copies[name].get(node, {})
-        return Home(self.rule.name_of(node), seen.get("born", 0), seen.get("filled", False))
+        return Home(self.rule.name_of(node), *facts_of(self.copies[name].get(node, {})))
 
     def checked(self, name: str, volume: Volume) -> Volume:
         """Compares each home with what its node has now. While the node is in service, its owner may start over."""
         homes = {}
-        for before, home in volume.homes.items():
-            node = self.successor(before, home)
+        for before, home in (self.homes_since_backup(name, volume) or volume.homes).items():
+            node = self.members.successor(before, home)
             seen, now = self.copies[name].get(node, {"guard": "none"}), self.home(name, node)
-            is_there = "guard" not in seen
-            is_the_same = is_there and home.born in (0, now.born) and (now.filled or not home.filled)
             if node not in self.seen:
                 homes[node] = home
-            elif is_the_same or (node != before and now.filled):
+            elif is_intact(Facts(home.born, home.filled, home.disk), seen) or (node != before and now.filled):
                 homes[node] = now
-            elif home.lost or node != before or node in self.old.absent:
+            elif home.lost or node != before or self.members.was_away(node):
                 homes[node] = home._replace(lost=home.lost or self.now)
-            elif is_there:
+            elif "guard" not in seen:
                 homes[node] = now
         if any(self.copies[name].get(node, {}).get("share") for node in homes):
             homes = {}
-        return volume._replace(homes=homes, former=[node for node in volume.former if node in self.rule.nodes])
-
-    def successor(self, node: str, home: Home) -> str:
-        """A machine that joins anew under its host name takes the place of its former entry."""
-        if is_ready(self.rule.nodes.get(node)):
-            return node
-        return next(
-            (
-                key
-                for key in self.seen
-                if key != node
-                and self.rule.name_of(key) == home.name
-                and (key not in self.old.nodes or node not in self.rule.nodes)
-            ),
-            node,
+        return volume._replace(
+            homes=homes, former=[node for node in volume.former if node in self.rule.nodes and node not in homes]
         )
 
-    def absences(self, volumes: Dict[str, Volume]) -> Dict[str, Absence]:
-        def is_back(node: str, absence: Absence) -> bool:
-            in_service = is_ready(self.rule.nodes[node]) and at(self.rule.nodes[node], "Spec.Availability") != "drain"
-            return in_service and node in self.seen and absence.until <= self.now
-
-        homes = {node for volume in volumes.values() for node in volume.homes if node in self.rule.nodes}
-        absent = {**dict.fromkeys(self.down, Absence(self.now)), **self.old.absent}
-        return {node: absence for node, absence in absent.items() if node in homes and not is_back(node, absence)}
+    def homes_since_backup(self, name: str, volume: Volume) -> Dict[str, Home]:
+        """What the nodes have outranks a restored map: their guards name the node to which the data has moved since."""
+        named = (
+            {seen["guard"] for seen in self.copies[name].values() if "guard" in seen} if self.old.restored else set()
+        )
+        nodes = [key for key in self.rule.nodes if self.rule.name_of(key) in named and key not in volume.homes]
+        nodes = [node for node in nodes if node not in self.seen or self.home(name, node).filled]
+        return {nodes[0]: self.home(name, nodes[0])} if len(nodes) == len(volume.homes) == 1 else {}
 
     def is_needed(self, new: VolumeMap) -> bool:
         """Returns True while a service waits, or would start on the wrong copy without the guards."""
         return any(
-            set(volume.former) - set(self.seen)
+            volume.former
             or any(
                 node in new.absent or node not in self.rule.nodes or home.lost for node, home in volume.homes.items()
             )
@@ -267,10 +265,34 @@ class Planner:
         free.sort(key=lambda node: (not volume.lacks_guard(node), node))
         return set(free[: max(0, tasks_at_once(uses[0].service) - len(volume.homes))])
 
+    def leftovers(self, name: str, volume: Volume) -> List[str]:
+        """Returns the nodes with an unused copy that is younger than the one in use, and so was never the true one."""
+        running = set(running_nodes(self.uses[name]))
+        if running != set(volume.homes) or not all(home.born and not home.lost for home in volume.homes.values()):
+            return []
+        born = max(home.born for home in volume.homes.values())
+        used = {
+            node for node in self.seen for one in self.rule.storage[node].get("containers", []) if name in one["writes"]
+        }
+        is_whole = not any(
+            use.service.missing() or use.has_copy_per_replica and tasks_at_once(use.service) > 1
+            for use in self.uses[name]
+        )
+        return [
+            node
+            for node, seen in self.copies[name].items()
+            if is_whole
+            and node not in running | used
+            and seen.get("for_task")
+            and not seen["empty"]
+            and seen.get("born", 0) > born
+        ]
+
     def with_gaps(self, name: str, volume: Volume) -> Volume:
         if not volume.homes:
             return volume
         missing, blocked, old = [], [], self.old.volumes.get(name)
+        volume = volume._replace(former=sorted({*volume.former, *self.leftovers(name, volume)}))
         for node in sorted(set(self.rule.nodes) - set(volume.homes)):
             seen = self.copies[name].get(node)
             if node not in self.managed:
@@ -326,20 +348,11 @@ class Planner:
     def is_to_be_placed(self, name: str, volume: Volume, node: str) -> bool:
         seen = self.copies[name].get(node, {})
         if node in volume.homes:
-            return node in self.seen and "guard" not in seen and seen.get("empty", True)
+            is_same = seen.get("born") == volume.homes[node].born  # Its disk may still be mounted in it.
+            return node in self.seen and "guard" not in seen and seen.get("empty", True) and not is_same
         if node in volume.former:
             return node not in running_nodes(self.uses[name])
         return volume.lacks_guard(node) and node not in volume.blocked and "guard" not in seen
-
-
-def unguarded_nodes(rule: DataRule, managed: Set[str]) -> Set[str]:
-    """Returns the members that have to get guards before they may take tasks again."""
-    volumes = [one for one in rule.volumes.volumes.values() if one.homes]
-    return {
-        node
-        for node in managed & set(rule.nodes)
-        if any(node in one.former or (one.lacks_guard(node) and node not in one.blocked) for one in volumes)
-    }
 
 
 def expected_map(rule: DataRule) -> VolumeMap:

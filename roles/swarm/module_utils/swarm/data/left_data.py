@@ -1,20 +1,19 @@
 """Applies the rule for data when a member gets other labels or another role, or is removed without a drain."""
 
-import time
 
 from typing import Dict, Iterable, List, Optional, Set
 
 from ansible.module_utils.clusterctl_engine import segment
 from ansible.module_utils.clusterctl_problem import Problem
-from ansible.module_utils.clusterctl_tasks import state_of
+from ansible.module_utils.swarm.base.pin import has_own_pin
 from ansible.module_utils.swarm.base.placement import at, listing, satisfies
-from ansible.module_utils.swarm.base.service import CHANGE_LABEL, JsonObject, Service, seconds_of
+from ansible.module_utils.swarm.base.service import CHANGE_LABEL, UNGUARDED_LABEL, JsonObject, Service
+from ansible.module_utils.swarm.data.pin_rule import wanted_labels
+from ansible.module_utils.swarm.data.pin_writer import Order
+from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.data.rule import PIN, DataRule, consent_for, constraints_of, is_allowed_on
-from ansible.module_utils.swarm.data.volume_map import remove_map
-from ansible.module_utils.swarm.data.wait_rules import Homes
-from ansible.module_utils.swarm.data.waits import Waits
-
-FRESH_SECONDS = 120  # A replacement that is older has written data of its own.
+from ansible.module_utils.swarm.data.service_homes import note_homes
+from ansible.module_utils.swarm.data.volume_map import Volume, VolumeMap, change_map, read_map
 
 
 def with_spec(node: JsonObject, values: JsonObject) -> JsonObject:
@@ -40,14 +39,14 @@ def displaced_data(rule: DataRule, node_id: str, values: JsonObject) -> List[Jso
     ]
 
 
-def before_change(waits: Waits, node_id: str, values: JsonObject) -> None:
+def before_change(pins: Pins, node_id: str, values: JsonObject) -> None:
     """Fails if the new labels or role would send a task away from its data.
 
-    A task that they would draw to the node gets a constraint.
+    A task that they would draw to the node gets a pin.
     """
-    rule, node = waits.read(), waits.engine.get("/nodes/" + segment(node_id))
+    rule, node = pins.read(), pins.engine.get("/nodes/" + segment(node_id))
     if at(node, "Spec.Availability") == "active" and with_spec(node, values) != node:
-        waits.nodes.require_changeable(node_id)
+        pins.nodes.require_changeable(node_id)
     if not rule.services:
         return
     for found in displaced_data(rule, node_id, values):
@@ -55,7 +54,10 @@ def before_change(waits: Waits, node_id: str, values: JsonObject) -> None:
     for service in (
         one
         for one in rule.services
-        if not one.wait and not rule.is_guarded(one) and any(not task.get("NodeID") for task in one.current)
+        if not one.wait
+        and not has_own_pin(one.spec)
+        and not rule.is_guarded(one)
+        and any(not task.get("NodeID") for task in one.current)
     ):
         homes = rule.homes(service)
         idle = set(homes.values()) - {task.get("NodeID") for task in service.current} - {node_id}
@@ -72,8 +74,8 @@ def before_change(waits: Waits, node_id: str, values: JsonObject) -> None:
                     % (service.name, rule.name_of(node_id), consent_for(service)),
                     "leaves_data",
                 )
-            waits.hold(rule, service, homes, set())
-            waits.warnings.append(
+            pins.hold(rule, service, homes)
+            pins.warnings.append(
                 {
                     "code": "data_stays",
                     "hint": "if you have copied the data there, run clusterctl workload pin %s --to %s"
@@ -82,23 +84,6 @@ def before_change(waits: Waits, node_id: str, values: JsonObject) -> None:
                     % (service.name, rule.name_of(node_id), rule.name_of(min(idle))),
                 }
             )
-
-
-def homes_before(rule: DataRule, service: Service, away: Set[str]) -> Homes:
-    """Swarm may just have replaced the tasks of the nodes that are away."""
-    homes = rule.homes(service)
-    for tasks in service.slots().values() if not service.wait else []:
-        older = [
-            task
-            for task in tasks
-            if task.get("NodeID") and time.time() - seconds_of(task["CreatedAt"]) >= FRESH_SECONDS
-        ]
-        # A dead node reports nothing, so its task still counts as running.
-        silent = [task for task in tasks if task.get("NodeID") in away and state_of(task) == "running"]
-        last = max(older + silent, key=tasks.index, default=None)
-        if last and last["NodeID"] in away and last["Slot"] in homes:
-            homes[last["Slot"]] = last["NodeID"]
-    return dict(homes)
 
 
 def will_be_pinned(rule: DataRule, service: Service, labels: Dict[str, JsonObject]) -> bool:
@@ -118,7 +103,7 @@ def will_be_pinned(rule: DataRule, service: Service, labels: Dict[str, JsonObjec
 
 
 def before_removal(
-    waits: Waits,
+    pins: Pins,
     lost: Dict[str, str],
     recovers: bool,
     restarted: Iterable[str] = (),
@@ -130,31 +115,45 @@ def before_removal(
     labels of the lost members for them, whereas a replacement hands them to another machine. A restore passes today's
     `labels` by member id.
     """
-    if labels is not None:  # The map of a backup may name a node from which the data has moved since.
-        remove_map(waits.engine)
-    rule = waits.read()
+    rule = pins.read()
     late = {
         key
         for key, node in rule.nodes.items()
         if recovers and (key in restarted or at(node, "Status.State") != "ready")
     } - set(lost)
     told: Dict[bool, List[str]] = {True: [], False: []}
+    orders = []
     for service in (one for one in rule.services if one.replicated):
-        homes = homes_before(rule, service, set(lost) | late) if recovers else rule.homes(service)
+        homes = rule.homes_before(service, set(lost) | late) if recovers else rule.homes(service)
         data = {node: rule.places(service, node, slot) for slot, node in homes.items() if node in lost or node in late}
         by_label = any("node.labels." in one for one in constraints_of(service))
-        pinned = will_be_pinned(rule, service, labels) if labels else rule.is_pinned(service)
-        if not any(data.values()) or (pinned and not service.wait and (recovers or not by_label)):
+        by_owner = (
+            will_be_pinned(rule, service, labels)
+            if labels
+            else rule.is_pinned(service) and not has_own_pin(service.spec)
+        )
+        is_owners = by_owner and not service.wait and (recovers or not by_label)
+        if not any(data.values()):
             continue
-        is_guarded = not recovers and not service.wait and rule.is_guarded(service)
-        held = not rule.may_leave(service) and (is_guarded or service.label(CHANGE_LABEL) != "false")
-        if held and not is_guarded:
-            waits.hold(rule, service, {slot: lost.get(node, node) for slot, node in homes.items()}, late & set(data))
+        is_kept = (
+            is_owners
+            or len(rule.nodes) == 1
+            or has_own_pin(service.spec)
+            or (labels is None and not service.wait and rule.is_guarded(service))
+        )
+        held = not rule.may_leave(service) and (is_kept or service.label(CHANGE_LABEL) != "false")
+        if held and not (is_owners and by_label):
+            note_homes(pins.engine, rule, service, homes)
+        if held and not is_kept:
+            orders.append(Order(service.name, homes, insists=True, closed=list(lost)))
         told[held] += [
             "%s (%s on %s)" % (service.name, listing(list(map(str, data[node]))), lost[node])
             for node in data
-            if node in lost and data[node]
+            if node in lost and data[node] and not is_owners
         ]
+    if labels is not None:
+        doubt_restored_map(pins, lost, set(restarted))
+    pins.pin(orders)
     rows = (
         (
             told[True],
@@ -171,3 +170,28 @@ def before_removal(
         for names, text, hint in rows
         if names
     ]
+
+
+def doubt_restored_map(pins: Pins, lost: Dict[str, str], restarted: Set[str]) -> None:
+    """No node takes a task before a survey has compared its data with the map, which is as old as the backup.
+
+    The restored manager may have the member id of a lost one, so the homes of those are kept by name.
+    """
+
+    def by_name(one: Volume) -> Volume:
+        return one._replace(homes={lost.get(node, node): home for node, home in one.homes.items()})
+
+    def change(old: VolumeMap) -> VolumeMap:
+        return old._replace(
+            volumes={name: by_name(one) for name, one in old.volumes.items()},
+            services={name: by_name(one) for name, one in old.services.items()},
+            restored=True,
+            unchecked=sorted(old.all_homes() & set(rule.nodes) - set(lost) | restarted),
+        )
+
+    rule = pins.read()
+    if change_map(pins.engine, change):
+        active = {key for key, node in rule.nodes.items() if at(node, "Spec.Availability") == "active"}
+        pins.nodes.pause(active & set(read_map(pins.engine).unchecked), UNGUARDED_LABEL)
+        rule = pins.read()
+        pins.set_labels(rule, wanted_labels(rule))

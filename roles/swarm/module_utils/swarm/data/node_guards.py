@@ -5,10 +5,9 @@ import os
 import re
 import time
 
-from typing import Any, List
+from typing import Any, Iterable, List
 
 from ansible.module_utils.clusterctl_engine import EngineError, is_probe
-from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.service import GUARD_PATH
 from ansible.module_utils.swarm.base.storage import (
@@ -28,6 +27,7 @@ from ansible.module_utils.swarm.base.volumes import (
     service_of,
 )
 from ansible.module_utils.swarm.data.holders import release_holders
+from ansible.module_utils.clusterctl_notes import sync_paths
 
 
 def is_guard(volume: JsonObject) -> bool:
@@ -153,7 +153,7 @@ def take_back(engine: Any, copies: JsonObject, host: str) -> JsonObject:
     return {"changes": ["lifted the guard " + name for name in copies], "notices": notices, "storage": survey(engine)}
 
 
-def carry_out(engine: Any, order: JsonObject, host: str) -> JsonObject:
+def carry_out(engine: Any, order: JsonObject, host: str, paths: Iterable[str] = ()) -> JsonObject:
     """Follows an order of data/guard_plan.py. Returns the `changes`, `notices` and the `storage` afterwards."""
     changes, notices = [], []
     if order["release"] and release_holders(engine):
@@ -181,4 +181,4 @@ def carry_out(engine: Any, order: JsonObject, host: str) -> JsonObject:
         except EngineError as error:
             if not error.status:
                 raise
-    return {"changes": changes, "notices": notices, "storage": survey(engine)}
+    return {"changes": changes, "notices": notices, "storage": survey(engine, paths)}

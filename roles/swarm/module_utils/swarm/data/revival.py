@@ -1,7 +1,7 @@
 """Gives a new task to a slot whose restart attempts a job has used up.
 
-Swarm replaces an ended task if its node breaks a new constraint. Unlike a forced update, that restarts none of the
-other tasks.
+Swarm replaces an ended task if its node breaks a new constraint, or lacks the label of a new pin. Unlike a forced
+update, that restarts none of the other tasks.
 """
 
 import json
@@ -12,7 +12,6 @@ from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm.base.nodes import comes_true
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import (
-    DATA_LABEL,
     SHORT_DELAY,
     JsonObject,
     Service,
@@ -23,30 +22,31 @@ from ansible.module_utils.swarm.base.service import (
     services_of,
 )
 from ansible.module_utils.swarm.base.temporary_changes import kept_off
+from ansible.module_utils.swarm.data.pin_writer import Order, tasks_of
+from ansible.module_utils.swarm.data.pins import SCHEDULER_PATIENCE, Pins
 from ansible.module_utils.swarm.data.rule import DataRule, has_data_per_slot, may_call
+from ansible.module_utils.swarm.data.service_homes import note_homes
 from ansible.module_utils.swarm.data.volume_map import VolumeMap, read_map
-from ansible.module_utils.swarm.data.wait_rules import SCHEDULER_PATIENCE
-from ansible.module_utils.swarm.data.waits import Waits
 
 LONGEST_OUTAGE = 7 * 86400  # A later start of a service has nothing to do with it.
 STOP_SECONDS = 60  # A program may refuse its clients so long before its task has ended.
 
 
-def read_service(waits: Waits, service_id: str) -> List[Service]:
+def read_service(pins: Pins, service_id: str) -> List[Service]:
     """The list is empty if the service has been removed."""
     listed = [
         one
-        for one in waits.engine.get("/services", {"filters": json.dumps({"id": [service_id]})})
+        for one in pins.engine.get("/services", {"filters": json.dumps({"id": [service_id]})})
         if one["ID"] == service_id
     ]
     return services_of(
         listed,
-        waits.engine.get("/tasks", {"filters": json.dumps({"service": [service_id]})}, timeout=60) if listed else [],
+        pins.engine.get("/tasks", {"filters": json.dumps({"service": [service_id]})}, timeout=60) if listed else [],
         set(),
     )
 
 
-def revive(waits: Waits, service: Service, slots: List[List[JsonObject]]) -> bool:
+def revive(pins: Pins, service: Service, slots: List[List[JsonObject]]) -> bool:
     """Returns False if that is not safe or not allowed. A task with the restart condition none must never run twice."""
     dead = {
         slot[-1]["Slot"]: slot[-1]["NodeID"]
@@ -60,46 +60,28 @@ def revive(waits: Waits, service: Service, slots: List[List[JsonObject]]) -> boo
         or service.why_not_changed(not service.lacks_placement)
     ):
         return False
-    rule = waits.read_unmoved()
-    dead = {
-        slot: node for slot, node in dead.items() if rule.mapped_homes(service).get(slot, node) == node
-    }  # The others are led to their data.
+    rule = pins.read_unmoved()
     if (
-        not dead
-        or service.name in waits.moving
+        service.name in pins.moving
         or not set(dead.values()) <= set(rule.nodes)
         or (has_data_per_slot(service) and service.missing() > 1)
     ):
         return False
-
-    def await_tasks() -> None:
-        comes_true(
-            lambda: all(set(dead) <= {task["Slot"] for task in one.current} for one in read_service(waits, service.id)),
-            SCHEDULER_PATIENCE,
-        )
-
-    waits.use_newest_api()
-    if service.wait or (
-        not rule.may_leave(service) and any(rule.places(service, node, slot) for slot, node in dead.items())
-    ):
-        waits.hold(rule, service, {**dead, **rule.homes(service)}, set(dead.values()))
-        for held in read_service(waits, service.id):
-            set_labels(waits, service, list(dead.values()), False)
-            waits.rewrite(held, held.wait, held.wait.get("most", [0, 0])[1], parallelism=len(dead))
-            await_tasks()
-            set_labels(waits, service, list(dead.values()), True)
+    pins.use_newest_api()
+    homes = {**dead, **rule.homes(service)}
+    if not rule.may_leave(service) and any(rule.places(service, node, slot) for slot, node in homes.items()):
+        note_homes(pins.engine, rule, service, homes)
+        pins.pin([Order(service.name, homes, insists=True, dead=list(dead.values()))])
     else:
-        for fresh in read_service(waits, service.id):  # The newest API lists more fields.
-            if waits.apply(fresh, kept_off(fresh, sorted(set(dead.values())), len(dead))):
-                await_tasks()
-                waits.undo(service.id)
-    waits.changes.append("started the service %s again, whose restart attempts were used up" % service.name)
+        for fresh in read_service(pins, service.id):  # The newest API lists more fields.
+            if pins.apply(fresh, kept_off(fresh, sorted(set(dead.values())), len(dead))):
+                comes_true(
+                    lambda: set(dead) <= {task["Slot"] for task in tasks_of(pins.engine, service.id)},
+                    SCHEDULER_PATIENCE,
+                )
+                pins.undo(service.id)
+    pins.changes.append("started the service %s again, whose restart attempts were used up" % service.name)
     return True
-
-
-def set_labels(waits: Waits, service: Service, nodes: List[str], present: bool) -> None:
-    for node in sorted(set(nodes)):
-        waits.nodes.edit(node, {DATA_LABEL + service.name: "true" if present else None})
 
 
 def was_stopped(task: JsonObject) -> bool:
@@ -122,19 +104,17 @@ def stopped_at(service: Service, task: JsonObject) -> float:
     return float(min([changed_at(task)] + [seconds_of(one["CreatedAt"]) for one in successors]))
 
 
-def revive_drained(waits: Waits, node_id: str) -> None:
+def revive_drained(pins: Pins, node_id: str) -> None:
     """Revives the slots whose last task a drain of this node has stopped."""
-    ended = waits.engine.get(
+    ended = pins.engine.get(
         "/tasks", {"filters": json.dumps({"node": [node_id], "desired-state": ["shutdown"]})}, timeout=60
     )
     limited = [
         task for task in ended if was_stopped(task) and task.get("Slot") and at(task, "Spec.RestartPolicy.MaxAttempts")
     ]
-    for service in (one for key in sorted({task["ServiceID"] for task in limited}) for one in read_service(waits, key)):
+    for service in (one for key in sorted({task["ServiceID"] for task in limited}) for one in read_service(pins, key)):
         revive(
-            waits,
-            service,
-            [slot for slot in service.dead_slots() if slot[-1]["ID"] in {task["ID"] for task in limited}],
+            pins, service, [slot for slot in service.dead_slots() if slot[-1]["ID"] in {task["ID"] for task in limited}]
         )
 
 
@@ -146,7 +126,7 @@ def given_up_in_outage(rule: DataRule) -> Dict[Service, List[List[JsonObject]]]:
     back = [
         (one, began[task["NodeID"]] - STOP_SECONDS, seconds_of(task["CreatedAt"]) + SHORT_DELAY)
         for one in rule.services
-        if rule.mapped(one)
+        if rule.mapped(one) or rule.noted_homes(one)
         for task in one.healthy
         if task["NodeID"] in began and seconds_of(task["CreatedAt"]) < began[task["NodeID"]] + LONGEST_OUTAGE
     ]
@@ -176,39 +156,33 @@ def given_up_in_outage(rule: DataRule) -> Dict[Service, List[List[JsonObject]]]:
 class Dependants:
     """These services have failed while one that they may call was down with its node.
 
-    The constructor has to run before the `nodes` are activated and their waits end. Unless they are `drained`, they
-    have come back by themselves.
+    The constructor has to run before the `nodes` are activated.
     """
 
-    def __init__(self, waits: Waits, nodes: Set[str], drained: bool = True) -> None:
-        self.waits = waits
+    def __init__(self, pins: Pins, nodes: Set[str]) -> None:
+        self.pins = pins
         self.down_since: Dict[str, float] = {}
         services = self.read()
-        volumes = read_map(waits.engine) if services else VolumeMap()
+        volumes = read_map(pins.engine) if services else VolumeMap()
         for service in services:
             ends = [
                 stopped_at(service, task) for task in service.tasks if task.get("NodeID") in nodes and was_stopped(task)
             ]
+            ends = ends if service.missing() else []
             # The tasks that hit guards push the stopped one out of the history.
             ends += [
                 volumes.absent[node].since
-                for volume in volumes.volumes.values()
-                if service.name in volume.users
-                for node in set(volume.homes) & nodes & set(volumes.absent)
+                for node in volumes.sound_homes_of(service.name) & nodes & set(volumes.absent)
             ]
-            if ends and (
-                service.missing()
-                if drained
-                else service.wait and any(task.get("NodeID") in nodes for task in service.current)
-            ):
+            if ends:
                 self.down_since[service.id] = max(ends) - STOP_SECONDS
 
     def read(self) -> List[Service]:
         """The list is empty if no service limits its restarts."""
-        listed = self.waits.engine.get("/services", timeout=60)
+        listed = self.pins.engine.get("/services", timeout=60)
         if not any(at(one, "Spec.TaskTemplate.RestartPolicy.MaxAttempts") for one in listed):
             return []
-        return list(services_of(listed, self.waits.engine.get("/tasks", timeout=60), set()))
+        return list(services_of(listed, self.pins.engine.get("/tasks", timeout=60), set()))
 
     def with_needs(self) -> Dict[Service, List[Service]]:
         """Returns each of them with the services that it may have missed."""
@@ -243,11 +217,11 @@ class Dependants:
         for service, needs in self.with_needs().items():
             since = min((self.down_since[one.id] for one in needs if one.healthy), default=float("inf"))
             revived |= revive(
-                self.waits,
+                self.pins,
                 service,
                 [slot for slot in service.dead_slots() if has_failed(slot[-1]) and changed_at(slot[-1]) >= since],
             )
         if revived:
-            self.waits.settle(patience=seconds)
+            self.pins.settle()
             comes_true(self.have_settled, seconds, pause=1)
         return revived

@@ -9,10 +9,11 @@ import copy
 import os
 import re
 
-from typing import Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
+from typing import Collection, Dict, Iterable, List, NamedTuple, Optional, Set, Tuple
 
 from ansible.module_utils.clusterctl_tasks import state_of
 from ansible.module_utils.swarm.base.nodes import labels_of
+from ansible.module_utils.swarm.base.pin import OUR_PIN, all_constraints, has_own_pin
 from ansible.module_utils.swarm.base.placement import at, driver_of, lasting_mounts, satisfies
 from ansible.module_utils.swarm.base.service import (
     CHANGE_LABEL,
@@ -22,11 +23,12 @@ from ansible.module_utils.swarm.base.service import (
     JsonObject,
     Service,
     hit_guard,
+    is_fresh,
     is_job,
 )
 from ansible.module_utils.swarm.base.storage import STACK_LABEL, SYSTEM_PATH, is_network_type, is_within, share_at
 from ansible.module_utils.swarm.base.templates import real_source
-from ansible.module_utils.swarm.data.volume_map import Volume, VolumeMap
+from ansible.module_utils.swarm.data.volume_map import Homes, Volume, VolumeMap
 
 STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
 # A node that joins later does not meet such a constraint by itself.
@@ -80,7 +82,8 @@ def consent_for(service: Service) -> str:
 
 
 def constraints_of(service: Service) -> List[str]:
-    return list(at(service.spec, "TaskTemplate.Placement.Constraints") or [])
+    """Returns the owner's constraints. Those of pins follow the data."""
+    return [one for one in all_constraints(service.spec) if not OUR_PIN.match(one)]
 
 
 def is_allowed_on(service: Service, node: JsonObject) -> bool:
@@ -145,7 +148,9 @@ class DataRule:
             and mount["Source"] != "/"
             and not SYSTEM_PATH.match(mount["Source"])
         }
+        self.moving: List[Service] = []  # those that were left out
         self._data: Dict[str, Dict[str, List[LocalMount]]] = {}
+        self._allowed: Dict[Tuple[str, ...], Set[str]] = {}
         self._loose: Dict[str, List[Service]] = {}  # the services with data that are not pinned, by stack
         for service in services:
             service.writes_alone = service.writes_alone and self._writes_for_other_nodes(service)
@@ -155,14 +160,25 @@ class DataRule:
         vars(other).update(volumes=volumes, _mapped={}, _data={}, _loose={})
         return other
 
+    def leave_out(self, ids: Collection[str]) -> None:
+        self.moving = [one for one in self.services + self.jobs if one.id in ids]
+        self.services, self.jobs = ([one for one in some if one.id not in ids] for some in (self.services, self.jobs))
+
+    def allowed(self, service: Service) -> Set[str]:
+        """Returns the nodes that meet the owner's constraints."""
+        key = tuple(constraints_of(service))
+        if key not in self._allowed:
+            self._allowed[key] = {one for one, node in self.nodes.items() if is_allowed_on(service, node)}
+        return self._allowed[key]
+
     def name_of(self, node_id: str) -> str:
         return str(at(self.nodes.get(node_id), "Description.Hostname") or node_id)
 
     def may_leave(self, service: Service) -> bool:
         return service.name in self.leave_data or service.label(LEAVE_LABEL) == "true"
 
-    def homes(self, service: Service) -> Dict[int, str]:
-        """Returns the node on which each slot runs, or has run last.
+    def homes(self, service: Service) -> Homes:
+        """Returns the node on which each slot runs, or else the one with its data, or else the one of its last task.
 
         A node that has left the swarm stands there with its name.
         """
@@ -179,31 +195,63 @@ class DataRule:
             if placed and any(task in service.current for task in tasks):
                 found[tasks[0]["Slot"]] = (healthy[0] if healthy else placed[-1])["NodeID"]
         running = {task.get("Slot") for task in service.healthy}
-        if any(
-            not use.slot for use, _volume in self.mapped(service)
-        ):  # A task that was stopped on a guard has left nothing there.
+        # A task that was stopped on a guard has left nothing there.
+        if any(not use.slot for use, _volume in self.mapped(service)):
             found = {slot: node for slot, node in found.items() if slot in running}
-        found.update({slot: node for slot, node in self.mapped_homes(service).items() if slot not in running})
-        slots = {task["Slot"] for task in service.current} if service.wait else set()
-        recorded = service.wait.get("waits", {})
-        added = [
-            node
-            for slot, node in found.items()
-            if slot in running and str(slot) not in recorded and not has_data_per_slot(service)
+        known = {**self.mapped_homes(service), **self.noted_homes(service)}
+        for slot, (node_id, name) in service.wait.get("waits", {}).items():
+            known[int(slot)] = (
+                node_id
+                if node_id in self.nodes
+                else next((one for one in self.nodes if self.name_of(one) == name), name)
+            )
+        return {**found, **{slot: node for slot, node in known.items() if slot not in running}}
+
+    def homes_before(self, service: Service, away: Set[str]) -> Homes:
+        """Swarm may just have replaced the tasks of the nodes that are away."""
+        homes = self.homes(service)
+        for tasks in service.slots().values() if not service.wait else []:
+            older = [task for task in tasks if task.get("NodeID") and not is_fresh(task) and not hit_guard(task)]
+            # A dead node reports nothing, so its task still counts as running.
+            silent = [task for task in tasks if task.get("NodeID") in away and state_of(task) == "running"]
+            last = max(older + silent, key=tasks.index, default=None)
+            if last and last["NodeID"] in away and last["Slot"] in homes:
+                homes[last["Slot"]] = last["NodeID"]
+        return homes
+
+    def noted_slots(self, service: Service) -> Homes:
+        """Returns the member id that the map has for each slot of the service. Replicas that share a name may swap."""
+        noted = self.volumes.services.get(service.name) if service.replicated else None
+        known = {slot: node for node, home in noted.homes.items() for slot in home.slots} if noted else {}
+        slots = (
+            {task["Slot"] for task in service.current + [slot[-1] for slot in service.dead_slots()]} if known else set()
+        )
+        if not slots or has_data_per_slot(service):
+            return {slot: node for slot, node in known.items() if slot in slots or not slots}
+        found = {task["Slot"]: task["NodeID"] for task in service.healthy if task["NodeID"] in known.values()}
+        unused = sorted(set(known.values()) - set(found.values()))
+        spare = collections.Counter(known.values()) - collections.Counter([*found.values(), *unused])
+        # A replica that has joined another counts as having left the copy that none uses.
+        joined = [
+            slot for slot, node in found.items() if list(found.values()).count(node) > list(known.values()).count(node)
         ]
-        for slot, (node_id, name) in recorded.items():
-            if (
-                int(slot) not in running and node_id in added
-            ):  # A replica that was added during the wait has taken its place.
-                added.remove(node_id)
-                found.pop(int(slot), None)
-            elif int(slot) in slots or "replicas" in service.wait or not slots:
-                found[int(slot)] = (
-                    node_id
-                    if node_id in self.nodes
-                    else next((one for one in self.nodes if self.name_of(one) == name), name)
+        others = sorted(slots - set(found))
+        return {
+            **found,
+            **dict(
+                zip(
+                    others + joined[::-1],
+                    unused
+                    + (sorted(spare.elements()) if len(others) >= len(unused) else [])[: len(others) - len(unused)],
                 )
-        return found
+            ),
+        }
+
+    def noted_homes(self, service: Service) -> Homes:
+        return {
+            slot: node if node in self.nodes else self.volumes.services[service.name].homes[node].name
+            for slot, node in self.noted_slots(service).items()
+        }
 
     def uses(self, service: Service, known: Iterable[str]) -> List[Use]:
         """Returns the service's named volumes, also the `known` ones of slots that it lacks now.
@@ -276,16 +324,25 @@ class DataRule:
             found = {**dict(free), **at_home, **found}
         return found
 
+    def given_up(self, service: Service) -> Set[str]:
+        """Returns the nodes whose copy of the service's data its owner has given up."""
+        noted = [self.volumes.services.get(service.name)] + [
+            self.volumes.volumes.get(use.volume) for use in self.uses(service, ())
+        ]
+        return {node for one in noted if one for node in one.former if not service.on({node})}
+
     def has_lost(self, service: Service, node_id: str) -> bool:
-        return any(volume.homes[node_id].lost for _use, volume in self.mapped(service) if node_id in volume.homes)
+        known = [volume for _use, volume in self.mapped(service)] + [
+            self.volumes.services.get(service.name, Volume({}))
+        ]
+        return any(one.homes[node_id].lost for one in known if node_id in one.homes)
 
     def is_crowded(self, use: Use, homes: Set[str]) -> bool:
-        """Returns True if guards would drive several tasks to one copy of the volume."""
+        """Returns True if guards would drive several tasks to one copy of the volume, unless their owner wants that."""
         if use.slot or use.has_copy_per_replica or tasks_at_once(use.service) < 2:
             return False
-        return len(homes) > 1 or any(
-            key not in homes and is_allowed_on(use.service, node) for key, node in self.nodes.items()
-        )
+        is_wanted = has_own_pin(use.service.spec) and not at(use.service.spec, "TaskTemplate.Placement.MaxReplicas")
+        return len(homes) > 1 or (bool(self.allowed(use.service) - homes) and not is_wanted)
 
     def unguarded(self, service: Service, volume: Volume) -> List[str]:
         """Returns the nodes on which a task could start without this volume's data.
@@ -322,6 +379,13 @@ class DataRule:
         }
         return 0 in slots or (bool(slots) and set(self.homes(service)) <= slots)
 
+    def can_be_guarded(self, service: Service) -> bool:
+        """Returns True if it is guarded once the nodes that lack a guard have got it."""
+        volumes = {use.volume: volume._replace(missing=[]) for use, volume in self.mapped(service)}
+        return bool(volumes) and self.with_map(
+            self.volumes._replace(volumes=volumes, nodes=dict.fromkeys(self.nodes, 0))
+        ).is_guarded(service)
+
     def data(self, service: Service) -> Dict[str, List[LocalMount]]:
         """Returns the service's local data by node, even if its owner lets it leave that."""
         if service.id not in self._data:
@@ -339,20 +403,24 @@ class DataRule:
 
     def stays(self, service: Service, nodes: Set[str]) -> bool:
         """Returns True if a task of the service must not leave one of these nodes."""
-        if not service.replicated or self.may_leave(service):
-            return False
-        return bool(nodes & set(self.homes(service).values() if service.wait else self.data(service)))
+        return service.replicated and not self.may_leave(service) and bool(nodes & set(self.data(service)))
 
     def is_pinned(self, service: Service) -> bool:
-        """Returns True if the owner's definition lets no task start on another node than its own."""
-        pins, counts = list(filter(PIN.match, constraints_of(service))), collections.Counter(
+        """Returns True if the definition lets no task start on another node than its own, by a pin or the owner's
+        constraints. Replicas that share a name and start first may meet on one copy anyway.
+        """
+        pins, counts = list(filter(PIN.match, all_constraints(service.spec))), collections.Counter(
             self.homes(service).values()
         )
-        if not pins or any(
-            all(satisfies(node, one) for one in pins) for node_id, node in self.nodes.items() if node_id not in counts
+        others = (node for key, node in self.nodes.items() if key not in counts)
+        if not has_own_pin(service.spec) and (
+            not pins or any(all(satisfies(node, one) for one in pins) for node in others)
         ):
             return False
-        return len(counts) < 2 or min(counts.values()) == at(service.spec, "TaskTemplate.Placement.MaxReplicas")
+        if len(counts) < 2 or 0 < (at(service.spec, "TaskTemplate.Placement.MaxReplicas") or 0) <= max(counts.values()):
+            return True
+        may_meet = at(service.spec, "UpdateConfig.Order") == "start-first" and not has_data_per_slot(service)
+        return may_meet or (has_own_pin(service.spec) and self.can_be_guarded(service))
 
     def companions(self, waiting: List[Service]) -> List[Service]:
         """Returns the unguarded services of the same stack that have data, and may fail while these wait.

@@ -3,17 +3,19 @@
 It compares the end, whatever the cause.
 """
 
+import re
 import time
 
 from typing import Dict, List, NamedTuple, Optional, Set
 
 from ansible.module_utils.clusterctl_tasks import state_of
-from ansible.module_utils.swarm.base.nodes import labels_of
 from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing
-from ansible.module_utils.swarm.base.service import DATA_LABEL, JsonObject, Service, seconds_of
-from ansible.module_utils.swarm.data.rule import DataRule, has_data_per_slot, is_allowed_on, tasks_at_once
-from ansible.module_utils.swarm.data.volume_map import Absence
+from ansible.module_utils.swarm.base.service import JsonObject, Service, seconds_of
+from ansible.module_utils.swarm.data.rule import DataRule, LocalMount, tasks_at_once
+from ansible.module_utils.swarm.data.service_homes import kind_of
+from ansible.module_utils.swarm.data.volume_map import Absence, Facts, Volume, facts_of, is_intact
 
+TAKEN_BACK_DAYS = 7  # Whoever names a node with an older copy has more likely mistaken the pin for a move.
 FIRST_SECONDS = 20  # A new service that changes its node so soon has only been trying to start.
 
 
@@ -29,7 +31,7 @@ class Stray(NamedTuple):
 
 class Loss(NamedTuple):
     service: Service
-    volume: str
+    volume: str  # or the path of a bind mount
     node: str
     since: float
 
@@ -67,6 +69,17 @@ def unused_copies(rule: DataRule) -> Dict[str, Set[str]]:
     return found
 
 
+def given_up_copy(rule: DataRule, node: str, volume: str) -> str:
+    """Returns the name under which the guards have last set this volume aside there, or "". A move uses other names."""
+    names = [
+        name
+        for name, seen in (rule.storage.get(node, {}).get("volumes") or {}).items()
+        if name.startswith(volume) and re.fullmatch(r"\.old-\d{8}-\d{6}", name[len(volume) :]) and not seen["empty"]
+    ]
+    oldest = volume + time.strftime(".old-%Y%m%d-%H%M%S", time.gmtime(time.time() - TAKEN_BACK_DAYS * 86400))
+    return max((name for name in names if name >= oldest), default="")
+
+
 def by_the_map(rule: DataRule, service: Service, task: JsonObject) -> Optional[Stray]:
     for use, volume in rule.mapped(service):
         is_added = use.has_copy_per_replica and tasks_at_once(service) > len(volume.homes)
@@ -78,20 +91,14 @@ def by_the_map(rule: DataRule, service: Service, task: JsonObject) -> Optional[S
     return None
 
 
-def by_the_labels(rule: DataRule, service: Service, task: JsonObject) -> Optional[Stray]:
-    """A deploy ends a wait, but leaves the labels of the nodes that have the data."""
-    marked = [key for key, node in rule.nodes.items() if DATA_LABEL + service.name in labels_of(node)]
-    neighbours = service.on({task["NodeID"]})
-    has_joined_another = len(neighbours) > 1 and task is neighbours[-1] and not service.missing()
-    if service.wait or not marked or (task["NodeID"] in marked and not has_joined_another):
-        return None
-    for node in (one for one in marked if not service.on({one}) and is_allowed_on(service, rule.nodes[one])):
-        places = rule.places(service, node, task["Slot"])
-        if any(
-            node not in rule.storage or one.kind == "bind" or (rule.seen(node, one.kind, one.source) and not one.empty)
-            for one in places
-        ):
-            return Stray(service, task["NodeID"], node, seconds_of(task["CreatedAt"]), task)
+def by_the_service(rule: DataRule, service: Service, task: JsonObject) -> Optional[Stray]:
+    """The map follows a service that has run elsewhere for long, and then keeps the home that it has left."""
+    home = rule.noted_homes(service).get(task["Slot"], task["NodeID"])
+    if home != task["NodeID"]:
+        return Stray(service, task["NodeID"], home, seconds_of(task["CreatedAt"]), task)
+    for node, left in rule.volumes.services.get(service.name, Volume({})).left.items():
+        newest = next((one for one in service.healthy if seconds_of(one["CreatedAt"]) >= left.lost), task)
+        return Stray(service, newest["NodeID"], node if node in rule.nodes else left.name, left.lost, newest)
     return None
 
 
@@ -113,7 +120,7 @@ def by_the_copies(rule: DataRule, service: Service, task: JsonObject, unused: Di
             node: rule.seen(node, "volume", place.source).get("born", here["born"])
             for node in unused.get(place.source, ())
         }
-        ages.update({one["NodeID"]: seconds_of(one["CreatedAt"]) for one in dead})
+        ages.update({one["NodeID"]: seconds_of(one["CreatedAt"]) - FIRST_SECONDS for one in dead})
         older = [node for node, born in ages.items() if born < here["born"] - FIRST_SECONDS]
         if older:
             return Stray(service, task["NodeID"], min(older, key=ages.__getitem__), here["born"], task)
@@ -127,7 +134,7 @@ def strays(rule: DataRule) -> List[Stray]:
         tasks = service.healthy if lasting_mounts(service.spec["TaskTemplate"]) else []
         each = (
             by_the_map(rule, service, task)
-            or by_the_labels(rule, service, task)
+            or by_the_service(rule, service, task)
             or by_the_copies(rule, service, task, unused)
             for task in tasks
         )
@@ -136,40 +143,25 @@ def strays(rule: DataRule) -> List[Stray]:
 
 
 def losses(rule: DataRule) -> List[Loss]:
-    return [
-        Loss(service, use.volume, node, home.lost)
-        for service in rule.services + rule.jobs
-        if not rule.may_leave(service)
-        for use, volume in rule.mapped(service)
-        for node, home in volume.homes.items()
-        if home.lost
-    ]
-
-
-def places_of_local(rule: DataRule) -> Dict[str, Dict[str, str]]:
-    """Returns the node of each slot of the services that have local data and no guard."""
-    return {
-        service.name: {str(task["Slot"]): task["NodeID"] for task in service.healthy}
-        for service in rule.services
-        if service.name in rule.volumes.local and service.replicated and service.healthy
-    }
-
-
-def moved_since(rule: DataRule, before: Dict[str, Dict[str, str]]) -> List[Stray]:
-    """`before` is an earlier result of places_of_local. A task that its owner has sent elsewhere does not count."""
     found = []
-    for service in (one for one in rule.services if one.name in before and not rule.may_leave(one)):
-        homes = before[service.name]
-        for task in service.healthy if lasting_mounts(service.spec["TaskTemplate"]) else []:
-            home = homes.get(str(task["Slot"]), task["NodeID"])
-            is_deserted = has_data_per_slot(service) or len(service.on({home})) < list(homes.values()).count(home)
-            if (
-                home != task["NodeID"]
-                and is_deserted
-                and home in rule.nodes
-                and is_allowed_on(service, rule.nodes[home])
-            ):
-                found.append(Stray(service, task["NodeID"], home, seconds_of(task["CreatedAt"]), task))
+    for service in (one for one in rule.services + rule.jobs if not rule.may_leave(one)):
+        found += [
+            Loss(service, use.volume, node, home.lost)
+            for use, volume in rule.mapped(service)
+            for node, home in volume.homes.items()
+            if home.lost
+        ]
+        for node, home in rule.volumes.services.get(service.name, Volume({})).homes.items():
+            broken = [
+                one
+                for one, facts in sorted(home.mounts.items())
+                if not is_intact(Facts(*facts), rule.seen(node, kind_of(one), one))
+            ]
+            found += (
+                [Loss(service, (broken or sorted(home.mounts))[0], node, home.lost)]
+                if home.lost and home.mounts
+                else []
+            )
     return found
 
 
@@ -185,34 +177,46 @@ class Words:
     def pin(self, service: Service, node: str) -> str:
         return "clusterctl workload pin %s --to %s" % (service.name, self.name(node))
 
+    def last_write(self, service: Service, node: str) -> str:
+        """Returns the words for the age of the service's data on this node."""
+        slots = list(self.rule.homes(service)) or [1]
+        seen = [
+            self.rule.seen(node, one.kind, one.source)
+            for slot in slots
+            for one in self.rule.places(service, node, slot)
+        ]
+        written = max((one.get("written", 0) for one in seen), default=0)
+        return "last written at " + in_utc(written) if written else "as it was when %s left it" % service.name
+
     def of_stray(self, stray: Stray) -> JsonObject:
         name, several = stray.service.name, stray.service.wanted > 1
-        message = "%s%s started empty on %s at %s; its data is on %s" % (
+        message = "%s%s started empty on %s at %s; its data is on %s, %s" % (
             "a replica of " if several else "",
             name,
             self.name(stray.node),
             in_utc(stray.since),
             self.name(stray.home),
+            self.last_write(stray.service, stray.home),
         )
         keep = "clusterctl workload start-empty " + name if several else self.pin(stray.service, stray.node)
         return {
             "message": message,
             "command": "clusterctl workload pin " + name if several else self.pin(stray.service, stray.home),
-            "otherwise": "to keep the new copy instead, run " + keep,
+            "otherwise": "to keep the new copy instead, which is in use since then, run " + keep,
         }
 
     def of_loss(self, loss: Loss) -> JsonObject:
-        name, node = loss.service.name, self.name(loss.node)
+        name, node, mount = loss.service.name, self.name(loss.node), LocalMount(kind_of(loss.volume), loss.volume)
         if loss.service.on({loss.node}):
             return {
-                "message": "%s started empty on %s, where its volume %s was found to be new at %s"
-                % (name, node, loss.volume, in_utc(loss.since)),
-                "first": "restore its data from a backup, unless it may go on as it is",
+                "message": "%s started empty on %s, where its %s was found to be new or without its disk at %s"
+                % (name, node, mount, in_utc(loss.since)),
+                "first": "mount its disk or restore its data, unless it may go on as it is",
                 "command": self.pin(loss.service, loss.node),
             }
-        message = "%s stays down, because its volume %s on %s is gone, empty or new" % (name, loss.volume, node)
-        empty = "to start it without its data, run clusterctl workload start-empty " + name
-        if self.rule.seen(loss.node, "volume", loss.volume).get("empty", True):
+        message = "%s stays down, because its %s on %s is gone, empty or new" % (name, mount, node)
+        empty = "to start it without that data, run clusterctl workload start-empty " + name
+        if not facts_of(self.rule.seen(loss.node, mount.kind, mount.source)).filled:
             return {
                 "message": message,
                 "first": "if it has a backup, run clusterctl workload restore %s --to %s" % (name, node),
@@ -220,7 +224,7 @@ class Words:
             }
         return {
             "message": message,
-            "first": "make sure that the volume has the right data",
+            "first": "make sure that it has the right data",
             "command": self.pin(loss.service, loss.node),
         }
 
@@ -241,9 +245,9 @@ def as_warnings(rule: DataRule, left: List[Stray], lost: List[Loss]) -> List[Jso
     )
 
 
-def check_batch(rule: DataRule, began: float, before: Dict[str, Dict[str, str]]) -> List[JsonObject]:
+def check_batch(rule: DataRule, began: float) -> List[JsonObject]:
     """Returns a warning for each service that has left or lost its data since a batch began."""
-    left = [one for one in moved_since(rule, before) + strays(rule) if seconds_of(one.task["CreatedAt"]) >= began]
+    left = [one for one in strays(rule) if seconds_of(one.task["CreatedAt"]) >= began]
     return as_warnings(rule, left, [one for one in losses(rule) if one.since >= int(began)])
 
 

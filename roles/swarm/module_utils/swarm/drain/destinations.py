@@ -12,7 +12,6 @@ from ansible.module_utils.swarm.base.nodes import is_open
 from ansible.module_utils.swarm.base.placement import at, host_ports
 from ansible.module_utils.swarm.base.service import JsonObject, Service, hit_guard, seconds_of
 from ansible.module_utils.swarm.data.rule import DataRule, is_allowed_on
-from ansible.module_utils.swarm.data.waits import Waits
 
 MOST_PAUSED = 20
 FULLER, SPARE_TASKS = 1.5, 2  # The finished nodes may get so much fuller than the fullest node is now.
@@ -43,22 +42,6 @@ def unmet_need(rule: DataRule, service: Service, leaving: Set[str]) -> str:
     """Returns a need of the service if none of the other nodes can start it, or else ""."""
     lacks = list(lacks_by_node(rule, service, leaving).values()) if service.replicated and service.on(leaving) else []
     return lacks[0][0] if lacks and all(lacks) else ""
-
-
-def hold_for_need(
-    waits: Waits, rule: DataRule, service: Service, leaving: Set[str], allowed: bool, seconds: int = 0
-) -> None:
-    """The constraint is not worth a rollback version.
-
-    Without it, the other nodes reject the task in turn until its own is back.
-    """
-    if (
-        not service.wait
-        and not rule.is_pinned(service)
-        and not rule.is_guarded(service)
-        and not service.why_not_changed(allowed)
-    ):
-        waits.hold(rule, service, rule.homes(service), leaving, seconds)
 
 
 def why_rejected(rule: DataRule, service: Service, leaving: Set[str], slots: Iterable[str]) -> str:

@@ -7,16 +7,15 @@ from typing import Dict, List, Set
 
 from ansible.module_utils.clusterctl_tasks import WANTED, held_slots, in_one_line, is_live
 from ansible.module_utils.swarm.base.finishing_tasks import running_jobs
-from ansible.module_utils.swarm.base.nodes import comes_true
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.records import Watched
 from ansible.module_utils.swarm.base.service import DOWNTIME_LABEL, JsonObject, Service, has_no_node, idle_nodes
 from ansible.module_utils.swarm.base.temporary_changes import has_had_its_effect, kept_off
-from ansible.module_utils.swarm.data.reservation import places_of_strays, reserve
+from ansible.module_utils.swarm.data.pin_rule import is_loose, may_join
 from ansible.module_utils.swarm.data.rule import DataRule, may_call
 from ansible.module_utils.swarm.data.volume_map import read_map
-from ansible.module_utils.swarm.drain.destinations import hold_for_need, unmet_need, why_rejected
-from ansible.module_utils.swarm.drain.steering import PLACING_SECONDS, Steering, end_steering
+from ansible.module_utils.swarm.drain.destinations import unmet_need, why_rejected
+from ansible.module_utils.swarm.drain.steering import Steering, end_steering
 from ansible.module_utils.swarm.drain.stepper import Mover, lines_about_missing
 from ansible.module_utils.swarm.drain.ways import AT_ONCE, CHANGE, STOP, Way, room_of, setting_for, way_of
 
@@ -106,22 +105,18 @@ class Evacuation(Mover):
     def note_data(self, rule: DataRule, leaving: Set[str]) -> bool:
         """Notes which services wait for their node.
 
-        Returns True if one lacks its constraint, which a deploy may wipe at any time.
+        Returns True if nothing keeps one with its data, as after a deploy.
         """
         staying = [service for service in rule.services if rule.stays(service, leaving)]
         bound = [service for service in rule.services if service not in staying and unmet_need(rule, service, leaving)]
         for service in rule.services:
-            if service in bound and not self.known(service).get("waits"):
-                hold_for_need(self.changer, rule, service, leaving, self.params["change_services"])
             if service in staying + bound:
                 self.known(service)["waits"] = True
             elif service.replicated and any(other.on(leaving) and may_call(service, other) for other in staying):
                 self.known(service).update({"ahead": True, "follows": True})
             elif service.replicated and any(other.on(leaving) and other.replicated for other in staying):
                 self.known(service)["ahead"] = True
-        return any(
-            not service.wait and not rule.is_pinned(service) and not rule.is_guarded(service) for service in staying
-        )
+        return any(is_loose(rule, service) or may_join(rule, service, leaving) for service in staying)
 
     def has_limit(self, service: Service) -> bool:
         stays = (
@@ -335,9 +330,9 @@ class Evacuation(Mover):
             return False
         if blocking or ahead or any(node in service.record.get("nodes", []) for service in services):
             return False
-        self.changer.keep({node})
         self.steering.before_moving(taken)
-        self.drain(node, taken, len(self.steering.leaving) == 1)
+        self.changer.keep({node}, drains=True)
+        self.set_spec(node, Availability="drain")
         for service in taken:
             gone = service.on({node})
             if service.id in rooms:
@@ -346,37 +341,6 @@ class Evacuation(Mover):
             if not service.healthy:
                 self.known(service).setdefault("down", time.time())
         return True
-
-    def drain(self, node: str, taken: List[Service], is_last: bool) -> None:
-        """Before a short restart the other nodes are paused, as soon as the tasks that leave with the drain have their
-        places.
-        """
-        waiting = [service for service in taken if self.known(service).get("waits")]
-        moving = [
-            service
-            for service in taken
-            if service.replicated and service not in waiting and service.id not in self.params["stranded"]
-        ]
-        reserves = is_last and waiting and self.params.get("returns_soon")
-        if reserves and not moving and "steered" not in self.state:
-            self.reserve(node, waiting)
-            reserves = False
-        self.set_spec(node, Availability="drain")
-        if reserves:
-            end_steering(self)
-            if comes_true(lambda: self.have_new_places(moving, node), PLACING_SECONDS, pause=0.05):
-                self.reserve(node, waiting)
-
-    def have_new_places(self, moving: List[Service], node: str) -> bool:
-        return all(
-            len(one.current) >= one.wanted and all(task.get("NodeID") not in (None, "", node) for task in one.current)
-            for one in self.services(self.nodes(), {service.id for service in moving})
-        )
-
-    def reserve(self, node: str, waiting: List[Service]) -> None:
-        reserve(
-            self.changer.nodes, places_of_strays(self.steering.rule, self.nodes(), waiting, node), self.params["socket"]
-        )
 
     def give_up(self) -> JsonObject:
         if self.refusal:

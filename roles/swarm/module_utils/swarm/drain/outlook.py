@@ -4,13 +4,19 @@ that refuse the work.
 
 from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
-from ansible.module_utils.swarm.base import anonymous
+from ansible.module_utils.swarm.base.anonymous import (
+    at_stake,
+    obstacle as anonymous_obstacle,
+    refusal as anonymous_refusal,
+    written_paths,
+)
+from ansible.module_utils.swarm.base.pin import without_pin
 from ansible.module_utils.swarm.base.placement import NO_OTHER_NODE, Drain, Stuck, at, listing
 from ansible.module_utils.swarm.base.service import DOWNTIME_LABEL, SHARED_LABEL, JsonObject, Service
 from ansible.module_utils.swarm.copying.move_plan import left_behind, named_volumes, places_on, why_not_moved
 from ansible.module_utils.swarm.data.guard_plan import expected_map
-from ansible.module_utils.swarm.data.rule import LocalMount, DataRule
-from ansible.module_utils.swarm.data.wait_rules import refusal, why_not_held
+from ansible.module_utils.swarm.data.pin_rule import refusal, why_not_kept
+from ansible.module_utils.swarm.data.rule import DataRule, LocalMount
 from ansible.module_utils.swarm.drain.destinations import allowed_nodes, unmet_need
 from ansible.module_utils.swarm.drain.ways import forecast, overlap_obstacle, remarks_on, room_of
 
@@ -24,9 +30,9 @@ LOSES_DATA, WAITS, SHORT_GAP, STAYS_UP, NOT_RUNNING = OUTCOMES = (
 RETURNS, OPEN, REMOVED = "returns", "open", "removed"
 MOST_ROWS, MOST_NODES = 2000, 20
 ACCEPT = "give it the label %s=true" % DOWNTIME_LABEL
-PIN_IT = "to keep that version, pin it with clusterctl workload pin"
+PIN_IT = "to keep that version, put the pin into its stack file"
 RESTART_COST = "; if swarm gives it up meanwhile, starting it again overwrites its rollback version"
-LOSES_ROLLBACK = "; the constraint for that overwrites its rollback version"
+LOSES_ROLLBACK = "; the pin for that overwrites its rollback version"
 
 
 class Options(NamedTuple):
@@ -117,7 +123,7 @@ class Outlook:
         self.due: Set[str] = set()  # the nodes of the groups that are still to be added
         self._drain = Drain(
             list(rule.nodes.values()),
-            [dict(one.raw, Spec=one.spec) for one in rule.services],
+            [dict(one.raw, Spec=without_pin(one.spec)) for one in rule.services],
             [task for one in rule.services if not one.is_periodic for task in one.current],
             set(),
         )
@@ -161,7 +167,7 @@ class Outlook:
         if group.absence == REMOVED and self.predicts:
             self.add_data_at_rest(group, staying)
         for service in self.rule.companions(staying if group.absence != REMOVED else []):
-            if service.loses_rollback_unasked() and not why_not_held(self.rule, service, group.nodes):
+            if service.loses_rollback_unasked() and not why_not_kept(self.rule, service, group.nodes):
                 self.note(
                     service,
                     Verdict(
@@ -221,7 +227,7 @@ class Outlook:
         )
         if group.absence == REMOVED:
             return self.of_removed_data(service, group, node, where)
-        obstacle = why_not_held(self.rule, service, group.nodes) if tasks else None
+        obstacle = why_not_kept(self.rule, service, group.nodes) if tasks else None
         if obstacle:
             return self.refuse(service, node, obstacle)
         cure = (
@@ -414,17 +420,17 @@ class Outlook:
 
     def with_lost_data(self, service: Service, group: Group, verdict: Optional[Verdict]) -> Optional[Verdict]:
         """An anonymous volume refuses the work. What the owner has given up is only named."""
-        paths = anonymous.at_stake(self.rule.storage, service, group.nodes, self.rule.leave_data)
+        paths = at_stake(self.rule.storage, service, group.nodes, self.rule.leave_data)
         for node in paths:
-            message, hint = anonymous.refusal(service, {node: paths[node]}, self.name_of)
+            message, hint = anonymous_refusal(service, {node: paths[node]}, self.name_of)
             self.add_finding(node, "leaves_data", message, hint, firm=True)
         if paths:
-            found = anonymous.obstacle(service, paths)
+            found = anonymous_obstacle(service, paths)
             return Verdict(LOSES_DATA, found["why"], found["cure"], True)
         losses = []
         for node in sorted(group.nodes):
             places = self.rule.data(service).get(node)
-            written = anonymous.written_paths(self.rule.storage, service).get(node)
+            written = written_paths(self.rule.storage, service).get(node)
             if written and service.name in self.rule.leave_data:
                 losses.append(
                     (node, "it may lose its anonymous volume at %s, as its owner allows" % listing(written), "")

@@ -12,7 +12,6 @@ from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.records import Round
 from ansible.module_utils.swarm.base.service import JsonObject, Service, idle_nodes, services_of
 from ansible.module_utils.swarm.base.temporary_changes import has_had_its_effect, kept_off, scaled
-from ansible.module_utils.swarm.data.revival import Dependants
 from ansible.module_utils.swarm.drain.spread import SCALE, Move, Spread
 from ansible.module_utils.swarm.drain.stepper import Mover, lines_about_missing
 from ansible.module_utils.swarm.drain.ways import CHANGE, room_of
@@ -29,11 +28,6 @@ def counted(number: int) -> str:
 
 
 class Rebalance(Mover):
-    def end_waits(self) -> None:
-        dependants = Dependants(self.changer, {node["ID"] for node in self.nodes()}, drained=False)
-        self.changer.settle(patience=START_PATIENCE)
-        dependants.revive(START_PATIENCE)
-
     def rebalance(self) -> JsonObject:
         result = self.work()
         moved = ["%s of %s" % (counted(number), name) for name, number in sorted(self.state.get("moved", {}).items())]

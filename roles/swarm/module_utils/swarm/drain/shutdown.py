@@ -13,6 +13,7 @@ from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import is_open
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.service import Service, has_no_place, idle_nodes, services_of
+from ansible.module_utils.swarm.data.pin_rule import is_loose, may_join, may_swap
 from ansible.module_utils.swarm.data.revival import Dependants, revive, was_stopped
 from ansible.module_utils.swarm.data.rule import DataRule, is_allowed_on
 from ansible.module_utils.swarm.data.strays import check_return, unguarded_losses
@@ -109,9 +110,14 @@ class Shutdown(Manager):
         )
 
     def waiting_services(self) -> List[Service]:
-        """Fails if a service can neither wait for its data nor leave it."""
-        waits = self.waits()
-        return list(waits.needed(waits.read(), {entry["id"] for entry, _node in self.known_members()}))
+        """Returns those whose definition has to change. It fails if one can neither wait for its data nor leave it."""
+        pins, ours = self.pins(), {entry["id"] for entry, _node in self.known_members()}
+        rule = pins.read()
+        return [
+            one
+            for one in pins.staying(rule, ours)
+            if is_loose(rule, one) or may_join(rule, one, ours) or may_swap(rule, one, ours)
+        ]
 
     def examine(self) -> JsonObject:
         services, losing = self.services(), [
@@ -123,12 +129,10 @@ class Shutdown(Manager):
         found = (["%s (%s)" % (lock["message"], lock["hint"])] if lock else []) + self.obstacles()
         if found:
             raise Problem("%s; --force shuts the cluster down anyway" % "; ".join(found[:5]))
-        cost = "the constraint that keeps these services with their data overwrites their rollback version: " + listing(
-            losing
-        )
+        cost = "the pin that keeps these services with their data overwrites their rollback version: " + listing(losing)
         return {
             "findings": staying_down(services, self.nodes())
-            + ([finding("loses_rollback", cost, "pin a service to keep that")] if losing else [])
+            + ([finding("loses_rollback", cost, "a pin in the stack file keeps it")] if losing else [])
         }
 
     def stop(self) -> JsonObject:
@@ -137,8 +141,8 @@ class Shutdown(Manager):
         services, ours = self.services(), [entry for entry, _node in self.known_members()]
         findings = [finding("data_stays", one) for one in self.obstacles()]
         self.set_all({entry["id"]: "pause" for entry in ours if entry["availability"] == "active"})
-        waits = self.waits()
-        waits.keep({entry["id"] for entry in ours})
+        pins = self.pins()
+        pins.keep({entry["id"] for entry in ours}, drains=True)
         self.set_all({entry["id"]: "drain" for entry in ours})
         grace = max(
             [(at(one.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 for one in services]
@@ -154,7 +158,7 @@ class Shutdown(Manager):
                     "not_drained", "tasks of %s have not ended in time, and stop with their engine" % listing(names)
                 )
             )
-        return {"findings": findings + [dict(finding("", ""), **one) for one in waits.warnings]}
+        return {"findings": findings + [dict(finding("", ""), **one) for one in pins.warnings]}
 
     def await_end(self, nodes: Set[str], seconds: float) -> Set[str]:
         """Returns the services whose tasks still run.
@@ -186,12 +190,11 @@ class Shutdown(Manager):
         until = time.monotonic() + self.params["wait"]
         while late() and time.monotonic() < until:
             time.sleep(1)
-        waits = self.waits()
-        waits.undo_all()
-        rule = waits.read_unmoved()
-        waits.hold_crowded(rule)
+        pins = self.pins()
+        pins.undo_all()
+        rule = pins.keep_pins()
         absent = rule.volumes.absent
-        dependants = Dependants(waits, {entry["id"] for entry in self.members()})
+        dependants = Dependants(pins, {entry["id"] for entry in self.members()})
         self.set_all(
             {
                 entry["id"]: node["availability"]
@@ -200,22 +203,21 @@ class Shutdown(Manager):
             }
         )
         for service in self.services():
-            revive(waits, service, [slot for slot in service.dead_slots() if was_stopped(slot[-1])])
-        waits.settle()
+            revive(pins, service, [slot for slot in service.dead_slots() if was_stopped(slot[-1])])
+        pins.settle()
         services = self.await_tasks()
         if dependants.revive(self.params["wait"]):
             services = self.await_tasks()
         short = [service for service in services if service.missing() and not service.is_periodic]
-        waiting = [service for service in waits.settle() if service.missing()]
-        rule = waits.read_unmoved()
+        pins.settle()
+        rule = pins.read_unmoved()
         back = {node for node in absent if is_open(rule.nodes.get(node))}
-        waiting += [
+        waiting = [
             one
             for one in rule.services
             if one.missing()
-            and not one.wait
-            and not rule.is_pinned(one)
-            and not all(is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values())
+            and rule.stays(one, set(rule.data(one)))
+            and not all(is_open(rule.nodes.get(node)) for node in rule.homes(one).values())
         ]
         end_absence(self.engine, back)
         findings = (
@@ -234,10 +236,7 @@ class Shutdown(Manager):
                 finding(
                     "data_stays",
                     "these services wait for the nodes that have their data: " + listing([one.name for one in waiting]),
-                    (
-                        "run clusterctl workload rebalance when those are back; clusterctl workload start-empty SERVICE"
-                        " starts one empty"
-                    ),
+                    "they start when those are back; clusterctl workload start-empty SERVICE starts one empty",
                 )
             )
         findings += [finding(**one) for one in check_return(rule, absent)]

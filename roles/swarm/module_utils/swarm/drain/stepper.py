@@ -17,7 +17,7 @@ from ansible.module_utils.clusterctl_tasks import excerpt, progress_of, state_of
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.records import State
 from ansible.module_utils.swarm.base.service import JsonObject, Service, hit_guard, idle_nodes, services_of
-from ansible.module_utils.swarm.data.waits import MOST_FILTERED
+from ansible.module_utils.swarm.data.pins import MOST_FILTERED
 
 PAUSE = 0.5
 REPORT_PAUSE = 2  # seconds before a call reports what it waits for, so that quick work needs only one call
@@ -40,7 +40,7 @@ class Mover(Manager):
     def __init__(self, engine: object, params: JsonObject, check: bool = False) -> None:
         super().__init__(engine, params, check)
         self.state: State = params["state"]
-        self.changer = self.waits()
+        self.changer = self.pins()
         self.changer.warnings = self.state.setdefault("warnings", [])
         self.lines: Dict[str, List[str]] = {}  # what each host waits for
         self.stops: Dict[str, List[JsonObject]] = {}  # the tasks that are to be stopped on each host
@@ -167,14 +167,11 @@ class Mover(Manager):
                 hit_guard(task) or state_of(task) == "rejected" for slot in one.slots().values() for task in slot[-2:]
             )
         ]
-        if not due or not self.changer.lead():
+        if not due or not self.changer.settle():
             return False
         tries.update({key: tries.get(key, 0) + 1 for key in due})
         self.note_progress()
         return True
-
-    def end_waits(self) -> None:
-        self.changer.settle()
 
     def work(self) -> JsonObject:
         """Returns when the work is done, when something has to be done on other nodes, or when there is news about what
@@ -187,7 +184,7 @@ class Mover(Manager):
             self.state["began"] = called
             self.wait_for("a leader of the swarm", self.nodes)
             self.changer.undo_all()  # A run that broke off may have left something.
-            self.end_waits()
+            self.changer.settle()
             self.note_progress()
         if self.state.pop("tuning", False):
             self.note_tuning()

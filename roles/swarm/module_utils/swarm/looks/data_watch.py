@@ -15,11 +15,11 @@ from ansible.module_utils.swarm.backup.coverage import to_back_up
 from ansible.module_utils.swarm.base.anonymous import anonymous_risks
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import JsonObject, idle_nodes, jobs_of, services_of
-from ansible.module_utils.swarm.data.guard_orders import due_leading, due_survey, may_have_data
+from ansible.module_utils.swarm.data.guard_orders import due_on_manager, due_survey, may_have_data
 from ansible.module_utils.swarm.data.guard_plan import OFF
+from ansible.module_utils.swarm.data.pins import may_be_concerned
 from ansible.module_utils.swarm.data.risks import Risks
 from ansible.module_utils.swarm.data.rule import DataRule
-from ansible.module_utils.swarm.data.waits import may_be_concerned
 from ansible.module_utils.swarm.drain.outlook import MOST_ROWS, of_reboots
 from ansible.module_utils.swarm.looks.workloads import Listing
 
@@ -77,9 +77,9 @@ def failure(error: Exception) -> JsonObject:
     }
 
 
-def with_wait(row: JsonObject, wait: Optional[JsonObject]) -> JsonObject:
+def with_data(row: JsonObject, more: JsonObject) -> JsonObject:
     """If swarm has given a waiting service up, its return starts it again."""
-    return {**{key: value for key, value in row.items() if key != "cause"}, **wait} if wait else row
+    return {**{key: value for key, value in row.items() if key != "cause" or "waits_for" not in more}, **more}
 
 
 class DataWatch:
@@ -112,28 +112,29 @@ class DataWatch:
             request.get("leave_data"),
             swarm.volumes.exists or may_have_data(services),
         )
-        storage = self.storage(members)
+        storage, backed_up = self.storage(members), set(request.get("backed_up") or ())
         names = {name for seen in storage.values() for name in seen.get("anonymous") or {}}
         anonymous = [one for one in swarm.services if one["Spec"]["Name"] in names and not may_be_concerned(one)]
-        minute = swarm.volumes.absent and time.time() // 60
-        stamp = stamp_of(swarm, services + anonymous, members), mode, leave_data, minute
+        stamp = (
+            stamp_of(swarm, services + anonymous, members),
+            mode,
+            leave_data,
+            backed_up,
+            needed and time.time() // 60,
+        )
         if not self.urgent or self.urgent[0] != stamp:
             rule = rule_for(swarm, services, storage, leave_data)
-            survey = due_survey(rule, set(members), set(swarm.moving), mode) if needed else ""
+            survey = due_survey(rule, set(members), set(swarm.moving), mode, backed_up) if needed else ""
             saved = to_back_up(rule) + (to_back_up(rule_for(swarm, anonymous, storage)) if anonymous else [])
-            rule.services, rule.jobs = (
-                [one for one in some if one.id not in swarm.moving] for some in (rule.services, rule.jobs)
-            )
             risks = Risks(rule, names_of(members))
-            self.urgent = stamp, rule, {"waits": risks.waits(), "risks": risks.alarms(), "to_back_up": saved}, survey
+            rows = {one.name: {"data": data} for one in rule.services for data in [risks.data_of(one)] if data}
+            rule.leave_out(swarm.moving)
+            rows.update({name: dict(rows.get(name, {}), **wait) for name, wait in risks.waits().items()})
+            self.urgent = stamp, rule, {"rows": rows, "risks": risks.alarms(backed_up), "to_back_up": saved}, survey
         _stamp, rule, found, survey = self.urgent
         return dict(
             found,
-            guards={
-                "needed": needed,
-                "survey": bool(survey),
-                "due": survey + (due_leading(rule) if swarm.volumes.exists else ""),
-            },
+            guards={"needed": needed, "survey": bool(survey), "due": survey + (due_on_manager(rule) if needed else "")},
         )
 
     def judge_all(self, swarm: Listing, members: Dict[str, JsonObject]) -> JsonObject:
@@ -185,9 +186,9 @@ class DataWatch:
             self.stamp, self.thread = stamp, threading.Thread(target=self.judge, args=(swarm, members), daemon=True)
             self.thread.start()
             self.thread.join(patience)
-        judged, waits, now, alarms = (
+        judged, rows, now, alarms = (
             dict(self.judged),
-            urgent.pop("waits", {}),
+            urgent.pop("rows", {}),
             places_of(swarm),
             urgent.get("risks", []),
         )
@@ -211,5 +212,5 @@ class DataWatch:
                 dict(row, since=started.get(row["id"], row["since"])) if row["state"] == "running" else row
                 for row in workloads["tasks"]
             ],
-            "services": [with_wait(row, waits.get(row["name"])) for row in workloads["services"]],
+            "services": [with_data(row, rows.get(row["name"], {})) for row in workloads["services"]],
         }

@@ -11,8 +11,9 @@ from urllib.parse import urlencode
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import reason_of, state_of
 from ansible.module_utils.swarm.base.nodes import is_open
-from ansible.module_utils.swarm.base.placement import at, satisfies
+from ansible.module_utils.swarm.base.placement import at, lasting_mounts, satisfies
 from ansible.module_utils.swarm.base.service import (
+    RECENT_SECONDS,
     changed_at,
     has_failed,
     has_no_node,
@@ -226,6 +227,9 @@ def needs_history(service: Dict[str, Any], tasks: List[Task], down: Set[str]) ->
     """
     row = summary(service, tasks, down)
     counted = (service.get("ServiceStatus") or {}).get("RunningTasks", 0)
+    began = at(service, "UpdateStatus.StartedAt")
+    if began and time.time() - seconds_of(began) < RECENT_SECONDS and lasting_mounts(at(service, "Spec.TaskTemplate")):
+        return True  # Its deploy may have met a guard.
     is_new = young_ones(tasks)
     return bool(
         is_new or row["updating"] or not row["running"] or row["running"] < row["wanted"] or counted > row["running"]

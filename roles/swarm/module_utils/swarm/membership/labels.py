@@ -85,7 +85,7 @@ class Labeller(Manager):
         """Changes the labels of the one member in a single update, which fails if somebody else has changed the member
         meanwhile.
         """
-        request, waits = self.params["members"][0], self.waits()
+        request, pins = self.params["members"][0], self.pins()
 
         def attempt() -> JsonObject:
             entries = [entry for entry in self.find(request) if entry["id"] not in self.params["older"]]
@@ -99,7 +99,7 @@ class Labeller(Manager):
             result = self.with_inheritance(request, node, merged(present, request["wanted"], request["given"]))
             if result.labels != present:
                 if not self.check:
-                    self.guard_change(waits, node_id, {"Labels": result.labels})
+                    self.guard_change(pins, node_id, {"Labels": result.labels})
                     self.engine.post(
                         "/nodes/%s/update" % segment(node_id),
                         dict(node["Spec"], Labels=result.labels),
@@ -110,7 +110,7 @@ class Labeller(Manager):
                 "v": 1,
                 "asked": request["wanted"],
                 "given": result.given,
-                "warnings": taken_findings(request, result) + waits.warnings,
+                "warnings": taken_findings(request, result) + pins.warnings,
             }
 
         return {"labelled": self.wait_for("the swarm to take the labels", attempt)}
@@ -134,7 +134,7 @@ class Labeller(Manager):
             request.get("predecessor", {}), [member(one) for key, one in nodes.items() if key != node["ID"]]
         ):
             labels = {**labels_of_others(nodes[entry["id"]], request["predecessor"]["given"]), **labels}
-            held = HeldBack(entry["id"], dict.fromkeys(pinning_labels(self.waits().read(), entry["id"]), ""))
+            held = HeldBack(entry["id"], dict.fromkeys(pinning_labels(self.pins().read(), entry["id"]), ""))
         waiting = {
             key: value
             for key, value in labels.items()
@@ -152,7 +152,7 @@ class Labeller(Manager):
             nodes = {node["ID"]: node for node in self.nodes()}
             services = {service["ID"]: service for service in self.engine.get("/services", timeout=60)}
             tasks = self.engine.get("/tasks", {"filters": json.dumps({"desired-state": ["running"]})}, timeout=60)
-            rule = self.waits().read()
+            rule = self.pins().read()
         except EngineError as error:
             return {"prediction": {"v": 1, "error": str(error)}}
         members, findings = [member(node) for node in nodes.values()], []

@@ -235,14 +235,12 @@ class Succession(Manager):
         ]
 
     def keep_data(self) -> List[JsonObject]:
-        if self.is_saved_machine() and len(self.nodes()) == 1:
-            return []
         lost = {node["ID"]: member(node)["name"] for node in self.old_managers()}
         labels = {node["ID"]: self.records.labels_of(node) for node in self.nodes()}
         if self.shares_its_id():
             lost[self.own_id] = self.about.get("name") or self.saved_name or "the saved manager"
             labels[self.own_id] = self.kept[self.saved_key()]
-        return list(before_removal(self.waits(), lost, True, {self.own_id}, labels))
+        return list(before_removal(self.pins(), lost, True, {self.own_id}, labels))
 
     def pin_by_name(self) -> None:
         """The saved machine returns with another member id."""

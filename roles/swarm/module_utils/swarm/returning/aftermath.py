@@ -10,6 +10,7 @@ from ansible.module_utils.swarm.base.downtime import downtime, running_since
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
 from ansible.module_utils.swarm.base.records import Watched
 from ansible.module_utils.swarm.base.service import JsonObject, Service, changed_at, hit_guard
+from ansible.module_utils.swarm.data.pin_rule import homes_to_keep
 from ansible.module_utils.swarm.drain.stepper import PAUSE, Mover, lines_about_missing
 
 SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node that is active again
@@ -83,7 +84,7 @@ class Aftermath(Mover):
         rule = self.changer.read()
         away = {
             one.id: sum(
-                not is_open(rule.nodes.get(node)) for node in rule.mapped_homes(one).values() if node not in own
+                not is_open(rule.nodes.get(node)) for node in homes_to_keep(rule, one).values() if node not in own
             )
             for one in rule.services
         }
@@ -140,7 +141,6 @@ class Aftermath(Mover):
                 continue
             coming = [one for one in short if not settled or not all(map(one.is_hopeless, one.empty_slots().values()))]
             if late or not coming:
-                self.changer.settle(own)
                 back = [interruption(one, awaits[one.id]) for one in services if awaits[one.id] and one.healthy]
                 return {
                     "warnings_about_services": back + [shortage(one, "has not come back") for one in short],

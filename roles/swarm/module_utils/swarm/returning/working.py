@@ -22,6 +22,7 @@ from typing import Any, List, Optional, Set
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_tasks import WANTED, excerpt, reason_of, state_of
 from ansible.module_utils.swarm.base.downtime import Batch, downtime, last_loss, running_since
+from ansible.module_utils.swarm.base.pin import without_pin
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import (
     JsonObject,
@@ -38,7 +39,7 @@ from ansible.module_utils.swarm.base.service import (
 )
 from ansible.module_utils.swarm.data.revival import revive
 from ansible.module_utils.swarm.data.rule import DataRule, is_allowed_on
-from ansible.module_utils.swarm.data.strays import check_batch, places_of_local
+from ansible.module_utils.swarm.data.strays import check_batch
 from ansible.module_utils.swarm.data.volume_map import read_map
 from ansible.module_utils.swarm.drain.stepper import REPORT_PAUSE, Mover, pause_after
 from ansible.module_utils.swarm.looks.workloads import NO_IMAGE
@@ -57,8 +58,8 @@ def without_defaults(value: Any) -> Any:
 
 
 def definition_of(service: Service) -> str:
-    """A forced restart and a new label are no change by which the owner would answer for the service."""
-    template = dict(service.spec["TaskTemplate"], ForceUpdate=0, Runtime="")
+    """A forced restart, a pin and a new label are no change by which the owner would answer for the service."""
+    template = dict(without_pin(service.spec)["TaskTemplate"], ForceUpdate=0, Runtime="")
     return str(digest_of(without_defaults({"template": template, "mode": service.spec["Mode"]})))[:6]
 
 
@@ -120,7 +121,7 @@ class Look:
         ]
 
     def lacking(self, service: Service) -> int:
-        if "replicas" in service.wait and self.drained & set(service.wait.get("for", [])):
+        if service.starts_in_order and self.drained & {node for node, _name in service.wait["waits"].values()}:
             return 0
         unborn = service.wanted - len(self.judged_slots(service)) if service.replicated else 0
         return max(0, unborn + len(self.ill_slots(service)))
@@ -275,8 +276,6 @@ class Working(Mover):
         nearest = sorted(look.services, key=lambda service: not service.on(look.own))[:MOST_SERVICES]
         entries = {service.id[:ID_LENGTH]: look.entry(service) for service in nearest if service.wanted}
         note = {"at": time.time(), "hosts": members, "undrained": self.params["undrained"]}
-        places = {**places_of_local(look.rule), **(earlier.get("places", {}) if unfinished else {})}
-        note.update({"places": places} if places else {})
         if notices or len(look.services) > MOST_SERVICES:
             note["partial"] = True
         if unfinished:  # A patch or a failed job has begun with these nodes.
@@ -318,7 +317,7 @@ class Working(Mover):
             ):
                 return {
                     "not_back": found[:20],
-                    "notices": self.ended_waits(look) if look else [],
+                    "notices": self.notices(look) if look else [],
                     **(self.downtimes(look) if look else {}),
                 }
             if (
@@ -336,7 +335,7 @@ class Working(Mover):
 
         If that takes long, it also gets one before.
         """
-        left = check_batch(look.rule, look.note["at"], look.note.get("places", {}))
+        left = check_batch(look.rule, look.note["at"])
         if left:
             return [dict(one, line=one["message"]) for one in left]
         short = [service for service in look.services if look.is_short(service)]
@@ -373,9 +372,7 @@ class Working(Mover):
         )
         return {"downtimes": [one for one in found if one]}
 
-    def ended_waits(self, look: Look) -> List[JsonObject]:
-        if any(service.wait for service in look.services):
-            self.changer.settle(look.own)
+    def notices(self, look: Look) -> List[JsonObject]:
         awaits = self.params["awaits"]
         back = [one for one in look.services if awaits.get(one.id) and one.healthy and not look.is_short(one)]
         return [interruption(one, awaits[one.id]) for one in back] + self.changer.warnings

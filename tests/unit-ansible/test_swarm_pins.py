@@ -1,4 +1,4 @@
-"""A service waits for the node that has its data, and the table says so."""
+"""A pin lets a service without guards wait for the node that has its data, and the table says so."""
 
 import pytest
 from data_world import NFS, DataSwarm, bind, volume
@@ -40,11 +40,11 @@ def with_share(*nodes):
 
 @pytest.mark.parametrize("options", [{}, {"abrupt": True}, {"accept_downtime": True, "absence": "open"}])
 def test_a_database_without_guards_waits_for_its_node_at_the_cost_of_its_rollback_version(swarm, options):
-    spec = swarm.add("db", "c", bind("/srv/db"), update=START_FIRST)
+    spec = swarm.add("db", "c", bind("/srv/db"))
     row = table(swarm, "c", **options)["db"]
     assert (row["outcome"], row["why"]) == (
         "waits",
-        "its bind mount /srv/db is on c; the constraint for that overwrites its rollback version",
+        "its bind mount /srv/db is on c; the pin for that overwrites its rollback version",
     )
     assert "rollback_lost" in [one["code"] for one in take_out(swarm, "c", **options)] and swarm.places("db") == ""
     swarm.deploy(swarm.services["db"]["PreviousSpec"])
@@ -157,7 +157,7 @@ def test_a_writer_that_is_slow_to_stop_is_stopped_on_its_node_or_not_at_all(swar
 
 
 @pytest.mark.parametrize(
-    "places, source", [("c", "data"), ("b c", "data"), ("b c c", "data"), ("b c a b", "data{{.Task.Slot}}")]
+    "places, source", [("c", "data"), ("b c", "data"), ("b b c c", "data"), ("b c a b", "data{{.Task.Slot}}")]
 )
 def test_after_a_shutdown_each_task_waits_for_its_late_node_through_other_jobs(swarm, places, source):
     spec = swarm.add("db", places, volume(source))
@@ -171,6 +171,7 @@ def test_after_a_shutdown_each_task_waits_for_its_late_node_through_other_jobs(s
     call(swarm, "rebalance", "a b")
     swarm.switch("c", "ready")
     call(swarm, "rebalance", "a b c")
+    swarm.settle()
     swarm.assert_as_deployed(spec)
 
 
@@ -199,7 +200,6 @@ def test_a_start_changes_no_definition_before_it_has_seen_the_last_task_placed(s
     monkeypatch.setattr(swarm, "post", post_and_replace_late)
     whole_cluster(swarm, "start")
     swarm.assert_as_deployed(spec)
-    assert len(swarm.tasks) == 6
 
 
 def test_a_replica_that_crashes_while_the_later_ones_wait_returns_to_its_own_volume(swarm):
@@ -244,17 +244,10 @@ def test_a_second_shutdown_before_a_late_node_is_back_keeps_each_replica_with_it
     swarm.assert_as_deployed(spec)
 
 
-@pytest.mark.parametrize(
-    "places, source", [("b a c", "data{{.Task.Slot}}"), ("b a b c", "data{{.Task.Slot}}"), ("b b a c", "data")]
-)
-def test_a_drain_keeps_replicas_with_their_data_if_a_start_has_not_ended_their_wait(swarm, monkeypatch, places, source):
-    spec = swarm.add("db", places, volume(source))
-    whole_cluster(swarm, "stop")
-    with monkeypatch.context() as patch:
-        patch.setattr("ansible.module_utils.swarm.data.waits.is_over", lambda *_arguments: False)
-        whole_cluster(swarm, "start")
-        take_out(swarm, "b", accept_downtime=True)
-    put_back(swarm, "b")
+def test_a_drain_is_refused_if_swarm_could_give_a_replica_the_node_of_another(swarm):
+    spec = swarm.add("db", "b a b c", volume("data{{.Task.Slot}}"))
+    with pytest.raises(Problem, match="swarm may swap two; use named volumes"):
+        take_out(swarm, "a", accept_downtime=True)
     swarm.assert_as_deployed(spec)
 
 
@@ -290,9 +283,10 @@ def test_a_return_does_not_pull_a_running_service_back_to_an_old_copy(swarm, abs
     take_out(swarm, "c")
     swarm.deploy(spec)
     swarm.settle()
+    swarm.clock.sleep(120)
     assert [one["code"] for one in put_back(swarm, "c", absence=absence)] == ["left_data"]
     assert swarm.places("db") == "a" and swarm.services["db"]["Spec"] == spec
-    assert [(one.node, one.home) for one in strays(scheduler(swarm, "c").waits().read())] == [("a", "c")]
+    assert [(one.node, one.home) for one in strays(scheduler(swarm, "c").pins().read())] == [("a", "c")]
 
 
 def test_a_pinned_database_that_is_deployed_unchanged_during_the_wait_starts_again(swarm):

@@ -1,0 +1,67 @@
+"""How a pin stands in the definition of a service: as a constraint on a label of the nodes that have its data."""
+
+import copy
+import re
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.swarm.base.placement import at
+
+JsonObject = Dict[str, Any]
+
+PIN_LABEL = "clusterctl.pin."  # With the name of a service, it marks the nodes that have its data.
+OUR_PIN = re.compile(r"\s*node\.labels\.(clusterctl\.pin\.[^=!\s]+)\s*==\s*(?i:true)\s*$")
+# A service has these labels only if clusterctl has added its pin, so a stack deploy removes them with the pin.
+ADDED_LABEL = "clusterctl.pinned"  # AUTOMATIC or REQUEST; or the id of a task that a pin would restart
+LIMITED_LABEL = "clusterctl.pinned-limit"  # The limit of replicas on a node is clusterctl's.
+HALFWAY_LABEL = "clusterctl.pinned-before"  # marks the first of two writes with a digest of what the second writes
+AUTOMATIC, REQUEST, FILE = "automatic", "request", "file"
+# Swarm takes each of these for another placement, and so replaces a task that has no node. Its scheduler forgets such a
+# task after any write that does not replace it.
+SPELLINGS = ("node.labels.%s == true", "node.labels.%s==true", "node.labels.%s ==true")
+
+
+def pin_line(name: str) -> str:
+    return SPELLINGS[0] % (PIN_LABEL + name)
+
+
+def all_constraints(spec: JsonObject) -> List[str]:
+    return list(at(spec, "TaskTemplate.Placement.Constraints") or [])
+
+
+def pin_labels(spec: JsonObject) -> List[str]:
+    """A stack file that is deployed under another name has the labels of its first name."""
+    return [found.group(1) for found in map(OUR_PIN.match, all_constraints(spec)) if found]
+
+
+def has_own_pin(spec: JsonObject) -> bool:
+    return PIN_LABEL + spec["Name"] in pin_labels(spec)
+
+
+def owners_limit(spec: JsonObject) -> int:
+    """Returns the owner's limit of replicas on a node, or 0."""
+    limit = at(spec, "TaskTemplate.Placement.MaxReplicas") or 0
+    return 0 if str(limit) == (spec.get("Labels") or {}).get(LIMITED_LABEL) else int(limit)
+
+
+def without_pin(spec: JsonObject) -> JsonObject:
+    """Equal definitions stay equal here, whichever of them was pinned."""
+    limit, spec = owners_limit(spec), copy.deepcopy(spec)
+    ours = (ADDED_LABEL, LIMITED_LABEL, HALFWAY_LABEL)
+    spec["Labels"] = {key: value for key, value in (spec.get("Labels") or {}).items() if key not in ours}
+    placement = dict(spec["TaskTemplate"].get("Placement") or {}, MaxReplicas=limit)
+    placement["Constraints"] = [one for one in all_constraints(spec) if not OUR_PIN.match(one)]
+    spec["TaskTemplate"]["Placement"] = {key: value for key, value in placement.items() if value}
+    return spec
+
+
+def with_pin(spec: JsonObject, line: str, limit: int, added: str) -> JsonObject:
+    """`limit` counts only if the owner has set none. `added` is the value of ADDED_LABEL, or empty."""
+    others = [one for one in all_constraints(spec) if "".join(one.split()).lower() != "".join(line.split()).lower()]
+    spec = without_pin(spec)
+    placement = spec["TaskTemplate"]["Placement"]
+    placement["Constraints"] = others + [line]
+    if limit and "MaxReplicas" not in placement:
+        placement["MaxReplicas"], spec["Labels"][LIMITED_LABEL] = limit, str(limit)
+    spec["Labels"].update({ADDED_LABEL: added} if added else {})
+    return spec

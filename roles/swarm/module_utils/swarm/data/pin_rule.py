@@ -1,0 +1,523 @@
+"""Decides when a service gets a pin, how that is written, and which nodes get its label. It asks no engine.
+
+REASONS is the table of the cases outside a job. docs/dev/decisions/swarm.md explains it and the ways to write.
+"""
+
+import collections
+import time
+
+from typing import Callable, Dict, List, NamedTuple, Optional, Set, Tuple
+
+from ansible.module_utils.clusterctl_tasks import WANTED, state_of
+from ansible.module_utils.swarm.base.nodes import is_open, labels_of
+from ansible.module_utils.swarm.base.pin import (
+    ADDED_LABEL,
+    AUTOMATIC,
+    FILE,
+    PIN_LABEL,
+    REQUEST,
+    has_own_pin,
+    owners_limit,
+    pin_labels,
+)
+from ansible.module_utils.swarm.base.placement import at, listing
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    NO_PLACEMENT,
+    SHORT_DELAY,
+    WRITERS_LABEL,
+    JsonObject,
+    Service,
+    changed_at,
+    has_failed,
+    has_no_node,
+    hit_guard,
+    is_fresh,
+    is_job,
+    owners_spec,
+    seconds_of,
+    was_turned_away,
+)
+from ansible.module_utils.swarm.data.move_record import UNDONE
+from ansible.module_utils.swarm.data.rule import (
+    STARTED,
+    DataRule,
+    consent_for,
+    has_data_per_slot,
+    is_the_same_everywhere,
+    tasks_at_once,
+)
+from ansible.module_utils.swarm.data.volume_map import DELAYED, Absence, Homes, facts_of
+
+FEWEST_CANDIDATES = 10  # Swarm chooses among so many nodes for a service that has no data yet.
+DEPLOY_SECONDS = 120  # A task that is so much younger than an update belongs to it.
+# The ways to write a pin. Each takes two writes, whose first one becomes the rollback version.
+BOTH = "the previous definition, then the present one"
+PRESENT = "the present definition twice"
+RUNNING = "twice the definition of the task that runs"
+
+
+# ---- what has happened to a service ---------------------------------------------------------------------------------
+
+
+def pinned_by(rule: DataRule, service: Service) -> str:
+    """Returns FILE if the owner's definition keeps it with its data, who else has pinned it, or ""."""
+    added = (service.spec.get("Labels") or {}).get(ADDED_LABEL)
+    return "" if not rule.is_pinned(service) else added if added in (AUTOMATIC, REQUEST) else FILE
+
+
+def runs_when_changed(service: Service) -> bool:
+    """Returns True for a job, and for a service between two runs. A change of its constraints would start a run."""
+    ended = [
+        one
+        for one in service.tasks[-1:]
+        if state_of(one) == "complete" or (has_failed(one) and service.restart_condition == "none")
+    ]
+    return is_job(service.raw) or bool(ended and service.wanted and not service.current and not service.wait)
+
+
+def sharers(rule: DataRule, service: Service) -> List[Service]:
+    """Returns the services that use some of the same data on its one node, also through one another."""
+
+    def sources(one: Service) -> Set[str]:
+        return {place.source for slot in rule.homes(one) or [1] for place in rule.places(one, min(nodes), slot)}
+
+    nodes = set(rule.homes(service).values()) | set(homes_to_keep(rule, service).values())
+    others = {
+        one: sources(one)
+        for one in rule.services + rule.jobs
+        if nodes
+        and one is not service
+        and not one.runs_everywhere
+        and not rule.may_leave(one)
+        and len(set(rule.homes(one).values())) == 1
+        and set(rule.homes(one).values()) <= nodes
+    }
+    found, shared = [], sources(service) if nodes else set()
+    while any(shared & own for own in others.values()):
+        found += [one for one, own in others.items() if shared & own]
+        shared = shared.union(*(others.pop(one) for one in found if one in others))
+    return found
+
+
+def wanted_tasks(slot: List[JsonObject]) -> List[JsonObject]:
+    return [task for task in slot if task["DesiredState"] in WANTED]
+
+
+def live_slots(service: Service) -> List[List[JsonObject]]:
+    """Leaves out the slots that were scaled away, of which swarm keeps the history."""
+    return [slot for slot in service.slots().values() if wanted_tasks(slot)] + service.dead_slots()
+
+
+def has_met_guard(_rule: DataRule, service: Service) -> bool:
+    if is_job(service.raw):  # A write starts a new run, so nothing of the present one may have started.
+        run = [one for one in service.tasks if one.get("JobIteration") == service.tasks[-1].get("JobIteration")]
+        return any(map(hit_guard, run)) and all(hit_guard(one) or state_of(one) not in STARTED for one in run)
+    return any(hit_guard(task) for slot in live_slots(service) for task in slot[-3:])
+
+
+def cannot_get_past_guard(_rule: DataRule, service: Service) -> bool:
+    """Swarm has given up at a guard, or waits out a long restart delay before it tries the next node."""
+    if is_job(service.raw):
+        return has_met_guard(_rule, service)
+    waiting = [slot for slot in service.empty_slots().values() if service.restart_delay > SHORT_DELAY]
+    return any(hit_guard(task) for slot in waiting for task in slot[-2:-1]) and not has_own_pin(service.spec)
+
+
+def has_lost_its_data(rule: DataRule, service: Service) -> bool:
+    """Without a label on any node, the pin holds the service down."""
+    return any(rule.has_lost(service, node) and not service.on({node}) for node in rule.homes(service).values())
+
+
+def has_just_strayed(rule: DataRule, service: Service) -> bool:
+    noted = rule.noted_homes(service)
+    return any(noted.get(task["Slot"], task["NodeID"]) != task["NodeID"] and is_fresh(task) for task in service.healthy)
+
+
+def has_no_guard(rule: DataRule, service: Service) -> bool:
+    """A new task has to prove itself first, because the pin may cost the rollback version."""
+    noted = rule.volumes.services.get(service.name)
+    if not rule.volumes.lasting or not noted or not any(home.has_content for home in noted.homes.values()):
+        return False
+    is_calm = not service.missing() and not service.updating and all(map(service.is_steady, service.healthy))
+    may_roam = len(noted.homes) > 1 or any(key not in noted.homes for key in rule.allowed(service))
+    return (
+        is_calm
+        and may_roam
+        and bool(service.healthy)
+        and not rule.is_pinned(service)
+        and not rule.can_be_guarded(service)
+    )
+
+
+def given_up_slots(rule: DataRule, service: Service) -> List[List[JsonObject]]:
+    """Returns the slots whose restart attempts a guard or a power cut has used up."""
+
+    def died_with_node(task: JsonObject) -> bool:
+        since = rule.volumes.last_absent.get(task.get("NodeID", ""), 0)
+        return seconds_of(task["CreatedAt"]) < since <= changed_at(task)
+
+    def is_ours(slot: List[JsonObject]) -> bool:
+        if was_turned_away(slot[-1], set(homes.values())):
+            return True
+        lost_attempts = any(hit_guard(task) and not service.outdated([task]) for task in slot)
+        may_run_again = service.restart_condition != "none" and state_of(slot[-1]) in ("failed", "shutdown", "rejected")
+        return may_run_again and (
+            lost_attempts
+            or died_with_node(slot[-1])
+            or state_of(slot[-1]) == "rejected"
+            and bool(at(slot[-1], "Status.ContainerStatus.ContainerID"))
+        )
+
+    homes = rule.homes(service) if service.dead_slots() else {}
+    return [
+        slot
+        for slot in service.dead_slots()
+        if is_open(rule.nodes.get(homes.get(slot[-1]["Slot"], ""))) and is_ours(slot)
+    ]
+
+
+def has_task_too_many(_rule: DataRule, service: Service) -> bool:
+    """Swarm restarts a task without looking at the others of its slot, or at a scale-down that has overtaken it."""
+
+    def are_two(tasks: List[JsonObject]) -> bool:
+        coming = [one for one in tasks if state_of(one) != "running" and seconds_of(one["CreatedAt"]) >= began]
+        return len(coming) > 1 or (len(tasks) > 1 and not service.updating and any(map(has_no_node, tasks)))
+
+    began = update_began(service)
+    is_surplus = len({service.slot(task) for task in service.current}) > service.wanted
+    survived = is_surplus and seconds_of(service.current[-1]["CreatedAt"]) > seconds_of(service.raw["UpdatedAt"])
+    return service.replicated and (survived or any(are_two(wanted_tasks(slot)) for slot in service.slots().values()))
+
+
+def has_forgotten_task(rule: DataRule, service: Service) -> bool:
+    """The scheduler forgets a task that has no node when its service gets a new version."""
+    updated = seconds_of(service.raw["UpdatedAt"]) if service.raw.get("UpdatedAt") else 0
+    slots = [
+        slot for slot in service.empty_slots().values() if not any(one.get("NodeID") for one in wanted_tasks(slot))
+    ]
+    if not service.replicated or not any(seconds_of(slot[-1]["CreatedAt"]) < updated for slot in slots):
+        return False
+    free = collections.Counter(rule.homes(service).values()) - collections.Counter(
+        one.get("NodeID", "") for one in service.current
+    )
+    return any(is_open(rule.nodes.get(node)) and not rule.has_lost(service, node) for node in free)
+
+
+def has_tight_limit(rule: DataRule, service: Service) -> bool:
+    """Our limit of replicas on a node is tighter while one of their nodes is away, and they may have become more."""
+    limit, homes = at(service.spec, "TaskTemplate.Placement.MaxReplicas") or 0, rule.homes(service)
+    if not limit or owners_limit(service.spec) or not all(is_open(rule.nodes.get(node)) for node in homes.values()):
+        return False
+    is_restarting = any(
+        rule.volumes.absent.get(node, Absence(0)).until > time.time() and service.on({node}) for node in homes.values()
+    )
+    return not 0 < limit_for(rule, service, homes) <= limit and not (is_restarting and not service.missing())
+
+
+def has_outgrown_its_limit(rule: DataRule, service: Service) -> bool:
+    return has_tight_limit(rule, service) and set(rule.homes(service).values()) <= {
+        one.get("NodeID") for one in service.current
+    }
+
+
+def has_released_wait(_rule: DataRule, service: Service) -> bool:
+    """Releases before 2.0 let a service wait by a constraint that only a later job removed."""
+    return bool(service.wait) and not service.starts_in_order
+
+
+class Reason(NamedTuple):
+    holds: Callable[[DataRule, Service], bool]
+    if_pinned: bool  # It also holds for a service that has its pin, whose definition is then written again.
+    at_any_cost: bool  # The pin may cost the rollback version, and may continue an unfinished update.
+
+
+REASONS = (
+    Reason(has_released_wait, True, True),
+    Reason(has_lost_its_data, False, True),
+    Reason(has_just_strayed, False, True),
+    Reason(cannot_get_past_guard, False, True),
+    Reason(lambda rule, service: bool(given_up_slots(rule, service)), True, True),
+    Reason(has_task_too_many, True, True),
+    Reason(has_forgotten_task, True, True),
+    Reason(has_outgrown_its_limit, True, True),
+    Reason(has_no_guard, False, False),
+    Reason(has_met_guard, False, False),
+)
+
+
+def reason_to_pin(rule: DataRule, service: Service) -> Optional[Reason]:
+    """A service that guards keep with its data never loses its rollback version to a pin that it does not need."""
+    is_known = (
+        rule.mapped(service)
+        or rule.noted_homes(service)
+        or service.wait
+        or (service.missing() and rule.is_pinned(service))
+    )
+    if not is_known or rule.may_leave(service) or service.record or service.starts_in_order or why_no_pin(service):
+        return None
+    homes = set(homes_to_keep(rule, service).values())
+    if not homes or not homes & set(rule.nodes) <= rule.allowed(service):  # The owner wants it elsewhere.
+        return None
+    is_pinned = has_own_pin(service.spec)
+    reason = next((one for one in REASONS if (one.if_pinned or not is_pinned) and one.holds(rule, service)), None)
+    return reason if reason and (reason.at_any_cost or is_harmless(rule, service, homes, set())) else None
+
+
+def is_harmless(rule: DataRule, service: Service, homes: Set[str], stopping: Set[str]) -> bool:
+    """An update takes one slot after another, so it would get no further than the first that waits for its node."""
+    way = way_to_pin(rule, service, homes, stopping)
+    would_restart = (service.spec.get("Labels") or {}).get(ADDED_LABEL) in {task["ID"] for task in service.healthy}
+    is_dear = costs_rollback(service, way) or service.missing() > 1
+    return bool(way) and not (would_restart and not stopping) and not (is_dear and rule.can_be_guarded(service))
+
+
+def update_began(service: Service) -> float:
+    began = at(service.raw, "UpdateStatus.StartedAt") or service.raw.get("CreatedAt")
+    return seconds_of(began) if began else 0
+
+
+def met_guard_in_deploy(rule: DataRule, service: Service) -> str:
+    """Returns what has become of the last deploy if that has met a guard and the map does not say so yet."""
+    began = update_began(service)
+    if has_own_pin(service.spec) or began <= rule.volumes.deploys.get(service.name, [0])[0]:
+        return ""
+    if not any(
+        hit_guard(task) and 0 <= seconds_of(task["CreatedAt"]) - began < DEPLOY_SECONDS for task in service.tasks
+    ):
+        return ""
+    return UNDONE if service.update_state.startswith("rollback") and not service.raw.get("PreviousSpec") else DELAYED
+
+
+# ---- before a job takes a node --------------------------------------------------------------------------------------
+
+
+def why_no_pin(service: Service) -> Optional[JsonObject]:
+    """Returns the reason and the fix if clusterctl must not pin the service by itself."""
+    if service.label(CHANGE_LABEL) == "false":
+        return {
+            "why": "its label %s=false forbids a pin" % CHANGE_LABEL,
+            "cure": "pin it in its stack file, or remove that label",
+        }
+    if service.lacks_placement and not service.may_lose_history(False):
+        return {"why": "it needs a pin, but " + NO_PLACEMENT, "cure": "pin it in the program that has created it"}
+    return None
+
+
+def may_swap(rule: DataRule, service: Service, absent: Set[str]) -> bool:
+    """Swarm gives waiting slots to returning nodes in any order, and to any node that is below the limit."""
+    counts = collections.Counter(rule.homes(service).values())
+    waiting = {node for node in counts if node in absent or not service.on({node})}
+    has_room = any(count < max(counts.values()) for node, count in counts.items() if node not in waiting)
+    return (
+        has_data_per_slot(service) and (len(waiting) > 1 or bool(waiting and has_room)) and not rule.is_guarded(service)
+    )
+
+
+def can_start_in_order(service: Service, homes: Homes, absent: Set[str]) -> bool:
+    """Replicas can be started in order only after a scale to 0, which must stop no task on another node."""
+    used = {task["NodeID"] for task in service.current if task.get("NodeID")}
+    if service.starts_in_order:
+        return used <= absent or not used & absent
+    return len(service.on(absent)) == len(service.healthy) and sorted(homes) == list(range(1, service.wanted + 1))
+
+
+def may_join(rule: DataRule, service: Service, absent: Set[str]) -> bool:
+    """Returns True if a replica that loses its node could start on the copy of another, and leave its own unused."""
+    counts, limit = collections.Counter(rule.homes(service).values()), at(
+        service.spec, "TaskTemplate.Placement.MaxReplicas"
+    )
+    is_shared_name = len(counts) > 1 and bool(absent & set(counts)) and not has_data_per_slot(service)
+    return is_shared_name and not owners_limit(service.spec) and limit != min(counts.values())
+
+
+def is_loose(rule: DataRule, service: Service) -> bool:
+    """Returns True if nothing keeps the service with its data."""
+    return not rule.is_guarded(service) and not rule.is_pinned(service) and not service.wait
+
+
+def why_not_kept(rule: DataRule, service: Service, absent: Set[str]) -> Optional[JsonObject]:
+    """Returns the reason and the fix if the service can neither leave these nodes nor wait for them."""
+    homes, swaps = rule.homes(service), may_swap(rule, service, absent)
+    if swaps and not can_start_in_order(service, homes, absent):
+        late = sorted(rule.name_of(node) for node in set(homes.values()) - absent if not is_open(rule.nodes.get(node)))
+        cure = (
+            "take its nodes one at a time"
+            if len(absent & set(homes.values())) > 1
+            else "use named volumes, or make a service of each"
+        )
+        return {
+            "why": "each replica has data of its own, and swarm may swap two",
+            "cure": "bring back %s first" % listing(late) if late else cure,
+        }
+    if not swaps and not is_loose(rule, service) and not may_join(rule, service, absent):
+        return None
+    if any(task["NodeID"] not in absent for task in service.outdated(service.healthy)) and not service.updating:
+        return {"why": "a pin would continue its unfinished update", "cure": "finish or roll back that update"}
+    return why_no_pin(service)
+
+
+def refusal(service: Service, obstacle: JsonObject) -> Tuple[str, str]:
+    """Returns the message and the hint."""
+    return (
+        "%s would start without its data, because %s" % (service.name, obstacle["why"]),
+        "%s; %s" % (obstacle["cure"], consent_for(service)),
+    )
+
+
+# ---- how a pin is written -------------------------------------------------------------------------------------------
+
+
+def has_start_first(spec: JsonObject) -> bool:
+    return bool(at(spec, "UpdateConfig.Order") == "start-first")
+
+
+def kept_tasks(service: Service, nodes: Set[str]) -> List[JsonObject]:
+    return [task for task in service.current if task["DesiredState"] == "running" and task.get("NodeID") in nodes]
+
+
+def way_to_pin(rule: DataRule, service: Service, homes: Set[str], stopping: Set[str]) -> str:
+    """Returns "" if any write would continue an update. The tasks on the `stopping` nodes are about to end anyway."""
+    if not service.replicated:
+        return PRESENT
+    if service.outdated(service.on(homes)) and service.wanted == 1 and has_start_first(service.spec):
+        if service.on(stopping):
+            return RUNNING if service.update_state.endswith("paused") else ""
+        if not has_met_guard(rule, service):
+            return ""
+        return BOTH if service.label(WRITERS_LABEL) == "true" and can_write_previous(service, True) else RUNNING
+    if service.outdated(service.on(homes - stopping)):
+        return ""
+    keeps_task = bool(kept_tasks(service, homes - stopping))
+    return BOTH if service.has_rollback_target() and can_write_previous(service, keeps_task) else PRESENT
+
+
+def can_write_previous(service: Service, keeps_task: bool) -> bool:
+    """Returns True if swarm would stop no task for the previous definition, and could never return to it by itself.
+
+    The second write starts an update, and with the failure action `rollback` a failed first start would undo that.
+    """
+    previous, spec = owners_spec(service.raw.get("PreviousSpec") or service.spec), service.spec
+    if service.wanted > 1 or at(spec, "UpdateConfig.FailureAction") == "rollback":
+        return False
+    if any(at(previous, path) != at(spec, path) for path in ("EndpointSpec", "TaskTemplate.Networks")):
+        return False
+    if keeps_task:
+        return has_start_first(previous) and has_start_first(spec) and previous["Mode"] == spec["Mode"]
+    has_finished = any(state_of(task) == "complete" for task in service.tasks[-1:]) or any(
+        map(service.rests, service.slots().values())
+    )
+    return not has_finished and (previous["Mode"] == spec["Mode"] or not has_data_per_slot(service))
+
+
+def costs_rollback(service: Service, way: str) -> bool:
+    return way == PRESENT and service.replicated and service.loses_rollback_unasked()
+
+
+def limit_for(rule: DataRule, service: Service, homes: Homes) -> int:
+    """Returns the limit of replicas on a node that keeps a waiting or an added one off the data of the others.
+
+    It would stall a start-first update, and the owner of such a service accepts two tasks on one copy.
+    """
+    if not service.replicated or (
+        has_start_first(service.spec)
+        and (service.wanted < 2 or rule.is_guarded(service) or not has_data_per_slot(service))
+    ):
+        return 0
+    needed = -(-service.wanted // max(1, len(rule.allowed(service))))
+    return max(1, needed, *collections.Counter(homes.values()).values())
+
+
+# ---- where the labels stand -----------------------------------------------------------------------------------------
+
+
+def homes_to_keep(rule: DataRule, service: Service) -> Homes:
+    """Returns the node with the data of each slot. A task that has only been assigned to a node has written nothing."""
+    started = {task.get("NodeID") for task in service.tasks if state_of(task) in STARTED and not hit_guard(task)}
+    known = {**rule.mapped_homes(service), **rule.noted_homes(service)}
+    started -= rule.given_up(service)
+    homes = rule.homes(service)
+    if service.wait or not (known or rule.data(service)):
+        return homes if service.wait else {}
+    return {**{slot: node for slot, node in homes.items() if node in started}, **known}
+
+
+def copies_elsewhere(rule: DataRule, service: Service, kind: str) -> Set[str]:
+    """Returns the nodes on which a mount of this kind has content."""
+    return {
+        node
+        for node in set(rule.storage) & set(rule.nodes)
+        for place in rule.places(service, node, 1)
+        if place.kind == kind and facts_of(rule.seen(node, kind, place.source)).filled
+    }
+
+
+def candidates(rule: DataRule, service: Service) -> Set[str]:
+    """Returns the nodes among which swarm may choose for a task that has no data yet."""
+    labelled = {key for key, node in rule.nodes.items() if set(pin_labels(service.spec)) & set(labels_of(node))}
+    load = collections.Counter(task.get("NodeID") for one in rule.services for task in one.current)
+    free = sorted(
+        (key for key in rule.allowed(service) if is_open(rule.nodes[key])),
+        key=lambda key: (key not in labelled, load[key], key),
+    )
+    return set(free if service.runs_everywhere else free[: max(FEWEST_CANDIDATES, service.wanted)])
+
+
+def nodes_to_label(rule: DataRule, service: Service, backed_up: Optional[Set[str]]) -> Optional[Set[str]]:
+    """Returns None if the labels have to stay as they are, because only a survey of all nodes can place the service.
+
+    After such a survey, `backed_up` has the services of which a backup exists.
+    """
+    running, homes = {task["NodeID"] for task in service.healthy}, homes_to_keep(rule, service)
+    if service.starts_in_order:
+        return {node for slot, node in homes.items() if slot <= service.wait["replicas"][1]} & set(rule.nodes)
+    is_free = service.runs_everywhere or rule.may_leave(service) or is_the_same_everywhere(service)
+    if is_free or (running and not homes):
+        return running | candidates(rule, service) if pin_labels(service.spec) else set()
+    if not homes:
+        if backed_up is None or not pin_labels(service.spec) or any(task.get("NodeID") for task in service.current):
+            return None
+        if service.name in backed_up or copies_elsewhere(rule, service, "volume"):
+            return set()
+        return copies_elsewhere(rule, service, "bind") or candidates(rule, service)
+    sound = {node for node in homes.values() if node in rule.nodes and not rule.has_lost(service, node)}
+    is_growing = pin_labels(service.spec) and tasks_at_once(service) > len(homes) and set(homes.values()) <= running
+    has_limit = at(service.spec, "TaskTemplate.Placement.MaxReplicas") or has_data_per_slot(service)
+    return (
+        sound
+        | (running if pin_labels(service.spec) else set())
+        | (candidates(rule, service) if is_growing and has_limit else set())
+    )
+
+
+def wanted_labels(
+    rule: DataRule, backed_up: Optional[Set[str]] = None, given: Optional[Dict[str, Set[str]]] = None
+) -> Dict[str, Set[str]]:
+    """Returns the nodes that should have each label. `given` overrides those of some services, by name.
+
+    A service has its label before it has the pin, so that the deploy which adds the line restarts nothing.
+    """
+    present: Dict[str, Set[str]] = collections.defaultdict(set)
+    for key, node in rule.nodes.items():
+        for label in (one for one in labels_of(node) if one.startswith(PIN_LABEL)):
+            present[label].add(key)
+    wanted: Dict[str, Set[str]] = {label: set() for label in present}
+    for service in rule.services + rule.jobs:
+        own, labels = PIN_LABEL + service.name, set(
+            pin_labels(service.spec) + pin_labels(service.raw.get("PreviousSpec") or {})
+        )
+        is_known = rule.mapped(service) or service.name in rule.volumes.services
+        labels |= (
+            {own} if own in present or service.name in (given or {}) or (rule.volumes.lasting and is_known) else set()
+        )
+        nodes = (given or {}).get(service.name, nodes_to_label(rule, service, backed_up)) if labels else set()
+        for label in labels:
+            wanted.setdefault(label, set()).update(present.get(label, ()) if nodes is None else nodes)
+    for name in {label[len(PIN_LABEL) :] for label in present} - {one.name for one in rule.services + rule.jobs}:
+        wanted[PIN_LABEL + name] |= rule.volumes.sound_homes_of(name) & set(
+            rule.nodes
+        )  # Its stack may be deployed again.
+    moving = {label for one in rule.moving for label in [PIN_LABEL + one.name, *pin_labels(one.spec)]}
+    return {
+        label: nodes for label, nodes in wanted.items() if nodes != present.get(label, set()) and label not in moving
+    }

@@ -1,0 +1,137 @@
+"""Pins on real engines: deploys with and without the line, a dead node, and what the API hides."""
+
+import time
+
+import pytest
+from ansible.module_utils.swarm.base.pin import has_own_pin
+from ansible.module_utils.swarm.base.service import hit_guard
+
+import guard_runs
+from jobs import Jobs
+from keeper import Keeper
+from owner import Owner, definition, release_of, with_line
+from real_swarm import until
+from test_jobs import log_in, task_ids
+from test_ordinary_life import life  # pylint: disable=unused-import
+
+
+def releases(owner, name="db"):
+    """Returns the present release and that of the rollback version."""
+    return [release_of(owner.service(name)[key]["TaskTemplate"]) for key in ("Spec", "PreviousSpec")]
+
+
+def risks(life):
+    return {
+        one["kind"]: one["message"]
+        for one in guard_runs.look(life.swarm.manager, guard_runs.surveys(life.swarm.reachable()))["risks"]
+    }
+
+
+@pytest.mark.parametrize("deploys", [2, pytest.param(20, marks=pytest.mark.full)])
+def test_with_the_line_no_deploy_meets_a_guard_and_the_same_file_works_after_a_move(life, deploys):
+    owner, task = life.owner, task_ids(life.swarm, "db")
+    life.crowd("node2")
+    with life.keeper.lock:
+        owner.update("db", lambda _old: with_line(owner.files["db"]))
+        time.sleep(1)
+        assert task_ids(life.swarm, "db") == task, "the label stood before the line came"
+    for number in range(deploys):
+        if number == deploys // 2:
+            Jobs(life.swarm, life.keeper).move("db", "node2", "node3")
+        starts = len(life.swarm.reports.starts("db"))
+        owner.deploy("db")
+        assert life.await_start("db", starts + 1).node == ("node2" if number < deploys // 2 else "node3")
+        assert not any(map(hit_guard, life.swarm.tasks("db")))
+    assert not life.swarm.reports.faults()
+
+
+@pytest.mark.parametrize("dies", [False, True], ids=["", "the controller dies between the writes"])
+def test_a_deploy_without_the_line_arrives_and_can_be_rolled_back(life, dies):
+    life.crowd("node2")
+    former = release_of(life.owner.files["db"]["TaskTemplate"])
+    with life.keeper.lock:
+        life.keeper.dies = dies
+        life.owner.deploy("db")
+        new = releases(life.owner)[0]
+        until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
+    life.await_start("db", 2)
+    assert [release_of(task["Spec"]) for task in life.swarm.running("db")] == [new] and not life.keeper.dies
+    assert releases(life.owner) == [new, former] and has_own_pin(life.owner.service("db")["Spec"])
+    until(lambda: "met a guard" in risks(life).get("led", ""), "health tells of the deploy")
+    life.owner.roll_back("db")
+    assert life.await_start("db", 3).node == "node2" and releases(life.owner)[0] == former
+    assert not life.swarm.reports.faults()
+
+
+@pytest.mark.parametrize("broken", [True, pytest.param(False, marks=pytest.mark.full)])
+def test_a_start_first_deploy_that_meets_a_guard_keeps_its_old_task(life, broken):
+    life.crowd("node2")
+    life.owner.files["db"]["UpdateConfig"]["Order"] = "start-first"
+    life.owner.update("db", lambda _old: life.owner.files["db"])
+    task, former = task_ids(life.swarm, "db"), releases(life.owner)[0]
+    with life.keeper.lock:
+        life.owner.deploy("db", broken)
+        until(lambda: any(map(hit_guard, life.swarm.tasks("db"))), "db hits a guard")
+        life.keeper.run(with_survey=False)
+    assert (
+        releases(life.owner) == [former, former]
+        and life.owner.service("db")["Spec"]["UpdateConfig"]["Order"] == "start-first"
+    )
+    until(lambda: [one["ID"] for one in life.wanted_tasks("db")] == task, "only the old task is left")
+    assert "was undone" in risks(life)["led"] and len(life.swarm.reports.starts("db")) == 1
+
+
+@pytest.mark.parametrize("count", [3, pytest.param(40, marks=pytest.mark.full)])
+def test_the_services_of_a_dead_node_rest_and_return_by_themselves(new_swarm, count):
+    swarm = new_swarm(3)
+    owner, node, names = Owner(swarm), swarm.nodes["node2"], [f"db{number}" for number in range(count)]
+    for name in ("node1", "node3"):
+        owner.change_node(name, Availability="pause")
+    for name in names:
+        owner.create(definition(name, name, order="start-first" if name == "db0" else "stop-first"))
+    assert {place for name in names for place in owner.await_service(name)} == {"node2"}
+    for name in ("node1", "node3"):
+        owner.change_node(name, Availability="active")
+    with Keeper(swarm) as keeper:
+        keeper.look()
+        keeper.start()
+        node.cut_power()
+        began = time.monotonic()
+
+        def all_rest():
+            waiting = [task for task in swarm.tasks() if task["DesiredState"] in ("ready", "running")]
+            return (
+                keeper.check()
+                or all(has_own_pin(owner.service(name)["Spec"]) for name in names)
+                and not any(task.get("NodeID") for task in waiting)
+            )
+
+        until(all_rest, "all services are pinned")
+        print(f"{count} services rest {time.monotonic() - began:.0f} s after the power cut")
+        with keeper.lock:
+            tasks = {task["ID"] for task in swarm.tasks()}
+        time.sleep(4)
+        assert {task["ID"] for task in swarm.tasks()} <= tasks
+        node.power_on()
+        assert {place for name in names for place in owner.await_service(name)} == {"node2"}
+    assert not swarm.reports.faults()
+
+
+@pytest.mark.parametrize("password, is_pinned", [("old", True), ("new", False)])
+def test_a_pin_restarts_no_task_where_no_guard_can_stand(new_swarm, password, is_pinned):
+    """A global service mounts the volume too. A new login for the registry would make swarm replace the task."""
+    swarm = new_swarm(2)
+    owner = Owner(swarm)
+    owner.create(definition("db", "rows", 0))
+    log_in(owner, "db", "old")
+    owner.scale("db", 1)
+    owner.await_service("db")
+    owner.start(definition("agent", "rows", mode={"Global": {}}))
+    log_in(owner, "db", password)
+    task = task_ids(swarm, "db")
+    until(
+        lambda: Keeper(swarm).look() or "clusterctl.pinned" in owner.service("db")["Spec"]["Labels"], "the pin is tried"
+    )
+    time.sleep(1)
+    assert task_ids(swarm, "db") == task and has_own_pin(owner.service("db")["Spec"]) == is_pinned
+    assert owner.service("db")["Spec"]["UpdateConfig"]["Order"] == "stop-first" and not swarm.reports.faults()

@@ -1,0 +1,365 @@
+"""clusterctl pins a service by itself where that is needed, and the pin follows the data."""
+
+import itertools
+import json
+
+import pytest
+from data_world import bind, volume
+from guard_world import PLAIN, GuardSwarm
+from swarm_world import Killed, definition
+from test_swarm_guards import changed, codes, deploy
+
+from ansible.module_utils.swarm.base.pin import pin_line
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    DOWNTIME_LABEL,
+    LEAVE_LABEL,
+    RECORD_LABEL,
+    WRITERS_LABEL,
+)
+from ansible.module_utils.swarm.data.left_data import before_removal
+from ansible.module_utils.swarm.data.pins import Pins
+from ansible.module_utils.swarm.data.volume_map import read_map
+
+START_FIRST = {"Parallelism": 1, "Order": "start-first"}
+WITH_LINE = {"Placement": {"Constraints": [pin_line("db")]}}
+
+
+@pytest.fixture(name="new_swarm")
+def swarms_of_three_nodes(monkeypatch):
+    """Other tasks fill c, so swarm tries the other nodes first."""
+
+    def make():
+        swarm = GuardSwarm("a", "b", "c")
+        swarm.clock.install(monkeypatch)
+        swarm.create(
+            definition("crowd", 3, {DOWNTIME_LABEL: "true"}, Placement={"Constraints": ["node.id == c"]}), "c c c"
+        )
+        return swarm
+
+    return make
+
+
+@pytest.fixture(name="swarm")
+def one_swarm(new_swarm):
+    return new_swarm()
+
+
+def kept(swarm, name="db", places="c", mount=None, **settings):
+    spec = swarm.add(name, places, mount, **settings)
+    swarm.keep_guards()
+    return spec
+
+
+def task_of(swarm, name="db"):
+    (task,) = swarm.wanted(name)
+    return task["ID"]
+
+
+def is_calm(swarm):
+    return not swarm.look()["guards"]["due"] and "paused" not in str(swarm.nodes)
+
+
+def first_deploy(swarm, mount=None):
+    swarm.create(definition("db", 1, ContainerSpec={"Image": "v1", "Mounts": [mount or volume()]}, **WITH_LINE), "")
+    swarm.settle()
+
+
+def test_a_guarded_service_has_its_label_and_so_gets_the_line_without_a_restart(swarm):
+    spec = kept(swarm)
+    task = task_of(swarm)
+    assert swarm.labelled("db") == "c" and not swarm.is_pinned("db")
+    deploy(swarm, dict(spec, TaskTemplate=dict(spec["TaskTemplate"], **WITH_LINE)))
+    assert task_of(swarm) == task and swarm.look()["services"][1]["data"]["pinned"] == "file" and is_calm(swarm)
+
+
+def test_a_first_deploy_with_the_line_gets_a_node_and_then_keeps_it(swarm):
+    first_deploy(swarm)
+    assert swarm.places("db") == "" and swarm.look()["guards"]["survey"]
+    swarm.keep_guards()
+    swarm.keep_guards()
+    assert swarm.places("db") == swarm.labelled("db") == "a" and swarm.guards() == "b c" and is_calm(swarm)
+    assert swarm.services["db"]["Version"]["Index"] == 1
+
+
+@pytest.mark.parametrize("mount, kind", [(volume(), "volumes"), (bind("/srv/db"), "binds")])
+def test_a_first_deploy_goes_to_the_one_node_that_has_its_data(swarm, mount, kind):
+    getattr(swarm, kind)["c"][mount["Source"]] = dict(PLAIN, filled=True)
+    first_deploy(swarm, mount)
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.made) == ("c", [])
+
+
+@pytest.mark.parametrize(
+    "copies, backed_up, words", [("", ["db"], "only in a backup"), ("a c", [], "has copies on a (")]
+)
+def test_a_first_deploy_gets_no_node_if_its_data_is_in_doubt_until_its_owner_decides(swarm, copies, backed_up, words):
+    for node in copies.split():
+        swarm.volumes[node]["data"] = dict(PLAIN, born=1, filled=True)
+    first_deploy(swarm)
+    swarm.keep_guards(backed_up=backed_up)
+    (alarm,) = swarm.look(backed_up=backed_up)["risks"]
+    assert swarm.places("db") == "" and alarm["kind"] == "unplaced" and words in alarm["message"]
+    swarm.pin("db", "c", empty=not copies)
+    swarm.keep_guards(backed_up=backed_up)
+    assert swarm.places("db") == swarm.labelled("db") == "c"
+
+
+def test_the_line_of_a_renamed_stack_follows_the_data_too(swarm):
+    kept(swarm)
+    swarm.services.pop("db")
+    swarm.tasks[:] = swarm.wanted("crowd")
+    swarm.keep_guards()
+    swarm.create(definition("new", 1, ContainerSpec={"Image": "v1", "Mounts": [volume()]}, **WITH_LINE), "")
+    swarm.keep_guards()
+    assert (swarm.places("new"), swarm.labelled("db"), swarm.made) == ("c", "c", [])
+
+
+def test_a_break_after_any_write_of_a_pin_starts_no_old_image_and_keeps_the_rollback_version(new_swarm):
+    for posts in itertools.count(1):
+        swarm = new_swarm()
+        deploy(swarm, changed(kept(swarm), Image="v2"))
+        swarm.posts_until_killed, tasks = posts, len(swarm.tasks)
+        try:
+            swarm.keep_guards()
+            assert posts > 4
+            return
+        except Killed:
+            swarm.settle()
+        swarm.keep_guards()
+        assert (swarm.places("db"), swarm.images("db")) == ("c", ["v2", "v1"]) and is_calm(swarm)
+        assert {task["Spec"]["ContainerSpec"]["Image"] for task in swarm.tasks[tasks:] if task["NodeID"] == "c"} == {
+            "v2"
+        }
+
+
+@pytest.mark.parametrize("labels, images", [({}, ["v1", "v1"]), ({WRITERS_LABEL: "true"}, ["v2", "v1"])])
+def test_a_start_first_deploy_that_meets_a_guard_keeps_its_old_task_unless_two_may_write(swarm, labels, images):
+    spec = kept(swarm, update=START_FIRST, labels=labels)
+    task, swarm.alone = task_of(swarm), set()
+    assert ("deploy" in swarm.risks()) == (not labels)
+    deploy(swarm, changed(spec, Image="v2"))
+    swarm.keep_guards()
+    assert swarm.images("db") == images and (task_of(swarm) == task) == (not labels) and min(swarm.running["db"]) == 1
+    assert ("was undone" in swarm.risks()["led"]["message"]) == (not labels)
+    assert swarm.services["db"]["Spec"]["UpdateConfig"] == START_FIRST
+
+
+def test_a_guarded_service_that_swarm_might_roll_back_is_led_and_not_pinned(swarm):
+    kept(swarm, update={"Parallelism": 1, "FailureAction": "rollback"})
+    swarm.take_out("c")
+    swarm.put_back("c")
+    assert (swarm.places("db"), swarm.services["db"]["Version"]["Index"]) == ("c", 1)
+    assert "is rolled back if it meets a guard" in swarm.risks()["deploy"]["message"]
+
+
+def test_the_tasks_of_a_dead_node_rest_and_return_once_its_data_is_checked(swarm):
+    for name in ("one", "two"):
+        kept(swarm, name, mount=volume(name))
+    swarm.switch("c", "down")
+    swarm.keep_guards()
+    tasks = len(swarm.tasks)
+    swarm.switch("c", "ready")
+    assert len(swarm.tasks) == tasks and not swarm.places("one") and swarm.look()["guards"]["survey"]
+    swarm.keep_guards()
+    assert (swarm.places("one"), swarm.places("two"), swarm.images("one")) == ("c", "c", ["v1", "v0"]) and is_calm(
+        swarm
+    )
+    assert not swarm.risks()
+
+
+def test_a_bind_mount_is_pinned_at_once_and_its_task_stays(swarm):
+    swarm.add("db", "c", bind("/srv/db"))
+    task = task_of(swarm)
+    assert codes(swarm.keep_guards()) == ["rollback_lost", "pinned"] and task_of(swarm) == task
+    swarm.switch("c", "down")
+    swarm.switch("c", "ready")
+    assert (swarm.places("db"), swarm.made) == ("c", [])
+
+
+@pytest.mark.parametrize("labels, mode", [({LEAVE_LABEL: "true"}, "on"), ({CHANGE_LABEL: "false"}, "on"), ({}, "off")])
+def test_no_pin_is_set_against_the_wish_of_the_owner(swarm, labels, mode):
+    swarm.add("db", "c", bind("/srv/db"), labels=labels)
+    swarm.keep_guards(mode)
+    assert swarm.services["db"]["Version"]["Index"] == 1 and not swarm.look(mode)["guards"]["due"]
+
+
+def test_a_task_that_differs_in_a_hidden_login_is_not_restarted_for_a_pin(swarm):
+    swarm.add("db", "c", bind("/srv/db"), previous="v1")
+    swarm.alone.clear()
+    swarm.tasks[-1]["HiddenLogin"], task = True, task_of(swarm)
+    swarm.keep_guards()
+    assert task_of(swarm) == task and not swarm.is_pinned("db") and is_calm(swarm) and "unpinned" in swarm.risks()
+    swarm.take_out("c")
+    assert swarm.is_pinned("db") and swarm.made == []
+
+
+def test_a_deploy_that_starts_a_bind_mount_empty_is_taken_back_and_told(swarm):
+    spec = kept(swarm, mount=bind("/srv/db"))
+    deploy(swarm, changed(spec, Image="v2"))
+    assert swarm.places("db") == "a" and swarm.risks()["strayed"]["command"] == "clusterctl workload pin db --to c"
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.images("db")) == ("c", ["v2", "v1"]) and "taken back" in swarm.risks()["led"][
+        "message"
+    ]
+
+
+def test_a_service_that_has_long_run_on_a_new_copy_stays_there_under_an_alarm(swarm):
+    deploy(swarm, changed(kept(swarm, mount=bind("/srv/db")), Image="v2"))
+    swarm.clock.sleep(3600)
+    swarm.keep_guards()
+    assert swarm.places("db") == swarm.labelled("db") == "a" and swarm.risks()["strayed"]["nodes"] == ["c"]
+    swarm.pin("db", "a")
+    assert not swarm.risks()
+
+
+def test_a_service_whose_node_dies_before_the_first_survey_does_not_stay_on_an_empty_volume(swarm):
+    swarm.add("db", "c")
+    swarm.switch("c", "down")
+    swarm.tasks[3]["Status"]["State"] = "running"  # A dead node reports no end.
+    assert swarm.look(storage=swarm.storage())["risks"][0]["command"] == "clusterctl workload pin db --to c"
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.labelled("db")) == ("", "c")
+
+
+def test_services_that_share_a_volume_are_pinned_together(swarm):
+    for name in ("shop", "worker"):
+        swarm.add(name, "a")
+    swarm.volumes["c"]["data"] = dict(PLAIN, born=1, filled=True)
+    assert swarm.look()["services"][1]["data"]["shares"] == ["worker"]
+    swarm.pin("shop", "c")
+    assert (swarm.places("shop"), swarm.places("worker")) == ("c", "c")
+
+
+def test_an_added_replica_is_told_and_its_leftover_cannot_receive_the_service(swarm):
+    spec = kept(swarm)
+    deploy(swarm, changed(spec, 2))
+    for _look in range(3):
+        swarm.keep_guards()
+    assert swarm.places("db") == "a c" and "started empty on a" in swarm.risks()["split"]["message"]
+    swarm.end(swarm.wanted("db")[-1], desired="remove")
+    deploy(swarm, spec)
+    swarm.keep_guards()
+    deploy(swarm, changed(spec, Image="v2"))
+    swarm.keep_guards()
+    assert swarm.places("db") == "c" and swarm.volumes["a"]["data.old"]["filled"]
+
+
+def test_an_old_constraint_in_the_stack_file_is_named(swarm):
+    spec = kept(swarm)
+    deploy(
+        swarm, dict(spec, TaskTemplate=dict(spec["TaskTemplate"], Placement={"Constraints": ["node.hostname == a"]}))
+    )
+    swarm.keep_guards()
+    alarm = swarm.risks()["unplaced"]
+    assert "its constraint node.hostname == a excludes c" in alarm["message"] and alarm["first"].endswith(
+        pin_line("db")
+    )
+    swarm.pin("db", "c")
+    assert swarm.places("db") == "c"
+
+
+LOSSES = {
+    "a new volume": (volume(), lambda swarm: swarm.volumes["c"].clear()),
+    "a volume without its disk": (volume(), lambda swarm: swarm.volumes["c"]["data"].update(mount_point="/")),
+    "a folder without its disk": (
+        bind("/srv/db"),
+        lambda swarm: swarm.binds["c"]["/srv/db"].update(mount_point="/", empty=True),
+    ),
+}
+
+
+@pytest.mark.parametrize("settings", [{}, {"Placement": {"Constraints": ["node.hostname == c"]}}], ids=["", "by name"])
+@pytest.mark.parametrize("loss", LOSSES)
+def test_a_node_that_returns_without_the_data_starts_nothing_on_it(swarm, loss, settings):
+    mount, lose = LOSSES[loss]
+    swarm.add("db", "c", mount, **settings)
+    for seen in (*swarm.volumes["c"].values(), *swarm.binds["c"].values()):
+        seen["mount_point"] = "/mnt/disk"
+    swarm.keep_guards()
+    swarm.switch("c", "down")
+    swarm.keep_guards()
+    lose(swarm)
+    swarm.switch("c", "ready")
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.places("crowd"), swarm.made, list(swarm.risks())) == ("", "c c c", [], ["lost"])
+    if "disk" in loss:
+        for seen in (*swarm.volumes["c"].values(), *swarm.binds["c"].values()):
+            seen.update(mount_point="/mnt/disk", empty=False)
+        swarm.keep_guards()
+        assert swarm.places("db") == "c" and not swarm.risks()
+
+
+@pytest.mark.parametrize("boots, kinds", [(1, ["lost"]), (0, [])])
+def test_a_volume_that_is_new_after_a_boot_that_nobody_has_seen_counts_as_lost(swarm, boots, kinds):
+    swarm.boots["c"] = 1
+    kept(swarm, **WITH_LINE)
+    swarm.boots["c"] += boots
+    swarm.volumes["c"]["data"]["born"] += 100
+    swarm.keep_guards()
+    assert list(swarm.risks()) == kinds
+
+
+def two_volumes(swarm):
+    kept(swarm, container={"Mounts": [volume(), volume("queue")]})
+    swarm.take_out("c")
+
+
+def test_a_volume_that_its_own_service_has_emptied_is_not_lost(swarm):
+    two_volumes(swarm)
+    swarm.volumes["c"]["queue"].update(filled=False, empty=True, emptied=True)
+    assert not swarm.put_back("c") and swarm.places("db") == "c"
+
+
+def test_giving_up_one_volume_keeps_the_others(swarm):
+    two_volumes(swarm)
+    del swarm.volumes["c"]["queue"]
+    swarm.put_back("c")
+    swarm.pin("db", empty=True)
+    assert (swarm.places("db"), swarm.made, sorted(swarm.volumes["c"])) == ("c", [("c", "queue")], ["data", "queue"])
+
+
+def restore_swarm(swarm, manager):
+    before_removal(Pins(swarm, []), {}, True, {manager}, {})
+
+
+def test_a_restored_manager_without_its_volume_does_not_start_its_database(swarm):
+    kept(swarm, Placement={"Constraints": ["node.hostname == c"]})
+    swarm.volumes["c"].clear()
+    restore_swarm(swarm, "c")
+    swarm.stop(task_of(swarm), "No such container")
+    swarm.settle()
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.made, list(swarm.risks())) == ("", [], ["lost"])
+
+
+def test_what_the_nodes_have_outranks_a_restored_swarm(swarm):
+    kept(swarm, **WITH_LINE)
+    swarm.volumes["b"]["data"] = dict(swarm.volumes["c"]["data"], born=5)
+    for node in "ac":
+        swarm.volumes[node]["data"] = dict(PLAIN, empty=True, guard="b")
+    restore_swarm(swarm, "a")
+    swarm.stop(task_of(swarm), "No such container")
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.labelled("db"), swarm.made, swarm.risks()) == ("b", "b", [], {})
+    assert not read_map(swarm).restored
+
+
+def test_a_wait_of_a_release_before_2_becomes_a_pin(swarm):
+    spec = swarm.add("db", "c", bind("/srv/db"))
+    record = {"waits": {"1": ["c", "c"]}, "for": ["c"], "most": [None, 1], "nodes": ["version-1"], "v": 1}
+    placement = {"Constraints": ["node.labels.clusterctl.data.db == true", "node.id != version-1"], "MaxReplicas": 1}
+    swarm.nodes["c"]["Spec"]["Labels"]["clusterctl.data.db"] = "true"
+    for _write in range(2):
+        swarm.deploy(
+            dict(
+                spec,
+                Labels={RECORD_LABEL: json.dumps(record)},
+                TaskTemplate=dict(spec["TaskTemplate"], Placement=placement),
+            )
+        )
+    swarm.nodes["c"]["Spec"]["Availability"] = "drain"
+    swarm.settle()
+    swarm.put_back("c")
+    swarm.assert_as_deployed(spec)
+    assert swarm.is_pinned("db") and swarm.made == []
