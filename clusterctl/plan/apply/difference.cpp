@@ -81,6 +81,7 @@ class Differ {
   // An upgrade stores its version in a global variable, of which the file may know nothing yet.
   void refuse_older_versions() {
     for (const catalog::Service& service : around_.catalog.services()) {
+      if (service.upgrade != "node") continue;  // No update may change its version at all.
       const std::string& name = service.version_variable;
       const std::string stored = get_string(around_.snapshot.globals, name).value_or("");
       const std::string given = get_string(*wanted_.globals, name).value_or("");
