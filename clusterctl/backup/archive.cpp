@@ -179,7 +179,8 @@ Result<ArchiveReader> ArchiveReader::open(const fs::path& file, const AgeKeys& k
   if (ec && ec != std::errc::permission_denied) {
     return fail(Code::kNotFound, "no_such_file",
                 fmt::format("cannot read the backup {}: {}", file.string(), ec.message()),
-                "name a regular file that clusterctl backup wrote");
+                "name a regular file that clusterctl backup wrote; `clusterctl workload restore` "
+                "restores a service");
   }
   out.in_.open(file, std::ios::binary);
   if (!out.in_) return fail(errno_error("open", file));

@@ -7,6 +7,7 @@ import json
 import pathlib
 from typing import Any
 
+import pytest
 from copying import COPY, POLICY, run, settled
 from harness import wait_for
 from looking import SHOP_DB, health, start_looking
@@ -109,6 +110,36 @@ def test_a_failed_drill_and_the_next_backup_name_the_lost_backups(cluster: Any) 
     assert [one["state"] for one in listed(cluster)] == ["verified"] * 2
 
 
+def test_a_snapshot_that_somebody_has_deleted_is_found_by_the_next_copy(cluster: Any) -> None:
+    turn_on(cluster)
+    gone, _kept = (save(cluster, "w1:db") for _backup in range(2))
+    settled(cluster)
+    file = cluster.double.directory / "repository.json"
+    file.write_text(json.dumps(json.loads(file.read_text())[:1]))
+    (repository(cluster) / "snapshots").mkdir()
+    (repository(cluster) / "snapshots" / "0a").touch()
+    run(cluster, 0, *COPY)
+    wait_for(lambda: listed(cluster, "?id=" + gone)[0]["state"] == "missing", "the new list")
+    assert rows(cluster)["db"]["missing"] == 1
+
+
+@pytest.mark.full
+def test_frequent_backups_push_no_other_job_out(cluster: Any) -> None:
+    first = cluster.job("last")["id"]
+    cluster.config["jobs"] = {**cluster.config.get("jobs", {}), "keep": 10}
+    while len(cluster.get("/v1/jobs").ok()["jobs"]) < 8:
+        do(cluster, "observe")
+    turn_on(start_looking(cluster).restart())
+    for name in ("a", "b", "c"):
+        row = {"service": name, "takes": [name + "_data"], "every": "hourly"}
+        see(cluster, row, backup_volumes="data:w1:" + name)
+        wait_for(lambda name=name: listed(cluster, "?service=" + name), "the backup")
+    wait_for(
+        lambda: cluster.get("/v1/jobs/" + listed(cluster, "?service=a")[0]["id"]).status == 404, "the removal of a job"
+    )
+    assert cluster.job(first)
+
+
 def test_a_wipe_is_told_at_once_and_its_last_backup_stays(cluster: Any) -> None:
     see(turn_on(start_looking(cluster), keep=1, **ONLY_THE_NEWEST), "db")
     full = save(cluster, "w1:db:716800")
@@ -194,6 +225,18 @@ def test_old_copies_are_listed_with_their_sizes_and_removed_by_their_id(cluster:
     assert "staging mounts" in words(cluster, 65, *BACKUPS, "rm", "w1:" + name, "--yes")
 
 
-def test_a_first_attempt_hears_of_all_that_is_missing(cluster: Any) -> None:
+def test_the_first_guesses_of_a_new_user_work_or_lead_on(cluster: Any) -> None:
+    see(start_looking(cluster), "db")
+    assert "those of db are not backed up" in words(cluster, 0, "status")
+    for guess in ("workload backup db", "cluster backup db", "cluster backup --service db"):
+        assert "cluster backup --volumes-of" in words(cluster, 64, *guess.split())
+    assert "`clusterctl cluster backups`" in words(cluster, 65, "cluster", "backup", "ls")
+    assert "db has no backup" in words(cluster, 0, *BACKUPS, "ls", "db")
+    for options in (["--at", "02:30"], ["--every", "daily"]):
+        assert "every 1d" in words(cluster, 0, *POLICY, *options, "--plan")
     said = words(cluster, 64, *POLICY, "--volumes")
     assert "need a destination" in said and "age-keygen" in said
+    save(turn_on(cluster), "w1:db")
+    assert "there is no schedule" in words(cluster, 0, *POLICY, "--volumes")
+    assert "add --volumes" in words(cluster, 64, *BACKUPS, "rm", "db", "--yes")
+    run(cluster, 0, *BACKUPS, "check", "db")

@@ -10,8 +10,9 @@ from selenium.webdriver.common.keys import Keys
 import joining
 from browser import START
 from harness import wait_for
-from looking import DB, WEB, WORKLOADS
-from volume_backups import leave_backup_of_db, stores
+from looking import DB, WEB, WORKLOADS, start_looking
+from test_volume_rows import ONLY_THE_NEWEST, see
+from volume_backups import leave_backup_of_db, save, stores, turn_on
 
 
 def test_from_an_empty_fleet_to_a_cluster(page, empty):
@@ -355,6 +356,32 @@ def test_the_page_turns_backups_of_volumes_on_and_restores_one(page, cluster):
     page.start()
     page.job_is("succeeded")
     assert (cluster.job("last")["request"]["to"], stores(cluster)[-1]["restore"]["node"]) == ("m2", "w1")
+
+
+def test_the_page_shows_all_data_and_names_what_a_policy_deletes(page, cluster):
+    turn_on(start_looking(cluster), **ONLY_THE_NEWEST)
+    see(cluster, "db", {"service": "nameless", "lacks": "the anonymous volume at /data"})
+    older, newer = (save(cluster, "w1:db:8192") for _backup in range(2))
+    page.open(cluster).shows("1 of 2 services backed up", ".card.warning")
+    page.go("/jobs/" + newer)
+    page.shows("db on w1", "table.backups")
+    page.go("/workloads/nameless")
+    page.shows("no backup of nameless has the anonymous volume", "table.services")
+    assert "Restore…" not in page.texts("a.act")
+    page.go("/backups")
+    page.shows("8.0 KiB", "table.services")
+    page.click("Set schedule…")
+    assert page.find("dialog [name=volumes]").get_attribute("value") == "on"
+    page.fill(keep="2")
+    page.shows(older, "dialog")
+    assert newer not in page.texts("dialog")[0]
+
+    cluster.double.orders(backup_volumes="old-copy:w1:db_data.old-20270104-120000:3145728")
+    page.go("/backups?do=backup-old-copies")
+    page.shows("3.0 MiB", "dialog")
+    page.click("Remove…", "dialog")
+    page.start()
+    page.job_is("succeeded")
 
 
 def test_the_page_of_a_service_pins_it_and_starts_it_empty_only_if_it_lacks_a_task(page, watched):

@@ -40,12 +40,14 @@ Json status(const Controller& c, const notify::Notifier* notifier, const About& 
   if (fields.wants("backup")) {
     const auto snapshot = c.core().fleet();
     Json& backup = out["backup"] = plan::backup_status_view(*snapshot, c.core().catalog());
+    const auto seen = c.looks().looked()->workloads;
+    const Time now = c.core().clock().now();
     if (backup.is_object() && fleet::backups_of(*snapshot).policy.volumes) {
-      const auto seen = c.looks().looked()->workloads;
-      const Time now = c.core().clock().now();
       backup["volumes"] = fleet::summarize_volumes(*snapshot, seen.get(), now);
       backup["oldest_volumes"] =
           time_or_null(oldest_volume_backup(fleet::volume_rows(*snapshot, seen.get(), now)));
+    } else if (backup.is_object()) {
+      backup["unsaved_volumes"] = fleet::describe_unsaved_data(*snapshot, seen.get(), now);
     }
   }
   if (fields.wants("health")) out["health"] = controller::health_view(*c.health().assess());

@@ -1,5 +1,8 @@
 #include "controller/backup/volume_watch.h"
 
+#include <algorithm>
+#include <map>
+
 #include "controller/state/edit.h"
 #include "fleet/backup/volumes.h"
 
@@ -22,6 +25,20 @@ Result<std::vector<std::string>> absent_repositories(backup::Destination& there,
   return out;
 }
 
+// Each volume of a backup is a file in the folder `snapshots`. The next listing says which are
+// gone.
+bool lacks_snapshots(backup::Destination& there, const std::string& folder,
+                     const fleet::VolumeCatalog& catalog) {
+  std::map<std::string, size_t> wanted;
+  for (const fleet::VolumeBackup& backup : catalog.backups) {
+    if (!backup.missing) wanted[backup.repository] += backup.volumes.size();
+  }
+  return std::ranges::any_of(wanted, [&](const auto& entry) {
+    const auto listing = there.list(folder + "/" + entry.first + "/snapshots");
+    return listing && listing->files.size() < entry.second;
+  });
+}
+
 }  // namespace
 
 bool watch_volume_repositories(Core& core, backup::Destination& there,
@@ -30,6 +47,8 @@ bool watch_volume_repositories(Core& core, backup::Destination& there,
   if (fleet::volumes_of(*before).backups.empty()) return true;
   const auto absent =
       absent_repositories(there, to.folder, fleet::volumes_of(*before).repositories);
+  const bool has_shrunk =
+      absent && absent->empty() && lacks_snapshots(there, to.folder, fleet::volumes_of(*before));
   Edit edit(core, Caller::daemon("backups"));
   const auto snapshot = edit.fleet();
   fleet::VolumeCatalog catalog = fleet::volumes_of(*snapshot);
@@ -39,6 +58,7 @@ bool watch_volume_repositories(Core& core, backup::Destination& there,
     return true;
   catalog.unread = absent ? "" : fleet::volume_text(absent.error().message);
   const std::string lost = absent ? note_absent_repositories(catalog, *absent) : "";
+  catalog.stale = catalog.stale || has_shrunk;
   if (!lost.empty()) edit.change.add_event("backup.damaged", "", "", lost);
   if (catalog == fleet::volumes_of(*snapshot)) return absent.has_value();
   edit.change.volume_catalog = std::make_shared<fleet::VolumeCatalog>(std::move(catalog));

@@ -133,7 +133,27 @@ class BackupHooks : public WorkloadHooks {
  public:
   using WorkloadHooks::WorkloadHooks;
 
+  // A first guess names a service of the swarm, or a verb, where a node or etcd belongs.
+  Status check_names(const plan::Request& request) const {
+    std::vector<std::string> names = request.services;
+    std::erase_if(names, [&](const std::string& name) { return core().catalog().service(name); });
+    for (const std::string& name : request.nodes) {
+      if (!core().fleet()->find(name)) names.push_back(name);
+    }
+    for (const std::string& name : names) {
+      const auto& seen = looked().workloads;
+      if (name == "ls" || name == "list")
+        return fail(Code::kNotFound, "no_such_node", "there is no node \"" + name + "\"",
+                    "`clusterctl cluster backups` lists the backups");
+      if (seen && std::ranges::count(seen->services, name, &fleet::Workload::name) > 0)
+        return fail(Code::kInvalid, "unknown_service", name + " is a service of the swarm",
+                    "`clusterctl cluster backup --volumes-of " + name + "` backs up its volumes");
+    }
+    return {};
+  }
+
   Status gather(const plan::Request& request) override {
+    if (auto ok = check_names(request); !ok) return ok;
     const auto copies_volumes = [](const plan::Stage& s) { return type_of(s).opens_repository; };
     if (request.dry_run && request.look) {
       const auto plan = plan::make_plan(*core().fleet(), core().catalog(), request);

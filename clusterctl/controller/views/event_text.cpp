@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "controller/backup/hooks.h"
 #include "controller/jobs/resumable.h"
+#include "fleet/backup/volumes.h"
 #include "fleet/patch_policy.h"
 #include "health/incidents.h"
 #include "job/hooks/backup.h"
@@ -179,6 +180,21 @@ std::string statement_of(const State& state, const Event& event) {
   return statement;
 }
 
+// The schedule may try a service each quarter of an hour. Its incident and the policy's own backups
+// go on telling of it.
+bool has_failed_again(const State& state, const job::Job& job) {
+  constexpr int kToldTries = 2;
+  const auto& known = fleet::volumes_of(*state.fleet).services;
+  const auto is_old_news = [&](const std::string& name) {
+    const auto found = known.find(name);
+    return found == known.end() || found->second.job != job.id || found->second.tries > kToldTries;
+  };
+  const auto has_failed = [&](const auto& entry) { return entry.second.job == job.id; };
+  return job.initiator == kBackupScheduleInitiator && !job.request.workloads.empty() &&
+         std::ranges::any_of(known, has_failed) &&
+         std::ranges::all_of(job.request.workloads, is_old_news);
+}
+
 }  // namespace
 
 std::string headline_of(const fleet::Cluster& cluster, const std::string& statement) {
@@ -224,8 +240,8 @@ bool is_routine(const State& state, const Event& event) {
   const EventWording wording = wording_of(event);
   const job::Job* job = kept_job(state, event.job);
   if (wording.trouble == Trouble::kIfNodeIsGone) return job || !is_trouble(state, event);
-  if (wording.reports != Reports::kJob || !job || job::has_failed_only_in_volumes(*job))
-    return false;
+  if (wording.reports != Reports::kJob || !job) return false;
+  if (job::has_failed_only_in_volumes(*job)) return has_failed_again(state, *job);
   if (job->initiator == fleet::kPatchPolicyInitiator || !resumed_by(state, *job).empty())
     return true;
   // Whoever has asked for the versions on offer reads them at once.

@@ -36,7 +36,7 @@ bool turns_off(const Json& value) {
 
 Result<std::optional<std::chrono::seconds>> read_backup_interval(const Json& value) {
   if (turns_off(value)) return std::nullopt;
-  const auto every = parse_duration(plain_text(value));
+  const auto every = parse_backup_interval(plain_text(value));
   if (!every) return fail(every.error());
   return *every;
 }
@@ -181,6 +181,14 @@ Time last_time_of_day(Time time, std::chrono::minutes at) {
 
 }  // namespace
 
+Result<std::chrono::seconds> parse_backup_interval(const std::string& text) {
+  for (const auto& [word, interval] :
+       {std::pair{"hourly", "1h"}, {"daily", "1d"}, {"weekly", "7d"}}) {
+    if (text == word) return parse_duration(interval);
+  }
+  return parse_duration(text);
+}
+
 Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch, Time now) {
   const BackupPolicy before = policy;
   Problems problems;
@@ -193,6 +201,7 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
   if (patch.contains("every")) policy.every = problems.take(read_backup_interval(patch["every"]));
   if (!policy.every) policy.at.reset();
   if (patch.contains("at")) policy.at = problems.take(read_time_of_day(patch["at"]));
+  if (policy.at && !policy.every && !patch.contains("every")) policy.every = std::chrono::days(1);
   if (patch.contains("keep")) {
     policy.keep = problems.take(read_kept_backups(patch, "keep"));
   } else if (policy.every && !before.every && policy.keep == 0) {

@@ -23,6 +23,9 @@ Result<BackupPolicy> patch_backup_policy(BackupPolicy policy, const Json& patch,
 // waits ten minutes, and twice as long after each further one, but never longer than the interval.
 std::optional<Time> next_backup_time(const BackupPolicy& policy);
 
+// Reads an interval such as 6h, or hourly, daily or weekly.
+Result<std::chrono::seconds> parse_backup_interval(const std::string& text);
+
 // Returns that wait after so many tries.
 std::chrono::seconds pause_after_tries(std::chrono::seconds every, int tries);
 

@@ -8,7 +8,6 @@
 #include <set>
 
 #include "base/byte_size.h"
-#include "base/duration.h"
 #include "base/name_lists.h"
 #include "base/strings.h"
 #include "base/time.h"
@@ -178,11 +177,10 @@ class VolumeJudge {
     row.every = policy_.every;
     if (label.empty()) return "";
     const bool has_unit = label.find_first_not_of("0123456789.") != std::string::npos;
-    const auto wanted = parse_duration_within(label, {});
+    const auto wanted = parse_backup_interval(label);
     if (wanted && has_unit) {
       row.has_own_interval = true;
-      row.every = std::max<std::chrono::seconds>(
-          std::chrono::duration_cast<std::chrono::seconds>(*wanted), kShortestOwnInterval);
+      row.every = std::max<std::chrono::seconds>(*wanted, kShortestOwnInterval);
       if (*wanted >= kShortestOwnInterval) return "";
     }
     return fmt::format("{} has the label clusterctl.backup-every={}, which is {}", row.service,
@@ -266,6 +264,14 @@ std::optional<Time> oldest_volume_backup(const std::vector<VolumeRow>& rows) {
     if (row.counts() && row.time) out = std::min(*row.time, out.value_or(Time::max()));
   }
   return out;
+}
+
+std::string describe_unsaved_data(const Snapshot& snapshot, const Workloads* seen, Time now) {
+  std::vector<std::string> names;
+  for (const VolumeRow& row : volume_rows(snapshot, seen, now)) {
+    if (row.counts() && seen && seen->to_back_up) names.push_back(row.service);
+  }
+  return names.empty() ? "" : fmt::format("those of {} are not backed up", brief_names(names));
 }
 
 std::string summarize_volumes(const Snapshot& snapshot, const Workloads* seen, Time now) {

@@ -104,7 +104,8 @@ function lastBackup({ status: { backup, health }, backupPolicy: policy }) {
     link("#/backups", time ? `Verified ${distance(time)}` : "None verified"),
     trouble,
     time && dotted(clock(time), copied && "copied", !backup.volumes && "without volumes"),
-    backup.volumes && `Volumes: ${backup.volumes}`,
+    (backup.volumes || backup.unsaved_volumes) &&
+      `Volumes: ${backup.volumes ?? backup.unsaved_volumes}`,
     policy.next ? `Next: ${clock(policy.next)}` : "No schedule is set.",
   );
 }

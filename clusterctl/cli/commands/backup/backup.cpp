@@ -95,7 +95,8 @@ class BackupCommand final : public Command {
         "read\n"
         "it can become root on every node. An encrypted FILE has the format of the program age,\n"
         "whose age-keygen makes the keys.\n\n"
-        "clusterctl cluster backup-policy makes such backups on a schedule.\n\n"
+        "It holds no data of the cluster or its services; clusterctl cluster backup saves that.\n"
+        "clusterctl cluster backup-policy makes both on a schedule.\n\n"
         "Examples:\n"
         "  clusterctl backup {}/$(date +%F).tar\n"
         "  clusterctl backup monday.tar.age --recipients-file admins.txt",
@@ -156,6 +157,7 @@ class BackupCommand final : public Command {
     } else {
       session.line(fmt::format("saved {} with its keys and configuration to {}{}",
                                saved->state_dir.string(), file, encrypted ? ", encrypted" : ""));
+      session.next("clusterctl cluster backup saves the data of the cluster and its services");
     }
     return kExitOk;
   }

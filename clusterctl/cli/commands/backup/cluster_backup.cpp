@@ -118,6 +118,8 @@ class ClusterBackupPolicy final : public Command {
       if (plan_) session.next("nothing was done; run it again without --plan to proceed");
       if (!plan_ && !to_.empty() && !text(*policy, "to").empty())
         session.next("clusterctl cluster backups copy waits for a copy and shows the outcome");
+      if (!plan_ && volumes_ && field(*policy, "every").is_null())
+        session.next("there is no schedule; add --every 1d, or run clusterctl cluster backup");
     }
     return kExitOk;
   }

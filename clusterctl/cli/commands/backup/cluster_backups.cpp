@@ -116,15 +116,16 @@ class ClusterBackups final : public Command {
     if (auto ok = check_options(); !ok) return fail(ok.error());
     if (old_copies_) return list_old_copies(session);
     if (services_) return list_services_with_data(session, ids_.empty() ? "" : ids_[0]);
-    if (action_ == "ls")
-      return volumes_ ? list_volume_backups(session, ids_.empty() ? "" : ids_[0]) : list(session);
+    if (action_ == "ls" && !ids_.empty()) return list_volume_backups(session, ids_[0]);
+    if (action_ == "ls") return volumes_ ? list_volume_backups(session, "") : list(session);
     if (action_ == "expire") return expire(session);
     if (action_ == "copy") return copy_backups_now(session, take_over_);
     if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
     if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
     const auto is_of_volumes = [&](const std::string& id) {
       const auto known = session.get(backup_route(id));
-      return !known && known.error().code == Code::kNotFound && is_volume_id(session, id);
+      return !known && known.error().code == Code::kNotFound &&
+             (is_volume_id(session, id) || has_volume_backups(session, id));
     };
     const auto of_volumes = static_cast<size_t>(std::ranges::count_if(ids_, is_of_volumes));
     if (volumes_ || of_volumes > 0) return tidy(session, volumes_ || of_volumes == ids_.size());
@@ -139,6 +140,11 @@ class ClusterBackups final : public Command {
                   "clusterctl workload restore brings one back");
     }
     if (!only_volumes) return usage("name backups of the cluster and of volumes in two commands");
+    for (const std::string& id : ids_) {
+      if (action_ == "rm" && !volumes_ && !is_volume_id(session, id))
+        return usage(
+            fmt::format("{} is a service; add --volumes to remove all its backups", clean(id)));
+    }
     return tidy_volumes(session, ids_, {action_ == "rm", plan_, yes_});
   }
 
@@ -186,7 +192,7 @@ class ClusterBackups final : public Command {
     }
     if (volumes_ && action_ != "ls" && action_ != "check" && action_ != "rm")
       return usage("--volumes belongs to ls, check and rm");
-    if ((volumes_ || services_) && action_ == "ls" && !old_copies_)
+    if (action_ == "ls" && !old_copies_)
       return ids_.size() > 1 ? usage("ls takes one service") : Status();
     if (!ids_.empty() && (action_ == "ls" || action_ == "expire" || action_ == "copy"))
       return usage(action_ + " takes no ids");
@@ -209,6 +215,9 @@ class ClusterBackups final : public Command {
         session.note("the archives are in " + text(*page, "folder") + " on the controller");
       note_other_copies(session, *backups);
       if (backups->empty()) session.next("clusterctl cluster backup makes one");
+      if (has_volume_backups(session, ""))
+        session.next(
+            "clusterctl cluster backups ls --volumes lists those of the services' volumes");
     }
     return kExitOk;
   }

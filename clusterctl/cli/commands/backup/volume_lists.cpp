@@ -178,6 +178,13 @@ bool is_volume_id(Session& session, const std::string& word) {
   return page && !field(*page, "backups").empty();
 }
 
+bool has_volume_backups(Session& session, const std::string& service) {
+  Query query = query_for_service(service);
+  query.emplace_back("limit", "1");
+  const auto page = session.get(kVolumeBackupsPath, query);
+  return page && !field(*page, "backups").empty();
+}
+
 Result<int> tidy_volumes(Session& session, const std::vector<std::string>& words,
                          const VolumeTidying& how) {
   Json body{{"kind", how.removes ? "volume-remove" : "volume-check"}};

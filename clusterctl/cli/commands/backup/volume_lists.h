@@ -19,6 +19,9 @@ void note_volume_losses(Session& session);
 // Returns true if the word names backups of volumes, or an old copy.
 bool is_volume_id(Session& session, const std::string& word);
 
+// An empty `service` means any.
+bool has_volume_backups(Session& session, const std::string& service);
+
 struct VolumeTidying {
   bool removes = false;  // Otherwise it checks.
   bool plan = false, yes = false;
