@@ -699,6 +699,15 @@ PARTS = [
         covers="clusterctl/health/ *look roles/swarm/",
     ),
     Part(
+        "lab-adopted-data",
+        "lab",
+        "lab",
+        8,
+        "pins on an adopted swarm: deploys, a reboot, a power cut",
+        "lab/test_adopted_data.py",
+        covers="roles/swarm/",
+    ),
+    Part(
         "lab-remedies",
         "lab",
         "lab",

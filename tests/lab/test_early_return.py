@@ -116,9 +116,6 @@ def test_a_node_that_comes_back_with_a_fault_gets_no_task(lab, c, fault, repair,
         job = c.do("reboot", ["node2"], "failed")
     assert job["nodes"][0]["stage"] == "verify" and code in job["nodes"][0].get("code", ""), c.explain(job)
     assert swarm(lab, "node1")["node2"][0] == "Drain" and not tasks(lab, "db")
-    c.stop()
-    c.until(lambda: swarm(lab, "node1")["node1"][0] == "Active", 120, "the timer ends the pause")
-    c.start()
     lab.sh("node2", repair)
     c.do("maintenance-exit", ["node2"])
     assert tasks(lab, "db") == ["node2"]

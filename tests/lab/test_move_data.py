@@ -7,16 +7,13 @@ import pytest
 
 import product
 from moving_rows import NODES, VOLUMES, assert_has_all_rows, create, let_it_stop, move, move_until_it_stops
+from pinned_services import owners_spec, unpin
 from real_cluster import give_image, tasks
 
 pytestmark = pytest.mark.full
 
 lab = product.running_lab("move", nodes=3)
 c = product.running_controller()
-
-
-def spec_of(lab, name):
-    return json.loads(lab.sh("node1", "docker service inspect " + name))[0]["Spec"]
 
 
 def assert_settled(lab, c, node):
@@ -27,9 +24,9 @@ def assert_settled(lab, c, node):
         f"cd {VOLUMES}/db/_data; sha256sum -c sum; stat -c %u:%a .; docker volume inspect -f '{{{{.Labels.team}}}}' db",
     ).split() == ["table:", "OK", "999:750", "shop"]
     assert "clusterctl-move" not in lab.sh("node1", "docker config ls")
-    assert "clusterctl" not in lab.sh(
-        "node1", "docker service inspect db; docker node inspect -f '{{.Spec}}' $(docker node ls -q)"
-    )
+    assert "clusterctl" not in json.dumps(owners_spec(lab, "db"))
+    labels = lab.sh("node1", "docker node inspect -f '{{.Description.Hostname}} {{.Spec}}' $(docker node ls -q)")
+    assert [row.split()[0] for row in labels.splitlines() if "clusterctl.pin.db:" in row] == [node]
     for one in NODES:
         assert (
             lab.sh(
@@ -91,7 +88,7 @@ def test_pinned_services_that_share_a_volume_move_together(lab, c):
     c.until(lambda: tasks(lab, "indexer") == ["node2"])
     said = move(c, "node2", "node3")
     assert (
-        'change the constraint "node.hostname==node2" to "node.hostname == node3"' in said
+        'change the constraint "node.hostname==node2" to "node.labels.clusterctl.pin.db == true"' in said
         and "with its volume db (20 MiB); it was down for" in said
     )
     assert_settled(lab, c, "node3")
@@ -104,17 +101,17 @@ def test_pinned_services_that_share_a_volume_move_together(lab, c):
 
 
 def test_a_service_that_does_not_start_goes_back(lab, c):
-    before = spec_of(lab, "db")
+    before = owners_spec(lab, "db")
     lab.sh("node2", "touch /run/lock/broken")
     assert "its data is still on node3: db does not start on node2" in move(c, "node3", "node2", succeeds=False)
     lab.sh("node2", "rm /run/lock/broken")
     assert_settled(lab, c, "node3")
-    assert spec_of(lab, "db") == before
+    assert owners_spec(lab, "db") == before
 
 
 def test_an_unpinned_service_moves_back_while_the_daemon_is_killed(lab, c):
-    lab.sh("node1", "docker service update -d --no-resolve-image --constraint-rm 'node.hostname == node3' db")
-    before = spec_of(lab, "db")
+    unpin(lab, "db")
+    before = owners_spec(lab, "db")
     job = move_until_it_stops(lab, c, "node3", "node2")
     c.kill()
     assert lab.sh("node2", "docker ps -q") == ""
@@ -123,7 +120,7 @@ def test_an_unpinned_service_moves_back_while_the_daemon_is_killed(lab, c):
     c.start()
     assert c.wait(job)["state"] == "succeeded"
     assert_settled(lab, c, "node2")
-    assert spec_of(lab, "db") == before
+    assert owners_spec(lab, "db") == before
 
 
 def test_a_move_is_undone_after_a_power_cut_of_the_controller(lab, c):
@@ -233,7 +230,7 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
     c.until(lambda: tasks(lab, "agent") + tasks(lab, "idle") == ["node1", "node2", "node2"])
     lab.sh("node1", "docker service scale -d idle=0")
     lab.sh("node1", "docker node update --label-add rack=7 node2")
-    before, command = spec_of(lab, "db"), ["node", "replace", "node2", "--with", "node3", "--yes", "--level", "images"]
+    before, command = owners_spec(lab, "db"), ["node", "replace", "node2", "--with", "node3", "--yes", "--level", "images"]
     lab.sh("node2", "docker create --name dump -v db:/from:ro box:1 /busybox true")
     assert "the container dump uses the volume db too" in c.cli(*command, code=65).stderr
     lab.sh("node2", "docker rm dump")
@@ -244,7 +241,7 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
         >= {"db": "true", "rack": "7"}.items()
     )
     assert_settled(lab, c, "node3")
-    assert spec_of(lab, "db") == before and "agent, db.old-" in said and "idle.old-" in said
+    assert owners_spec(lab, "db") == before and "agent, db.old-" in said and "idle.old-" in said
     assert len(lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()) == 3
     lab.sh("node1", "docker service scale -d idle=1")
     assert_has_all_rows(lab, c, "node3", "idle", VOLUMES + "/idle/_data")

@@ -3,7 +3,6 @@
 With `-s`, it prints the mails.
 """
 
-import contextlib
 import time
 
 import pytest
@@ -59,16 +58,12 @@ def cut_power(lab, stacks, node):
             del stacks.records.running[container]
 
 
-def test_only_the_services_without_a_guard_need_a_pin(c, stacks):
-    with contextlib.suppress(AssertionError):  # The last line shows the difference.
-        c.until(lambda: len(deaths(c)) > len(stacks.replicas()) and at_risk(c) == UNGUARDED, 120)
-    named, last_job = at_risk(c), c.job()
-    print(c.cli("health", code=None).stdout)
-    for name in sorted(named):
-        print(c.cli("workload", "pin", name, "--yes").stdout)
-    c.until(lambda: not at_risk(c), 180, "the pins")
-    stacks.wait_until_whole()
-    assert (named, last_job["kind"]) == (UNGUARDED, "commission")
+def test_the_services_without_a_guard_get_a_pin_without_a_job_or_a_restart(lab, c, stacks):
+    running = dict(stacks.records.running)
+    c.until(lambda: len(deaths(c)) > len(stacks.replicas()) and not at_risk(c), 180, "the pins")
+    pinned = lab.sh("node1", "docker service ls --filter label=clusterctl.pinned --format {{.Name}}").split()
+    assert UNGUARDED <= set(pinned) and c.job()["kind"] == "commission"
+    assert {key: run for key, run in running.items() if run.service in UNGUARDED}.keys() <= stacks.records.running.keys()
 
 
 @pytest.mark.parametrize("node", NODES[::-1])

@@ -3,13 +3,12 @@
 This tree's program then takes over its state.
 """
 
-import json
-
 import pytest
 
 import product
 import released_package
 from moving_rows import NODES, VOLUMES, assert_has_all_rows, create, let_it_stop, move, move_until_it_stops
+from pinned_services import owners_spec
 from real_cluster import give_image, tasks
 
 pytestmark = pytest.mark.full
@@ -58,7 +57,7 @@ def cluster_of_the_release(lab, tmp_path):
 
 
 def specs(lab):
-    return [service["Spec"] for service in json.loads(lab.sh("node1", "docker service inspect " + " ".join(SERVICES)))]
+    return [owners_spec(lab, name) for name in SERVICES]
 
 
 def start_this_release(c):
@@ -83,7 +82,7 @@ def test_a_wait_and_a_move_of_the_last_release_end_with_all_rows_and_leave_no_gu
     """After a plain restart the move goes on. After a power cut it is undone."""
     before = specs(lab)
     c.do("maintenance-enter", ["node3"], accept_downtime=True)
-    assert tasks(lab, "books") == [] and specs(lab) != before
+    assert tasks(lab, "books") == []
     job = move_until_it_stops(lab, c, "node2", "node1")
     getattr(c, how)()
     start_this_release(c)

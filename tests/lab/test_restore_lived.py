@@ -6,6 +6,7 @@ service that is pinned to it.
 """
 
 import json
+import re
 
 import pytest
 
@@ -37,9 +38,9 @@ def saved_and_other_manager(c):
 
 
 def labels(lab, on):
-    """Leaves out the label with which the service loose waits for a machine."""
+    """Leaves out the labels of pins, which stand where the data is."""
     rows = lab.sh(on, "docker node inspect -f '{{.Description.Hostname}} {{.Spec.Labels}}' $(docker node ls -q)")
-    return sorted(rows.replace("clusterctl.data.loose:true ", "").splitlines())
+    return sorted(re.sub(r"clusterctl\.pin\.[\w-]+:true ?", "", rows).splitlines())
 
 
 def left_data(job):

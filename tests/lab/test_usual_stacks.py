@@ -3,7 +3,6 @@
 The last two tests leave the stacks changed.
 """
 
-import contextlib
 
 import pytest
 
@@ -33,15 +32,12 @@ def table_of_reboot(c, status=200):
     return {row["name"]: row["outcome"] for row in plan["services"]}
 
 
-def test_health_names_the_services_that_a_nodes_death_would_start_empty(c, stacks):
-    def named():
-        said = health_says(c, "DataNotPinned")
-        return {name for name in stacks.replicas() if name in said}
-
-    unpinned = {"monitor_alerts", "store_search"}  # No guard can stand for a folder, or for replicas that share a name.
-    with contextlib.suppress(AssertionError):  # The next line shows the difference.
-        c.until(lambda: named() == unpinned, 180)
-    assert named() == unpinned
+def test_the_services_that_no_guard_holds_are_pinned(lab, c, stacks):
+    """No guard can stand for a folder, or for replicas that share a name."""
+    pinned = "docker service ls --filter label=clusterctl.pinned --format {{.Name}}"
+    c.until(lambda: {"monitor_alerts", "store_search"} <= set(lab.sh("node1", pinned).split()), 180, "the pins")
+    stacks.wait_until_whole()
+    c.until(lambda: not health_says(c, "DataNotPinned"), 120, "the end of the warning")
     assert not health_says(c, "DataSplit")
 
 
@@ -100,20 +96,14 @@ def test_a_node_takes_no_tasks_while_a_mount_of_theirs_is_missing(lab, c, stacks
         c.do("maintenance-exit", ["node4"])
 
 
-def test_a_deploy_during_a_wait_without_guards_raises_the_alarm_and_a_pin_returns_the_service(c, stacks):
+def test_a_service_that_a_deploy_starts_empty_is_stopped_and_returns_to_its_data(c, stacks):
     records = stacks.records
     (before,) = (run for run in list(records.running.values()) if run.service == "monitor_alerts")
     c.do("maintenance-enter", [before.node], accept_downtime=True)
     assert records.places("monitor_alerts") == [] and not health_says(c, "DataLeftBehind")
     stacks.deploy("monitor")
-    c.until(
-        lambda: records.places("monitor_alerts") and "monitor_alerts" in health_says(c, "DataLeftBehind"),
-        180,
-        "the alarm",
-    )
-    (alarm,) = health_rows(c, "DataLeftBehind")
-    assert "monitor_alerts started empty" in c.do("maintenance-exit", [before.node], state="failed")["error"]
-    c.cli(*alarm["remedies"][0]["command"].split()[1:], "--yes")
+    c.until(lambda: "monitor_alerts" in health_says(c, "GuardsHit"), 180, "the warning")
+    c.until(lambda: not records.places("monitor_alerts"), 60, "the empty task to end")
+    c.do("maintenance-exit", [before.node])
     stacks.wait_until_whole()
     assert before in list(records.running.values()), "it runs on its data again"
-    c.until(lambda: not health_says(c, "DataLeftBehind"), 300, "the end of the alarm")

@@ -16,6 +16,7 @@ import pytest
 import postgres
 import product
 from page_blocks import blocks_of
+from pinned_services import unpin
 from real_cluster import give_image, tasks
 from site_server import Site, needs_s3
 
@@ -224,7 +225,7 @@ def test_the_database_comes_back_on_the_replacement_of_its_destroyed_machine(lab
 
 def test_the_application_comes_back_after_the_controller_and_all_nodes_are_lost(lab, c, shop):
     shop.query("node3", "insert into orders values (-1)")
-    lab.sh("node1", "docker service update -d --constraint-rm 'node.hostname == node3' shop_notes")
+    unpin(lab, "shop_notes")
     rows = shop.query("node3")
     c.cli("cluster", "backup")
     c.until(
