@@ -47,9 +47,8 @@ class Importer:
         name = module.__name__
         if name in self.files:
             data = zlib.decompress(binascii.a2b_base64(self.files[name]["bytecode" if self.same_python else "source"]))
-            exec(
-                marshal.loads(data) if self.same_python else compile(data, name, "exec"), module.__dict__
-            )  # pylint: disable=exec-used
+            code = marshal.loads(data) if self.same_python else compile(data, name, "exec")
+            exec(code, module.__dict__)  # pylint: disable=exec-used
 
 
 def main(text: str, running: Optional[Dict[str, Any]] = None) -> None:

@@ -54,9 +54,8 @@ def remembering(plugin_loader: Any, search: Callable[..., Any]) -> Callable[...,
         return search(*names)
 
     def find(*names: str, **options: Any) -> Any:
-        return (
-            search(*names, **options) if options else remembered(len(plugin_loader._extra_dirs), *names)
-        )  # pylint: disable=protected-access
+        folders = len(plugin_loader._extra_dirs)  # pylint: disable=protected-access
+        return search(*names, **options) if options else remembered(folders, *names)
 
     return find
 
