@@ -49,3 +49,26 @@ def test_health_offers_to_name_an_anonymous_volume_and_a_window_leaves_out_only_
     cluster.wait(cluster.send("POST", "/v1/jobs", remedy["request"]).ok(202)["id"], "succeeded")
     assert cluster.double.run_variables("pin")["clusterctl_name_volumes"]
     assert "gets a name first" in said(cluster.cli(*NAMING.split()[1:], "--plan"))
+
+
+def test_a_window_goes_on_after_a_drain_has_found_data_that_no_look_had_seen(cluster):
+    updates = [f"updates:{name}:linux-image" for name in ("m1", "m2", "m3", "w1")]
+    cluster.double.orders(fetch=updates, patch=updates, availability="data:m2:db")
+    last = report_of(cluster, open_window(cluster))
+    assert (last["result"], last["code"], sorted(rebooted(cluster))) == (
+        "partly_done",
+        "leaves_data",
+        ["m1", "m3", "w1"],
+    )
+    assert "m2 was not rebooted" in last["message"] and not cluster.get(PATH).ok()["hold"]
+    assert (cluster.lifecycle("m2"), cluster.node("m2")["status"]["conditions"]) == ("Allocated", [])
+
+
+def test_a_shutdown_and_its_plan_can_ask_the_workers_for_anonymous_volumes(cluster):
+    cluster.double.orders(before_shutdown="data:m1:db")
+    cluster.cli("cluster", "shutdown", "--plan")
+    assert cluster.cli("cluster", "shutdown", "--yes", "--force").returncode != 0
+    for playbook in ("survey", "before_shutdown"):
+        assert '"w1": {' in (cluster.double.calls(playbook)[-1]["dir"] / "inventory.json").read_text().replace(
+            ":{", ": {"
+        )

@@ -129,7 +129,7 @@ def tour_of_jobs(daemon):
     daemon.double.orders(survey=["volume:m3:pgdata", "container:m3:db"])
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "dry_run": True, "look": True}).ok()
     daemon.double.orders(survey="volume:m3:pgdata", down=["m1", "m2"])
-    daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "dry_run": True, "look": True}).ok()
+    daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "wipe": True, "dry_run": True, "look": True}).ok()
     daemon.double.orders(survey=["data:m3:db", "volume:m3:db_data", "single:m3:web", "row:m3:db:loses_data:refused"])
     daemon.send("POST", "/v1/jobs", {"kind": "decommission", "nodes": ["m3"], "look": True}).problem(409, "leaves_data")
     moving = {"kind": "decommission", "nodes": ["m3"], "move_data": True, "copy_binds": True, "leave_data": ["cache"]}

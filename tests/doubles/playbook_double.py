@@ -11,7 +11,7 @@ from ansible_double import QUORUM_SERVICES, Cancelled, Cluster, Events, Given, O
 from backup_double import backup
 from authority_double import authority
 from compare_double import differences, note_variables
-from data_double import drain_findings, keep_data, move_data, pin, preview_moves
+from data_double import drain_findings, keep_data, move_data, pin, preview_moves, refuse_left_data
 from gate_double import Gates
 from guards_double import guards
 from offers_double import survey_offers
@@ -423,6 +423,8 @@ class Playbook(AdoptionMixin):
         report_working(self, leaves, not leaves)
         if self.orders.has("pinned"):
             self.refuse_drains([host for host in self.alive(self.targets) if wanted[host] == "drain"], peer)
+        if self.orders.has("data"):
+            refuse_left_data(self, [host for host in self.alive(self.targets) if wanted[host] == "drain"])
         self.events.task("Set the availability", service="swarm", door="availability", action="clusterctl_swarm")
         for host in [host for host in self.alive(self.targets) if self.admitted(host, peer)]:
             if wanted[host] == "active" and [host] in self.orders.all("unmounted"):

@@ -57,7 +57,8 @@ class WindowRun {
     looked_ = health ? health->looked : nullptr;
     // A volume that always fails must not keep the nodes from their updates.
     if (latest_ && latest_->state != job::State::kSucceeded &&
-        !job::has_failed_only_in_volumes(*latest_) && !job::has_failed_only_in_fetch(*latest_))
+        !job::has_failed_only_in_volumes(*latest_) && !job::has_failed_only_in_fetch(*latest_) &&
+        !job::has_stopped_for_data(*latest_))
       return end_after_bad_job();
     if (run_.stopped) return end({"policy_changed", "the policy was changed meanwhile", ""});
     if (latest_ && job::ran_out_of_time(*latest_)) return end(lack_of_time());
@@ -84,7 +85,10 @@ class WindowRun {
     for (const std::string& id : run_.jobs) {
       const auto job = edit_.core().job(id);
       if (!job) continue;
+      const bool leaves_rest_to_next_job = job::has_stopped_for_data(*job);
       for (const job::NodeOutcome& n : job->nodes) {
+        if (leaves_rest_to_next_job && n.state == job::OutcomeState::kUntouched && !is_left_out(n))
+          continue;
         outcomes_[n.node] = &n;
         has_begun_ = has_begun_ || n.begun;
       }
@@ -177,11 +181,17 @@ class WindowRun {
     std::vector<std::string> absent = work.absent;
     std::erase_if(absent, [&](const std::string& name) { return outcomes_.contains(id_of(name)); });
     std::vector<std::string> unfetched;
+    auto spared = work.spared.empty() ? fleet::PatchObstacle() : sparing_of_nodes(work);
     bool has_succeeded = false;
     for (const auto& [id, outcome] : outcomes_) {
       const auto node = state_->fleet->nodes.find(id);
       if (outcome->state == job::OutcomeState::kSucceeded) {
         has_succeeded = true;
+      } else if (job::was_spared_for_data(*outcome)) {
+        const std::string others = spared.code.empty() ? "" : ", and " + spared.message;
+        spared = {outcome->code,
+                  fmt::format("{} was not rebooted: {}{}", outcome->name, outcome->message, others),
+                  outcome->hint};
       } else if (node != state_->fleet->nodes.end() && fleet::is_commissioned(node->second)) {
         (job::has_failed_in_fetch(*outcome) ? unfetched : absent).push_back(node->second.name);
       }
@@ -189,15 +199,14 @@ class WindowRun {
     if (!unfetched.empty()) {
       fleet::PatchObstacle why = failed_fetch_obstacle(unfetched);
       if (!absent.empty()) why.message += ", and " + absence_of_nodes(absent).message;
-      if (!work.spared.empty()) why.message += ", and " + sparing_of_nodes(work).message;
+      if (!spared.code.empty()) why.message += ", and " + spared.message;
       return close(has_succeeded ? fleet::PatchResult::kPartlyDone : fleet::PatchResult::kFailed,
                    std::move(why));
     }
     auto why = absent.empty() ? lack_of_updates() : absence_of_nodes(absent);
-    if (!work.spared.empty()) {
-      const std::string other = why.code.empty() ? "" : ", and " + why.message;
-      why = sparing_of_nodes(work);
-      why.message += other;
+    if (!spared.code.empty()) {
+      if (!why.code.empty()) spared.message += ", and " + why.message;
+      why = std::move(spared);
     }
     close(why.code.empty() ? fleet::PatchResult::kDone : fleet::PatchResult::kPartlyDone, why);
   }

@@ -8,6 +8,7 @@
 #include "fleet/conditions.h"
 #include "job/causes.h"
 #include "job/hooks/early_activation.h"
+#include "job/hooks/patch.h"
 #include "job/hooks/service_data.h"
 #include "job/hooks/survey.h"
 #include "plan/kinds.h"
@@ -49,7 +50,7 @@ void over(NodeChange& change) {
 
 void add_marks(const Job& job, const NodeOutcome& n, NodeChange& change, Time now) {
   // A node has not failed if the job never got to it, or restored it after a cancel.
-  if (n.state != OutcomeState::kFailed && !n.touched) return;
+  if ((n.state != OutcomeState::kFailed && !n.touched) || was_spared_for_data(n)) return;
   change.set_condition(fleet::condition::kFailed, n.message, job.id, now);
   if (job.reason == "interrupted")
     change.set_condition(fleet::condition::kInterrupted, job.error, job.id, now);

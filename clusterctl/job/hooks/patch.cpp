@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "fleet/warnings.h"
+#include "plan/rules/data_stages.h"
 
 namespace clusterctl::job {
 namespace {
@@ -221,6 +222,21 @@ bool has_failed_only_in_fetch(const Job& job) {
   return job.state == State::kFailed && job.reason == "node_failed" &&
          std::ranges::any_of(job.nodes, has_failed_in_fetch) &&
          std::ranges::all_of(job.nodes, is_explained);
+}
+
+bool was_spared_for_data(const NodeOutcome& node) {
+  return node.state == OutcomeState::kFailed && node.patch && node.code == plan::kLeavesData;
+}
+
+bool has_stopped_for_data(const Job& job) {
+  const auto is_explained = [](const NodeOutcome& n) {
+    return n.state == OutcomeState::kSucceeded || n.state == OutcomeState::kUntouched ||
+           has_failed_in_fetch(n) || was_spared_for_data(n);
+  };
+  return job.state == State::kFailed && job.reason == "node_failed" &&
+         std::ranges::any_of(job.nodes, was_spared_for_data) &&
+         std::ranges::all_of(job.nodes, is_explained) &&
+         std::ranges::none_of(job.undo_steps, [](const UndoEntry& e) { return is_open(e.state); });
 }
 
 size_t count_changed_packages(const NodeOutcome& node) {

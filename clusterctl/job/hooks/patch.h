@@ -35,6 +35,11 @@ bool has_failed_in_fetch(const NodeOutcome& node);
 // Returns true if the job has failed for no other reason than such nodes.
 bool has_failed_only_in_fetch(const Job& job);
 
+// Returns true if the node has its updates, and a service's data has kept it from its reboot.
+bool was_spared_for_data(const NodeOutcome& node);
+// Returns true if such nodes have stopped the job, and nothing is left to undo.
+bool has_stopped_for_data(const Job& job);
+
 size_t count_changed_packages(const NodeOutcome& node);
 
 }  // namespace clusterctl::job

@@ -119,7 +119,7 @@ void add_stop_of_tasks(const Context& context, const WholeCluster& cluster, cons
     if (request.change_services) stage.vars.own["clusterctl_change_services"] = true;
     stage.vars.drain_deadline = request.deadline;
     stage.optional = request.force;
-    if (type_of(stage).begins_shutdown) add_workers_as_peers(context, targets, stage);
+    if (is_read_only(stage)) add_workers_as_peers(context, targets, stage);
     plan.stages.push_back(std::move(stage));
   }
   plan.notes.emplace_back(

@@ -385,8 +385,7 @@ Stage survey_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& cata
     }
   }
   if (questions.moved) add_destinations_as_peers(*questions.moved, out);
-  if (questions.previewed && type_of(*questions.previewed).begins_shutdown)
-    add_destinations_as_peers(*questions.previewed, out);
+  if (questions.previewed) add_destinations_as_peers(*questions.previewed, out);
   return out;
 }
 

@@ -143,6 +143,7 @@ TEST_F(OneScreen, LossesSurviveAFloodOfWarnings) {
   Json plan{{"title", "decommission 500 nodes"}, {"kind", "decommission"}};
   plan["stages"] = {stage_on("drain", scattered), stage_on("cleanup", scattered)};
   plan["cleanup"]["level"] = "state";
+  plan["cleanup"]["wipe"] = true;
   for (const std::string& node : scattered) {
     plan["cleanup"]["nodes"].push_back({{"name", node}, {"known", node != "worker7"}});
     if (node == "worker7") continue;
