@@ -220,7 +220,7 @@ class Service:
         if (self.operators_text() or self.before.last.get("adopted")) and os.path.exists(self.path):
             had = attributes_of(self.path)
             item.update(mode="%04o" % had["mode"], owner=str(had["uid"]), group=str(had["gid"]))
-        return [dict(item, private=bool(secret_keys(self.params["options"])))]
+        return [dict(item, private=bool(secret_keys(self.params.get("options", {}))))]
 
     def kept_files(self, absent: List[str]) -> List[Dict[str, Any]]:
         """Returns the drop-in that an adoption has found and that no variable describes."""
