@@ -190,7 +190,7 @@ class ClusterBackupPolicy final : public Command {
     const Json& deletes = field(policy, "deletes");
     show_deleted(session, "The next backup deletes these backups:", field(deletes, "backups"));
     show_deleted(session,
-                 "The next copy deletes these sets at the destination:", field(deletes, "sets"));
+                 "The next copy deletes these backups at the destination:", field(deletes, "sets"));
     if (!field(deletes, "volumes").empty())
       session.line("The next backup deletes these backups of volumes:");
     for (const Json& one : field(deletes, "volumes")) {

@@ -67,11 +67,10 @@ TEST_F(ProgressLines, WhatADrainWaitsForIsPrintedOnce) {
   waiting("a", {kPending, "db.2"}, 200);
   on_a("result", "", {{"status", "ok"}});
   on_a("result", "", {{"status", "ok"}});
-  EXPECT_THAT(lines_,
-              testing::ElementsAre(
-                  "a: service web: task web.2 is pending: no suitable node (insufficient",
-                  "  resources on 2 nodes)", "a: db.1 [2J", "a: still waiting for 1 task",
-                  "a: db.2", "a: still waiting for 202 tasks", "a: nothing is left to wait for"));
+  EXPECT_THAT(lines_, testing::ElementsAre(
+                          "a: service web: task web.2 is pending: no suitable node (insufficient",
+                          "  resources on 2 nodes)", "a: db.1 [2J", "a: still waiting for 1 task",
+                          "a: db.2", "a: still waiting for 202 tasks", "a: the wait is over"));
 }
 
 TEST_F(ProgressLines, TheBlockShowsWhatADrainWaitsForUntilItsResult) {
