@@ -54,6 +54,17 @@ WEB = {
         }
     ],
 }
+SHOP = (
+    "mount -t tmpfs tmpfs /mnt; mkdir /mnt/backups; add_cluster\n"
+    + orders(
+        backup_volumes="data:node4:shop_db",
+        workloads={
+            "services": [dict(WEB["services"][0], name="shop_db", mode="replicated")],
+            "to_back_up": ["shop_db"],
+        },
+    )
+    + "until_true clusterctl workload ps shop_db\n"
+)
 JOB_AT_GATE = (
     "add_cluster\n"
     + orders(site="gate:go")
@@ -297,6 +308,14 @@ SCENES = {
     ),
     ("docs/load-balancer.md", "On machines of their own"): Scene(
         after="""nodes_are Allocated node7 '.status.applied.services[-1] == "haproxy"'"""
+    ),
+    ("docs/first-restore.md", "Back it up"): Scene(
+        SHOP, after="answers backups/volumes '.backups[0].services == [\"shop_db\"]'", shows=r"shop_db +good"
+    ),
+    ("docs/first-restore.md", "Restore it"): Scene(
+        SHOP + 'age-keygen -o key.txt; clusterctl cluster backup-policy --recipient "$(age-keygen -y key.txt)"'
+        " --to /mnt/backups --volumes; clusterctl cluster backup --volumes-of shop_db",
+        after='answers jobs/last \'[.kind, .state] == ["workload-restore", "succeeded"]\'',
     ),
     ("docs/first-patch.md", "See what survives a reboot"): Scene(),
     ("docs/first-patch.md", "Set the schedule"): Scene(after="answers backups/policy '.every == 86400'", shows="Next:"),
