@@ -150,6 +150,11 @@ std::string other_choices(const std::vector<DownService>& down) {
       parts.push_back(one.restore);
   }
   if (names.empty()) return "";
+  const auto elsewhere = [&](const DownService& one) { return one.node != down.front().node; };
+  if (parts.size() > 1 && std::ranges::none_of(down, elsewhere)) {
+    parts = {"to restore them from their backups, run " +
+             fleet::node_restore_command(down.front().node->name, "NODE")};
+  }
   const bool is_one = names.size() == 1;
   parts.push_back(
       fmt::format("to start {} empty on purpose, run clusterctl workload start-empty {}",

@@ -271,8 +271,13 @@ class InputBuilder {
   // The run reads them from a file, and they must not reach its log either.
   void mask_repository_secrets(ansible::RunInput& in) const {
     for (const char* name : {fleet::kVolumeSecret, fleet::kDestinationSecret}) {
-      if (const auto secret = context_.environment.resolve({{"secret", name}}))
-        keep_secrets(in, secret->secret_values);
+      const auto secret = context_.environment.resolve({{"secret", name}});
+      if (!secret) continue;
+      for (const std::string& text : secret->secret_values) {
+        keep_secrets(in, {text});
+        for (const std::string& line : split(text, '\n', true))
+          keep_secrets(in, {line.substr(0, line.find(' '))});
+      }
     }
   }
 

@@ -95,6 +95,8 @@ struct Request {
   std::string to;                     // workload-move: the destination
   std::string volume_backup;          // workload-restore: the id of the backup
   bool drill = false;                 // workload-restore: no service gets the data
+  std::string restore_path;           // workload-restore: only this file or folder comes back
+  std::string restore_as;             // workload-restore: this other service gets the data
   // These services of the swarm may start without their data.
   std::vector<std::string> leave_data;
   bool move_data = false;     // decommission: the services take their volumes along

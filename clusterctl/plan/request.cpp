@@ -170,7 +170,7 @@ Request pinned(const Request& request, const Plan& plan, const fleet::Snapshot& 
     const auto backup = fleet::find_backup(fleet::backups_of(snapshot), out.from_backup);
     if (backup) out.from_backup = (*backup)->id;
   }
-  if (kind.takes.has(&Request::drill)) {
+  if (kind.takes.has(&Request::drill) && !out.workloads.empty()) {
     if (const auto backup =
             fleet::find_volume_backup(snapshot, out.workloads.at(0), out.volume_backup, out.from)) {
       out.volume_backup = (*backup)->id;

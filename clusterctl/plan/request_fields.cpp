@@ -353,6 +353,8 @@ constexpr RequestField kRequestFields[] = {
     {.name = "drill", .member = &Request::drill},
     {.name = "remove_old_kernels", .member = &Request::remove_old_kernels},
     {.name = "name_volumes", .member = &Request::name_volumes},
+    {.name = "path", .member = &Request::restore_path, .read = read_line<4096>},
+    {.name = "as", .member = &Request::restore_as},
 };
 // clang-format on
 

@@ -58,6 +58,7 @@ constexpr RequestRule kRules[] = {
     check_data_of_leaving,
     check_move_form,
     check_pin_form,
+    check_restore_form,
     check_volumes_alone,
     check_upgrade_form,
     check_all_or_choice,

@@ -30,7 +30,8 @@ Status check_end_of_maintenance(const Request& request);    // maintenance/enter
 Status check_patch_of_services(const Request& request);     // maintenance/patch.cpp
 Status check_move_form(const Request& request);             // maintenance/workload_move.cpp
 Status check_pin_form(const Request& request);              // maintenance/workload_pin.cpp
-Status check_volumes_alone(const Request& request);         // backup/volumes.cpp
-Status check_upgrade_form(const Request& request);          // update/service_upgrade.cpp
+Status check_restore_form(const Request& request);
+Status check_volumes_alone(const Request& request);  // backup/volumes.cpp
+Status check_upgrade_form(const Request& request);   // update/service_upgrade.cpp
 
 }  // namespace clusterctl::plan

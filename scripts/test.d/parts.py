@@ -50,8 +50,7 @@ ENGINES = (
 VOLUMES = "*backup *restore *instant_copy playbooks/plugins/lib/clusterctl_volumes/"
 VOLUME_TESTS = (
     "engines/test_volume_backups.py engines/test_backup_changes.py engines/test_backup_pause.py"
-    " engines/test_volume_tidying.py"
-    " engines/test_sound_copies.py"
+    " engines/test_volume_tidying.py engines/test_restores.py engines/test_sound_copies.py"
 )
 TOUR = "clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py"
 
@@ -438,9 +437,9 @@ PARTS = [
         "lab-restic",
         "lab",
         "lab",
-        16,
+        19,
         "volumes come back after a machine, then all, are lost",
-        "lab/test_volume_backup.py lab/test_backup_tidying.py",
+        "lab/test_volume_backup.py lab/test_backup_tidying.py lab/test_volume_restores.py",
         covers=VOLUMES,
         needs="weed",
     ),

@@ -42,14 +42,15 @@ def events(daemon: Any, kind: str) -> list[str]:
     return [one["message"] for one in daemon.get("/v1/events?limit=1000").ok()["events"] if one["type"] == kind]
 
 
-def password_in(folder: pathlib.Path, key: pathlib.Path) -> str:
-    (file,) = folder.glob("volumes-*.key.age")
-    return subprocess.check_output(["age", "-d", "-i", key, file], text=True).strip()
+def passwords_in(folder: pathlib.Path, key: pathlib.Path) -> set[str]:
+    files = folder.glob("volumes-*.key.age")
+    return {subprocess.check_output(["age", "-d", "-i", key, file], text=True).strip() for file in files}
 
 
 def restored(daemon: Any, **request: Any) -> tuple[str, str]:
     do(daemon, "workload-restore", to="m1", drill=True, **DB, **request)
-    return stores(daemon)[-1]["restore"]["id"], stores(daemon)[-1]["restore"]["node"]
+    (backup,) = stores(daemon)[-1]["restore"]["backups"]
+    return backup["id"], backup["node"]
 
 
 def test_the_policy_needs_a_destination_restic_and_the_owner(
@@ -115,7 +116,7 @@ def test_a_run_gets_the_secrets_and_leaves_them_nowhere(cluster: Any, key: pathl
 
 def test_the_key_and_the_catalog_outlive_the_controller(cluster: Any, key: pathlib.Path, place: pathlib.Path) -> None:
     there = place / copy_to(cluster, key, place, "--allow-same-disk", "--volumes")
-    password = password_in(there, key)
+    (password,) = passwords_in(there, key)
     run(cluster, 0, *POLICY, "--no-volumes")
     run(cluster, 0, *POLICY, "--volumes")
     made = save(cluster, "w1:db")
@@ -133,10 +134,12 @@ def test_the_key_and_the_catalog_outlive_the_controller(cluster: Any, key: pathl
     other = key.with_name("other.txt")
     run(cluster, 0, *POLICY, "--recipient", make_key(other))
     run(cluster, 0, *COPY)
-    assert password_in(there, other) == password
-    next(there.glob("*.key.age")).write_text("damaged")
+    passwords = passwords_in(there, other)
+    assert password in passwords and len(passwords) == 2
+    for file in there.glob("*.key.age"):
+        file.write_text("damaged")
     run(cluster, 0, *COPY)
-    assert password_in(there, other) == password
+    assert passwords_in(there, other) == passwords
     run(cluster, 0, *POLICY, "--to", "off", "--no-volumes")
     assert not listed(cluster)
 
@@ -347,4 +350,4 @@ def test_the_loss_of_a_node_offers_the_backups_of_its_data(workers: Any) -> None
         "`clusterctl workload restore shop_db --to n1`" in shown
         and "`clusterctl workload restore db --to n1 --from w1`" in shown
     )
-    assert len(warnings_of(workers.job("last"), "can_restore")) == 2
+    assert warnings_of(workers.job("last"), "can_restore")[2:] == ["one command restores all services of w1"]

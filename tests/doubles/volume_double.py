@@ -47,15 +47,15 @@ def work_on_first(playbook: Any, door: str) -> Optional[str]:
     return next(iter(playbook.alive(first)), None)
 
 
-def config_of(store: Dict[str, Any]) -> Optional[pathlib.Path]:
+def config_of(store: Dict[str, Any], repository: str) -> Optional[pathlib.Path]:
     is_folder = store["url"].startswith("/")
-    return pathlib.Path(store["url"], store["folder"], store["repositories"][-1], "config") if is_folder else None
+    return pathlib.Path(store["url"], store["folder"], repository, "config") if is_folder else None
 
 
 def held(playbook: Any, store: Dict[str, Any]) -> List[Dict[str, Any]]:
-    file, config = pathlib.Path(playbook.orders.folder, "repository.json"), config_of(store)
-    is_there = file.exists() and (not config or config.exists())
-    return json.loads(file.read_text(encoding="utf-8")) if is_there else []
+    file = pathlib.Path(playbook.orders.folder, "repository.json")
+    backups = json.loads(file.read_text(encoding="utf-8")) if file.exists() else []
+    return [one for one in backups for config in [config_of(store, one["repository"])] if not config or config.exists()]
 
 
 def hold(playbook: Any, backups: List[Dict[str, Any]]) -> None:
@@ -96,7 +96,7 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
     """Returns the catalog. The order unsaved:SERVICE lets that service fail, and lacks:SERVICE:WHAT be partial."""
     from clusterctl_volumes.expiry import expired  # pylint: disable=import-outside-toplevel
 
-    backups, config = held(playbook, store), config_of(store)
+    backups, config = held(playbook, store), config_of(store, store["repositories"][-1])
     if config:
         config.parent.mkdir(exist_ok=True)
         config.touch()
@@ -120,7 +120,7 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
                 "time": int(time.time()),
                 "node": one["node"],
                 "services": [name],
-                "repository": store["repositories"][0],
+                "repository": store["repositories"][-1],
                 "read_back": True,
                 "cause": store["cause"],
                 "bytes": one["bytes"],
@@ -168,11 +168,11 @@ def backup_volumes(playbook: Any) -> None:
 
 def restore_volumes(playbook: Any) -> None:
     """The order damaged lets the backup prove damaged."""
-    wanted = open_store(playbook)["restore"]
+    wanted = open_store(playbook)["restore"]["backups"][0]
     host = work_on_first(playbook, "restore_volumes")
     if host and playbook.orders.has("damaged"):
         playbook.events.result(host, "failed", msg=f"a bit of {wanted['id']} has changed", code="backup_damaged")
     elif host:
         switches = playbook.given.vars["clusterctl_restore_step"] == "switch"
-        notice = {"code": "restored", "message": f"{playbook.given.vars['clusterctl_workloads'][0]} is restored"}
+        notice = {"code": "restored", "message": f"{wanted['service']} is restored"}
         playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [notice] if switches else []})

@@ -94,11 +94,10 @@ class Backups:
         )
 
     def choose(self, *services: str) -> Item:
-        return self.ask(
-            "choose",
-            services=services,
-            hosts={node.id: node.name for node in self.swarm.nodes.values() if node.answers},
-        )
+        return self.ask("choose", services=services, hosts=self.hosts())
+
+    def hosts(self) -> dict[str, str]:
+        return {node.id: node.name for node in self.swarm.nodes.values() if node.answers}
 
     def back_up(self, *services: str) -> Item:
         """tasks/backup_volumes.yml. Returns the outcome of each service."""
@@ -122,22 +121,37 @@ class Backups:
         """Returns the good ones, the newest first."""
         return [one for one in self.catalog["backups"] if service in one["services"] and one["read_back"]]
 
-    def find(self, service: str, entry: Item | None, drill: bool) -> tuple[Fetching, Item]:
-        fetching = Fetching(self.store(restore=dict(entry or self.of(service)[0], drill=drill)))
-        return fetching, fetching.find(service)["backup"]
+    def find(self, service: str, to: str, entry: Item | None = None, **more: Any) -> tuple[Fetching, Item]:
+        """Without a service, it finds the newest backups of all services on the node of `entry`."""
+        names = [service] if service else sorted({name for one in self.catalog["backups"] for name in one["services"]})
+        backups = [dict(service and entry or self.of(name)[0], service=name) for name in names]
+        backups = [one for one in backups if service or one["node"] == entry["node"]]
+        wanted = {"backups": backups, "whole_node": not service, "drill": False, "path": "", "as": "", **more}
+        fetching = Fetching(self.store(restore=wanted))
+        selected = self.ask("select", backup=fetching.find()["backup"], host=to, hosts=self.hosts())
+        self.notices = selected["notices"]
+        return fetching, selected["backup"]
 
-    def drill(self, service: str, to: str, entry: Item | None = None) -> list[pathlib.Path]:
+    def drill(self, service: str, to: str, entry: Item | None = None, **more: Any) -> list[pathlib.Path]:
         """Returns the folders of the new volumes."""
-        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, entry, True)
+        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, to, entry, drill=True, **more)
         return [
             pathlib.Path(node.volumes()[name]["Mountpoint"])
             for name in fetching.fetch(as_seen_by_the_controller(node), backup)["names"]
         ]
 
-    def restore(self, service: str, to: str, entry: Item | None = None, leave_data: tuple[str, ...] = ()) -> list[Item]:
+    def restore_path(self, service: str, to: str, path: str) -> list[Item]:
+        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, to, path=path)
+        run(MODULE, node, "examine", backup=backup, host=to)
+        fetching.fetch(as_seen_by_the_controller(node), backup)
+        return run(MODULE, node, "install_path", backup=backup, host=to)["notices"]
+
+    def restore(
+        self, service: str, to: str, entry: Item | None = None, leave_data: tuple[str, ...] = (), **more: Any
+    ) -> list[Item]:
         """tasks/restore_volumes.yml. Returns the notices."""
-        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, entry, False)
-        own = {"backup": backup, "service": service, "to": members(node)}
+        node, (fetching, backup) = self.swarm.nodes[to], self.find(service, to, entry, **more)
+        own = {"backup": backup, "service": backup["service"], "to": members(node)}
         run(
             MODULE,
             node,
@@ -151,6 +165,8 @@ class Backups:
         plan = self.ask("close_node", **own, leave_data=leave_data)
         installed = run(MODULE, node, "install", backup=backup, host=to, services=plan["services"], wait=WAIT)
         self.ask("note_home", **own, orders=plan["orders"])
+        for former in (one for one in self.swarm.nodes.values() if one.answers and one.id in backup["cut_off"]):
+            run(MODULE, former, "stop_former", backup=backup, services=plan["services"], wait=WAIT)
         notices += self.guard() + installed["notices"]
         return (
             notices

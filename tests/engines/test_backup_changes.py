@@ -1,6 +1,7 @@
 """A backup sends and keeps only what has changed, and each one is whole all the same."""
 
 import contextlib
+import mmap
 import os
 import pathlib
 import re
@@ -10,7 +11,7 @@ import sys
 import time
 
 import pytest
-from ansible.module_utils.swarm.copying.tree import TICK, checksum, entries
+from ansible.module_utils.swarm.copying.tree import TICK, checksum, entries, mapped_inodes
 from clusterctl_volumes import draft, parts, receiving
 
 from backups import change_the_nodes_program
@@ -102,6 +103,14 @@ def test_only_changes_are_sent_and_plain_restic_restores_the_whole(alone, sent, 
     script = ["bash", "-eo", "pipefail", "-c", recipe.replace("shop_data", "rows")]
     subprocess.run(script, cwd=tmp_path, env={**os.environ, **settings, "XDG_CACHE_HOME": str(tmp_path)}, check=True)
     assert content_of(tmp_path / "rows") == content_of(top)
+
+
+def test_a_file_that_is_mapped_only_for_reading_rests(tmp_path):
+    """An index of many gigabytes would be read in each pause."""
+    (tmp_path / "file").write_bytes(bytes(4096))
+    for mode, may_change in (("rb", False), ("r+b", True)):
+        with open(tmp_path / "file", mode) as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ):
+            assert ((tmp_path / "file").stat().st_ino in mapped_inodes()) == may_change
 
 
 CHANGES_AROUND_THE_PAUSE = """

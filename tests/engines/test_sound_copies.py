@@ -212,7 +212,7 @@ class Load:
         (self.sockets / "restored").mkdir(parents=True)
         for path in (swarm.memory, swarm.memory / "node1/docker", self.sockets, self.sockets / "restored"):
             path.chmod(0o777)
-        spec = definition("db", "rows")
+        spec = definition("db", "rows", labels={"clusterctl.backup-skip": "/sockets"})
         container = spec["TaskTemplate"]["ContainerSpec"]
         container.update(Command=program.command("/data", "/sockets"), Env=["PATH=/usr/bin"])
         container["Mounts"] += [

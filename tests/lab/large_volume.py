@@ -2,6 +2,8 @@
 
 import shlex
 
+import yaml
+
 import product
 from real_cluster import tasks
 
@@ -42,11 +44,15 @@ def seconds_down(lab, c):
     )
 
 
-def run_in_lab(name, directory, work):
+def run_in_lab(name, directory, work, environment=None):
+    """The runs of Ansible get `environment`."""
     lab = product.Lab(name, directory + "/lab")
     try:
         lab.up(len(NODES))
         c = product.Product(lab, directory)
+        settings = yaml.safe_load(c.config.read_text())
+        settings["ansible"].setdefault("env", {}).update(environment or {})
+        c.config.write_text(yaml.safe_dump(settings))
         c.start()
         try:
             work(lab, c)

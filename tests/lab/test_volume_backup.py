@@ -213,13 +213,12 @@ def test_the_database_comes_back_on_the_replacement_of_its_destroyed_machine(lab
     )
     shop.give_images("node3")
     replaced = time.monotonic()
-    shown(c, "workload", "restore", "shop_db", "--to", "node3", "--yes")
+    shown(c, "workload", "restore", "--from", "node2", "--to", "node3", "--yes")
     assert shop.query("node3") == rows
     print(
         f"the database answers {time.monotonic() - began:.0f} s after the loss, and {time.monotonic() - replaced:.0f} s"
         " after the replacement"
     )
-    shown(c, "workload", "restore", "shop_notes", "--to", "node3", "--yes")
     c.until(lambda: lab.sh("node3", f"cat {NOTES}/starts").split() == starts + ["start"], 60, "shop_notes goes on")
 
 

@@ -1,5 +1,6 @@
 """The real restic opens a repository in a folder or a bucket, and never makes a new one over it."""
 
+import os
 import pathlib
 import subprocess
 import sys
@@ -9,7 +10,10 @@ import pytest
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(TOP / "playbooks/plugins/lib"), str(TOP / "tests/api")]
 import s3_double
+from clusterctl_volumes.draft import Draft
+from clusterctl_volumes.parts import Index
 from clusterctl_volumes.processes import Failure
+from clusterctl_volumes.reading import Reading, index_of
 from clusterctl_volumes.repository import Repository
 
 
@@ -58,3 +62,24 @@ def test_a_restic_that_reads_is_named_before_anything_is_paused(tmp_path, monkey
         other.kill()
         other.wait()
     assert not repository.open()
+
+
+def test_a_restic_without_the_rights_of_root_takes_resting_parts_from_the_parent(tmp_path):
+    """The daemon is not root, and so cannot even open their stand-ins."""
+    (tmp_path / "cluster").mkdir()
+    repository = repository_at(str(tmp_path), tmp_path)
+    if os.geteuid() == 0:
+        repository.words[:0] = ["setpriv", "--bounding-set=-dac_override,-dac_read_search,-fowner", "--"]
+    repository.open()
+    key, snapshot, index = "0" * 34, "", Index({}, {}, {}, False)
+    for number, data in enumerate((b"resting", b" and new")):
+        draft = Draft(repository, tmp_path / str(number), snapshot, index)
+        draft.add((key, number), data)
+        summary = {"units": {key: ["", range(number + 1)]}, "folders": {}, "has_links": False}
+        snapshot = draft.finish("", summary, [])
+        index = index_of(repository, snapshot)
+    pieces = []
+    Reading(repository, {"snapshot": snapshot, "in_parts": True}, pieces.append, str).run()
+    assert b"".join(pieces) == b"resting and new" + bytes(1024)
+    with pytest.raises(ValueError, match="the key of a part"):
+        draft.add(("../" + key, 0), b"")

@@ -355,7 +355,7 @@ def test_the_page_turns_backups_of_volumes_on_and_restores_one(page, cluster):
     page.shows("Nothing is overwritten", "dialog")
     page.start()
     page.job_is("succeeded")
-    assert (cluster.job("last")["request"]["to"], stores(cluster)[-1]["restore"]["node"]) == ("m2", "w1")
+    assert (cluster.job("last")["request"]["to"], stores(cluster)[-1]["restore"]["backups"][0]["node"]) == ("m2", "w1")
 
 
 def test_the_page_shows_all_data_and_names_what_a_policy_deletes(page, cluster):

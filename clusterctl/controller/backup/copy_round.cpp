@@ -18,6 +18,7 @@
 #include "controller/backup/opening.h"
 #include "controller/backup/upkeep.h"
 #include "controller/backup/volume_hooks.h"
+#include "controller/backup/volume_passwords.h"
 #include "controller/backup/volume_watch.h"
 #include "fleet/backup/keys.h"
 #include "fleet/backup/sets.h"
@@ -196,30 +197,40 @@ class CopyRound {
     return put_missing_indexes();
   }
 
-  // With this file and the operator's key, plain restic opens the volumes' backups.
-  Status deliver_volume_key() const {
-    const auto state = core_.state();
-    const fleet::BackupPolicy& policy = fleet::backups_of(*state->fleet).policy;
-    if (!policy.volumes && fleet::volumes_of(*state->fleet).backups.empty()) return {};
-    const std::string password = volume_password(*state),
-                      key = fleet::present_backup_key(*state->fleet);
-    SetFile file{"",
-                 fleet::volume_repository_name(password) + ".key.age",
-                 policy.copy.volume_key_sha256,
-                 {}};
-    if (policy.copy.volume_key == key && there_->is_intact(file).value_or(false)) return {};
+  // With this file and the operator's key, plain restic opens a repository of the volumes.
+  Status put_volume_key(const State& state, const std::string& password, SetFile& file) const {
+    file.name = fleet::volume_repository_name(password) + ".key.age";
     file.local = controller_backup_path(core_, "").replace_filename(file.name);
-    const auto digest = lock_of_policy(*state).and_then([&](const backup::AgeLock& lock) {
+    const auto digest = lock_of_policy(state).and_then([&](const backup::AgeLock& lock) {
       return write_encrypted(file.local, password + "\n", lock);
     });
     file.sha256 = digest.value_or("");
     Status done = digest ? there_->put(file) : fail(digest.error());
     remove_local_files();
     if (done) (void)there_->remove(file.name, false);
-    if (done && !there_->is_intact(file).value_or(false))
-      done = backup::destination_failed(
-          fmt::format("{} does not return {} as it was written", policy.to.url, file.name),
-          "check the destination");
+    if (!done || there_->is_intact(file).value_or(false)) return done;
+    return backup::destination_failed(
+        fmt::format("{} does not return {} as it was written", policy_.to.url, file.name),
+        "check the destination");
+  }
+
+  Status deliver_volume_key() const {
+    if (auto ok = renew_volume_password(core_); !ok) return ok;
+    const auto state = core_.state();
+    const fleet::BackupPolicy& policy = fleet::backups_of(*state->fleet).policy;
+    const std::vector<std::string> passwords = volume_passwords(*state);
+    if (passwords.empty() || (!policy.volumes && fleet::volumes_of(*state->fleet).backups.empty()))
+      return {};
+    const std::string key = fleet::present_backup_key(*state->fleet);
+    SetFile file{"",
+                 fleet::volume_repository_name(passwords.back()) + ".key.age",
+                 policy.copy.volume_key_sha256,
+                 {}};
+    if (policy.copy.volume_key == key && there_->is_intact(file).value_or(false)) return {};
+    Status done;
+    for (const std::string& password : passwords) {
+      if (done) done = put_volume_key(*state, password, file);
+    }
     const Status stored = update([&](fleet::CopyProgress& copy, Change&) {
       copy.volume_key = done ? key : "";
       copy.volume_key_sha256 = file.sha256;

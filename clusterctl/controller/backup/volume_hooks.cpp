@@ -9,11 +9,13 @@
 #include "controller/backup/copies.h"
 #include "controller/backup/folder.h"
 #include "controller/backup/hooks.h"
+#include "controller/backup/volume_passwords.h"
 #include "fleet/backup/volume_retention.h"
 #include "fleet/backup/volume_rows.h"
 #include "fleet/backup/volumes.h"
 #include "fleet/patch_policy.h"
 #include "job/hooks/backup.h"
+#include "plan/backup/restore_volumes.h"
 #include "plan/backup/tidy_volumes.h"
 #include "plan/kinds.h"
 
@@ -40,9 +42,18 @@ Result<std::unique_ptr<backup::Destination>> open_for_volumes(const Core& core,
 Result<Json> write_volume_store(const Core& core, const State& state, const job::Job& job,
                                 Json store) {
   const fleet::BackupPolicy& policy = fleet::backups_of(*state.fleet).policy;
-  const std::string password = volume_password(state);
+  const std::vector<std::string> passwords = volume_passwords(state);
+  const std::string password = passwords.empty() ? "" : passwords.back();
   std::vector<std::string> repositories = fleet::volumes_of(*state.fleet).repositories;
-  if (repositories.empty()) repositories = {fleet::volume_repository_name(password)};
+  const bool is_unlisted = repositories.empty();
+  for (const std::string& former : passwords) {
+    if (former == password) break;
+    store["former_passwords"][fleet::volume_repository_name(former)] = former;
+    if (is_unlisted) repositories.push_back(fleet::volume_repository_name(former));
+  }
+  const std::string present = fleet::volume_repository_name(password);
+  if (repositories.empty() || !repositories.back().starts_with(present))
+    repositories.push_back(present);
   store.update(Json{{"v", 1},
                     {"url", policy.to.url},
                     {"folder", policy.to.folder},
@@ -211,12 +222,8 @@ void note_damaged_volumes(Edit& edit, const job::Job& job, fleet::VolumeCatalog&
 
 }  // namespace
 
-std::string volume_password(const State& state) {
-  const auto secret = state.secrets.find(fleet::kVolumeSecret);
-  return secret == state.secrets.end() ? "" : plain_text(secret->second);
-}
-
 Result<Json> prepare_volume_backup(Core& core, const job::Job& job, const job::StageStatus&) {
+  if (auto ok = renew_volume_password(core); !ok) return fail(ok.error());
   const auto state = core.state();
   const fleet::BackupPolicy& policy = fleet::backups_of(*state->fleet).policy;
   if (!policy.volumes)
@@ -265,11 +272,18 @@ Result<Json> prepare_volume_restore(Core& core, const job::Job& job,
                                     const job::StageStatus& stage) {
   const auto state = core.state();
   const plan::Request& request = job.request;
-  Json restore{{"id", request.volume_backup}, {"node", request.from}, {"drill", request.drill}};
-  const auto backup = fleet::find_volume_backup(*state->fleet, request.workloads.at(0),
-                                                request.volume_backup, request.from);
-  if (!backup) return fail(backup.error());
-  restore["repository"] = (*backup)->repository;
+  const auto restored = plan::services_to_restore(*state->fleet, request);
+  if (!restored) return fail(restored.error());
+  Json restore{{"whole_node", request.workloads.empty()},
+               {"drill", request.drill},
+               {"path", request.restore_path},
+               {"as", request.restore_as}};
+  for (const auto& [service, backup] : *restored) {
+    restore["backups"].push_back({{"id", backup->id},
+                                  {"node", backup->node},
+                                  {"repository", backup->repository},
+                                  {"service", service}});
+  }
   // A share that is not mounted gets a clear line, and one that hangs does not hang the run.
   if (type_of(stage.def).runs_beside) {
     const std::string& folder = fleet::backups_of(*state->fleet).policy.to.folder;

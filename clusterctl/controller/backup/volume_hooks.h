@@ -7,9 +7,6 @@
 
 namespace clusterctl::controller {
 
-// Returns the stored password of the repository, or "".
-std::string volume_password(const State& state);
-
 // These write the private file that tells a run where the repository is and how it opens.
 Result<Json> prepare_volume_backup(Core& core, const job::Job& job, const job::StageStatus& stage);
 Result<Json> prepare_volume_restore(Core& core, const job::Job& job, const job::StageStatus& stage);

@@ -11,6 +11,7 @@
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
 #include "fleet/pins.h"
+#include "plan/backup/restore_volumes.h"
 #include "plan/maintenance/pin_outlook.h"
 
 namespace clusterctl::controller {
@@ -129,6 +130,15 @@ class WithLastLook : public Base {
   }
 };
 
+class VolumeRestoreHooks : public RequestHooks {
+ public:
+  using RequestHooks::RequestHooks;
+
+  Result<plan::Request> settle(const State& now, const plan::Request& request) override {
+    return plan::settle_volume_restore(*now.fleet, looked().workloads.get(), request);
+  }
+};
+
 class BackupHooks : public WorkloadHooks {
  public:
   using WorkloadHooks::WorkloadHooks;
@@ -216,7 +226,7 @@ constexpr std::array kRequestHooks{
     HooksOfKind{"workload-move", make_request_hooks<MoveHooks>},
     HooksOfKind{"workload-pin", make_request_hooks<WithLastLook<PinHooks, plan::foresee_pin>>},
     HooksOfKind{"workload-restore",
-                make_request_hooks<WithLastLook<RequestHooks, plan::foresee_replaced_copy>>},
+                make_request_hooks<WithLastLook<VolumeRestoreHooks, plan::foresee_replaced_copy>>},
     HooksOfKind{"workload-start-empty",
                 make_request_hooks<WithLastLook<WorkloadHooks, plan::foresee_empty_start>>},
 };

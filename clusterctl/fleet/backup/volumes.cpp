@@ -189,6 +189,10 @@ const VolumeBackup* last_backup_from(const Snapshot& snapshot, const std::string
   return nullptr;
 }
 
+std::string node_restore_command(const std::string& from, const std::string& to) {
+  return fmt::format("clusterctl workload restore --from {} --to {}", from, to);
+}
+
 std::string restore_command(const Snapshot& snapshot, const std::string& service,
                             const VolumeBackup& backup, const std::string& to) {
   const bool is_default =

@@ -13,7 +13,7 @@
 
 namespace clusterctl::fleet {
 
-// This secret is the password of the repository. It is never replaced or deleted.
+// This secret has the passwords of the repositories. None is ever deleted.
 inline constexpr const char* kVolumeSecret = "backup.volume-password";
 
 struct SavedVolume {
@@ -87,6 +87,7 @@ const VolumeBackup* last_backup_from(const Snapshot& snapshot, const std::string
 // Returns the command that restores this backup on the node `to`.
 std::string restore_command(const Snapshot& snapshot, const std::string& service,
                             const VolumeBackup& backup, const std::string& to);
+std::string node_restore_command(const std::string& from, const std::string& to);
 // Returns a text such as "2026-11-30 10:26 UTC".
 std::string minute_of(const VolumeBackup& backup);
 

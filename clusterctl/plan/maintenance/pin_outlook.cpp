@@ -243,8 +243,11 @@ Status foresee_empty_start(const Context& context, const fleet::Looked& looked, 
 
 Status foresee_replaced_copy(const Context& context, const fleet::Looked& looked, Time,
                              Plan& plan) {
-  if (context.request().drill) return {};
-  for (const PlacedService& service : placed_services(context, looked))
+  Request request = context.request();
+  if (request.drill || !request.restore_path.empty()) return {};
+  if (!request.restore_as.empty()) request.workloads = {request.restore_as};
+  const Context receiver(context.snapshot(), context.catalog(), request);
+  for (const PlacedService& service : placed_services(receiver, looked))
     service.note_left("The backup takes the place of", plan);
   return {};
 }

@@ -133,7 +133,9 @@ Status check_pin_form(const Request& request) {
   }
   const Kind& kind = kind_of(request.kind);
   const bool takes_several = kind.takes.has(&Request::all);
-  const bool has_services = !takes_several ? request.workloads.size() == 1
+  const bool takes_a_node =
+      request.workloads.empty() && !request.from.empty() && kind.takes.has(&Request::drill);
+  const bool has_services = !takes_several ? request.workloads.size() == 1 || takes_a_node
                             : request.all  ? request.workloads.empty() && request.to.empty()
                                            : !request.workloads.empty();
   if ((has_services && request.nodes.empty() && request.selector.empty()) ||

@@ -31,7 +31,7 @@ STEPS: Dict[str, Callable[[Store, Node, Item], Item]] = {
     "save": lambda store, node, arguments: Saving(store).save(node, arguments["group"]),
     "close": lambda store, _node, arguments: Closing(store).close(arguments["choice"]),
     "tidy": lambda store, _node, _arguments: Tidying(store).tidy(),
-    "find": lambda store, _node, arguments: Fetching(store).find(arguments["service"]),
+    "find": lambda store, _node, _arguments: Fetching(store).find(),
     "fetch": lambda store, node, arguments: Fetching(store).fetch(node, arguments["backup"]),
 }
 

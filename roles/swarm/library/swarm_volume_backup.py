@@ -5,11 +5,12 @@ DOCUMENTATION = r"""
 module: swarm_volume_backup
 short_description: Take one step in a backup or a restore of volumes
 description:
-  - On a manager, C(choose) returns the groups of volumes to save.
+  - On a manager, C(choose) returns the groups of volumes to save, and C(select) the volumes to restore.
   - On a node with volumes, C(preview) measures its O(groups), and C(begin_backup) prepares the backup of one.
   - On the target of a restore, C(examine) refuses or accepts the O(backup), C(begin_restore) prepares its arrival,
     C(publish) gives it new names, and
-    C(install) gives it to the services. On both nodes, C(end_work) deletes the temporary copies.
+    C(install) gives it to the services, or C(install_path) one path of it. C(end_work) deletes the temporary copies.
+  - On a node that swarm cannot reach, C(stop_former) stops the O(services) on their former data.
   - On a manager, C(plan) and C(close_node) say which services get the restored data, C(note_home) moves its guards, and
     C(start) pins those services.
   - C(list_folders) on a manager returns the paths of all bind mounts. On a node, C(list_copies) returns the old copies
@@ -28,7 +29,7 @@ options:
   groups: {description: From the result of C(choose)., type: list, elements: dict, default: []}
   max_pause: {description: Seconds for which containers may be paused., type: int, default: 10}
   work: {description: The result of C(begin_backup) or C(begin_restore)., type: str, default: ""}
-  backup: {description: The result of C(find)., type: dict, default: {}}
+  backup: {description: The result of C(find) for C(select); otherwise that of C(select)., type: dict, default: {}}
   service: {description: The service to restore., type: str, default: ""}
   to: {description: "The node to restore it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
   host: {description: This node's name in the inventory., type: str, default: ""}
@@ -49,6 +50,7 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.swarm.backup.choice import BackupChoice
 from ansible.module_utils.swarm.backup.old_copies import OldCopies
+from ansible.module_utils.swarm.backup.restore_choice import RestoreChoice
 from ansible.module_utils.swarm.backup.restore_pin import RestorePin
 from ansible.module_utils.swarm.backup.restore_target import RestoreTarget
 from ansible.module_utils.swarm.backup.source import BackupSource
@@ -56,8 +58,9 @@ from ansible.module_utils.swarm.backup.source import BackupSource
 STEPS: Dict[str, Any] = {
     **dict.fromkeys(("choose", "list_folders"), BackupChoice),
     **dict.fromkeys(("list_copies", "remove_copy"), OldCopies),
+    "select": RestoreChoice,
     **dict.fromkeys(("preview", "begin_backup", "end_work"), BackupSource),
-    **dict.fromkeys(("examine", "begin_restore", "publish", "install"), RestoreTarget),
+    **dict.fromkeys(("examine", "begin_restore", "publish", "install", "install_path", "stop_former"), RestoreTarget),
     **dict.fromkeys(("plan", "close_node", "note_home", "start"), RestorePin),
 }
 ARGUMENTS: Dict[str, Any] = {

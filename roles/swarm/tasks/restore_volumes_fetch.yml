@@ -1,12 +1,4 @@
 ---
-- name: Describe the volumes
-  swarm_guards:
-    op: survey
-  register: swarm_guarded
-  failed_when: false
-  ignore_unreachable: true
-  when: not swarm_backup.drill
-
 - name: Fetch the data
   when: swarm_acts
   block:
@@ -14,13 +6,13 @@
       swarm_volume_backup:
         op: plan
         backup: "{{ swarm_backup }}"
-        service: "{{ clusterctl_workloads[0] }}"
+        service: "{{ swarm_backup.service }}"
         to: "{{ swarm_to }}"
         storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
         leave_data: "{{ swarm_leave_data }}"
       delegate_to: "{{ swarm_guard_asked }}"
       register: swarm_restore_plan
-      when: not swarm_backup.drill
+      when: not swarm_backup.drill and swarm_backup.path | length == 0
 
     - name: Check the names on the node
       swarm_volume_backup:

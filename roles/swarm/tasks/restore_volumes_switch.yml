@@ -7,7 +7,7 @@
     swarm_guard_leave: []
     swarm_restoring:
       backup: "{{ swarm_backup }}"
-      service: "{{ clusterctl_workloads[0] }}"
+      service: "{{ swarm_backup.service }}"
       to: "{{ swarm_to }}"
       storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
   block:
@@ -56,6 +56,16 @@
         - name: Give up
           ansible.builtin.fail:
             msg: "{{ ansible_failed_result.msg }}"
+
+    - name: Stop the services on a node that swarm does not reach
+      swarm_volume_backup:
+        op: stop_former
+        backup: "{{ swarm_restoring.backup }}"
+        services: "{{ hostvars[ansible_play_hosts_all[0]].swarm_restore_plan.services }}"
+        wait: "{{ swarm_drain_wait }}"
+      failed_when: false
+      ignore_unreachable: true
+      when: not swarm_has_failed and swarm_guarded.node_id | default('') in swarm_backup.cut_off
 
     - name: Guard the other nodes
       ansible.builtin.include_tasks: guard.yml

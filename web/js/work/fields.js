@@ -125,6 +125,8 @@ export const FIELDS = {
   max_pause: { label: "Longest pause of a service", hint: "10s" },
   volumes_of: { label: "Only the volumes of these services", type: "list" },
   drill: { label: "Only a drill: fill new volumes, and touch no service", type: "flag" },
+  path: { label: "Only this file or folder", hint: "/data/pages/start.txt" },
+  as: { label: "Give a copy to this other service" },
   origin: { label: "Node whose data it was", option: "--from" },
   take_over: { label: "Take over from another controller", type: "flag" },
   skip_backup: { label: "Make no backup first", type: "flag" },
@@ -269,7 +271,8 @@ export const jobRequest = (
   },
 ) => ({
   ...values,
-  ...(workload && { workloads: workload, from: source ?? origin }),
+  ...(workload && { workloads: workload }),
+  ...((source || origin) && { from: source || origin }),
   ...(destination && { to: destination }),
   ...(only && { workloads: only }),
   ...((identity || passphrase) && {

@@ -31,10 +31,10 @@ export const WORKLOAD_ACTIONS = {
     label: "Restore",
     title: "Restore the volumes of a service",
     command: "workload restore",
-    required: ["workload", "destination"],
+    required: ["destination"],
     positional: ["workload"],
-    fields: ["drill"],
-    more: ["backup", "origin", "leave_data"],
+    fields: ["workload", "origin", "path", "drill"],
+    more: ["backup", "as", "leave_data"],
     danger: true,
   },
 };

@@ -20,15 +20,20 @@ class WorkloadRestore final : public JobCommand {
         "Asks for confirmation unless you pass --yes.\n\n"
         "Examples:\n"
         "  clusterctl workload restore shop_db --to worker3\n"
-        "  clusterctl workload restore shop_db --to worker3 --drill");
+        "  clusterctl workload restore shop_db --to worker3 --drill\n"
+        "  clusterctl workload restore shop_db --to worker3 --as staging_db\n"
+        "  clusterctl workload restore wiki --path /data/pages/start.txt\n"
+        "  clusterctl workload restore --from worker2 --to worker3");
   }
 
  private:
   void options(Options& o) override {
-    o.argument("SERVICE", service_, "the name of the swarm's service");
+    o.argument("SERVICE", service_, "the swarm's service; default: all that were on --from", false);
     value(o, "to", "--to", "NODE", "the node that gets the data");
     value(o, "backup", "--backup", "ID", "the backup, or a prefix; default: the newest good one");
     value(o, "from", "--from", "NODE", "the node whose data it was, if the service had several");
+    value(o, "path", "--path", "PATH", "only this file or folder, while the service runs");
+    value(o, "as", "--as", "SERVICE", "give the data to this other service, as a copy");
     flag(o, "drill", "--drill", "restore into new volumes, and touch no service");
     leave_data(o);
     limits(o);
@@ -36,17 +41,26 @@ class WorkloadRestore final : public JobCommand {
     run_modes(o);
   }
   Status check() const override {
-    if (given("to")) return {};
+    if (service_.empty() && !given("from")) {
+      return usage("name the service, or with --from the node whose services come back",
+                   "clusterctl cluster backups ls --volumes lists the backups");
+    }
+    if (given("to") || given("path")) return {};
     return usage("name the node that gets the data with --to",
                  "clusterctl node ls lists the nodes");
   }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Restore {} on {}{}?", service_, given_value("to"),
+    const auto with = [&](const char* before, const char* name, const char* after = "") {
+      return given(name) ? before + given_value(name) + after : "";
+    };
+    return fmt::format("Restore {}{}{}{}{}?", with("", "path", " of "),
+                       service_.empty() ? with("the services of ", "from") : service_,
+                       with(" as ", "as"), with(" on ", "to"),
                        has_flag("drill") ? " as a drill" : "");
   }
   Status complete(Json& body) const override {
-    body["workloads"] = Json::array({service_});
+    if (!service_.empty()) body["workloads"] = Json::array({service_});
     return {};
   }
 

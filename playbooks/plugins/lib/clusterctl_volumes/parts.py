@@ -74,6 +74,8 @@ class Index(NamedTuple):
             if folder == parent
             for kind in ("0", "1" + checksum_of(name.encode("latin-1")))
         )
+        above = [key for key, (folder, _bits) in self.folders.items() if whole.startswith(folder + "/")]
+        beside += tuple(key + "0000000" for key in above)  # That unit begins with the folder itself.
         return sorted(
             one for one in self.parts if one[0][:FOLDER_KEY] in starts or one[0].startswith((*beside, END_KEY))
         )

@@ -52,7 +52,8 @@ class Repository:
         self.place = "%s/%s" % (self.parent, name)
         self.words = ["restic", "--no-cache", "--repo", self.place if self.is_local else "s3:" + self.place]
         self.environment = {key: os.environ[key] for key in KEPT_VARIABLES if key in os.environ}
-        self.environment.update(RESTIC_PASSWORD=store["password"], TMPDIR=str(folder), HOME=str(folder), TZ="UTC")
+        password = store.get("former_passwords", {}).get("-".join(name.split("-")[:2]), store["password"])
+        self.environment.update(RESTIC_PASSWORD=password, TMPDIR=str(folder), HOME=str(folder), TZ="UTC")
         if not self.is_local:
             self.words += ["--option", "s3.bucket-lookup=path"]
             self.environment.update(

@@ -10,11 +10,12 @@ from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import segment
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm.backup.units import OURS
 from ansible.module_utils.swarm.base.storage import file_systems, is_within, locate
 from ansible.module_utils.swarm.base.volumes import JsonObject, container_name, users
 from ansible.module_utils.swarm.copying.tree import usage
 
-NAME = re.compile(r".+\.(old-\d{8}-[0-9a-f]{6}|restored-[0-9a-z]{8})")
+NAME = re.compile(r".+\.(old-\d{8}-[0-9a-f]{6}|(restored|replaced|clusterctl-(old|restored|replaced))-[0-9a-z]{8})")
 COUNTING_SECONDS = 20
 
 
@@ -26,15 +27,18 @@ class OldCopies:
         self.changes: List[str] = []
 
     def found(self) -> Dict[str, str]:
-        """Returns the path of each by its name. The copy of a folder of the node lies beside it."""
+        """Returns the path of each by its name. The copy of a folder of the node lies beside it, and that of a mounted
+        disk within it.
+        """
         volumes, systems = (self.engine.get("/volumes") or {}).get("Volumes") or [], file_systems()
         folders = self.params["folders"] + [(one.get("Options") or {}).get("device", "") for one in volumes]
+        folders += [one["Mountpoint"] for one in volumes if one["Driver"] == "local" and not one["Options"]]
         located = (locate(one, systems) for one in folders if os.path.isabs(one))
         paths = {
             path: path
             for folder, point in located
             if point not in systems or not (systems[point].share or systems[point].kind == "autofs")
-            for path in glob.glob(glob.escape(folder) + ".*")
+            for path in glob.glob(glob.escape(folder) + ".*") + glob.glob(glob.escape(folder) + "/" + OURS + "*")
             if not os.path.islink(path)
         }
         plain = {one["Name"]: one["Mountpoint"] for one in volumes if one["Driver"] == "local" and not one["Options"]}

@@ -15,6 +15,7 @@ from ansible.module_utils.swarm.copying.control_folder import CopyFolder
 
 MIB = 1 << 20
 NAME = "clusterctl-backup-"
+SELINUX = "security.selinux"
 WAYS_OUT = "free that room, or restore to another node; the present data stays, so delete it only if it is useless"
 SPARE_SHARE = 0.02  # Another file system may take more room for the same files.
 
@@ -104,18 +105,21 @@ def begin_work(program: str, order: JsonObject, patience: int, work_id: str = ""
 
 
 def begin_copies(places: List[JsonObject], program: str, patience: int) -> JsonObject:
-    """Checks the room, gives each place the path `copy`, and begins the work."""
+    """Checks the room, gives each place the path `copy`, labelled for SELinux as `like` is, and begins the work."""
     work_id = os.urandom(6).hex()
     for scratch in {place["scratch"] for place in places}:
         delete_leftovers(scratch)
     require_room(places)
     tops = [os.path.join(place["scratch"], "." + NAME + work_id) for place in places]
     for number, (place, top) in enumerate(zip(places, tops)):
-        place["copy"] = os.path.join(top, str(number), *[os.path.basename(place["source"])] * place["is_file"])
+        name = os.path.basename(place.get("stored_as", place["source"]))
+        place["copy"] = os.path.join(top, str(number), *[name] * place["is_file"])
     work = begin_work(program, {"places": places, "scratch": sorted(set(tops))}, patience, work_id)
-    for number, top in enumerate(tops):
+    for number, (place, top) in enumerate(zip(places, tops)):
         os.makedirs(top, 0o700, exist_ok=True)
         with contextlib.suppress(OSError):  # The files would inherit it.
             os.removexattr(top, "system.posix_acl_default")
         os.mkdir(os.path.join(top, str(number)))
+        with contextlib.suppress(OSError):  # The files inherit this, and the engine relabels no bind mount.
+            os.setxattr(os.path.join(top, str(number)), SELINUX, os.getxattr(place["like"], SELINUX))
     return work

@@ -21,6 +21,7 @@ from ansible.module_utils.swarm.copying.tree import GONE, TICK, mapped_inodes
 SMALL = 32 << 10  # Smaller files share a unit of about this size.
 HEADER = 1536  # bytes that a file takes in the archive besides its content
 DEEPEST = 0xFFE
+OURS = ".clusterctl-"  # So begin the folders that a restore makes at the top of a mounted disk.
 
 # A member is a name with its stamp: inode, size, both times, and mode. The folder itself has the empty name.
 Member = Tuple[bytes, int, int, int, int, int]
@@ -107,7 +108,8 @@ class Scan:
         unsettled, linked, blocks = set(), set(), 0
         for name, found in entries:
             if stat.S_ISDIR(found.st_mode) and name:
-                pending.append(folder + b"/" + name)
+                if folder != b"." or not name.startswith(OURS.encode()):
+                    pending.append(folder + b"/" + name)
             elif not stat.S_ISSOCK(found.st_mode):
                 is_large = found.st_size >= SMALL and name
                 key = folder_key + "1" + digest(name) if is_large else keys[zlib.crc32(name) % len(keys)]

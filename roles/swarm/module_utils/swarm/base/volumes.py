@@ -20,6 +20,12 @@ def title_of(place: JsonObject) -> str:
     return "%s %s" % ("volume" if place["kind"] == "volume" else "bind mount", place["source"])
 
 
+def folder_on_host(place: JsonObject) -> str:
+    """Returns the path of a bind mount, or of a volume that stands for a folder of the node, and otherwise ""."""
+    path = place["source"] if place["kind"] == "bind" else place["options"].get("device", "")
+    return str(path and os.path.normpath(path))
+
+
 def size_of(places: List[JsonObject]) -> str:
     size, unit = sum(place["bytes"] for place in places) / 1024, "KiB"
     for larger in ("MiB", "GiB", "TiB"):

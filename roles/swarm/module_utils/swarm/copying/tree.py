@@ -6,6 +6,7 @@ import fnmatch
 import glob
 import hashlib
 import os
+import re
 import stat
 import time
 
@@ -54,12 +55,22 @@ def extended_attributes(path: str) -> List[Tuple[str, bytes]]:
         return []
 
 
+def writable_mappings(process: str) -> Set[int]:
+    """A mapping that is only read now has the flag `mw` if its program may still make it writable."""
+    with open(process + "/smaps", "rb") as file:
+        found = re.findall(rb"^[0-9a-f-]+ \S{3}s \S+ \S+ (\d+).*?^VmFlags:([^\n]*)", file.read(), re.M | re.S)
+    return {int(inode) for inode, flags in found if b" mw" in flags}
+
+
 def mapped_inodes() -> Set[int]:
     """A program can write to a file that it has mapped into memory without changing its times."""
     found: Set[int] = set()
     for path in glob.glob("/proc/[0-9]*/maps"):
         with contextlib.suppress(OSError), open(path, "rb") as maps:
-            found.update(int(words[4]) for words in map(bytes.split, maps) if words[1].endswith(b"s"))
+            shared = [words for words in map(bytes.split, maps) if words[1].endswith(b"s")]
+            # The details are slow to get, and nearly each program maps a file of the system for reading.
+            reads_data = any(b"w" not in words[1] and not words[-1].startswith(b"/usr/") for words in shared)
+            found.update(writable_mappings(os.path.dirname(path)) if reads_data else (int(one[4]) for one in shared))
     return found
 
 
