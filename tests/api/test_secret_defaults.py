@@ -11,7 +11,7 @@ import subprocess
 import released_state
 from harness import wait_for
 from test_backup import empty_machine, run, start_restored, succeeds
-from test_cluster_backup import back_up, files, folder, listed, says
+from test_cluster_backup import back_up, files, folder, listed, plan_of, planned, says, stages, with_modes
 
 SECRETS = {"backup_passphrase": "correct horse", "swarm_unlock_key": "SWMKEY-1-abc"}
 HOSTS = "hosts: {n1: {ansible_host: 192.0.2.1}}"
@@ -78,6 +78,14 @@ def test_a_stale_file_does_not_undo_an_upgrade(cluster):
     document = {"globals": dict(before, docker_version="20.10.24")}
     cluster.send("POST", "/v1/plans", {"document": document}).problem(409, "older_version")
     cluster.send("POST", "/v1/plans", {"document": {"globals": dict(before, docker_version="26.1")}}).ok(201)
+
+
+def test_an_upgrade_goes_without_its_backup_only_on_request(cluster):
+    with_modes(cluster, swarm="stops_service")
+    upgrade = {"kind": "service-upgrade", "services": ["docker"], "version": "24.0.7"}
+    assert "--skip-backup" in plan_of(cluster, **upgrade).problem(409, "no_backup")["problems"][0]["hint"]
+    assert "offline-backup" in stages(planned(cluster, allow_outage=True, **upgrade))
+    assert "offline-backup" not in stages(planned(cluster, skip_backup=True, **upgrade))
 
 
 def test_passwords_in_urls_and_more_names_are_secret(daemon):
