@@ -230,7 +230,8 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
     c.until(lambda: tasks(lab, "agent") + tasks(lab, "idle") == ["node1", "node2", "node2"])
     lab.sh("node1", "docker service scale -d idle=0")
     lab.sh("node1", "docker node update --label-add rack=7 node2")
-    before, command = owners_spec(lab, "db"), ["node", "replace", "node2", "--with", "node3", "--yes", "--level", "images"]
+    before = owners_spec(lab, "db")
+    command = ["node", "replace", "node2", "--with", "node3", "--yes", "--level", "images"]
     lab.sh("node2", "docker create --name dump -v db:/from:ro box:1 /busybox true")
     assert "the container dump uses the volume db too" in c.cli(*command, code=65).stderr
     lab.sh("node2", "docker rm dump")

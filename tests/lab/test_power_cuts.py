@@ -59,11 +59,11 @@ def cut_power(lab, stacks, node):
 
 
 def test_the_services_without_a_guard_get_a_pin_without_a_job_or_a_restart(lab, c, stacks):
-    running = dict(stacks.records.running)
+    running = {key for key, run in list(stacks.records.running.items()) if run.service in UNGUARDED}
     c.until(lambda: len(deaths(c)) > len(stacks.replicas()) and not at_risk(c), 180, "the pins")
     pinned = lab.sh("node1", "docker service ls --filter label=clusterctl.pinned --format {{.Name}}").split()
     assert UNGUARDED <= set(pinned) and c.job()["kind"] == "commission"
-    assert {key: run for key, run in running.items() if run.service in UNGUARDED}.keys() <= stacks.records.running.keys()
+    assert running <= stacks.records.running.keys()
 
 
 @pytest.mark.parametrize("node", NODES[::-1])

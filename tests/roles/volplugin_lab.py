@@ -9,7 +9,7 @@ from harness import TOP, Lab
 sys.path += [str(TOP / "tests" / "contract"), str(TOP / "tests" / "lab")]
 
 from product import Product  # noqa: E402
-from volplugin_archive import (
+from volplugin_archive import (  # pylint: disable=unused-import
     POLICY,
     SERVE_SHARE,
     SHARE,
@@ -17,7 +17,7 @@ from volplugin_archive import (
     Archive,
     box,
     needs_stand_in,
-)  # noqa: E402,F401  pylint: disable=unused-import
+)
 
 HOME = "/usr/local/lib/clusterctl-volplugin"
 ETCD = "clusterctl-volplugin-etcd"

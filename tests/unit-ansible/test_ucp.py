@@ -15,7 +15,7 @@ from ansible.module_utils.ucp_versions import (
     ports_of,
     version_problem,
 )
-from ucp_world import (
+from ucp_world import (  # pylint: disable=unused-import
     FINE,
     Controller,
     cluster,
@@ -23,7 +23,7 @@ from ucp_world import (
     entry,
     node_with_engine,
     upgraded,
-)  # noqa: F401  pylint: disable=unused-import
+)
 
 
 # ---- versions ---------------------------------------------------------------------------------

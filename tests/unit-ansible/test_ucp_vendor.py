@@ -14,7 +14,7 @@ import yaml
 from ansible.module_utils import ucp_check, ucp_converge, ucp_leave, ucp_upgrade, ucp_verify
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.ucp_versions import ports_of
-from ucp_world import (
+from ucp_world import (  # pylint: disable=unused-import
     FINE,
     Controller,
     cluster,
@@ -22,7 +22,7 @@ from ucp_world import (
     entry,
     node_with_engine,
     upgraded,
-)  # noqa: F401  pylint: disable=unused-import
+)
 
 NAMED = {"com.docker.ucp.SANs": "10.0.0.100"}
 PENDING = entry("n1", "unknown", "[Pending] Completing node registration")

@@ -13,13 +13,7 @@ from ansible.module_utils import dtr_backup, ucp_backup, ucp_upgrade
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_vendor_backup import is_archive
 from ansible.module_utils.dtr_remove import leave
-from ucp_world import (
-    Controller,
-    cluster,
-    container,
-    node_with_engine,
-    upgraded,
-)  # noqa: F401  pylint: disable=unused-import
+from ucp_world import Controller, cluster, container, node_with_engine, upgraded  # pylint: disable=unused-import
 
 OLD, NEW, REPLICA = "3.8.11", "3.8.12", "0123456789ab"
 
