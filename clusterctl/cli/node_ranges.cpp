@@ -15,7 +15,8 @@ Result<std::vector<std::string>> expand_node_ranges(const std::string& noun,
   const std::string option = split(spec.names, ',').back();
   const NameKind kind = name_kind_of(noun, command, option, spec.value);
   // These options filter a list, and the daemon takes several nodes in them.
-  const bool filters = option == "--node" && (noun == "job" || noun == "workload");
+  const bool filters =
+      option == "--node" && (noun == "job" || noun == "workload" || noun == "audit");
   if (!is_kind_of_node(kind) || filters) return given;
   std::vector<std::string> out;
   for (const std::string& word : given) {

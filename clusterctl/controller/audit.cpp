@@ -1,29 +1,42 @@
 #include "controller/audit.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/log.h"
+#include "base/name_ranges.h"
 #include "base/strings.h"
 #include "base/time.h"
 #include "controller/state/core.h"
+#include "fleet/name_index.h"
 
 namespace clusterctl::controller {
 namespace {
 
 class AuditFilter {
  public:
-  AuditFilter(const AuditQuery& query, const fleet::Snapshot& fleet) : query_(query) {
-    // A node's records from before a rename have only its id in common with it.
-    if (const fleet::Node* node = fleet.by_name(query.node)) node_id_ = node->id;
+  AuditFilter(const AuditQuery& query, const std::vector<std::string>& nodes,
+              const fleet::Snapshot& fleet)
+      : query_(query) {
+    const fleet::NameIndex index(fleet);
+    for (const std::string& word : nodes) {
+      const std::string name = trim(word);
+      if (name.empty()) continue;
+      nodes_.insert(name);
+      // A node's records from before a rename have only its id in common with it.
+      if (const auto node = index.find(name)) nodes_.insert({(*node)->name, (*node)->id});
+    }
   }
 
   // Rules most records out without parsing them. None of these values needs escaping in JSON.
   bool may_match(const std::string& text) const {
+    constexpr size_t kFewNodes = 20;
     const auto has = [&text](const std::string& part) {
       return text.find(part) != std::string::npos;
     };
-    return (has(query_.node) || (!node_id_.empty() && has(node_id_))) && has(query_.who) &&
-           has(query_.act) && has(query_.outcome) && has(query_.from) && has(query_.job);
+    return (nodes_.empty() || nodes_.size() > kFewNodes || std::ranges::any_of(nodes_, has)) &&
+           has(query_.who) && has(query_.act) && has(query_.outcome) && has(query_.from) &&
+           has(query_.job);
   }
 
   bool matches(const Json& record) const {
@@ -31,13 +44,13 @@ class AuditFilter {
     const auto is = [&](std::string_view key, const std::string& wanted) {
       return wanted.empty() || text(key) == wanted;
     };
-    const auto lists = [&](std::string_view key, const std::string& wanted) {
-      return contains(get_strings(record, key).value_or(std::vector<std::string>()), wanted);
+    const auto lists = [&](std::string_view key) {
+      return std::ranges::any_of(get_strings(record, key).value_or(std::vector<std::string>()),
+                                 [&](const std::string& one) { return nodes_.contains(one); });
     };
     const Time time = parse_time(text("time")).value_or(Time{});
     const std::string& who = query_.who;
-    return (query_.node.empty() || lists("nodes", query_.node) || lists("node_ids", query_.node) ||
-            lists("node_ids", node_id_)) &&
+    return (query_.node.empty() || lists("nodes") || lists("node_ids")) &&
            (is("who", who) || is("who", "token:" + who) || is("token", who) || is("login", who)) &&
            is("act", query_.act) && is("outcome", query_.outcome) && is("from", query_.from) &&
            (query_.job.empty() || text("job").find(query_.job) != std::string::npos) &&
@@ -46,13 +59,15 @@ class AuditFilter {
 
  private:
   const AuditQuery& query_;
-  std::string node_id_;
+  std::set<std::string> nodes_;  // names and ids
 };
 
 }  // namespace
 
 Result<AuditPage> Audit::find(const AuditQuery& query) const {
-  const AuditFilter filter(query, *core_.fleet());
+  const auto nodes = expand_name_lists({trim(query.node)});
+  if (!nodes) return fail(nodes.error());
+  const AuditFilter filter(query, *nodes, *core_.fleet());
   AuditPage out;
   const uint64_t from = query.oldest_first ? query.after + 1 : query.after - 1;  // 0 wraps around
   const Status read = core_.audit_log().each(

@@ -16,7 +16,7 @@ class Core;
 
 // Empty members match every record.
 struct AuditQuery {
-  std::string node;  // a name or an id, also of a node that is gone
+  std::string node;  // a list of names, ranges or ids, also of nodes that are gone
   std::string who;   // a caller's name, a token's name or id, or a login
   std::string act, outcome, from, job;
   std::optional<Time> since, until;

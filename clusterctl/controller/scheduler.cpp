@@ -33,6 +33,28 @@
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
+namespace {
+
+// Adds the job's nodes to the edit if their lifecycle changes at its start.
+Status begin_job(Edit& edit, job::Job& job) {
+  job.state = job::State::kRunning;
+  job.started = edit.now();
+  job.request.confirmation.clear();
+  const auto& events = plan::kind_of(job.kind).events;
+  if (!events || events->by_batch) return {};
+  const auto snapshot = edit.fleet();
+  for (const job::NodeOutcome& n : job.nodes) {
+    fleet::Node node = snapshot->nodes.at(n.node);
+    if (auto applied = fleet::apply_event(node, events->start); !applied) return applied;
+    for (const auto type : fleet::conditions_cleared_by(fleet::Milestone::kWorkStarted))
+      fleet::clear_condition(node, type);
+    add_node_events(edit.change, snapshot->nodes.at(n.node), node, job.id);
+    edit.change.nodes[n.node] = std::move(node);
+  }
+  return {};
+}
+
+}  // namespace
 
 void Scheduler::start() {
   thread_ = std::jthread([this](std::stop_token stop) { loop(stop); });
@@ -42,6 +64,7 @@ void Scheduler::stop() {
   thread_.request_stop();
   core_.wakeup().interrupt();
   if (thread_.joinable()) thread_.join();
+  confirmations_.stop();
 }
 
 void Scheduler::loop(std::stop_token stop) {
@@ -68,6 +91,7 @@ void Scheduler::loop(std::stop_token stop) {
     store_refused_.get(edit) = steppers_.relaunch_lost(edit);
     while (start_next(edit)) {
     }
+    confirmations_.forget_unqueued(edit);
     drift_unchecked = !passes;
     if (passes) drift_policy_.queue_due_jobs(edit);
     remove_old_jobs(edit);
@@ -114,8 +138,12 @@ bool Scheduler::start_next(Edit& edit) {
   }
   const auto conflicts = job::conflicts(open);
   for (size_t i = 0; i < open.size(); ++i) {
-    if (open[i]->state != job::State::kQueued || conflicts[i]) continue;
-    if (!full || job::urgent(*open[i])) return start_job(edit, *open[i]);
+    if (open[i]->state != job::State::kQueued) continue;
+    if (conflicts[i] || (full && !job::urgent(*open[i]))) {
+      confirmations_.note_waiting(edit, *open[i]);
+    } else if (confirmations_.is_ready(edit, *open[i])) {
+      return start_job(edit, *open[i]);
+    }
   }
   return false;
 }
@@ -133,24 +161,14 @@ bool Scheduler::start_job(Edit& edit, const job::Job& queued) {
     job.take_plan(*plan);
     job::leave_out_passed(job);
     job::leave_out_unplanned(job, *plan, *snapshot);
-    job.state = job::State::kRunning;
-    job.started = edit.now();
-    if (const auto& events = plan::kind_of(job.kind).events; events && !events->by_batch) {
-      for (const job::NodeOutcome& n : job.nodes) {
-        fleet::Node node = snapshot->nodes.at(n.node);
-        started = fleet::apply_event(node, events->start);
-        if (!started) break;
-        for (const auto type : fleet::conditions_cleared_by(fleet::Milestone::kWorkStarted))
-          fleet::clear_condition(node, type);
-        add_node_events(edit.change, snapshot->nodes.at(n.node), node, job.id);
-        edit.change.nodes[n.node] = std::move(node);
-      }
-    }
+    started = confirmations_.check(edit, job, *plan);
   }
+  if (started) started = begin_job(edit, job);
   if (!started) {
     edit.discard();
     job.reason = started.error().reason;
     job.error = started.error().line();
+    if (started.error().code == Code::kStale) job.problems = started.error().problems;
     end_unstarted(edit, job, job::State::kFailed);
   } else {
     edit.change.add_event("job.started", "", job.id, job.title);

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "controller/backup/schedule.h"
+#include "controller/jobs/confirmations.h"
 #include "controller/jobs/drift_policy.h"
 #include "controller/patch/schedule.h"
 #include "controller/state/edit.h"
@@ -29,7 +30,8 @@ class Scheduler {
         steppers_(steppers),
         audit_(audit),
         looks_(looks),
-        patch_schedule_(core, health) {}
+        patch_schedule_(core, health),
+        confirmations_(core, looks) {}
 
   void start();
   // Joins the thread. It may be called repeatedly, and without start().
@@ -55,6 +57,7 @@ class Scheduler {
   DriftPolicy drift_policy_;
   BackupSchedule backup_schedule_;
   PatchSchedule patch_schedule_;
+  QueuedConfirmations confirmations_;
   Guarded<bool> store_refused_;  // a job could not start or continue in this round
   Guarded<bool> secrets_hidden_;
   std::jthread thread_;

@@ -91,6 +91,9 @@ Result<controller::RoleVariables> DaemonSetup::read_variables() const {
     for (const catalog::Service& s : catalog->services()) {
       out->known.insert(s.name + "_packages");
       host_files.insert(host_files.end(), s.host_files.begin(), s.host_files.end());
+      if (const auto types = out->types.find(s.address); types != out->types.end()) {
+        for (controller::VariableType& type : types->second) type.is_address = true;
+      }
     }
     out->known.insert("ansible_python_interpreter");
     controller::add_backup_variables(*out);

@@ -42,6 +42,14 @@ MembersOut members_that_are_out(const Facts& facts, const Findings& findings) {
   return out;
 }
 
+bool is_missed_by_voters(const Facts& facts, const fleet::Node& node) {
+  return std::ranges::any_of(facts.views, [&](const fleet::View& view) {
+    const catalog::Service* service = facts.catalog.service(view.service);
+    const fleet::SeenMember* member = view.of(node.id);
+    return service && service->schedules && member && !member->reachable;
+  });
+}
+
 // The manager that reported may itself be the node that is out. Its last report then says which
 // services ran only on nodes that have stopped. Returns those nodes for each service.
 std::map<std::string_view, std::set<std::string_view>> stopped_homes(
@@ -69,7 +77,12 @@ std::vector<DownService> find_down_services(const Facts& facts, const Findings& 
   // Without a majority, the swarm starts no task elsewhere.
   const bool frozen =
       stale && std::ranges::count(findings, code::kMajorityLost, &Finding::code) > 0;
-  auto homes = stopped_homes(workloads, stale ? members : MembersOut());
+  // A new leader lists the tasks of a dead manager as running for most of a minute.
+  MembersOut certain = members;
+  std::erase_if(certain, [&](const auto& entry) {
+    return !stale && !(entry.second.dead && is_missed_by_voters(facts, *entry.second.node));
+  });
+  auto homes = stopped_homes(workloads, certain);
   std::set<std::string_view> waiting;
   for (const fleet::ServiceOutlook& row : workloads.reboot) {
     if (row.kind == "service" && row.death == "waits") waiting.insert(row.name);

@@ -118,7 +118,8 @@ Time since_of(const Row& row, const Memory& memory, Time now) {
   return since;
 }
 
-// A node may have several rows. The first one that is an outage names its services.
+// A node may have several rows. The first one that is an outage names its services, and is critical
+// if one of them has no task left.
 void add_down_services(std::vector<Row>& rows, const std::vector<DownService>& down) {
   if (down.empty()) return;
   std::map<const fleet::Node*, Row*> row_of_node;
@@ -128,8 +129,10 @@ void add_down_services(std::vector<Row>& rows, const std::vector<DownService>& d
     }
   }
   for (const DownService& one : down) {
-    if (const auto row = row_of_node.find(one.node); row != row_of_node.end())
-      row->second->down.push_back(one);
+    const auto row = row_of_node.find(one.node);
+    if (row == row_of_node.end()) continue;
+    row->second->down.push_back(one);
+    if (!one.partly) row->second->level = Level::kCritical;
   }
 }
 
@@ -280,6 +283,8 @@ Report assess(const Facts& facts, const Memory& memory) {
     const bool is_note = row.check->level == Level::kOk && row.level == Level::kOk;
     (is_note ? out.notes : out.rows).push_back(std::move(row));
   }
+  sort_rows(out.rows);
+  add_down_services(out.rows, find_down_services(facts, findings));
   for (const Mute& mute : memory.mutes) {
     const auto is_covered = [&](const Row& row) {
       return row.check->code != mute.code ||
@@ -291,7 +296,6 @@ Report assess(const Facts& facts, const Memory& memory) {
     }
   }
   sort_rows(out.rows);
-  add_down_services(out.rows, find_down_services(facts, findings));
   conclude(facts, out);
   return out;
 }

@@ -25,6 +25,7 @@ struct Selection {
   bool look = false;         // A dry run looks at the nodes and names what would be lost.
   bool by_itself = false;    // The controller resumes the job, ahead of those that are queued.
   Json consents = Json::object();  // The new job gets these too (plan/consents.h).
+  std::string confirmation = {};   // It covers the plan that the user has seen.
 };
 
 // Fails with kConflict: not_ended, succeeded, continued or secrets_gone.

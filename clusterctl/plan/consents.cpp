@@ -28,6 +28,14 @@ Result<Json> parse_consents(const Json& body) {
   return out;
 }
 
+Result<std::string> parse_confirmation(const Json& body) {
+  fleet::Problems problems;
+  Request request;
+  read_field(problems, body, *request_field_named("confirmation"), request);
+  if (!problems.empty()) return problems.refuse("nothing is done");
+  return request.confirmation;
+}
+
 Status add_consents(const Json& consents, Request& request) {
   if (consents.empty()) return {};  // The rules for new requests do not apply to a stored one.
   fleet::Problems problems;

@@ -20,6 +20,9 @@ std::vector<std::string> consent_names();
 // Returns those fields of `body` that give a consent, or what is wrong with their values.
 Result<Json> parse_consents(const Json& body);
 
+// Returns the field "confirmation" of `body`, which is empty if it is absent.
+Result<std::string> parse_confirmation(const Json& body);
+
 // Adds the result of parse_consents() to a request. Fails with kInvalid if its kind lacks one.
 Status add_consents(const Json& consents, Request& request);
 

@@ -76,6 +76,8 @@ struct Request {
   bool with_services = false;    // patch: the packages of the cluster's services are updated too
   std::vector<std::string> workloads;  // rebalance, workload-move: services of the swarm
   bool look = false;                   // the nodes are surveyed first (losses.h); it is not stored
+  // It covers the plan that the user has seen (confirmation.h). A job keeps it until it starts.
+  std::string confirmation;
   std::optional<int> deadline;  // drain, update: seconds a drain may take; else the role's default
   std::vector<std::string> services;  // update: only these; empty: all of them
   bool always = false;                // update: converge also the nodes that do not differ

@@ -13,6 +13,7 @@
 #include "fleet/input_checks.h"
 #include "fleet/selector.h"
 #include "fleet/words.h"
+#include "plan/confirmation.h"
 #include "plan/context.h"
 #include "plan/request_rules.h"
 
@@ -255,6 +256,16 @@ void read_line(fleet::Problems& problems, const Json& body, const RequestField& 
               fmt::format("at most {} bytes, no control characters", kLongest), ""});
 }
 
+// An empty one is refused, since a script with an unset variable would otherwise run unchecked.
+void read_confirmation(fleet::Problems& problems, const Json& body, const RequestField& f,
+                       Request& r) {
+  if (!body.contains(f.name)) return;
+  r.confirmation = plain_text(body[f.name]);
+  if (is_confirmation(r.confirmation)) return;
+  problems.add(Code::kInvalid, Problem{"bad_confirmation", "\"confirmation\" is not that of a plan",
+                                       "copy it from the answer to a dry run", ""});
+}
+
 Status refuse_host_group(const Request& r) {
   return not_for_kind(r, "host_group",
                       kind_of(r.kind).targets == Targets::kPair
@@ -305,6 +316,8 @@ constexpr RequestField kRequestFields[] = {
      .hint = "a node that fails is restored, or stays in maintenance"},
     {.name = "dry_run", .member = &Request::dry_run, .every_kind = true},
     {.name = "look", .member = &Request::look, .every_kind = true, .written = Written::kNever},
+    {.name = "confirmation", .member = &Request::confirmation, .read = read_confirmation,
+     .every_kind = true},
     {.name = "timeout", .member = &Request::timeout, .read = read_duration, .every_kind = true},
     {.name = "silence_timeout", .member = &Request::silence_timeout, .read = read_duration,
      .every_kind = true},

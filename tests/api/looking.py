@@ -155,6 +155,19 @@ def wait_for_looks(daemon, name, more):
     wait_for(lambda: len(looks(daemon, name)) >= wanted, "%d more looks at %s" % (more, name), 60)
 
 
+def set_presence(daemon, name, presence):
+    daemon.send(
+        "POST",
+        "/v1/monitor/event",
+        {"name": presence, "nodes": [{"name": name, "addr": daemon.node(name)["spec"]["addr"]}]},
+    ).ok()
+
+
+def cut_power(daemon, name, workloads):
+    daemon.double.orders(down=[name], workloads=workloads)
+    set_presence(daemon, name, "disappeared")
+
+
 def lose_majority(daemon):
     """Stops the engine and etcd on m2 and m3, and waits until the looks at all three managers have reported it.
 

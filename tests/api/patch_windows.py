@@ -42,5 +42,6 @@ def tour_of_patch_policy(daemon):
     daemon.double.open_gate("window")
     report_of(daemon, window)
     daemon.send("PATCH", PATH + "?dry_run=true&look=true", {"window": "02:00-02:01"}).ok()
+    assert daemon.send("PATCH", PATH + "?dry_run=true", {"selector": "rack=nowhere"}).ok()["cannot_run"]
     daemon.send("PATCH", PATH, {"days": "off"}).ok()
     daemon.double.orders()

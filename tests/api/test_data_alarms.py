@@ -14,8 +14,10 @@ from looking import (
     SHOP_DB,
     STARTED_EMPTY,
     WAITING,
+    cut_power,
     health,
     outlook,
+    set_presence,
     start_looking,
     task,
     wait_for_checks,
@@ -31,19 +33,6 @@ def mail_server(workers: Any, tmp_path: Any) -> Iterator[MailServer]:
     with MailServer(tmp_path, tls="none", login=False) as server:
         workers.config["notifications"] = [server.receiver(events=["health.raised", "health.cleared"])]
         yield server
-
-
-def set_presence(daemon: Any, name: str, presence: str) -> None:
-    daemon.send(
-        "POST",
-        "/v1/monitor/event",
-        {"name": presence, "nodes": [{"name": name, "addr": daemon.node(name)["spec"]["addr"]}]},
-    ).ok()
-
-
-def cut_power(daemon: Any, name: str, workloads: dict[str, Any]) -> None:
-    daemon.double.orders(down=[name], workloads=workloads)
-    set_presence(daemon, name, "disappeared")
 
 
 def body_of_mail(server: MailServer, subject: str) -> list[str]:

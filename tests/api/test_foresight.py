@@ -117,11 +117,9 @@ def test_a_slow_survey_says_what_it_waits_for(cluster):
 
 def test_plans_and_the_preview_name_a_step_of_the_site_that_ansible_cannot_load(cluster):
     def problems(kind):
-        return [
-            one["message"]
-            for one in plan_of(cluster, kind, nodes=["w1"])["warnings"]
-            if one["code"] == "site_steps_invalid"
-        ]
+        answer = cluster.send("POST", "/v1/jobs", {"kind": kind, "nodes": ["w1"], "dry_run": True}).json
+        found = answer["problems"] if answer.get("status") == 409 else answer["plan"]["warnings"]
+        return [(one["message"], "plan" in answer) for one in found if one["code"] == "site_steps_invalid"]
 
     site = give_steps(cluster, ["before-leave"]).directory / "site"
     (cluster.double.directory / "real-syntax-check").touch()
@@ -134,9 +132,11 @@ def test_plans_and_the_preview_name_a_step_of_the_site_that_ansible_cannot_load(
         ("- no_such_balancer: {}\n", "no_such_balancer"),
     ):
         (site / "more.yml").write_text(text)
-        (problem,) = problems("reboot")
+        ((problem, is_planned),) = problems("reboot")
+        assert not is_planned
         assert "before-leave.yml" in problem and reason in problem and "planted" not in problem
     assert problems("activate") == []
+    assert [is_planned for _, is_planned in problems("patch")] == [True], "a patch may need no reboot"
     assert "no_such_balancer" in said(
         cluster.cli(
             "cluster", "patch-policy", "--days", "fri-mon", "--window", "02:00-05:00", "--time-zone", "UTC", "--plan"

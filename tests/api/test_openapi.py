@@ -361,7 +361,8 @@ def test_every_answer_is_as_described_and_everything_described_exists(stopped):
     assert sorted(answer for answer in contract.answers_never_seen() if " /v1/controllers/" not in answer and " /v1/copies" not in answer) == []
     # test_datacenter.py has a service whose own tool upgrades further nodes; only work on hundreds of nodes is planned in pieces.
     # Remedies use only a few fields of a request. test_find_leader.py has a job that a new leader resumes. Only a group gives a pass.
-    assert sorted(name for name in contract.fields_never_seen() if not name.startswith(("JobRequest.", "Controller")) and not is_no_id(name)) == [
+    # tests/web/test_finding.py has a dead node whose data has a backup.
+    assert sorted(name for name in contract.fields_never_seen() if not name.startswith(("JobRequest.", "Controller", "HealthRow.restorable")) and not is_no_id(name)) == [
         "GET /v1/me.pass", "Job.later", "Job.resumed_by", "Plan.later", "Plan.stages.about"]
 
 

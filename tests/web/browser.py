@@ -123,10 +123,13 @@ class Page:
     def next_frame(self):
         self.run("return new Promise(done => requestAnimationFrame(() => setTimeout(done)))")
 
-    def start(self):
-        """Confirms the open plan."""
+    def confirm(self):
         self.next_frame()
         self.find(START).click()
+
+    def start(self):
+        """Confirms the open plan, and waits until the dialog has closed."""
+        self.confirm()
         self.lacks("dialog[open]")
 
     def act(self, label, within="main", **values):

@@ -22,12 +22,15 @@ def test_from_an_empty_fleet_to_a_cluster(page, empty):
     page.shows("m2", ".row")
     page.click("Commission…")
     page.click("Set variables…", ".refusal")
+    page.fill(vars="service_vip=banana")
+    page.shows("not an IP address", ".refusal")
     page.fill(vars="service_vip=192.0.2.100\nrelease=20.10\nmtu=9000")
     assert "192.0.2.100" not in page.driver.current_url
-    page.start()
+    page.confirm()
+    page.shows("Commission", "dialog h2")
     assert empty.get("/v1/globals").ok()["vars"] == {"service_vip": "192.0.2.100", "release": "20.10", "mtu": 9000}
     empty.double.orders(site="gate:go:etcd")
-    page.act("Commission")
+    page.start()
     page.shows("etcd", ".activity")
     empty.double.open_gate("go")
     page.job_is("succeeded")

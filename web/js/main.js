@@ -13,24 +13,29 @@ import { resetForm } from "./work/form.js";
 
 /** @type {Map<number, number>} */
 const scrollByEntry = new Map();
-let shown = { entry: historyEntry(), path: address().path };
+let shown = place();
 
 function historyEntry() {
   if (!history.state) history.replaceState(Math.random(), "");
   return history.state;
 }
 
+function place() {
+  return { entry: historyEntry(), path: address().path, after: address().query.after };
+}
+
 /** @param {HashChangeEvent} event */
 function navigate(event) {
   if (address().query.code) start();
   const isNewView = shown.path !== address().path;
+  const turnsPage = shown.after !== address().query.after;
   scrollByEntry.set(shown.entry, scrollY);
-  shown = { entry: historyEntry(), path: address().path };
+  shown = place();
   if (isNewView) state.notice = "";
   if (state.fleet) loadView();
   resetForm(scrollByEntry.has(shown.entry) ? "" : event.oldURL);
   drawNow();
-  if (!isNewView) return;
+  if (!isNewView && !turnsPage) return;
   scrollTo(0, scrollByEntry.get(shown.entry) ?? 0);
   find("main")?.focus({ preventScroll: true });
 }

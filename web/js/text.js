@@ -28,6 +28,21 @@ export function clock(when, withSeconds = false) {
 export const day = time =>
   new Date(+time - time.getTimezoneOffset() * 60000).toISOString().slice(0, 10);
 
+/**
+ * Reads a day or a time as `clock` writes it, in the browser's zone. Other text stays as it is.
+ * @param {string} text
+ */
+export function pastTime(text = "") {
+  const [, date, ofDay] =
+    /^(\d{4}-\d\d-\d\d)?[ T]?(\d\d?:\d\d(?::\d\d)?)?$/.exec(text.trim()) ?? [];
+  if (!date && !ofDay) return text;
+  const time = new Date(
+    `${date ?? day(new Date(now()))}T${(ofDay ?? "00:00").replace(/^\d:/, "0$&")}`,
+  );
+  if (!date && +time > now()) time.setDate(time.getDate() - 1);
+  return isNaN(+time) ? text : time.toISOString();
+}
+
 /** @param {number} ms */
 export function duration(ms) {
   const seconds = Math.max(0, Math.round(ms / 1000));
@@ -80,6 +95,15 @@ export function someNames(names) {
 
 /** @param {string[]} names */
 export const nameOrCount = names => (names.length === 1 ? names[0] : count(names.length, "node"));
+
+/** @param {unknown[]} texts @param {string} filter */
+export function hasWords(texts, filter) {
+  const text = texts.join(" ").toLowerCase();
+  return filter
+    .toLowerCase()
+    .split(/\s+/)
+    .every(word => text.includes(word));
+}
 
 /** @param {unknown[]} parts */
 export const dotted = (...parts) => parts.filter(Boolean).join(" · ");

@@ -140,8 +140,8 @@ interface Method {
   /** Only a caller who may manage the controllers gets a link. */
   needsOwner?: boolean;
   preview(kind: string, values: Values): Promise<Preview>;
-  /** Returns the job to open, if there is one. An action that only shows something has no start. */
-  start?(kind: string, values: Values, form: Form): Promise<Job | void>;
+  /** Returns the job or address to open, if any. An action that only shows something has no start. */
+  start?(kind: string, values: Values, form: Form): Promise<Job | string | void>;
 }
 
 interface Action {
@@ -158,10 +158,14 @@ interface Action {
   /** Fields behind "More options". */
   more?: string[];
   required?: string[];
-  /** Returns the text with which the fields start, unless the link has another. */
+  /** Returns the present values as text. The method gets only those that the user has changed. */
   presets?: () => Record<string, string>;
-  /** Returns the words of the command that no filled field stands for. */
-  moreWords?: (input: Record<string, string>) => string[];
+  /** Returns the text with which the fields start that have no present value. */
+  proposals?: () => Record<string, string>;
+  /** The words of the command for each field that the user has emptied. */
+  takingBack?: Record<string, string>;
+  /** If a link in another dialog has opened it, it leads back there. */
+  returns?: boolean;
   /** Fields that the command takes without an option. The default is the job or the nodes. */
   positional?: string[];
   /** The nodes for which a link is shown. Only the daemon decides whether it is allowed. */
@@ -178,11 +182,18 @@ interface Form {
   action: Action;
   /** The text of each field as entered. */
   input: Record<string, string>;
+  /** The present values when the form was opened. */
+  presets: Record<string, string>;
   /** The fields that are shown without "More options". */
   shown: Set<string>;
   phase: "incomplete" | "planning" | "planned" | "refused" | "starting";
   preview?: Preview;
   problem?: Problem;
   emptyInLink: string[];
+  /** Counts the requests for a plan, so that an old answer is dropped. */
+  asked: number;
+  /** It stays the same, so that one form never starts two jobs. */
   idempotencyKey: string;
+  /** The requests that may have been carried out although their answer is lost. */
+  unanswered: { values: Values; preview?: Preview }[];
 }

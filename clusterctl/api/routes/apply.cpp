@@ -89,10 +89,13 @@ Result<Response> create_plan(Controller& c, const Request& request) {
 Result<Response> apply(Controller& c, const Request& request) {
   auto body = http::json_body(request, true);
   if (!body) return fail(body.error());
-  if (auto ok = check_keys(*body, {}, "an apply request"); !ok) return fail(ok.error());
+  if (auto ok = check_keys(*body, {"unseen"}, "an apply request"); !ok) return fail(ok.error());
+  const auto unseen = get_bool(*body, "unseen");
+  if (!unseen) return fail(unseen.error());
   const auto key = http::idempotency_key(request);
   if (!key) return fail(key.error());
-  auto applied = c.plans().apply(request.param("id"), caller_of(request), key->value_or(""));
+  auto applied =
+      c.plans().apply(request.param("id"), caller_of(request), key->value_or(""), *unseen);
   if (!applied) return fail(applied.error());
   const auto now = c.core().state();
   const auto waiting = c.jobs().waiting(*now);

@@ -163,7 +163,7 @@ Result<Response> pause(Controller& c, const Request& request) {
 }
 
 std::vector<std::string> keys_to_continue(std::vector<std::string> own) {
-  own.insert(own.end(), {"dry_run", "look", "timeout", "silence_timeout"});
+  own.insert(own.end(), {"dry_run", "look", "confirmation", "timeout", "silence_timeout"});
   for (std::string& name : plan::consent_names()) own.push_back(std::move(name));
   return own;
 }
@@ -178,6 +178,9 @@ Result<Response> continued(Controller& c, const Request& request, const Json& bo
   auto consents = plan::parse_consents(body);
   if (!consents) return fail(consents.error());
   what.consents = std::move(*consents);
+  auto confirmation = plan::parse_confirmation(body);
+  if (!confirmation) return fail(confirmation.error());
+  if (!*dry_run) what.confirmation = std::move(*confirmation);
   const auto look = get_bool(body, "look");
   if (!look) return fail(look.error());
   what.look = *look && !request.identity.read_only;

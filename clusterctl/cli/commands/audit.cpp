@@ -53,7 +53,7 @@ class AuditList final : public Command {
   }
 
   void options(Options& o) override {
-    o.value("--node", "NAME", filters_["node"], "only this node, also if it was removed");
+    o.value("--node", "NAMES", filters_["node"], "only these nodes, also if they were removed");
     o.value("--who", "NAME", filters_["who"], "only this token's name or id, login or uid:NUMBER");
     o.value("--act", "ACT", filters_["act"], "only this kind of job or act, e.g. node-remove");
     o.value("--outcome", "OUTCOME", filters_["outcome"], "only this outcome").choices = {

@@ -66,6 +66,7 @@ class Events final : public Command {
     o.number("--since", "SEQ", since_, "show only events after this sequence number");
     o.value("--type", "TYPE,...", type_, "show only events of these types");
     o.value("--node", "NODE", node_, "show only events of this node");
+    o.value("--job", "JOB", job_, "show only events of this job");
   }
   Result<int> run(Session& session) override {
     if (follow_) return follow(session);
@@ -100,6 +101,7 @@ class Events final : public Command {
     Query out;
     if (!type_.empty()) out.emplace_back("type", type_);
     if (!node_.empty()) out.emplace_back("node", node_);
+    if (!job_.empty()) out.emplace_back("job", job_);
     return out;
   }
 
@@ -161,7 +163,7 @@ class Events final : public Command {
   }
 
   bool follow_ = false;
-  std::string type_, node_;
+  std::string type_, node_, job_;
   std::optional<int64_t> since_;
 };
 

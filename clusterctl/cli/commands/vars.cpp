@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "base/names.h"
 #include "base/strings.h"
 #include "base/value_marks.h"
 #include "base/yaml.h"
@@ -150,6 +151,26 @@ Status add(Json& out, const std::string& name, Json value) {
   return fail(Code::kInvalid, "usage", fmt::format("{} is given twice", name), "give it one value");
 }
 
+// A comma separates labels if another label follows it. Any other belongs to the value.
+std::vector<std::string> separate_labels(const std::vector<std::string>& texts) {
+  std::vector<std::string> out;
+  for (const std::string& given : texts) {
+    if (!out.empty() && out.back().ends_with(',')) out.back().pop_back();
+    const size_t first = out.size();
+    for (const std::string& part : split(given, ',')) {
+      const size_t sign = part.find('=');
+      if (out.size() == first) {
+        out.push_back(part);
+      } else if (sign != std::string::npos && is_label_key(trim(part.substr(0, sign)))) {
+        out.push_back(trim(part));
+      } else {
+        out.back() += "," + part;
+      }
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<Json> parse_assignments(const std::vector<std::string>& texts, bool removals) {
@@ -165,7 +186,7 @@ Result<Json> parse_assignments(const std::vector<std::string>& texts, bool remov
 
 Result<Json> parse_labels(const std::vector<std::string>& texts, bool removals) {
   Json out = Json::object();
-  for (const std::string& given : texts) {
+  for (const std::string& given : separate_labels(texts)) {
     auto a = split_assignment(given, removals);
     if (!a) return fail(a.error());
     if (auto one = add(out, a->name, a->value ? Json(*a->value) : Json()); !one)

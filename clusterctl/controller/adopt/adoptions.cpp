@@ -7,6 +7,7 @@
 #include "ansible/render.h"
 #include "base/time.h"
 #include "controller/adopt/look.h"
+#include "controller/jobs/confirmations.h"
 #include "controller/nodes/busy_hint.h"
 #include "controller/nodes/node_records.h"
 #include "controller/state/term.h"
@@ -222,10 +223,15 @@ Result<Accepted> Adoptions::accept(Edit& edit, plan::Request request, const Orig
   if (!plan) return fail(plan.error());
   for (Problem& warning : plan::lasting_warnings(*adoption))
     plan->warnings.push_back(std::move(warning));
-  if (request.dry_run)
-    return Accepted{std::nullopt, plan::to_json(*plan, adoption->after), {}, false};
+  if (auto ok = check_confirmation(core_, adoption->after, request, *plan); !ok)
+    return fail(ok.error());
   if (auto ok = put_adopted_records(edit, *adoption); !ok) return fail(ok.error());
   if (auto ok = raise_term_for(edit, **findings); !ok) return fail(ok.error());
+  if (request.dry_run) {
+    edit.discard();
+    return Accepted{
+        std::nullopt, plan_to_confirm(core_, adoption->after, request, *plan), {}, false};
+  }
   auto job = commit_new_job(edit, request, *plan, origin);
   if (!job) return fail(job.error());
   return Accepted{std::move(*job), {}, {}, false};

@@ -6,7 +6,9 @@
 
 #include "base/strings.h"
 #include "controller/apply/desired_state_reader.h"
+#include "controller/jobs/confirmations.h"
 #include "controller/jobs/job_queue.h"
+#include "controller/jobs/surveys.h"
 #include "controller/nodes/node_records.h"
 #include "controller/vars/secrets.h"
 #include "fleet/identity/recognize.h"
@@ -15,6 +17,7 @@
 #include "job/job.h"
 #include "job/locks.h"
 #include "plan/apply/jobs.h"
+#include "plan/confirmation.h"
 #include "plan/plan.h"
 
 namespace clusterctl::controller {
@@ -71,13 +74,41 @@ void put_changed_record(Edit& edit, const fleet::Snapshot& before, const fleet::
   edit.change.nodes[node.id] = node;
 }
 
+Result<plan::Request> request_of_plan(const State& now, const StoredPlan& stored) {
+  auto request = plan::parse_request(stored.job);
+  if (!request) return request;
+  std::map<std::string, Json> values;
+  for (const auto& [name, waiting] : stored.secrets) {
+    if (now.secrets.contains(waiting)) values[name] = now.secrets.at(waiting);
+  }
+  request->vars = resolve_known(request->vars, values);
+  request->confirmation = stored.confirmation;
+  return request;
+}
+
+std::vector<plan::Risk> risks_of_steps(const Core& core, const plan::Difference& d) {
+  std::vector<plan::Risk> out;
+  for (const plan::Step& step : d.steps) {
+    for (plan::Risk& risk : plan::risks_of(d.after, core.catalog(), step.request, step.plan))
+      out.push_back(std::move(risk));
+  }
+  return out;
+}
+
+Status check_job_covered(Core& core, const State& now, const StoredPlan& stored) {
+  auto request = request_of_plan(now, stored);
+  if (!request) return fail(request.error());
+  request->look = plan::has_looked(stored.confirmation);
+  const auto survey = survey_for(core, *request);
+  const auto plan = plan_request(core, now, *request, survey ? &*survey : nullptr);
+  if (!plan) return fail(plan.error());
+  return check_confirmation(core, *now.fleet, *request, *plan);
+}
+
 Status apply_job(Edit& edit, StoredPlan& stored, const std::string& initiator) {
   const auto now = edit.state();
-  auto request = plan::parse_request(stored.job);
+  auto request = request_of_plan(*now, stored);
   if (!request) return fail(request.error());
-  std::map<std::string, Json> values;
-  for (const auto& [name, waiting] : stored.secrets) values[name] = now->secrets.at(waiting);
-  request->vars = resolve_known(request->vars, values);
   auto plan = plan_request(edit.core(), *now, *request);
   if (!plan) return fail(plan.error());
   *request = plan::pinned(*request, *plan, *now->fleet);
@@ -107,6 +138,7 @@ Status apply_desired_state(Edit& edit, StoredPlan& stored, const std::string& in
     auto job = put_new_job(edit, step.request, step.plan, {initiator});
     if (!job) return fail(job.error());
     job::Job& chained = edit.change.jobs.at(job->id);
+    chained.request.confirmation = stored.confirmation;
     chained.chain = {stored.id, after, step.removes};
     after = job->id;
     stored.jobs.push_back(job->id);
@@ -165,6 +197,27 @@ void put_record_changes(Edit& edit, const plan::Difference& d) {
   edit.change.globals = d.after.globals;
   edit.change.add_event("globals.updated", "", "",
                         fmt::format("{} variables", d.after.globals.size()));
+}
+
+std::string confirmation_of_steps(const Core& core, const plan::Difference& d, bool looked) {
+  return d.steps.empty() ? "" : plan::confirmation_of(risks_of_steps(core, d), looked);
+}
+
+Status check_plan_covered(Core& core, const StoredPlan& stored) {
+  if (stored.confirmation.empty()) return {};
+  const auto now = core.state();
+  if (!stored.wanted) return check_job_covered(core, *now, stored);
+  auto d = difference_to(core, *now, *stored.wanted, stored.new_ids);
+  if (!d) return fail(d.error());
+  if (auto ok = foresee_steps(core, plan::has_looked(stored.confirmation), *d); !ok) return ok;
+  for (const plan::Step& step : d->steps) {
+    Status covered = plan::check_covered(
+        stored.confirmation, plan::risks_of(d->after, core.catalog(), step.request, step.plan));
+    if (covered) continue;
+    covered.error().plan = dump_json(plan::to_json(step.plan, d->after));
+    return covered;
+  }
+  return {};
 }
 
 Status put_plan_changes(Edit& edit, StoredPlan& stored, const std::string& initiator) {

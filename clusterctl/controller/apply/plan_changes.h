@@ -24,6 +24,13 @@ std::string difference_title(const plan::Difference& d);
 // Adds the changes of nodes and globals to the edit, which already holds their new secrets.
 void put_record_changes(Edit& edit, const plan::Difference& d);
 
+// Returns the confirmation that covers all steps, once plan::foresee has seen them.
+std::string confirmation_of_steps(const Core& core, const plan::Difference& d, bool looked);
+
+// Plans the stored plan's jobs again, and refuses them if its confirmation no longer covers them.
+// This may take a survey, so the caller must not hold an Edit.
+Status check_plan_covered(Core& core, const StoredPlan& stored);
+
 // Adds everything that the plan does to the edit, and the ids of its jobs to `stored`.
 Status put_plan_changes(Edit& edit, StoredPlan& stored, const std::string& initiator);
 

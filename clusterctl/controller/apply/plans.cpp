@@ -22,6 +22,7 @@
 #include "fleet/node.h"
 #include "fleet/problems.h"
 #include "plan/apply/difference.h"
+#include "plan/confirmation.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 
@@ -71,6 +72,8 @@ Status plan_job(Core& core, const State& now, const Json& given, const Caller& c
   if (!request->vars.empty()) kept["vars"] = std::move(*vars);
   stored.job = std::move(kept);
   stored.title = plan->title;
+  stored.confirmation = plan::confirmation_of(
+      plan::risks_of(*now.fleet, core.catalog(), *request, *plan), request->look);
   for (const std::string& id : plan->targets) {
     const fleet::Node& node = now.fleet->nodes.at(id);
     stored.pins[node.name] = pin_of(&node, "");
@@ -106,6 +109,14 @@ Status limit_preview(Core& core, const Caller& caller, plan::Difference& d) {
     std::erase_if(node.fields, [](const auto& one) { return one.field.starts_with("vars"); });
   }
   return Permission(caller, *edit.fleet(), core.catalog()).check_change(edit.change);
+}
+
+// A survey reaches the nodes, so none is taken for a plan that its caller could not apply anyway.
+bool is_ready_for(const Core& core, const Caller& caller, const StoredPlan& stored) {
+  if (stored.applied || !check_pins(stored, *core.state())) return false;
+  if (stored.wanted) return caller.need(access::Right::kSetVariables, "").has_value();
+  const auto request = plan::parse_request(stored.job);
+  return request && check_may_request(core, caller, *request);
 }
 
 // A query that has found nothing gives a document without nodes.
@@ -184,6 +195,7 @@ Result<Json> Plans::create(const Json& body, const Caller& caller, Idempotency* 
     for (Problem& warning : reader.take_warnings()) d->warnings.push_back(std::move(warning));
     warn_of_unknown_variables(*d, core_.variables().known);
     stored.title = difference_title(*d);
+    stored.confirmation = confirmation_of_steps(core_, *d, request->look);
     shown = plan::to_json(*d);
     stored.wanted = std::move(*wanted);
     pin_affected(stored, *d, *now);
@@ -230,9 +242,12 @@ Result<Json> Plans::store_plan(StoredPlan stored, const std::map<std::string, Js
   return out;
 }
 
-Result<AppliedPlan> Plans::apply(std::string_view ref, const Caller& caller,
-                                 const std::string& key) {
+Result<AppliedPlan> Plans::apply(std::string_view ref, const Caller& caller, const std::string& key,
+                                 bool unseen) {
   const std::string digest = request_digest(fmt::format("POST /v1/plans/{}/apply", ref), {});
+  const auto seen = find(ref);
+  const bool checks = !unseen && seen && is_ready_for(core_, caller, **seen);
+  const Status covered = checks ? check_plan_covered(core_, **seen) : Status();
   Edit edit(core_, caller);
   const auto made = edit.find_key(key, digest);
   if (!made) return fail(made.error());
@@ -247,12 +262,15 @@ Result<AppliedPlan> Plans::apply(std::string_view ref, const Caller& caller,
   if (stored.applied) return AppliedPlan{stored.id, stored.jobs, true};  // asked for twice
   const auto now = edit.state();
   if (auto fits = check_pins(stored, *now); !fits) return fail(fits.error());
+  if (!covered) return fail(plan::limit_overrides(covered.error(), {}));
+  if (unseen) stored.confirmation.clear();
   edit.change.what = stored.title;
   if (auto done = put_plan_changes(edit, stored, caller.name()); !done)
     return fail(plan::limit_overrides(done.error(), {}));
   stored.applied = edit.now();
   if (stored.wanted) stored.wanted->nodes.clear();
   stored.secrets.clear();
+  stored.confirmation.clear();
   AppliedPlan out{stored.id, stored.jobs, false};
   edit.remember_key(key, digest, stored.id);
   edit.change.plans[stored.id] = std::move(stored);

@@ -34,9 +34,10 @@ class Plans {
   // is planned again on the current state; it fails with kConflict "plan_applied" or kStale
   // "plan_stale" if the first plan can no longer be applied.
   Result<Json> create(const Json& body, const Caller& caller, Idempotency* idempotency = nullptr);
-  // Applies the whole plan in one commit. A second call returns the jobs of the first.
-  Result<AppliedPlan> apply(std::string_view ref, const Caller& caller,
-                            const std::string& key = "");
+  // Applies the whole plan in one commit. A second call returns the jobs of the first. It fails
+  // with kStale "plan_changed" if the jobs would now risk more, unless the plan is `unseen`.
+  Result<AppliedPlan> apply(std::string_view ref, const Caller& caller, const std::string& key = "",
+                            bool unseen = false);
   // `ref` is an id or an unambiguous prefix of at least 4 characters.
   Result<std::shared_ptr<const StoredPlan>> find(std::string_view ref) const;
 

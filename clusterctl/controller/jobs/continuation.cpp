@@ -30,9 +30,11 @@ tl::unexpected<Error> nothing_matches(const job::Job& job, const job::Selection&
                                   : !what.failed   ? "was left untouched"
                                   : what.untouched ? "failed or was left untouched"
                                                    : "failed";
+  const bool can_resume = !job::nodes_to_continue(job, {.resume = true}).empty();
   return fail(Code::kConflict, "no_match",
               fmt::format("no node of job {} {}: {}", job.id, wanted, have),
-              fmt::format("clusterctl job inspect {}", job.id));
+              can_resume ? fmt::format("`clusterctl job resume {}` does what is left", job.id)
+                         : fmt::format("clusterctl job inspect {}", job.id));
 }
 
 Status check_in_no_other_job(const State& now, const job::Job& old,
@@ -51,6 +53,11 @@ Status check_in_no_other_job(const State& now, const job::Job& old,
     }
   }
   return {};
+}
+
+bool is_done(const job::Job& job, const std::string& node) {
+  const job::NodeOutcome* n = job.outcome(node);
+  return n && n->state >= job::OutcomeState::kSucceeded;
 }
 
 }  // namespace
@@ -72,6 +79,7 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
                            plan::saves_only_volumes(request);
   if (!keeps_nodes) request.nodes.clear();
   request.if_busy = "queue";
+  request.confirmation = what.confirmation;
   // A person who goes on after the end time does not want the job to end at once.
   if (!what.by_itself && kind.holds_batches && (request.until <= time || job::ran_out_of_time(old)))
     request.until.reset();
@@ -143,6 +151,31 @@ job::Job preview_continuation(const State& now, const job::Job& old, const job::
   inherit_from(now, old, what, draft, unused);
   job::leave_out_passed(draft);
   return draft;
+}
+
+plan::Plan remaining_plan(const job::Job& job, plan::Plan plan) {
+  plan.stages.clear();
+  for (const job::StageStatus& stage : job.stages) {
+    if (is_final(stage.state)) continue;
+    plan::Stage left = stage.def;
+    std::erase_if(left.nodes, [&](const std::string& node) { return is_done(job, node); });
+    if (!left.nodes.empty() || stage.def.nodes.empty()) plan.stages.push_back(std::move(left));
+  }
+  return plan;
+}
+
+Status name_losses(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                   const plan::Request& request, const job::Job& job, const plan::Survey* survey,
+                   plan::Plan& plan) {
+  // A resume builds on a node that the commission has changed, and does not wipe it again.
+  const std::vector<std::string> targets = plan.targets;
+  std::erase_if(plan.targets, [&](const std::string& id) {
+    const job::NodeOutcome* outcome = job.outcome(id);
+    return outcome && outcome->touched;
+  });
+  Status foreseen = plan::foresee(fleet, catalog, request, survey, plan);
+  plan.targets = targets;
+  return foreseen;
 }
 
 }  // namespace clusterctl::controller

@@ -7,6 +7,7 @@
 #include "job/continue.h"
 #include "job/job.h"
 #include "plan/plan.h"
+#include "plan/rules/losses.h"
 
 namespace clusterctl::controller {
 
@@ -22,5 +23,13 @@ void inherit_from(const State& now, job::Job old, const job::Selection& what, jo
 // Returns the job that would continue `old`, without the stages that its nodes have passed.
 job::Job preview_continuation(const State& now, const job::Job& old, const job::Selection& what,
                               const plan::Plan& plan);
+
+// Returns `plan` with only the stages and nodes that `job` has not finished.
+plan::Plan remaining_plan(const job::Job& job, plan::Plan plan);
+
+// Applies plan::foresee to the remaining plan of `job`.
+Status name_losses(const fleet::Snapshot& fleet, const catalog::Catalog& catalog,
+                   const plan::Request& request, const job::Job& job, const plan::Survey* survey,
+                   plan::Plan& plan);
 
 }  // namespace clusterctl::controller

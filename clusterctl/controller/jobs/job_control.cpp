@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "controller/jobs/confirmations.h"
 #include "controller/jobs/continuation.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/job_stop.h"
@@ -14,10 +15,10 @@
 #include "controller/state/edit.h"
 #include "controller/state/idempotency.h"
 #include "controller/state/permission.h"
-#include "controller/vars/secrets.h"
 #include "fleet/snapshot.h"
 #include "job/rolling/rolling.h"
 #include "job/rolling/shutdown_gate.h"
+#include "plan/confirmation.h"
 #include "plan/consents.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
@@ -46,27 +47,10 @@ bool has_gate(const job::Job& job) {
          });
 }
 
-bool is_done(const job::Job& job, const std::string& node) {
-  const job::NodeOutcome* n = job.outcome(node);
-  return n && n->state >= job::OutcomeState::kSucceeded;
-}
-
-// Returns `plan` with only the stages and nodes that `job` has not finished.
-plan::Plan remaining_plan(const job::Job& job, plan::Plan plan) {
-  plan.stages.clear();
-  for (const job::StageStatus& stage : job.stages) {
-    if (is_final(stage.state)) continue;
-    plan::Stage left = stage.def;
-    std::erase_if(left.nodes, [&](const std::string& node) { return is_done(job, node); });
-    if (!left.nodes.empty() || stage.def.nodes.empty()) plan.stages.push_back(std::move(left));
-  }
-  return plan;
-}
-
-Accepted dry_run_answer(const fleet::Snapshot& fleet, const job::Job& job, const plan::Plan& plan) {
-  Accepted out{std::nullopt, plan::to_json(plan, fleet), {}, false};
+Accepted dry_run_answer(const job::Job& job, Json plan) {
+  Accepted out{std::nullopt, std::move(plan), {}, false};
   for (const job::NodeOutcome& n : job.nodes) {
-    if (!is_done(job, n.node)) out.nodes.push_back(n.name);
+    if (n.state < job::OutcomeState::kSucceeded) out.nodes.push_back(n.name);
   }
   return out;
 }
@@ -74,28 +58,8 @@ Accepted dry_run_answer(const fleet::Snapshot& fleet, const job::Job& job, const
 // Returns nullopt if the job cannot be continued. The caller must not hold an Edit.
 std::optional<plan::Survey> survey_for_continuation(Core& core, const job::Job& old,
                                                     const job::Selection& what) {
-  const auto now = core.state();
-  auto request = continuation_request(*now, old, what, core.clock().now());
-  if (!request) return std::nullopt;
-  auto resolved = resolve_secrets(request->vars, now->secrets);
-  if (!resolved) return std::nullopt;
-  request->vars = std::move(resolved->vars);
-  request->look = true;
-  return survey_for(core, *request);
-}
-
-// Adds what the remaining work of `draft` would delete or stop. An obstacle becomes a warning,
-// because the job checks it again anyway.
-void name_losses(const Core& core, const fleet::Snapshot& fleet, const plan::Request& request,
-                 const job::Job& draft, const plan::Survey* survey, plan::Plan& plan) {
-  // A resume builds on a node that the commission has changed, and does not wipe it again.
-  const std::vector<std::string> targets = plan.targets;
-  std::erase_if(plan.targets, [&](const std::string& id) { return draft.outcome(id)->touched; });
-  if (auto ok = plan::foresee(fleet, core.catalog(), request, survey, plan); !ok) {
-    for (const Problem& problem : ok.error().problems)
-      plan.warnings.push_back({problem.code, problem.message, problem.hint, problem.node});
-  }
-  plan.targets = targets;
+  const auto request = continuation_request(*core.state(), old, what, core.clock().now());
+  return request ? survey_for_stored(core, *request) : std::nullopt;
 }
 
 // The scheduler resumes the job as soon as the limit of parallel runs allows it.
@@ -110,7 +74,8 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
                 fmt::format("job {} cannot go on while the cluster is shut down", job.id),
                 "run `clusterctl cluster start` first");
   }
-  if (dry_run) return dry_run_answer(*edit.fleet(), job, remaining_plan(job, job.as_plan()));
+  if (dry_run)
+    return dry_run_answer(job, plan::to_json(remaining_plan(job, job.as_plan()), *edit.fleet()));
   if (!waits) {
     job.pause.requested = false;
     ++job.resource_version;
@@ -220,10 +185,11 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
                                           bool dry_run, const Caller& caller,
                                           const std::string& key) {
   const std::string digest = digest_of_continuation(ref, what, dry_run);
+  const bool looks = dry_run ? what.look : plan::has_looked(what.confirmation);
   std::optional<plan::Survey> survey;
   if (const auto old = jobs_.find(ref)) {
     if (auto ok = check_may_steer(core_, caller, **old); !ok) return fail(ok.error());
-    if (dry_run && what.look) survey = survey_for_continuation(core_, **old, what);
+    if (looks) survey = survey_for_continuation(core_, **old, what);
   }
   Edit edit(core_, caller);
   const auto made = edit.find_key(key, digest);
@@ -244,16 +210,20 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
     return resumed;
   }
   const auto now = edit.state();
-  const auto request = continuation_request(*now, old, what, edit.now());
+  auto request = continuation_request(*now, old, what, edit.now());
   if (!request) return fail(naming_paused_job(request.error(), *now, ref));
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   auto plan = plan::make_plan(*now->fleet, core_.catalog(), *request);
   if (!plan) return fail(plan::limit_overrides(plan.error(), plan::kConsents));
-  if (dry_run) {
+  if (dry_run || !what.confirmation.empty()) {
+    request->look = looks;
     const job::Job draft = preview_continuation(*now, old, what, *plan);
-    plan::Plan left = remaining_plan(draft, std::move(*plan));
-    name_losses(core_, *now->fleet, *request, draft, survey ? &*survey : nullptr, left);
-    return dry_run_answer(*now->fleet, draft, left);
+    plan::Plan left = remaining_plan(draft, *plan);
+    Status ok = name_losses(*now->fleet, core_.catalog(), *request, draft,
+                            survey ? &*survey : nullptr, left);
+    if (ok) ok = check_confirmation(core_, *now->fleet, *request, left);
+    if (!ok) return fail(plan::limit_overrides(ok.error(), plan::kConsents));
+    if (dry_run) return dry_run_answer(draft, plan_to_confirm(core_, *now->fleet, *request, left));
   }
   origin.continues = &old;
   origin.what = what;

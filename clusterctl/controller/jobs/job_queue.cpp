@@ -54,6 +54,14 @@ std::multimap<std::string, const job::Job*> holders_of_nodes(const State& now,
   return out;
 }
 
+// A node is in the state Maintenance during a job too, although no operator has taken it out.
+bool returns_by_itself(const job::Job& job, const fleet::Node& node) {
+  const job::NodeOutcome* outcome = job.outcome(node.id);
+  const auto& stay = node.status.maintenance;
+  return outcome->begun && !job::has_failed(*outcome) && (!stay || plan::is_for_reboot(*stay)) &&
+         plan::kind_of(job.kind).maintenance != plan::MaintenanceAction::kEnter;
+}
+
 std::string duplicate_hint(const job::Job& job, const plan::Request& request) {
   // That job waits for a machine that, according to this request, will never answer.
   if (request.leaves_off() && !job.request.leaves_off())
@@ -101,6 +109,13 @@ Status check_busy(const State& now, const plan::Request& request) {
                     fmt::format("node {} is already in job {} ({}, {})", (*node)->name, job.id,
                                 job.kind, to_word(job.state)),
                     duplicate_hint(job, request));
+      }
+      if (plan::kind_of(request.kind).maintenance == plan::MaintenanceAction::kExit &&
+          returns_by_itself(job, **node)) {
+        return fail(Code::kConflict, "busy",
+                    fmt::format("job {} ({}) works on {}, and returns it to service by itself",
+                                job.id, job.kind, (*node)->name),
+                    busy_hint(job));
       }
       if (request.if_busy == "refuse") {
         return fail(Code::kConflict, "busy",
@@ -200,6 +215,7 @@ Result<job::Job> commit_new_job(Edit& edit, const plan::Request& request, const 
 void end_unstarted(Edit& edit, job::Job& job, job::State final_state) {
   job.state = final_state;
   job.ended = edit.now();
+  job.request.confirmation.clear();
   for (job::NodeOutcome& n : job.nodes.edit_all()) n.state = job::OutcomeState::kUntouched;
   for (job::StageStatus& s : job.stages.edit_all()) s.state = job::StageState::kSkipped;
   const auto now = edit.state();

@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "base/time.h"
+#include "controller/jobs/confirmations.h"
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/request_hooks.h"
 #include "controller/nodes/node_records.h"
@@ -12,6 +13,7 @@
 #include "controller/state/edit.h"
 #include "controller/state/idempotency.h"
 #include "fleet/snapshot.h"
+#include "plan/confirmation.h"
 #include "plan/kinds.h"
 #include "plan/plan.h"
 
@@ -58,6 +60,8 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (!request) return fail(request.error());
   if (auto ok = check_may_request(core_, caller, *request); !ok) return fail(ok.error());
   if (auto ok = check_request_values(core_, *request); !ok) return fail(ok.error());
+  if (request->dry_run) request->confirmation.clear();
+  request->look = request->look || plan::has_looked(request->confirmation);
 
   const auto hooks = request_hooks_of(request->kind, {core_, adoptions_, looked_()});
   if (auto ok = hooks->gather(*request); !ok) return fail(ok.error());
@@ -77,17 +81,18 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (auto answer = hooks->accept(edit, *request, origin)) return std::move(*answer);
   request = hooks->settle(*now, *request);
   if (!request) return fail(request.error());
-  if (!request->dry_run) {
-    if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
-  }
+  if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
   auto plan = hooks->make_plan(*now, *request);
   if (!plan) return fail(plan.error());
-  if (request->dry_run) return Accepted{std::nullopt, plan::to_json(*plan, *now->fleet), {}, false};
   // The job keeps the nodes that are selected now, even if it starts later.
-  *request = plan::pinned(*request, *plan, *now->fleet);
+  const plan::Request pinned = plan::pinned(*request, *plan, *now->fleet);
   // Checked twice: above to report a duplicate first, here for nodes that the planner selected.
-  if (auto ok = check_busy(*now, *request); !ok) return fail(ok.error());
-  auto job = commit_new_job(edit, *request, *plan, origin);
+  if (auto ok = check_busy(*now, pinned); !ok) return fail(ok.error());
+  if (request->dry_run)
+    return Accepted{std::nullopt, plan_to_confirm(core_, *now->fleet, *request, *plan), {}, false};
+  if (auto ok = check_confirmation(core_, *now->fleet, *request, *plan); !ok)
+    return fail(ok.error());
+  auto job = commit_new_job(edit, pinned, *plan, origin);
   if (!job) return fail(job.error());
   return Accepted{std::move(*job), {}, {}, false, std::move(plan->services)};
 }

@@ -11,11 +11,19 @@
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
 #include "fleet/pins.h"
+#include "fleet/problems.h"
 #include "plan/backup/restore_volumes.h"
 #include "plan/maintenance/pin_outlook.h"
 
 namespace clusterctl::controller {
 namespace {
+
+// A node that is certain to leave service does so only after the site's steps have been loaded.
+bool needs_site_steps(const plan::Plan& plan) {
+  return !plan::compares_first(plan) && std::ranges::any_of(plan.stages, [](const plan::Stage& s) {
+    return s.name == plan::stage_name::kBeforeLeave && !s.optional && s.only_if.empty();
+  });
+}
 
 class AdoptionHooks : public RequestHooks {
  public:
@@ -251,8 +259,13 @@ Result<plan::Request> RequestHooks::settle(const State&, const plan::Request& re
 
 Result<plan::Plan> RequestHooks::make_plan(const State& now, const plan::Request& request) {
   auto plan = plan_request(core(), now, request, survey_ ? &*survey_ : nullptr, last_look_.get());
-  if (plan)
-    plan->warnings.insert(plan->warnings.begin(), site_warnings_.begin(), site_warnings_.end());
+  if (!plan) return plan;
+  if (!site_warnings_.empty() && needs_site_steps(*plan)) {
+    fleet::Problems problems;
+    for (const Problem& problem : site_warnings_) problems.add(Code::kConflict, problem);
+    return problems.refuse("nothing is changed");
+  }
+  plan->warnings.insert(plan->warnings.begin(), site_warnings_.begin(), site_warnings_.end());
   return plan;
 }
 

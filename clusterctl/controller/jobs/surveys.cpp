@@ -8,6 +8,7 @@
 #include "controller/jobs/side_runs.h"
 #include "controller/jobs/stage_hooks.h"
 #include "controller/state/core.h"
+#include "controller/vars/secrets.h"
 #include "fleet/problems.h"
 #include "fleet/words.h"
 #include "job/hooks/survey.h"
@@ -186,7 +187,9 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions,
   if (!input) return failed_survey(input.error().message);
   if (!questions.upgraded.empty())
     input->stage_vars["clusterctl_upgrade"] = upgrade_variable(*now->fleet, questions, request);
-  if (!core.survey_slots().try_acquire())
+  // Confirmed work would be refused without its survey, so that waits for its turn.
+  const auto patience = request.confirmation.empty() ? std::chrono::seconds(0) : kSurveyLimit;
+  if (!core.survey_slots().try_acquire_for(patience))
     return failed_survey("too many other plans are looking at nodes");
   const auto limit = questions.patched.empty() && questions.upgraded.empty() &&
                              !questions.previewed && !questions.moved
@@ -214,6 +217,8 @@ std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request)
   plan::Questions questions;
   plan::add_questions(*fleet, core.catalog(), request, *plan, questions);
   if (request.dry_run) plan::add_newcomers(*plan, questions);
+  // No confirmation covers the list of packages, which takes longest to get.
+  if (!request.confirmation.empty()) questions.patched.clear();
   plan::add_moved_data(request, *plan, questions);
   plan::add_upgraded_nodes(*fleet, request, *plan, questions);
   if (questions.empty()) return plan::Survey{};
@@ -221,6 +226,14 @@ std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request)
   out.asked_newcomers = !questions.newcomers.empty();
   out.asked_moves = questions.moved.has_value();
   return out;
+}
+
+std::optional<plan::Survey> survey_for_stored(Core& core, plan::Request request) {
+  auto resolved = resolve_secrets(request.vars, core.state()->secrets);
+  if (!resolved) return std::nullopt;
+  request.vars = std::move(resolved->vars);
+  request.look = true;
+  return survey_for(core, request);
 }
 
 void add_last_look(const Core& core, const fleet::Looked& looked, plan::Survey& survey) {

@@ -16,6 +16,9 @@ class Core;
 // Returns nullopt unless the request has `look` set and can be planned.
 std::optional<plan::Survey> survey_for(Core& core, const plan::Request& request);
 
+// Surveys for the request of a job, whose secrets are references.
+std::optional<plan::Survey> survey_for_stored(Core& core, plan::Request request);
+
 // Adds what the daemon's last look has found, on which a plan falls back.
 void add_last_look(const Core& core, const fleet::Looked& looked, plan::Survey& survey);
 

@@ -121,6 +121,11 @@ Json patch_policy_view(const Core& core, const fleet::PatchPolicy& policy) {
   out["by"] = policy.by;
   out["guards"] = snapshot->cluster.guards_word();
   out["next"] = views_of_each(coming_windows(policy, core.clock().now()));
+  out["cannot_run"] = nullptr;
+  if (policy.is_on()) {
+    const auto work = work_of_window(*snapshot, core.catalog(), policy, core.clock().now());
+    if (!work) out["cannot_run"] = encode_view(obstacles_in(work.error()).front());
+  }
   out["left"] = left;
   out["hold"] = policy.hold ? encode_view(*policy.hold) : Json();
   out["current"] = policy.run ? encode_view(*policy.run) : Json();

@@ -48,6 +48,7 @@ static void convert(JsonFields& f, StoredPlan& p) {
   f.required("job", p.job).must_be(p.job.is_null() || p.job.is_object(), "an object");
   f.required("globals", p.globals);
   f.required("new_ids", p.new_ids);
+  f.unless_empty("confirmation", p.confirmation);
   f.required("secrets", p.secrets);
   f.required("applied", p.applied);
   f.required("jobs", p.jobs);

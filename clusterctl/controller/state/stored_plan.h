@@ -35,6 +35,7 @@ struct StoredPlan {
   std::map<std::string, Pin> pins;             // by node name
   std::string globals;                         // digest of the global variables
   std::map<std::string, std::string> new_ids;  // of the nodes it adds, by name
+  std::string confirmation;                    // It covers all steps (plan/confirmation.h).
   // The plan's secrets: final name -> temporary name under secrets/.
   std::map<std::string, std::string> secrets;
   // These are set when the plan is applied.

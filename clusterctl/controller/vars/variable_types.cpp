@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "access/hidden_value.h"
+#include "base/names.h"
 #include "base/numbers.h"
 #include "base/strings.h"
 #include "base/value_marks.h"
@@ -92,6 +93,14 @@ Status check_one(std::string_view what, const std::string& name, const Json& val
     }
   }
   if (auto ok = check_not_own(what, name, value, type.not_in); !ok) return ok;
+  if (type.is_address && value != "" && !is_ip(plain_text(value))) {
+    // The planner refuses a stored value with the same code.
+    const Problem problem{"bad_vip",
+                          fmt::format("{}: {} is \"{}\", which is not an IP address", what, name,
+                                      truncate_utf8(one_line(plain_text(value)), 60)),
+                          "give a free address such as 10.0.0.100", ""};
+    return fail(Error{Code::kRefused, problem.code, problem.message, problem.hint, {problem}});
+  }
   if (type.choices.empty()) return {};
   for (const Json& one : value.is_array() ? value : Json::array({value})) {
     const std::string text = plain_text(one);  // 7 becomes "7" on its way to the role

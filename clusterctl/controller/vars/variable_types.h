@@ -18,6 +18,7 @@ struct VariableType {
   std::vector<std::string> choices;
   std::vector<std::string> not_in;  // files and folders that it must not lead to (own_files.h)
   bool is_provider = false;         // The choices are the catalog's.
+  bool is_address = false;          // It is a virtual IP address, unless it is empty.
 };
 // Types by variable name. A variable has several if several roles declare it.
 using VariableTypes = std::map<std::string, std::vector<VariableType>>;

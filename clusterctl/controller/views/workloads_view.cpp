@@ -7,6 +7,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/name_lists.h"
 #include "base/strings.h"
 #include "base/time.h"
 #include "base/time_json.h"
@@ -15,6 +16,26 @@
 
 namespace clusterctl::controller {
 namespace {
+
+// The swarm takes a quarter of a minute to notice a dead node, and longer if that was its leader.
+std::string doubt_about_silent_nodes(const fleet::Snapshot& fleet, const fleet::Workloads& known) {
+  std::set<std::string_view> with_tasks;
+  for (const fleet::WorkloadTask& task : known.tasks) {
+    if (task.desired == "running" && task.state == "running") with_tasks.insert(task.member_id);
+  }
+  const auto has_tasks = [&](const auto& entry) {
+    return with_tasks.contains(entry.second.member_id);
+  };
+  std::vector<std::string> silent;
+  for (const auto& [id, node] : fleet.nodes) {
+    if (node.status.presence == fleet::Presence::kDisappeared &&
+        std::ranges::any_of(node.status.services, has_tasks))
+      silent.push_back(node.name);
+  }
+  if (silent.empty()) return "";
+  return fmt::format("the tasks on {} may have stopped, since {} not answer", brief_names(silent),
+                     silent.size() == 1 ? "it does" : "they do");
+}
 
 Json workloads_head(const fleet::Looked& looked, Time now) {
   const auto& known = looked.workloads;
@@ -31,6 +52,12 @@ Json workloads_head(const fleet::Looked& looked, Time now) {
     note = "the swarm has more services or tasks than are shown";
   if (note.empty()) note = known->data_failure;
   out["note"] = note;
+  return out;
+}
+
+Json workloads_head(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now) {
+  Json out = workloads_head(looked, now);
+  if (out["note"] == "") out["note"] = doubt_about_silent_nodes(fleet, *looked.workloads);
   return out;
 }
 
@@ -164,7 +191,7 @@ std::vector<fleet::ServiceOutlook> reboot_rows(const fleet::Workloads& workloads
 }  // namespace
 
 Json workloads_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now) {
-  Json out = workloads_head(looked, now);
+  Json out = workloads_head(fleet, looked, now);
   Json& list = out["workloads"] = Json::array();
   if (!looked.workloads) return out;
   std::vector<fleet::Workload> sorted = looked.workloads->services;
@@ -203,7 +230,7 @@ Result<Json> pins_view(const fleet::Looked& looked, Time now, const std::vector<
 
 Result<Json> tasks_view(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now,
                         const fleet::Node* node, const std::string& service) {
-  Json out = workloads_head(looked, now);
+  Json out = workloads_head(fleet, looked, now);
   Json& list = out["tasks"] = Json::array();
   if (!looked.workloads) return out;
   NamesByMember names = names_by_member(fleet);

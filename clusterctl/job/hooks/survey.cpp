@@ -145,6 +145,7 @@ plan::Survey read_survey(const ansible::RunResult& result, const std::vector<std
       out.failures[host] = cause->unreachable
                                ? host + " does not answer"
                                : truncate_utf8(one_line(cause->message), kMaxFindingBytes);
+      if (!cause->unreachable) out.objecting.insert(host);
     } else if (result.in_stats(host)) {
       out.firewalls[host] = firewall_findings_in(result.fact(host, "clusterctl_warnings"), host);
       out.previews[host] = notices_in(result.fact(host, "clusterctl_warnings"), host);

@@ -120,7 +120,7 @@ class Foresight {
     if (survey_ && survey_->asked_newcomers) note_firewalls();
     if (survey_) note_changes(snapshot_, *survey_, plan_);
     if (survey_) note_way_out(request_, plan_);
-    if (survey_ && request_.dry_run) note_previews(snapshot_, *survey_, plan_);
+    if (survey_ && request_.dry_run) judge_previews();
     if (auto ok = survey_ ? note_moves(*survey_, plan_) : Status(); !ok) return ok;
     take(judge_offers(snapshot_, request_, survey_, plan_));
     if (survey_) note_tasks(more_room || !plan_.work.parts.empty());
@@ -222,6 +222,13 @@ class Foresight {
           fmt::format("it is not known whether the commission opens ports in a firewall of {}",
                       brief_names(unknown)),
           "`clusterctl node check` names the ports", ""});
+  }
+
+  void judge_previews() {
+    std::vector<Problem> obstacles;
+    if (!request_.force) obstacles = obstacles_in_preview(snapshot_, *survey_, plan_);
+    if (obstacles.empty()) note_previews(snapshot_, *survey_, plan_);
+    take({.refusals = std::move(obstacles), .warnings = {}});
   }
 
   void note_foreseen() {

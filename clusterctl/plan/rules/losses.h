@@ -103,7 +103,8 @@ struct Survey {
   bool asked_newcomers = false, asked_moves = false;
   std::map<std::string, std::vector<Problem>> firewalls;  // has every node that answered
   std::map<std::string, std::string> failures;            // why a node gave no answer
-  std::string trouble;                                    // why the survey as a whole gave none
+  std::set<std::string> objecting;  // These answered, and a task has failed there.
+  std::string trouble;              // why the survey as a whole gave none
 };
 
 // Fills Plan::cleanup and Plan::services and adds warnings. It may then refuse the plan. `survey`

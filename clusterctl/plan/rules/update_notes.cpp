@@ -122,6 +122,28 @@ void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
   }
 }
 
+std::vector<Problem> obstacles_in_preview(const fleet::Snapshot& snapshot, const Survey& survey,
+                                          const Plan& plan) {
+  const auto stage =
+      std::ranges::find_if(plan.stages, [](const Stage& s) { return type_of(s).previews; });
+  if (stage == plan.stages.end() || !type_of(*stage).vital || stage->optional) return {};
+  std::map<std::string, std::vector<std::string>> nodes_by_reason;
+  for (const std::string& id : stage->nodes) {
+    const std::string& name = snapshot.nodes.at(id).name;
+    if (type_of(*stage).any_target && survey.previews.contains(name)) return {};
+    if (survey.objecting.contains(name)) nodes_by_reason[survey.failures.at(name)].push_back(name);
+  }
+  std::vector<Problem> out;
+  for (const auto& [why, names] : nodes_by_reason) {
+    out.push_back({"would_fail",
+                   fmt::format("the job would fail on {}: {}", brief_names(names), why),
+                   "remove the cause, or pass --force",
+                   "",
+                   {"force"}});
+  }
+  return out;
+}
+
 void note_changes(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan) {
   if (std::ranges::any_of(plan.stages, [](const Stage& s) { return type_of(s).patches; }))
     note_packages(snapshot, survey, plan);

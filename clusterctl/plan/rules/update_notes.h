@@ -15,4 +15,8 @@ Status note_moves(const Survey& survey, Plan& plan);
 // Adds what the nodes have said about the stage with a preview, if the plan has one.
 void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& plan);
 
+// Returns the failures of that preview at which the job would stop too.
+std::vector<Problem> obstacles_in_preview(const fleet::Snapshot& snapshot, const Survey& survey,
+                                          const Plan& plan);
+
 }  // namespace clusterctl::plan

@@ -181,7 +181,7 @@ TEST_F(DataAlarmTest, TheAlarmOfANodeNamesAServiceThatIsKnownOnlyLater) {
   look_for(100);
   EXPECT_THAT(news_,
               ElementsAre("health.raised warning: w1: no answer",
-                          "health.raised warning: w1: no answer; db is down until w1 returns"));
+                          "health.raised critical: w1: no answer; db is down until w1 returns"));
   EXPECT_EQ(report_.rows.at(0).otherwise(),
             "to start db empty on purpose, run clusterctl workload start-empty db");
 }
@@ -191,7 +191,7 @@ TEST_F(DataAlarmTest, AStoppedEngineNamesItsServicesAndOffersNoEmptyStart) {
   let_db_wait_for("w1");
   workloads_->services.push_back(db());
   workloads_->services.back().name = "queue";
-  EXPECT_EQ(verdict(), "warning: w1: the engine is down; db and queue are down until w1 returns");
+  EXPECT_EQ(verdict(), "critical: w1: the engine is down; db and queue are down until w1 returns");
   EXPECT_EQ(report_.rows.at(0).otherwise(), "");
 }
 

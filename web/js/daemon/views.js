@@ -1,6 +1,7 @@
 // Loads what only the open view needs. A job is polled, which keeps the browser at one stream.
 import { address, href } from "../address.js";
 import { noticeOnArrival, redraw, state } from "../state.js";
+import { hasWords, pastTime, person, plainText } from "../text.js";
 import { has, mayReadLog } from "../work/rights.js";
 import { get, getText, jobPath, nodePath, problemOf } from "./requests.js";
 
@@ -11,6 +12,7 @@ export const LOG_LINES = 5000;
 export const MOST_LISTED = 24; // The overview lists so many nodes.
 const STACK_FIELDS = "name,stack,running,wanted,updating,reason,nodes";
 const MOST_LANES = 60;
+const JOBS_LISTED = 100;
 const LOAD_MS = 5000; // Events come more often than looks.
 const NO_LOG = {
   status: 403,
@@ -126,12 +128,32 @@ const loadTasks = filter => get(`workloads/tasks?${new URLSearchParams(filter)}`
 
 /** @param {Record<string, string>} query @returns {Promise<ViewData>} */
 async function loadAudit({ node, who, act, outcome, since, after, as }) {
+  const filter = { node, who, act, outcome, since: pastTime(since), after };
   // The check reads every record, so it is not repeated while the view is open.
   const verdict = as && (state.view.verdict ?? (await get("audit/verify")));
   return {
-    ...(await get(href("audit", { node, who, act, outcome, since, after }).slice(1))),
+    ...(await get(href("audit", filter).slice(1))),
     verdict,
   };
+}
+
+/**
+ * The daemon has no search for words, so this reads older jobs until the page is full.
+ * @param {Record<string, string>} query @returns {Promise<ViewData>}
+ */
+async function loadJobs({ q = "", node, since, after }) {
+  const filter = { node, since: pastTime(since), limit: JOBS_LISTED, fields: JOB_FIELDS };
+  /** @param {Job} job */
+  const matches = job =>
+    hasWords([job.id, plainText(job.title), job.state, person(job.initiator), job.error], q);
+  const jobs = [];
+  let next = after;
+  do {
+    const page = await get(href("jobs", { ...filter, after: next }).slice(1));
+    jobs.push(...page.jobs.filter(matches));
+    next = page.next;
+  } while (next && jobs.length < JOBS_LISTED);
+  return { jobs, next };
 }
 
 /**
@@ -183,8 +205,7 @@ async function loadOpenView(polls = false) {
   if (view === "audit") return loadAudit(query);
   if (view !== "jobs") return {};
   if (id) return loadJob(id, query.as === "output", polls);
-  const after = query.after ? `&after=${encodeURIComponent(query.after)}` : "";
-  return get(`jobs?limit=100&fields=${JOB_FIELDS}${after}`);
+  return loadJobs(query);
 }
 
 export async function loadView(polls = false) {

@@ -1,8 +1,14 @@
-// Parses the filter line: the keys of `node ls --filter`, services, labels and parts of names.
+// Parses the filter line: the keys of `node ls --filter`, services, labels, roles and parts of names.
 import { lookUp } from "../collections.js";
 import { plain, shortVersion } from "../text.js";
-import { MARKS, summary } from "./marks.js";
+import { MARKS, roleOf, summary } from "./marks.js";
 import { expand, namedNodes } from "./names.js";
+
+/** @param {FleetNode} node @returns {Mark[]} */
+function marksOf(node) {
+  const { mark, isOut } = summary(node);
+  return isOut ? [mark, "out"] : [mark];
+}
 
 /** @type {Record<string, (node: FleetNode) => string[]>} */
 const KEYS = {
@@ -13,7 +19,7 @@ const KEYS = {
   capability: node => node.status.applied?.capabilities ?? node.spec.capabilities,
   condition: node => node.status.conditions.map(condition => condition.type),
   group: node => [node.spec.host_group || node.role],
-  is: node => [summary(node).mark, MARKS[summary(node).mark].word],
+  is: node => marksOf(node).flatMap(mark => [mark, MARKS[mark].word]),
   name: node => [node.name],
   presence: node => [node.status.presence],
   role: node => [node.role],
@@ -58,7 +64,11 @@ function parseWord(word, nodes) {
   const part = word.toLowerCase();
   const named = namedNodes(word, nodes);
   return {
-    test: node => named.has(node) || node.name.includes(part) || node.spec.addr.startsWith(part),
+    test: node =>
+      named.has(node) ||
+      node.name.includes(part) ||
+      node.spec.addr.startsWith(part) ||
+      roleOf(node) === part.replace(/s$/, ""),
   };
 }
 

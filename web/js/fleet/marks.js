@@ -35,8 +35,16 @@ const BUSY = {
   Maintenance: "being worked on",
 };
 
+/** @param {FleetNode} node */
+export function maintenanceOf({ status: { maintenance } }) {
+  if (!maintenance || maintenance.kind === "reboot") return "";
+  const until = maintenance.until && `until ${clock(maintenance.until)}`;
+  return dotted("maintenance", maintenance.reason, person(maintenance.owner), until);
+}
+
 /** @param {FleetNode} node @returns {Generator<[Mark, string]>} */
-function* findings({ spec, status, checks = {} }) {
+function* findings(node) {
+  const { spec, status, checks = {} } = node;
   const { applied, maintenance } = status;
   // A condition that is no check is only a note.
   for (const { type, reason } of status.conditions) yield [markOfCheck[type] ?? "free", reason];
@@ -56,8 +64,7 @@ function* findings({ spec, status, checks = {} }) {
   if (maintenance?.kind === "reboot") {
     yield ["work", "rebooting"];
   } else if (maintenance) {
-    const until = maintenance.until && `until ${clock(maintenance.until)}`;
-    yield ["out", dotted("maintenance", maintenance.reason, person(maintenance.owner), until)];
+    yield ["out", maintenanceOf(node)];
   } else if (BUSY[status.lifecycle]) {
     yield ["work", BUSY[status.lifecycle]];
   }
@@ -66,9 +73,12 @@ function* findings({ spec, status, checks = {} }) {
   yield [applied ? "well" : "free", spec.allocation === "in-service" ? "" : spec.allocation];
 }
 
+/** A graver finding takes the mark, but does not hide that the node is out of service. */
 export const summary = cached((/** @type {FleetNode} */ node) => {
   const all = [...findings(node)].sort(([a], [b]) => GRAVITY.indexOf(a) - GRAVITY.indexOf(b));
-  return { mark: all[0][0], words: all[0][1] };
+  const [[mark, words]] = all;
+  const isOut = all.some(([one]) => one === "out");
+  return { mark, words: mark === "out" ? words : dotted(words, maintenanceOf(node)), isOut };
 });
 
 /**

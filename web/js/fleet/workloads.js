@@ -1,6 +1,11 @@
 // Sums up the state of the swarm's services, and groups them by stack.
-import { groupBy, lookUp, naturalOrder } from "../collections.js";
+import { cached, groupBy, lookUp, naturalOrder } from "../collections.js";
 import { isCutOff, state } from "../state.js";
+import { isSilent } from "./checks.js";
+
+const silentNames = cached(
+  (/** @type {Fleet} */ { nodes }) => new Set(nodes.filter(isSilent).map(node => node.name)),
+);
 
 /** @param {WorkloadReport} report */
 export const isCurrent = report => report.current && !isCutOff() && !state.view.problem;
@@ -39,6 +44,13 @@ export const dataStateOf = ({ name }) =>
 export const lacksData = workload => dataStateOf(workload)?.[0] === "fault";
 
 /**
+ * The swarm lists the tasks of a dead node as running for up to a minute.
+ * @param {Workload} workload
+ */
+export const isOnSilentNode = ({ nodes }) =>
+  nodes.some(name => state.fleet && silentNames(state.fleet).has(name));
+
+/**
  * The daemon keeps an alarm about data until it has seen its end, so that outranks an old list.
  * @param {Workload} workload @param {WorkloadReport} report @returns {[Mark, string]}
  */
@@ -46,6 +58,10 @@ export function stateOf(workload, report) {
   const data = dataStateOf(workload);
   if (data?.[0] === "fault") return data;
   if (!isCurrent(report)) return ["unknown", "not known now"];
+  if (!isShort(workload) && isOnSilentNode(workload)) {
+    const isDown = rowsAbout(workload.name).some(row => row.down && row.severity === "critical");
+    return isDown ? ["fault", "down"] : ["warning", "its node does not answer"];
+  }
   if (workload.updating) return ["work", "being updated"];
   if (isShort(workload))
     return workload.running ? ["warning", "lacks replicas"] : ["fault", "down"];

@@ -4,6 +4,7 @@ import { h } from "../dom.js";
 import {
   byStack,
   isCurrent,
+  isOnSilentNode,
   isShort,
   lacksData,
   nameInStack,
@@ -67,10 +68,12 @@ export function applications(fleet) {
   const stacks = byStack(list.workloads);
   const short = list.workloads.filter(isShort).length;
   const empty = list.workloads.filter(lacksData).length;
+  const isSure = !list.workloads.some(isOnSilentNode);
   const facts = dotted(
     count(list.workloads.length, "service"),
     empty > 0 && count(empty, "lacks its data", "lack their data"),
-    isCurrent(list) && (short ? `${count(short, "lacks", "lack")} replicas` : "all replicas run"),
+    isCurrent(list) &&
+      (short ? `${count(short, "lacks", "lack")} replicas` : isSure && "all replicas run"),
   );
   const cards = stacks.slice(0, MOST_STACKS).map(([stack, all]) => stackCard(stack, all, list));
   const rest = stacks.length - cards.length;

@@ -1,8 +1,9 @@
 // The audit shows who did what, with filters and the check of its chain.
-import { address, href, viewHref } from "../address.js";
-import { h, withValue } from "../dom.js";
+import { viewHref } from "../address.js";
+import { h } from "../dom.js";
 import { state } from "../state.js";
 import { count, dotted, someNames } from "../text.js";
+import { filterForm } from "./filters.js";
 import { copyable, failure, link, placeholder, sign, table, time } from "./parts.js";
 
 const FILTERS = { node: "Node", who: "Who", act: "Act", outcome: "Outcome", since: "Since" };
@@ -15,19 +16,6 @@ const MARKS = {
   failed: "fault",
   refused: "fault",
 };
-
-/**
- * A redraw must not undo what the user has typed and not yet sent.
- * @type {Record<string, string>}
- */
-let typed = {};
-
-/** @param {any} event */
-function filter(event) {
-  event.preventDefault();
-  typed = {};
-  location.hash = href("/audit", Object.fromEntries(new FormData(event.target)));
-}
 
 /** @param {AuditRecord} one */
 const row = one => [
@@ -50,22 +38,9 @@ export function auditView() {
   const { next, verdict, problem } = state.view;
   const records = problem?.status === 400 ? [] : state.view.records;
   if (!records) return placeholder(problem);
-  const { query } = address();
-  const fields = Object.entries(FILTERS).map(([name, label]) =>
-    h(
-      "label",
-      label,
-      h("input", {
-        type: "text",
-        name,
-        value: typed[name] ?? query[name] ?? "",
-        oninput: withValue(text => (typed[name] = text)),
-      }),
-    ),
-  );
   return [
     h("h1", "Audit"),
-    h("form.fields", { key: viewHref(), onsubmit: filter }, fields, h("button", "Filter")),
+    filterForm(FILTERS),
     verdict ? chain(verdict) : h("p.none", link(viewHref({ as: "verified" }), "Verify the chain")),
     problem && failure(problem.detail, problem.hint),
     table("audit", ["Time", "Who", "Act", "Outcome"], records.map(row)),

@@ -9,6 +9,7 @@ import { cureCommands, cureLinks } from "./cures.js";
 import { LEVEL_MARKS, link, section, sign, time, withCode } from "./parts.js";
 
 const LONGEST_RANGE = 60;
+const MOST_RESTORES = 5;
 
 /** @param {HealthFinding} finding */
 function titleOf({ nodes, range, title }) {
@@ -28,10 +29,24 @@ function silence(row, fleet) {
 const findingLine = finding => h("p.what", titleOf(finding), h("small", finding.detail));
 
 /**
- * The second choice may give up data, so its command has no button that copies it.
- * @param {string} sentence
+ * These choices may give up data, so their commands have no button that copies them.
+ * @param {string} sentences
  */
-const withCommand = sentence => withCode(sentence.replace(/clusterctl [^`]*$/, "`$&`"));
+const otherChoices = sentences =>
+  sentences
+    .split(/; (?=to )/)
+    .map(one =>
+      h("p.advice.otherwise", withCode(one.replace(/clusterctl [^`;]*(?=;|$)/g, "`$&`"))),
+    );
+
+/** @param {HealthRow} row @param {string} node */
+const restoreLinks = ({ restorable = [] }, node) =>
+  restorable
+    .filter(({ from }) => !node || from === node)
+    .slice(0, MOST_RESTORES)
+    .map(({ workload, from }) =>
+      actionLink("workload-restore", { workload, origin: from }, `Restore ${workload}`),
+    );
 
 /** @param {Mute} mute */
 const muteLine = ({ until, by, reason }) =>
@@ -57,13 +72,14 @@ function causeLine(row, fleet, node) {
       h("div.folded", row.folded.map(findingLine)),
       muted ? muteLine(muted) : !isFirstStep && h("p.advice", withCode(advice)),
       cureCommands(row, node),
-      row.otherwise && h("p.advice.otherwise", withCommand(row.otherwise)),
+      row.otherwise && otherChoices(row.otherwise),
     ),
     h("span.since", "since ", time(since)),
     h(
       "div",
       h(
         "span.acts",
+        restoreLinks(row, node),
         cureLinks(row, fleet, node),
         code === "GuardsOff" && actionLink("guards-on"),
         job && h("a.act.plain", { href: href(`/jobs/${job}`, { node }) }, "Show job"),

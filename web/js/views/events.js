@@ -1,10 +1,10 @@
 // Shows the fleet's events. Equal events of several nodes at one moment share a line.
-import { nodesHref } from "../address.js";
+import { address, nodesHref } from "../address.js";
 import { EVENTS_KEPT } from "../daemon/sync.js";
 import { h } from "../dom.js";
 import { state } from "../state.js";
-import { nameOrCount, plainText } from "../text.js";
-import { link, section, time } from "./parts.js";
+import { hasWords, nameOrCount, plainText } from "../text.js";
+import { filterField, link, section, time } from "./parts.js";
 
 /** @typedef {FleetEvent & {nodes: string[]}} Line */
 
@@ -36,9 +36,21 @@ const PLAIN_MESSAGES = new Map([
   ["Drifted cleared", "no longer drifted"],
 ]);
 
-/** @param {Line} line @param {Fleet} fleet */
-function wording({ type, nodes, message, job }, fleet) {
-  const title = type === "job.ended" && fleet.lastJobs.find(one => one.id === job)?.title;
+/**
+ * Returns the titles of the jobs by their ids.
+ * @param {Fleet} fleet
+ */
+function titlesOfJobs(fleet) {
+  const titles = new Map(fleet.lastJobs.map(job => [job.id, job.title]));
+  for (const { type, job = "", message } of state.events) {
+    if (["job.queued", "job.started"].includes(type)) titles.set(job, message);
+  }
+  return titles;
+}
+
+/** @param {Line} line @param {Map<string, string>} titles */
+function wording({ type, nodes, message, job = "" }, titles) {
+  const title = ["job.ended", "job.stage"].includes(type) && (titles.get(job) ?? `job ${job}`);
   const what = !SELF_EXPLANATORY.test(type) && type.replace("node.", "").replace(/[._]/g, " ");
   return [
     nodes.length > 0 && h("b", nameOrCount(nodes), " "),
@@ -48,9 +60,10 @@ function wording({ type, nodes, message, job }, fleet) {
 
 /** @param {Line[]} lines @param {Fleet} fleet */
 function eventList(lines, fleet) {
+  const titles = titlesOfJobs(fleet);
   const items = lines.map(line => {
     const href = line.job ? `#/jobs/${line.job}` : Boolean(line.node) && nodesHref(line.nodes);
-    const text = wording(line, fleet);
+    const text = wording(line, titles);
     return h(
       "li",
       { key: line.seq },
@@ -69,9 +82,17 @@ export function recentEvents(fleet) {
 
 /** @param {Fleet} fleet */
 export function eventsView(fleet) {
+  const { q: filter = "" } = address().query;
+  const titles = titlesOfJobs(fleet);
+  const found = state.events.filter(({ type, node, job = "", message }) =>
+    hasWords([type, node, job, plainText(message), plainText(titles.get(job))], filter),
+  );
+  const field = filterField(filter, "Filter: a job's title or id, a node or any word");
   return [
     h("h1", "Events"),
-    eventList(fold(state.events), fleet),
+    h("div.tools.controls", h("div.filter", field)),
+    eventList(fold(found), fleet),
+    filter && !found.length && h("p.none.big", { key: "none" }, "No event matches this filter."),
     state.events.length >= EVENTS_KEPT &&
       h("p.none", h("code", "clusterctl events"), " shows older ones."),
   ];
@@ -86,7 +107,7 @@ export function lastEvent(fleet) {
       "a",
       { href: "#/events", title: line.message || null },
       time(line.time, true),
-      wording(line, fleet),
+      wording(line, titlesOfJobs(fleet)),
     )
   );
 }

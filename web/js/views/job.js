@@ -19,12 +19,13 @@ const MOST_CAUSES = 5;
 function controls(job) {
   const holds = !job.ended && (job.state === "paused" || job.pause_requested);
   const canContinue = job.ended && !job.continued_by;
+  const hasFailures = job.nodes.some(node => ["failed", "cancelled"].includes(node.state));
   const offered = {
     "job-pause": job.state === "running" && !holds && !job.cancel_requested,
     unpause: holds,
     cancel: !job.ended,
     resume: canContinue && job.resumable,
-    retry: canContinue && job.state !== "succeeded",
+    retry: canContinue && job.state !== "succeeded" && (hasFailures || !job.resumable),
   };
   const links = Object.entries(offered).map(
     ([kind, on]) => on && maySteer(job) && actionLink(kind, { job: job.id }),

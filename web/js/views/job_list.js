@@ -1,10 +1,11 @@
 // Lists jobs with their state and progress.
-import { viewHref } from "../address.js";
+import { address, viewHref } from "../address.js";
 import { groupBy } from "../collections.js";
 import { h } from "../dom.js";
 import { state } from "../state.js";
 import { dotted, duration, now, number, person, plain, plainText } from "../text.js";
-import { link, placeholder, section, sign, time } from "./parts.js";
+import { filterForm } from "./filters.js";
+import { failure, link, placeholder, section, sign, time } from "./parts.js";
 
 /**
  * The marks of jobs and of their nodes.
@@ -19,6 +20,7 @@ const STATE_MARKS = {
   failed: "fault",
   interrupted: "fault",
 };
+const FILTERS = { q: "Title, state, id or who", node: "Node", since: "Since" };
 const NODE_STATES = ["succeeded", "failed", "cancelled", "running", "pending", "untouched"];
 
 /** @param {{state: string}} jobOrNode */
@@ -84,14 +86,19 @@ export const jobList = (title, jobs) =>
   jobs.length > 0 && section(title, null, h("ul.jobs", jobs.map(jobLine)));
 
 export function jobsView() {
-  const { jobs, next, problem } = state.view;
+  const { next, problem } = state.view;
+  const isRefused = problem?.status === 400 || problem?.status === 404;
+  const jobs = isRefused ? [] : state.view.jobs;
   if (!jobs) return placeholder(problem);
+  const isFiltered = Object.keys(FILTERS).some(key => address().query[key]);
   return [
     h("h1", "Jobs"),
+    filterForm(FILTERS),
+    isRefused && failure(problem.detail, problem.hint),
     h("ul.jobs", jobs.map(jobLine)),
     h(
       "p.none",
-      !jobs.length && "No job has run yet.",
+      !jobs.length && !isRefused && (isFiltered ? "No job matches." : "No job has run yet."),
       next && link(viewHref({ after: next }), "Older jobs"),
     ),
   ];

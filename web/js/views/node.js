@@ -2,7 +2,7 @@
 import { href } from "../address.js";
 import { h } from "../dom.js";
 import { isSilent, rowsOf, untold } from "../fleet/checks.js";
-import { MARKS, roleOf, shownState, troubleOf } from "../fleet/marks.js";
+import { MARKS, maintenanceOf, roleOf, shownState, troubleOf } from "../fleet/marks.js";
 import { place } from "../fleet/places.js";
 import { isCutOff, state } from "../state.js";
 import {
@@ -128,7 +128,8 @@ export function nodeView(fleet) {
   const { mark, words } = shownState(node);
   const { rack } = place(node);
   const neighbours = fleet.nodes.filter(other => rack && place(other).rack === rack);
-  const how = mark === "fault" && node.checks ? MARKS.fault.word : words; // The causes say why.
+  const faulty = dotted(MARKS.fault.word, maintenanceOf(node)); // The causes say why.
+  const how = mark === "fault" && node.checks ? faulty : words;
   const lines = history.map(entry => historyLine(entry, name));
   const front = h("div.elevation", rackFront(neighbours, { here: name, tabStop: name }));
   return [

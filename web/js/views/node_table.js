@@ -29,6 +29,7 @@ const HEADS = [
   ["place", "Place"],
 ];
 const LETTER_PX = 9;
+const MOST_LETTERS = 24; // One long name must not take the room of the other columns.
 const BLOCK_ROWS = 20;
 
 /** @type {(node: FleetNode) => {inputs?: string, view?: View}} */
@@ -86,7 +87,11 @@ function widths(nodes, services) {
     ),
   );
   const letters = {
-    name: longest(node => node.name) + 4,
+    name:
+      Math.min(
+        MOST_LETTERS,
+        longest(node => node.name),
+      ) + 4,
     addr: longest(node => node.spec.addr),
     place: longest(placeText),
     version: Math.max(...versions, 0),
@@ -109,7 +114,12 @@ function row(node, services, isTabStop, load) {
   const { mark, words } = shownState(node);
   const link = h(
     "a",
-    { href: `#/nodes/${name}`, tabindex: isTabStop ? 0 : -1, "data-node": name },
+    {
+      href: `#/nodes/${name}`,
+      tabindex: isTabStop ? 0 : -1,
+      "data-node": name,
+      title: name.length > MOST_LETTERS && name,
+    },
     name,
   );
   const versions = services.map(service => serviceCell(status.services[service]));

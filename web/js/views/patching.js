@@ -97,7 +97,9 @@ export function patchingView(fleet) {
       ),
       h(
         "div",
-        policy.next.length > 0 && section("Next windows", null, windowList(policy)),
+        policy.next.length > 0 &&
+          !policy.cannot_run &&
+          section("Next windows", null, windowList(policy)),
         guardSection(fleet),
         receivers && receiverSection(receivers),
       ),

@@ -61,7 +61,7 @@ function lastPatch({ patchPolicy: { last }, patches }) {
 }
 
 /** @param {PatchPolicy} policy */
-function nextPatch({ next: [window], hold, current, left }) {
+function nextPatch({ next: [window], hold, current, left, cannot_run: obstacle }) {
   /** @param {Mark | null} mark @param {string} words @param {Child[]} details */
   const answer = (mark, words, ...details) =>
     card("Next patch", mark, link("#/patching", words), ...details);
@@ -73,6 +73,10 @@ function nextPatch({ next: [window], hold, current, left }) {
       "The cluster can patch itself at night.",
       actionLink("patch-policy"),
     );
+  }
+  if (obstacle) {
+    const change = actionLink("patch-policy", {}, "Change");
+    return answer("warning", "Cannot run", `The schedule is set, but ${obstacle.message}.`, change);
   }
   if (hold) {
     return answer(

@@ -4,7 +4,7 @@ import { naturalOrder } from "../collections.js";
 import { h } from "../dom.js";
 import { byStack, dataStateOf, isCurrent, rowsAbout, stateOf } from "../fleet/workloads.js";
 import { state } from "../state.js";
-import { count, dotted, number, someNames } from "../text.js";
+import { count, dotted, hasWords, number, someNames } from "../text.js";
 import { actionLink } from "../work/links.js";
 import { findingList, noteList } from "./causes.js";
 import { outlookTable } from "./outlook.js";
@@ -103,13 +103,8 @@ const workloadRow = (one, list) => [
 ];
 
 /** @param {Workload} one @param {string} filter */
-function matches({ name, stack, image, nodes, ports, mounts, constraints }, filter) {
-  const text = [name, stack, image, nodes, ports, mounts, constraints].join(" ").toLowerCase();
-  return filter
-    .toLowerCase()
-    .split(/\s+/)
-    .every(word => text.includes(word));
-}
+const matches = ({ name, stack, image, nodes, ports, mounts, constraints }, filter) =>
+  hasWords([name, stack, image, nodes, ports, mounts, constraints], filter);
 
 /** @param {Fleet} fleet */
 export function workloadsView(fleet) {

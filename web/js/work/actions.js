@@ -3,6 +3,7 @@ import { CLUSTER_ACTIONS } from "./cluster_actions.js";
 import { CONTROLLER_ACTIONS } from "./controller_actions.js";
 import { HARDWARE_ACTIONS } from "./hardware_actions.js";
 import { HEALTH_ACTIONS } from "./health_actions.js";
+import { label } from "./labels.js";
 import * as methods from "./methods.js";
 import * as offers from "./offers.js";
 import { WORKLOAD_ACTIONS } from "./workload_actions.js";
@@ -210,7 +211,7 @@ export const ACTIONS = {
   },
   label: {
     label: "Label",
-    method: methods.patch,
+    method: label,
     required: ["labels"],
     positional: ["nodes", "labels"],
     offered: always,
@@ -262,6 +263,7 @@ export const ACTIONS = {
     method: methods.variables,
     required: ["vars"],
     positional: ["vars"],
+    returns: true,
   },
 
   ...CLUSTER_ACTIONS,

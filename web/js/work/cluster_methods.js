@@ -3,7 +3,7 @@ import { get, request, send } from "../daemon/requests.js";
 import { state } from "../state.js";
 import { dotted } from "../text.js";
 import { badInput } from "./fields.js";
-import { follow, job } from "./methods.js";
+import { follow, planned } from "./methods.js";
 
 /** The daemon first asks a destination, or for up to 90 s managers that may be dead. */
 const PATIENT_MS = 100000;
@@ -146,19 +146,7 @@ export const lookAtSwarm = {
   start: (_, values, form) => follow("adoptions", values, form),
 };
 
-/**
- * The address serves only the command line.
- * @type {Method}
- */
-export const adopt = {
-  preview: (kind, values) => job.preview(kind, { ...values, address: undefined }),
-  start: async (kind, values, form) => job.start?.(kind, { ...values, address: undefined }, form),
-};
+/** The address serves only the command line. */
+export const adopt = planned((kind, values) => ["jobs", { ...values, kind, address: undefined }]);
 
-/** @type {Method} */
-export const recover = {
-  preview: (kind, values) =>
-    send("POST", "jobs", { ...values, kind, dry_run: true, look: true }, "", PATIENT_MS),
-  start: (kind, values, form) =>
-    send("POST", "jobs", { ...values, kind }, form.idempotencyKey, PATIENT_MS),
-};
+export const recover = planned((kind, values) => ["jobs", { ...values, kind }], PATIENT_MS);

@@ -1,5 +1,5 @@
 // Writes a form as the equivalent command line.
-import { assignments, filledIn } from "./fields.js";
+import { assignments, changesIn, filledIn } from "./fields.js";
 
 /** @typedef {ReturnType<typeof filledIn>[number]} Entry */
 
@@ -22,14 +22,16 @@ function optionOf(entry) {
   return field.words?.(text) ?? valuesOf(entry).flatMap(value => [option, value]);
 }
 
-/** @param {Pick<Form, "kind" | "action" | "input">} form */
-export function commandOf({ kind, action, input }) {
-  const entries = filledIn(input);
+/** @param {Pick<Form, "kind" | "action" | "input"> & Partial<Form>} form */
+export function commandOf(form) {
+  const { kind, action } = form;
+  const { changed, emptied } = changesIn(form);
+  const entries = filledIn(changed);
   const positional = action.positional ?? ["job", "nodes"];
   const words = [
     ...positional.flatMap(key => entries.filter(entry => entry.key === key).flatMap(valuesOf)),
     ...entries.filter(entry => !positional.includes(entry.key)).flatMap(optionOf),
-    ...(action.moreWords?.(input) ?? []),
+    ...emptied.flatMap(key => action.takingBack?.[key] ?? []),
   ];
   return ["clusterctl", action.command ?? `node ${kind}`, ...words.map(quote)].join(" ");
 }

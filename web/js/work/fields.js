@@ -199,11 +199,11 @@ export const badInput = (detail, hint) =>
   new Refused({ status: 400, code: "bad_input", detail, hint });
 
 /**
- * Splits the text of labels or variables into assignments.
+ * Splits the text of labels or variables into assignments. A label's value may hold commas.
  * @param {Field} field @param {string} text
  */
 export const assignments = (field, text) =>
-  text.trim().split(field.type === "labels" ? /\s+/ : /\s*\n\s*/);
+  text.trim().split(field.type === "labels" ? /,?\s+|,(?=[\w./-]+=)/ : /\s*\n\s*/);
 
 /**
  * A number that would lose digits, such as the version 20.10, stays text.
@@ -247,13 +247,30 @@ export const filledIn = input =>
     .filter(({ text }) => text);
 
 /** @param {Record<string, string>} input @returns {Values} */
-export const parseInput = input =>
+const parseInput = input =>
   Object.fromEntries(
     filledIn(input).map(({ key, text, field }) => [
       key,
       PARSERS[field.type ?? "text"](text, field),
     ]),
   );
+
+/**
+ * Returns the input that differs from the present values. A colleague may be changing the others.
+ * @param {Pick<Form, "input"> & Partial<Form>} form
+ */
+export function changesIn({ input, presets = {} }) {
+  const changed = Object.entries(input).filter(([key, text]) => text.trim() !== presets[key]);
+  const emptied = Object.keys(presets).filter(key => presets[key] && !input[key].trim());
+  return { changed: Object.fromEntries(changed), emptied };
+}
+
+/** @param {Form} form @returns {Values} */
+export function valuesToSend(form) {
+  const { changed, emptied } = changesIn(form);
+  const unset = emptied.map(key => [key, FIELDS[key].type === "flag" ? false : null]);
+  return { ...parseInput(changed), ...Object.fromEntries(unset) };
+}
 
 /** @param {string} kind @param {Values} values */
 export const jobRequest = (

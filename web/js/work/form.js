@@ -6,7 +6,7 @@ import { refreshNow } from "../daemon/sync.js";
 import { noticeOnArrival, redraw, state } from "../state.js";
 import { plain, someNames } from "../text.js";
 import { ACTIONS } from "./actions.js";
-import { badInput, FIELDS, parseInput } from "./fields.js";
+import { badInput, FIELDS, valuesToSend } from "./fields.js";
 import { job } from "./methods.js";
 
 const TYPING_PAUSE_MS = 300;
@@ -53,11 +53,18 @@ export function currentForm() {
   form = {
     kind: query.do,
     action,
-    input: { ...presets, ...Object.fromEntries(preset.map(key => [key, query[key]])) },
+    input: {
+      ...action.proposals?.(),
+      ...presets,
+      ...Object.fromEntries(preset.map(key => [key, query[key]])),
+    },
+    presets,
     shown: new Set(shown.flat().filter(key => !TARGETS.includes(key) || asksFor(action, key))),
     emptyInLink: CHOICES.filter(key => query[key]?.trim() === ""),
     phase: "planning",
-    idempotencyKey: "",
+    asked: 0,
+    idempotencyKey: crypto.getRandomValues(new Uint32Array(4)).join("-"),
+    unanswered: [],
   };
   replan(form);
   return form;
@@ -96,15 +103,19 @@ function checkChoice({ input, emptyInLink }) {
 
 /** @param {Form} open */
 async function plan(open) {
-  const asked = open.idempotencyKey;
+  const { asked } = open;
   try {
     checkChoice(open);
-    const preview = await (open.action.method ?? job).preview(open.kind, parseInput(open.input));
-    if (asked !== open.idempotencyKey) return;
+    const preview = await (open.action.method ?? job).preview(open.kind, valuesToSend(open));
+    if (asked !== open.asked) return;
     Object.assign(open, { phase: "planned", preview, problem: undefined });
     if (preview.applicants) open.shown.add("as_requested");
   } catch (error) {
-    if (asked === open.idempotencyKey) refuse(open, problemOf(error));
+    if (asked !== open.asked) return;
+    // The job of a lost answer may itself be the obstacle, and only a second try finds it.
+    if (open.unanswered.length)
+      Object.assign(open, { phase: "planned", problem: problemOf(error) });
+    else refuse(open, problemOf(error));
   }
   redraw();
 }
@@ -112,7 +123,7 @@ async function plan(open) {
 /** @param {Form} open */
 export function replan(open, delay = 0) {
   clearTimeout(typingTimer);
-  open.idempotencyKey = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  open.asked++;
   if (open.action.required?.some(key => !open.input[key]?.trim())) {
     Object.assign(open, { phase: "incomplete", preview: undefined, problem: undefined });
   } else {
@@ -135,21 +146,38 @@ export function setInput(open, key, text) {
 
 /** Leaves no entry in the browser's history, so that Back does not reopen the form. */
 export function closeForm() {
-  const goesBack = cameFrom.endsWith(viewHref());
+  const returns = form?.action.returns && cameFrom.includes("do=");
+  const goesBack = returns || cameFrom.endsWith(viewHref());
   cameFrom = "";
   if (goesBack) history.back();
   else location.replace(viewHref());
 }
 
-/** @param {Form} open @param {Job | void} started */
+/** @param {Form} open @param {Job | string | void} started */
 function finish(open, started) {
   const { view, id } = address();
   const nodeIsGone = view === "nodes" && id && ["rm", "rename"].includes(open.kind);
   state.selection.clear();
+  if (typeof started === "string") return location.replace(started);
   if (started && started.id !== id) return location.replace(`#/jobs/${started.id}`);
   noticeOnArrival(started ? "" : `Done: ${titleOf(open)}.`);
   if (nodeIsGone) location.replace("#/nodes");
   else closeForm();
+}
+
+/**
+ * The daemon refuses a used key for any other request, and answers its own with what that made.
+ * @param {Form} open @param {Method} method @param {Values} values
+ */
+async function startOnce(open, method, values) {
+  const tries = [{ values, preview: open.preview }, ...open.unanswered];
+  for (const [index, one] of tries.entries()) {
+    try {
+      return await method.start?.(open.kind, one.values, index ? { ...open, ...one } : open);
+    } catch (error) {
+      if (problemOf(error).code !== "idempotency_key" || index === tries.length - 1) throw error;
+    }
+  }
 }
 
 /** @param {Form} open */
@@ -160,15 +188,19 @@ export async function start(open) {
   if (open.phase !== "planned" || state.outage || state.fleet?.me.read_only) return;
   open.phase = "starting";
   redraw();
+  const values = valuesToSend(open);
   try {
-    const started = await method.start(open.kind, parseInput(open.input), open);
+    const started = await startOnce(open, method, values);
     if (open.preview?.found) open.phase = "planned";
     else if (open === form) finish(open, started);
   } catch (error) {
     const problem = problemOf(error);
-    // Without an answer the plan and its key stay, so that a second try starts nothing twice.
-    if (problem.status === 0) Object.assign(open, { phase: "planned", problem });
-    else refuse(open, problem);
+    if (problem.status === 0) {
+      open.unanswered.push({ values, preview: open.preview });
+      Object.assign(open, { phase: "planned", problem });
+    } else {
+      refuse(open, problem);
+    }
     if (open !== form) state.notice = `${titleOf(open)}: ${problem.detail}`;
   }
   refreshNow();

@@ -7,28 +7,33 @@ import { badInput, jobRequest } from "./fields.js";
 /** The daemon first asks the nodes, for a patch for up to 55 s. */
 const SURVEY_MS = 60000;
 
-/** @type {Method} */
-export const job = {
-  preview: (kind, values) =>
-    send("POST", "jobs", { ...jobRequest(kind, values), dry_run: true, look: true }, "", SURVEY_MS),
-  start: (kind, values, form) =>
-    send("POST", "jobs", jobRequest(kind, values), form.idempotencyKey),
-};
-
-/** @param {Values} fixed the option that the action stands for @returns {Method} */
-export const patchWith = fixed => ({
-  preview: (_, values) => job.preview("patch", { ...values, ...fixed }),
-  start: (_, values, form) =>
-    send("POST", "jobs", jobRequest("patch", { ...values, ...fixed }), form.idempotencyKey),
+/**
+ * The daemon starts the work only if it risks no more than the plan that the form shows.
+ * @param {(kind: string, values: Values) => [string, object]} requestOf gives path and body
+ * @returns {Required<Pick<Method, "preview" | "start">>}
+ */
+export const planned = (requestOf, patience = SURVEY_MS) => ({
+  preview(kind, values) {
+    const [path, body] = requestOf(kind, values);
+    return send("POST", path, { ...body, dry_run: true, look: true }, "", patience);
+  },
+  start(kind, values, { preview, idempotencyKey }) {
+    const [path, body] = requestOf(kind, values);
+    const confirmation = preview?.plan?.confirmation;
+    return send("POST", path, { ...body, confirmation }, idempotencyKey, patience);
+  },
 });
 
-/** @type {Method} */
-export const continuation = {
-  preview: (kind, { job: id, ...body }) =>
-    send("POST", `${jobPath(id)}/${kind}`, { ...body, dry_run: true, look: true }),
-  start: (kind, { job: id, ...body }, form) =>
-    send("POST", `${jobPath(id)}/${kind}`, body, form.idempotencyKey),
-};
+export const job = planned((kind, values) => ["jobs", jobRequest(kind, values)]);
+
+/** @param {Values} fixed the option that the action stands for */
+export const patchWith = fixed =>
+  planned((_, values) => ["jobs", jobRequest("patch", { ...values, ...fixed })]);
+
+export const continuation = planned((kind, { job: id, ...body }) => [
+  `${jobPath(id)}/${kind}`,
+  body,
+]);
 
 /**
  * Steers a job that has not ended.

@@ -34,6 +34,14 @@ function mayStop({ name, status }, leaves = false) {
   return !isNeeded || facts.some(fact => !fact.healthy && fact.cause !== "no_majority");
 }
 
+/**
+ * The job of a reboot or patch returns its node by itself, unless it has failed.
+ * @type {Test}
+ */
+const restarts = ({ status: { maintenance } }) =>
+  maintenance?.kind !== "maintenance-enter" &&
+  Boolean(state.fleet?.status.running_jobs.some(job => job.id === maintenance?.job));
+
 /** @type {Test} */
 export const inUse = node => Boolean(node.status.applied);
 /** @type {Test} */
@@ -48,7 +56,7 @@ export const mayJoin = node => ready(node) && trusted(node) && isGoverned();
 export const examinable = node => inUse(node) && answers(node);
 /** @type {Test} */
 export const inMaintenance = node =>
-  serves(node) && trusted(node) && Boolean(node.status.maintenance);
+  serves(node) && trusted(node) && Boolean(node.status.maintenance) && !restarts(node);
 /** @type {Test} */
 const inService = node => serves(node) && trusted(node) && !node.status.maintenance && isGoverned();
 
@@ -63,6 +71,7 @@ export const changeable = node =>
   serves(node) &&
   trusted(node) &&
   answers(node) &&
+  !restarts(node) &&
   mayStop(node) &&
   (isGoverned() || node.role === "manager");
 

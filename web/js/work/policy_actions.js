@@ -53,30 +53,15 @@ function ownTimeZone() {
   return RENAMED_ZONES.get(zone) ?? zone;
 }
 
-/** @returns {Values} */
-const stored = () => state.fleet?.patchPolicy ?? {};
-
 function presets() {
-  const policy = stored();
+  /** @type {Values} */
+  const policy = state.fleet?.patchPolicy ?? {};
   const given = [...CALENDAR, ...OPTIONAL].filter(key => policy[key]);
   return {
-    time_zone: ownTimeZone(),
     ...Object.fromEntries(given.map(key => [key, String(policy[key])])),
     ...(policy.batch_wait && { batch_wait: `${policy.batch_wait}s` }),
   };
 }
-
-/** @param {Values} values */
-const emptied = values => OPTIONAL.filter(key => stored()[key] && !values[key]);
-
-/**
- * The form has the whole policy, so an empty field takes its setting back.
- * @param {Values} values
- */
-const wholePolicy = values => ({
-  ...Object.fromEntries(emptied(values).map(key => [key, stored()[key] === true ? false : null])),
-  ...values,
-});
 
 /** @param {(values: Values) => object} bodyOf @returns {Method} */
 const changing = bodyOf => ({
@@ -106,12 +91,13 @@ export const POLICY_ACTIONS = {
     label: "Schedule patches",
     title: "Set the schedule of patches",
     command: "cluster patch-policy",
-    method: changing(wholePolicy),
+    method: changing(values => values),
     required: CALENDAR,
     fields: ["with_services"],
     more: OPTIONAL,
     presets,
-    moreWords: input => emptied(input).map(key => TAKING_BACK[key]),
+    proposals: () => ({ time_zone: ownTimeZone() }),
+    takingBack: TAKING_BACK,
   },
   "patch-resume": {
     label: "Resume schedule",

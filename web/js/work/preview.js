@@ -264,6 +264,7 @@ function reasonGroup(reasons, { kind, input }) {
       "p.acts",
       fewer.map(name => actionLink(kind, { ...shared, nodes: name }, `Only ${name}`)),
       code === "vip_required" && actionLink("variables"),
+      code === "no_match" && kind === "retry" && actionLink("resume", { job: input.job }),
     ),
   );
 }
@@ -277,7 +278,8 @@ export function refusalView(problem, form) {
     ? problem.problems
     : [{ ...problem, message: problem.detail }];
   const groups = groupBy(reasons, reason => `${reason.code} ${reason.hint} ${reason.override}`);
-  const refused = problem.status >= 400 && problem.status < 500 && problem.code !== "partly_done";
+  const mayBeDone = problem.code === "partly_done" || (form.unanswered.length > 0 && form.preview);
+  const refused = problem.status >= 400 && problem.status < 500 && !mayBeDone;
   return h(
     "div.refusal",
     { key: "refusal", role: "alert" },

@@ -241,7 +241,7 @@ class Apply final : public FleetPlan {
                   "clusterctl apply " + id_);
     }
     if (auto ok = check_sheet_options(); !ok) return fail(ok.error());
-    if (!id_.empty()) return apply(session, id_);
+    if (!id_.empty()) return apply(session, id_, Json::object());
     auto body = request(session);  // report file errors before a missing terminal
     if (!body) return refused(body.error());
     if (!plan_ && !yes_ && !session.terminal.can_ask()) {
@@ -265,7 +265,7 @@ class Apply final : public FleetPlan {
       session.note("nothing was done");
       return kExitRefused;
     }
-    return apply(session, text(*plan, "id"));
+    return apply(session, text(*plan, "id"), {{"unseen", yes_}});
   }
 
  private:
@@ -283,19 +283,19 @@ class Apply final : public FleetPlan {
   }
 
   // Applying a plan is idempotent, so the request is retried if the response is lost.
-  static Result<Json> send(Session& session, const std::string& id) {
+  static Result<Json> send(Session& session, const std::string& id, const Json& body) {
     const std::string path = "/v1/plans/" + client::escape(id) + "/apply";
-    auto answer = session.call("POST", path, Json::object());
+    auto answer = session.call("POST", path, body);
     for (int i = 1; i < kTries && !answer && answer.error().reason == "connection_lost"; ++i) {
       session.timer.sleep(std::chrono::milliseconds{500});
-      answer = session.call("POST", path, Json::object());
+      answer = session.call("POST", path, body);
     }
     return answer;
   }
 
-  Result<int> apply(Session& session, const std::string& id) {
-    auto answer = send(session, id);
-    if (!answer) return fail(answer.error());
+  Result<int> apply(Session& session, const std::string& id, const Json& body) {
+    auto answer = send(session, id, body);
+    if (!answer) return refuse_with_plan(session, answer.error());
     const Json& jobs = field(*answer, "jobs");
     if (!session.structured() && !session.names_only())
       session.note(fmt::format("applied; revision {}", number(field(*answer, "revision"))));

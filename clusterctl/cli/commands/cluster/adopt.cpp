@@ -240,6 +240,7 @@ class ClusterAdopt final : public Command {
       session.note("nothing was adopted");
       return kExitRefused;
     }
+    if (asks()) bind_to_plan(body, *plan);
     const bool shown = asks() || !session.structured();
     return start_job(session, body, detach_, shown ? field(*plan, "warnings") : Json());
   }

@@ -56,7 +56,7 @@ Result<int> JobCommand::run(Session& session) {
       session.note("nothing was done");
       return kExitRefused;
     }
-    body->erase("look");  // The plan has shown what it found.
+    bind_to_plan(*body, *plan);
   }
   return start_job(session, *body, detach_, told);
 }

@@ -12,6 +12,7 @@
 #include "cli/commands/job/attach.h"
 #include "cli/commands/job/kinds.h"
 #include "cli/commands/job/output.h"
+#include "cli/commands/job/request.h"
 #include "cli/session.h"
 #include "cli/text.h"
 #include "cli/views/job_view.h"
@@ -172,7 +173,8 @@ class Continue : public Command {
     for (const auto& [name, given] : consents_) {
       if (given) body[name] = true;
     }
-    return session.call("POST", path_of(id_, action), std::move(body));
+    auto answer = session.call("POST", path_of(id_, action), std::move(body));
+    return answer ? answer : refuse_with_plan(session, answer.error());
   }
 
   static std::string matching(const Json& answer) {
@@ -231,14 +233,16 @@ class JobResume final : public Continue {
   }
   void options(Options& o) override { add_options(o); }
   Result<int> run(Session& session) override {
+    Json body = Json::object();
     if (!plan_ && !yes_ && session.terminal.can_ask()) {
       const auto preview = ask(session, "resume", Json::object(), true);
       if (!preview) return fail(preview.error());
       const Json& plan = field(*preview, "plan");
       if (deletes_data(plan) && !confirm(session, plan, text(plan, "title") + ": resume it?"))
         return kExitRefused;
+      if (deletes_data(plan)) bind_to_plan(body, plan);
     }
-    auto answer = ask(session, "resume", Json::object(), plan_);
+    auto answer = ask(session, "resume", std::move(body), plan_);
     if (!answer) return fail(answer.error());
     if (field(*answer, "plan").is_object()) return show(session, *answer);
     return started(session, *answer);
@@ -270,6 +274,7 @@ class JobRetry final : public Continue {
     session.note(matching(*preview));
     const Json& plan = field(*preview, "plan");
     if (!yes_ && !confirm(session, plan, text(plan, "title") + " again?")) return kExitRefused;
+    if (!yes_) bind_to_plan(body, plan);
     auto job = ask(session, "retry", std::move(body), false);
     if (!job) return fail(job.error());
     return started(session, *job);

@@ -107,6 +107,10 @@ Result<Json> fetch_plan(Session& session, Json body) {
   return plan;
 }
 
+void bind_to_plan(Json& body, const Json& plan) {
+  if (plan.contains("confirmation")) body["confirmation"] = plan["confirmation"];
+}
+
 Result<int> show_plan(Session& session, Json body) {
   auto plan = fetch_plan(session, std::move(body));
   if (!plan) return refuse_with_plan(session, plan.error());
@@ -125,7 +129,7 @@ Result<int> start_job(Session& session, const Json& body, bool detach, const Jso
   const auto job =
       body.contains("labels") ? label_and_post_job(session, body) : post_job(session, body);
   if (!job) return refuse_with_plan(session, job.error());
-  show_job_outlook(session, *job);
+  if (!body.contains("confirmation")) show_job_outlook(session, *job);  // The plan has shown it.
   show_job_warnings(session, *job, told);
   const std::string id = text(*job, "id");
   if (!detach) return attach(session, id);

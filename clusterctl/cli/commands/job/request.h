@@ -9,6 +9,8 @@ namespace clusterctl::cli {
 
 // Returns the daemon's plan for a job request without starting it.
 Result<Json> fetch_plan(Session& session, Json body);
+// Makes the daemon refuse the request if it would risk more than the plan that the user has read.
+void bind_to_plan(Json& body, const Json& plan);
 // Prints that plan and returns the exit code.
 Result<int> show_plan(Session& session, Json body);
 // Starts the job and follows it, or only prints its id if `detach` is set. Retries share one
