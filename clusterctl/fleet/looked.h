@@ -32,7 +32,7 @@ struct WorkloadData {
   int64_t max_replicas_per_node = 0;
   std::vector<std::string> homes = {}, shares = {};  // members, and services
   bool lost = false;
-  std::optional<DataCopy> in_use = {};  // It has only the size and the time.
+  std::optional<DataCopy> in_use = {};  // at its homes; only the size and the time
   std::vector<DataCopy> copies = {};    // those that are not in use
 
   bool is_pinned_by_owner() const { return pinned == "file" || pinned == "request"; }

@@ -184,8 +184,8 @@ std::string minute_in_utc(Time time) {
 std::string size_and_age(const Workloads& seen, const Workload& service,
                          const std::string& member_id) {
   const WorkloadData data = service.data.value_or(WorkloadData());
-  const bool in_use = contains(members_in_use(seen, service), member_id);
-  const std::optional<DataCopy> copy = in_use ? data.in_use : copy_on(data, member_id);
+  const std::optional<DataCopy> copy =
+      contains(data.homes, member_id) ? data.in_use : copy_on(data, member_id);
   std::string age = "of unknown age";
   if (running_members(seen, service).contains(member_id)) {
     age = "in use now";

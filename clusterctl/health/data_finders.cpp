@@ -6,6 +6,7 @@
 
 #include "base/strings.h"
 #include "fleet/backup/volumes.h"
+#include "fleet/pins.h"
 #include "health/data_alarms.h"
 #include "health/down_services.h"
 #include "health/finders.h"
@@ -62,10 +63,17 @@ void offer_restore(const Facts& facts, const fleet::DataRisk& alarm, Finding& fi
     if (is_gone) finding.advice = "if its disk still exists, mount it while Docker is stopped";
     if (is_gone || !offer.empty()) return;
   }
-  if (alarm.kind != RiskKind::kUnplaced) return;
-  // Its data may have been on a node that has left, or on none of this cluster.
-  if (const auto backup = fleet::find_volume_backup(facts.fleet, alarm.service, "", ""))
-    put_first(finding.otherwise, restore_sentence(facts, alarm.service, (*backup)->node, "NODE"));
+  // A pin without a node has a command if its data is at hand.
+  if (alarm.kind != RiskKind::kUnplaced || !finding.command.empty()) return;
+  const auto backup = fleet::find_volume_backup(facts.fleet, alarm.service, "", "");
+  const std::string offer =
+      backup ? restore_sentence(facts, alarm.service, (*backup)->node, "NODE") : "";
+  const fleet::Workload* seen = fleet::find_workload(facts.looked.workloads.get(), alarm.service);
+  if (!offer.empty() && seen && seen->data && seen->data->copies.empty()) {
+    finding.advice = offer;
+  } else {
+    put_first(finding.otherwise, offer);
+  }
 }
 
 // Counts the rows of each check, and moves a finding into a shared row if there are too many.

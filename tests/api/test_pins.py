@@ -120,6 +120,7 @@ def test_the_lists_the_setting_and_a_release_name_the_missing_pins(shop: Daemon)
     warnings = [one for one in plan_of(shop, "release", all=True)["warnings"] if one["code"] == "not_pinned"]
     assert [one["message"].split()[0] for one in warnings] == ["shop_db", "mail_queue", "alone"]
     assert LINES % "shop_db" in warnings[0]["hint"]
+    assert len(warnings_of(do(shop, "release", all=True), "not_pinned")) == 3
 
 
 def test_a_plan_refuses_what_its_job_would_refuse(shop: Daemon) -> None:
@@ -170,10 +171,10 @@ def test_each_kind_of_risk_has_its_severity_and_a_pin_without_a_node_offers_its_
     save(turn_on(cluster), "w1:unplaced")
     kinds = ("unplaced", "led", "deploy", "aside", "of_a_later_release")
     risks = [{"kind": kind, "service": kind, "message": "found"} for kind in kinds]
-    cluster.double.orders(workloads={"risks": risks, "to_back_up": []})
+    cluster.double.orders(workloads={"services": [with_data("unplaced", homes=[])], "risks": risks, "to_back_up": []})
     found = wait_for_checks(turn_looks_on(cluster).restart(), "PinWithoutNode", "GuardsHit", "DeployAtRisk")
     assert [one["severity"] for one in found["checks"]] == ["critical", "warning", "warning"]
-    assert "run clusterctl workload restore unplaced --to NODE" in found["checks"][0]["otherwise"]
+    assert "run clusterctl workload restore unplaced --to NODE" in found["checks"][0]["advice"]
     assert [one["code"] for one in health(cluster)["notes"]] == ["CopySetAside"]
 
 

@@ -256,11 +256,7 @@ Status foresee_lost_guards(const Context& context, const fleet::Looked& looked, 
   const auto is_member = [&](const std::string& id) {
     return context.snapshot().nodes.at(id).status.applied.has_value();
   };
-  // The job's own check names them too.
-  if (!context.request().dry_run || !looked.workloads ||
-      std::ranges::none_of(plan.targets, is_member) ||
-      std::ranges::count(plan.warnings, "not_pinned", &Problem::code) > 0)
-    return {};
+  if (!looked.workloads || std::ranges::none_of(plan.targets, is_member)) return {};
   size_t count = 0;
   for (const fleet::Workload& service : looked.workloads->services) {
     if (!fleet::lacks_pin_in_file(service) || ++count > kMostPinLines) continue;

@@ -14,7 +14,7 @@ Status foresee_empty_start(const Context& context, const fleet::Looked& looked, 
 // Names the copy that a restore replaces.
 Status foresee_replaced_copy(const Context& context, const fleet::Looked& looked, Time now,
                              Plan& plan);
-// Names the services that only guards keep with their data, unless a survey has done that.
+// Names the services that only guards keep with their data.
 Status foresee_lost_guards(const Context& context, const fleet::Looked& looked, Time now,
                            Plan& plan);
 
