@@ -275,7 +275,7 @@ class InputBuilder {
       if (!secret) continue;
       for (const std::string& text : secret->secret_values) {
         keep_secrets(in, {text});
-        for (const std::string& line : split(text, '\n', true))
+        for (const std::string& line : clusterctl::split(text, '\n', true))
           keep_secrets(in, {line.substr(0, line.find(' '))});
       }
     }
