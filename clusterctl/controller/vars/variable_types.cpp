@@ -93,7 +93,7 @@ Status check_one(std::string_view what, const std::string& name, const Json& val
     }
   }
   if (auto ok = check_not_own(what, name, value, type.not_in); !ok) return ok;
-  if (type.is_address && value != "" && !is_ip(plain_text(value))) {
+  if (type.is_address && !plain_text(value).empty() && !is_ip(plain_text(value))) {
     // The planner refuses a stored value with the same code.
     const Problem problem{"bad_vip",
                           fmt::format("{}: {} is \"{}\", which is not an IP address", what, name,

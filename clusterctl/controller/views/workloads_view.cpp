@@ -57,7 +57,8 @@ Json workloads_head(const fleet::Looked& looked, Time now) {
 
 Json workloads_head(const fleet::Snapshot& fleet, const fleet::Looked& looked, Time now) {
   Json out = workloads_head(looked, now);
-  if (out["note"] == "") out["note"] = doubt_about_silent_nodes(fleet, *looked.workloads);
+  if (out.value("note", "").empty())
+    out["note"] = doubt_about_silent_nodes(fleet, *looked.workloads);
   return out;
 }
 

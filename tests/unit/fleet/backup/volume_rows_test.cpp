@@ -64,7 +64,7 @@ TEST_F(VolumeRows, ALabelSetsWhenABackupIsDueAndWhenItIsLate) {
 
 TEST_F(VolumeRows, ABadLabelIsNamedAndEndsNoBackups) {
   save(16);
-  for (const char* label : {"hourly", "15", "-1h", "5m"}) {
+  for (const char* label : {"often", "15", "-1h", "5m"}) {
     db().every = label;
     EXPECT_NE(row().lack.find(label), std::string::npos) << label;
     EXPECT_EQ(row().every,

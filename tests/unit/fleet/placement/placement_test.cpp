@@ -250,7 +250,8 @@ TEST_F(PlacementTest, ARegistryThatSomebodyElseProvides) {
   c.registry_unmet = {"registry_provider", "scheduler_provider"};
   EXPECT_EQ(codes(), Codes{"registry_not_made"});
   c.vars["registry_provider"] = "none";
-  EXPECT_EQ(codes(), Codes{}) << "the operator has chosen neither UCP nor a registry";
+  EXPECT_EQ(codes(), Codes{"warning registry_not_made"})
+      << "the operator has chosen neither UCP nor a registry";
   c.vars["registry_provider"] = "dtr";
   c.registry_unmet = {"scheduler_provider"};
   EXPECT_EQ(codes(), Codes{"registry_not_made"});
