@@ -17,7 +17,7 @@
 - name: Measure the old copies
   swarm_volume_backup:
     op: list_copies
-    folders: "{{ hostvars[ansible_play_hosts_all[0]].swarm_mounted.folders }}"
+    folders: "{{ hostvars[ansible_play_hosts_all[0]].swarm_mounted.folders | default([]) }}"
   register: swarm_listed_copies
   failed_when: false
   ignore_unreachable: true
@@ -29,7 +29,7 @@
     folders: "{{ swarm_mounted.folders }}"
     copy: "{{ clusterctl_old_copy.name }}"
     host: "{{ clusterctl_old_copy.node }}"
-  delegate_to: "{{ clusterctl_old_copy.node | default(inventory_hostname) }}"
+  delegate_to: "{{ clusterctl_old_copy.node | default('') or inventory_hostname }}"
   when: clusterctl_volume_step == 'remove-copy' and inventory_hostname == ansible_play_hosts_all[0]
 
 - name: Report
