@@ -37,7 +37,7 @@ def test_one_file_comes_back(lab, c, tmp_path_factory):
         lab.sh("node2", f"echo {name} >/var/lib/docker/volumes/{name}_data/_data/page")
     c.cli("global", "set", "backup_passphrase=a phrase for this test")
     c.cli("cluster", "backup-policy", "--to", tmp_path_factory.mktemp("to"), "--allow-same-disk", "--volumes")
-    c.cli("cluster", "backup", "--volumes-of", "shop_app,wiki_app")
+    c.cli("cluster", "backup")
     lab.sh("node2", "echo later >/var/lib/docker/volumes/wiki_data/_data/page")
     assert "stays on node2 as wiki_data.replaced-" in restore(c, "wiki_app", "--path", "/data/page")
     assert page(lab, "node2", "wiki_data") == "wiki"
