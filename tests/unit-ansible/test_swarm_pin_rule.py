@@ -14,6 +14,7 @@ from ansible.module_utils.swarm.base.service import (
     CHANGE_LABEL,
     DOWNTIME_LABEL,
     LEAVE_LABEL,
+    NAMING_LABEL,
     RECORD_LABEL,
     WRITERS_LABEL,
 )
@@ -182,6 +183,11 @@ def test_no_pin_is_set_against_the_wish_of_the_owner(swarm, labels, mode):
     swarm.add("db", "c", bind("/srv/db"), labels=labels)
     swarm.keep_guards(mode)
     assert swarm.services["db"]["Version"]["Index"] == 1 and not swarm.look(mode)["guards"]["due"]
+
+
+def test_a_service_whose_volumes_are_being_named_gets_no_pin(swarm):
+    kept(swarm, mount=bind("/srv/db"), labels={NAMING_LABEL: "{}"})
+    assert not swarm.is_pinned("db")
 
 
 def test_a_task_that_differs_in_a_hidden_login_is_not_restarted_for_a_pin(swarm):

@@ -38,6 +38,8 @@ MOVED_PATH = "/proc/data-was-moved-to-"  # the same for the guard that a move le
 # While clusterctl has changed a service, this label says how to undo that. It is written by the same update as the
 # change.
 RECORD_LABEL = "clusterctl.temporary-change"
+# While a service restarts to give its anonymous volumes names, this label says what to restore afterwards.
+NAMING_LABEL = "clusterctl.naming"
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
 UNFINISHED = "its last update is not finished"
 NO_PLACEMENT = (

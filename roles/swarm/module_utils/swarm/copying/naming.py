@@ -18,13 +18,18 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_tasks import is_live
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open, update
 from ansible.module_utils.swarm.base.placement import at, listing
-from ansible.module_utils.swarm.base.service import CHANGE_LABEL, JsonObject, Service, constraint_against, services_of
+from ansible.module_utils.swarm.base.service import (
+    CHANGE_LABEL,
+    NAMING_LABEL,
+    JsonObject,
+    Service,
+    constraint_against,
+    services_of,
+)
 from ansible.module_utils.swarm.base.storage import SERVICE_LABEL, STACK_LABEL, anonymous_data, plain_folders
 from ansible.module_utils.swarm.base.volumes import create_volume, find_volume
 
 FORMER_LABEL = "clusterctl.former-name"  # on the named volume
-# While the tasks stop and start, this label of the service says what to restore afterwards.
-NAMING_LABEL = "clusterctl.naming"
 NOWHERE = "node.id == stopped-to-name-its-volumes"
 
 

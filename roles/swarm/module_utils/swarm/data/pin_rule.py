@@ -23,6 +23,7 @@ from ansible.module_utils.swarm.base.pin import (
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.service import (
     CHANGE_LABEL,
+    NAMING_LABEL,
     NO_PLACEMENT,
     SHORT_DELAY,
     WRITERS_LABEL,
@@ -254,7 +255,8 @@ def reason_to_pin(rule: DataRule, service: Service) -> Optional[Reason]:
         or service.wait
         or (service.missing() and rule.is_pinned(service))
     )
-    if not is_known or rule.may_leave(service) or service.record or service.starts_in_order or why_no_pin(service):
+    is_being_changed = service.record or service.starts_in_order or service.label(NAMING_LABEL)
+    if not is_known or rule.may_leave(service) or is_being_changed or why_no_pin(service):
         return None
     homes = set(homes_to_keep(rule, service).values())
     if not homes or not homes & set(rule.nodes) <= rule.allowed(service):  # The owner wants it elsewhere.
