@@ -129,6 +129,7 @@ TEST_F(RightsTest, OnlyTheDaemonsOwnTokenManagesTokensAndControllers) {
   std::set<std::string> managing{"POST /v1/tokens",
                                  "DELETE /v1/tokens/{t}",
                                  "POST /v1/join-tokens",
+                                 "POST /v1/tokens/{t}/confirm",
                                  "DELETE /v1/join-tokens/{id}",
                                  "POST /v1/controllers/enable",
                                  "POST /v1/controllers/tokens",
@@ -161,6 +162,7 @@ TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
   }
   expected.erase("GET /v1/backups/{b}/archive");  // It holds the secrets of the cluster.
   expected.erase("GET /v1/backups/controller/archive");
+  expected.erase("GET /v1/backups/old-copies");  // It logs in to every node.
   expected.erase("GET /v1/audit");  // Such a token keeps the rights that it was made with.
   expected.erase("GET /v1/audit/verify");
   for (const std::string& route : kRoutesOfStandbys) expected.erase(route);
