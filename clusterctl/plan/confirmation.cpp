@@ -8,7 +8,9 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "fleet/backup/volumes.h"
 #include "fleet/words.h"
+#include "plan/backup/tidy_volumes.h"
 #include "plan/kinds.h"
 
 namespace clusterctl::plan {
@@ -72,7 +74,11 @@ class RiskList {
     add_removals();
     add_deletions();
     add_workloads();
-    add_choices();
+    if (std::ranges::count(plan_.stages, kRemoveVolumesStage, &Stage::name) > 0) {
+      add_newest_backup();
+    } else {
+      add_choices();
+    }
     for (const Stage& stage : plan_.stages) add_stage(stage);
     for (const std::string& id : plan_.work.later) add_work_on(snapshot_.nodes.at(id));
     for (const auto& [service, view] : plan_.quorum) add_quorum(service, view);
@@ -128,6 +134,13 @@ class RiskList {
         milder.push_back(std::move(words));
       }
     }
+  }
+
+  // A removal of all backups of a service would also take one that has been made since.
+  void add_newest_backup() {
+    const auto going = fleet::select_volume_backups(fleet::volumes_of(snapshot_),
+                                                    request_.workloads, request_.volume_backup);
+    if (going && !going->empty()) add({"deletes the backup " + going->front()->id});
   }
 
   // The daemon chooses what the request leaves open, such as the newest backup.

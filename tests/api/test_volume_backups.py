@@ -237,6 +237,7 @@ def test_a_restore_says_what_it_does_and_takes_an_older_backup_after_damage(clus
         cluster, 0, "workload", "restore", "db", "--to", "m1", "--leave-data", "web", "--yes", "--verbose"
     )
     job, variables = cluster.job("last"), told(cluster, "restore_volumes")
+    assert [one["service"] for one in job["summary"]["downtimes"]] == ["db"]
     assert (stages_run(job), job["request"]["backup"], job["request"]["from"]) == (
         ["fetch-volumes", "restore-volumes"],
         empty,

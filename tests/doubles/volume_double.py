@@ -174,5 +174,8 @@ def restore_volumes(playbook: Any) -> None:
         playbook.events.result(host, "failed", msg=f"a bit of {wanted['id']} has changed", code="backup_damaged")
     elif host:
         switches = playbook.given.vars["clusterctl_restore_step"] == "switch"
+        if switches:
+            down = {"service": playbook.given.vars["clusterctl_workloads"][0], "from": time.time() - 3, "at_most": True}
+            playbook.events.fact(host, "clusterctl_scheduling", {"v": 1, "downtimes": [dict(down, until=time.time())]})
         notice = {"code": "restored", "message": f"{wanted['service']} is restored"}
         playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [notice] if switches else []})

@@ -70,6 +70,7 @@ class Backups:
         }
         self.catalog: Item = {}
         self.notices: list[Item] = []
+        self.downtimes: list[Item] = []
         self.say = lambda line: None
 
     def expiring(self) -> list[Item]:
@@ -168,11 +169,9 @@ class Backups:
         for former in (one for one in self.swarm.nodes.values() if one.answers and one.id in backup["cut_off"]):
             run(MODULE, former, "stop_former", backup=backup, services=plan["services"], wait=WAIT)
         notices += self.guard() + installed["notices"]
-        return (
-            notices
-            + self.ask("start", **own, orders=plan["orders"], stopped=installed["stopped"])["notices"]
-            + self.guard()
-        )
+        started = self.ask("start", **own, orders=plan["orders"], stopped=installed["stopped"], began=plan["began"])
+        self.downtimes = started["downtimes"]
+        return notices + started["notices"] + self.guard()
 
     def guard(self) -> list[Item]:
         return guard_runs.renew(self.swarm.manager, self.swarm.reachable(), "on")

@@ -197,6 +197,8 @@ def test_a_bind_mount_is_saved_unless_it_is_skipped_and_a_restore_without_it_is_
     (folder / "picture").write_text("second")
     world.backups.restore("db", "node1")
     assert [(one / "picture").read_text() for one in sorted(world.swarm.memory.glob("uploads*"))] == ["first", "second"]
+    (down,) = world.backups.downtimes
+    assert down["service"] == "db" and 0 < down["from"] < down["until"]
 
 
 @pytest.mark.full

@@ -36,6 +36,7 @@ options:
   leave_data: {description: The services that may start without the data that the backup lacks., type: list, elements:
     str, default: []}
   orders: {description: The result of C(close_node)., type: dict, default: {}}
+  began: {description: From the result of C(close_node)., type: float, default: 0}
   stopped: {description: The result of C(install)., type: list, elements: str, default: []}
   wait: {description: Seconds that a service may take to stop or start., type: int, default: 600}
   program: {description: The program that the node runs. The action sets it., type: str, default: ""}
@@ -71,6 +72,7 @@ ARGUMENTS: Dict[str, Any] = {
     **dict.fromkeys(("work", "service", "host", "program"), {"type": "str", "default": ""}),
     **dict.fromkeys(("not_due", "folders"), {"type": "list", "elements": "str", "default": []}),
     "copy": {"type": "str", "default": ""},
+    "began": {"type": "float", "default": 0},
     "max_pause": {"type": "int", "default": 10},
     "wait": {"type": "int", "default": 600},
     "socket": {"type": "path", "default": "/var/run/docker.sock"},

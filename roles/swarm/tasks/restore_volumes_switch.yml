@@ -80,6 +80,7 @@
         storage: "{{ swarm_restoring.storage }}"
         orders: "{{ swarm_restore_plan.orders }}"
         stopped: "{{ swarm_installed.stopped }}"
+        began: "{{ swarm_restore_plan.began }}"
         wait: "{{ swarm_drain_wait }}"
       delegate_to: "{{ swarm_guard_asked }}"
       register: swarm_started
@@ -92,4 +93,5 @@
     - name: Keep what there is to tell
       ansible.builtin.set_fact:
         swarm_volume_notices: "{{ swarm_installed.notices + swarm_started.notices }}"
+        clusterctl_scheduling: {v: 1, downtimes: "{{ swarm_started.downtimes }}"}
       when: swarm_acts

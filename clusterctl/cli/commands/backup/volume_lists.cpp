@@ -101,6 +101,7 @@ Result<int> run_tidying(Session& session, Json body, const VolumeTidying& how) {
     session.note("nothing was done");
     return kExitRefused;
   }
+  bind_to_plan(body, *plan);
   return start_job(session, body, false, field(*plan, "warnings"));
 }
 

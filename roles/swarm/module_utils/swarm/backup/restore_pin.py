@@ -3,6 +3,7 @@
 They find the services that get the data, move its guards, and pin those services.
 """
 
+import time
 
 from typing import Any, Dict, List, Set
 
@@ -173,7 +174,7 @@ class RestorePin:
         """No task may reach the node between the removal of a guard and the arrival of the data."""
         found = self.plan()
         self.pins.nodes.pause_if_harmless({self.target})
-        return found
+        return dict(found, began=time.time())
 
     def note_home(self) -> JsonObject:
         """The former copies are given up, so the guards rename them as soon as their nodes answer."""
@@ -249,4 +250,17 @@ class RestorePin:
                     "hint": "deploy it with the constraint " + pin_line(self.params["service"]),
                 }
             )
-        return {"notices": notices}
+        return {"notices": notices, "downtimes": self.downtimes()}
+
+    def downtimes(self) -> List[JsonObject]:
+        """They count from the beginning of the switch. A service that is to run nowhere has none."""
+        return [
+            {
+                "service": one.name,
+                "from": self.params["began"],
+                "until": None if one.missing() else time.time(),
+                "at_most": True,
+            }
+            for one in self.pins.read().services
+            if one.name in self.params["orders"] and one.wanted and not one.is_periodic
+        ]
