@@ -2,6 +2,9 @@
 one.
 """
 
+import os
+import shutil
+import subprocess
 import types
 
 from ansible.module_utils import dtr_node
@@ -19,6 +22,7 @@ SETTINGS = {
     "managers": ["m1"],
     "may_install": True,
     "remove_last": False,
+    "wipe": False,
     "controllers": ["10.0.0.1"],
     "ucp_port": 443,
     "ucp_version": "3.2.0",
@@ -66,6 +70,17 @@ class World:
     def __init__(self, nodes=("n1", "n2", "n3")):
         self.nodes, self.away, self.networks, self.without_engine = list(nodes), set(), set(), set()
         self.replicas, self.orders, self.faults, self.pending, self.stores = {}, [], {}, {}, []
+        self.folders = {}  # of the volumes, by name
+
+    def add_volume(self, name, folder):
+        os.makedirs(folder, exist_ok=True)
+        self.folders[name] = folder
+        return {"Name": name, "Driver": "local", "Mountpoint": str(folder)}
+
+    def delete_replica(self, number):
+        del self.replicas[number]
+        for name in [one for one in self.folders if one.startswith("dtr-") and one.endswith(number)]:
+            shutil.rmtree(self.folders.pop(name))
 
     def add(self, number, node, **more):
         """A replica that works, unless `more` says something else."""
@@ -143,11 +158,11 @@ class World:
         leaving = flags["--replica-ids"].split(",")
         assert flags["--existing-replica-id"] not in leaving
         for number in [] if broken else leaving:
-            del self.replicas[number]
+            self.delete_replica(number)
 
     def destroy(self, _version, flags, broken):
         if not broken:
-            del self.replicas[flags["--replica-id"]]
+            self.delete_replica(flags["--replica-id"])
 
     # ---- stand-ins for what a node talks to ---------------------------------------------------
 
@@ -159,8 +174,9 @@ class World:
             "key": "PRIVATE KEY",
             "members": list(members),
         }
-        made = dtr_node.Node(types.SimpleNamespace(params=params), note=str(tmp_path / (name + ".json")))
-        made.engine = FakeEngine(self, name)
+        module = types.SimpleNamespace(params=params, run_command=lambda words: (subprocess.call(words), "", ""))
+        made = dtr_node.Node(module, note=str(tmp_path / (name + ".json")))
+        made.engine = FakeEngine(self, name, tmp_path)
         return made
 
     def connect(self, monkeypatch):
@@ -173,8 +189,8 @@ class World:
 class FakeEngine:
     """The engine of one node."""
 
-    def __init__(self, world, name):
-        self.world, self.name = world, name
+    def __init__(self, world, name, folder=None):
+        self.world, self.name, self.folder = world, name, folder
 
     def info(self):
         if self.name in self.world.without_engine:
@@ -184,18 +200,24 @@ class FakeEngine:
     def get(self, path, _query=None):
         if path.startswith("/containers/dtr-phase2"):
             raise EngineError("No such container", 404)
-        return self.world.containers(self.name) if path.startswith("/containers") else {"Volumes": []}
+        volumes = [self.world.add_volume(*one) for one in self.world.folders.items()]
+        return self.world.containers(self.name) if path.startswith("/containers") else {"Volumes": volumes}
 
-    def post(self, path, _body=None):
-        """Starts a container."""
+    def post(self, path, body=None):
+        """Makes a volume, or starts a container."""
+        if path == "/volumes/create":
+            return self.world.add_volume(body["Name"], self.folder / body["Name"])
         for replica in self.world.replicas.values():
             if path.endswith("/start") and replica["node"] == self.name:
                 replica.update(state="running", healthy=True)
+        return None
 
     def call(self, *_words, **_more):
         raise EngineError("No such container", 404)
 
     def delete(self, path, _query=None):
+        if path.startswith("/volumes/"):
+            shutil.rmtree(self.world.folders.pop(path.rpartition("/")[2]))
         for number in [number for number in self.world.replicas if number in path]:
             del self.world.replicas[number]
 

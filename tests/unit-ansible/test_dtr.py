@@ -308,6 +308,28 @@ def test_the_last_one_goes_only_on_purpose(world, tmp_path, settings, note, goes
         assert world.orders == [] and world.replicas
 
 
+@pytest.mark.parametrize("wipe", [False, True])
+@pytest.mark.parametrize(
+    "has_others, settings, kept",
+    [
+        (True, {}, "images-of-dtr-"),
+        (False, {"remove_last": True}, "dtr-registry-"),
+        (False, {"managers": []}, "dtr-registry-"),
+    ],
+    ids=["one of two", "the last one", "the cluster ends"],
+)
+def test_only_a_wipe_deletes_the_images_on_its_disk(world, tmp_path, has_others, settings, kept, wipe):
+    world.add(FIRST, "n1")
+    if has_others:
+        world.add(SECOND, "n2")
+    world.add_volume("dtr-nginx-" + FIRST, tmp_path / "empty")
+    world.add_volume("dtr-registry-" + FIRST, tmp_path / "images")
+    (tmp_path / "images/layer").write_text("bytes")
+    leave(world.node("n1", tmp_path, wipe=wipe, **settings))
+    found = {name: (folder / "layer").read_text() for name, folder in world.folders.items()}
+    assert FIRST not in world.replicas and found == ({} if wipe else {kept + FIRST: "bytes"})
+
+
 def test_a_lost_disk_does_not_keep_the_entry(world, tmp_path):
     three(world)
     world.replicas[FIRST].update(parts=set(), healthy=False)

@@ -104,6 +104,7 @@ SETTINGS = {
     "managers": WORDS,
     "may_install": TRUTH,
     "remove_last": TRUTH,
+    "wipe": TRUTH,
     "controllers": WORDS,
     "ucp_port": NUMBER,
     "ucp_version": TEXT,

@@ -78,7 +78,7 @@ argument_specs:
       dtr_remove_last:
         type: bool
         default: false
-        description: Allow a job to remove the last replica, which destroys the registry.
+        description: Allow a job to remove the last replica, which ends the registry. Its volumes with content stay without --wipe.
       dtr_replica_id:
         type: str
         default: ""

@@ -70,8 +70,8 @@ def own_replica(node: Any) -> Optional[Replica]:
         return None
     if len(here) > 1:
         raise Problem(
-            "%s carries parts of several replicas (%s): decommission the node, which deletes these replicas and its"
-            " other containers and volumes, and commission it again" % (node.name, ", ".join(one.id for one in here))
+            "%s carries parts of several replicas (%s): decommission the node, which removes these replicas and its"
+            " other containers, and commission it again" % (node.name, ", ".join(one.id for one in here))
         )
     if not node.note.get("began"):
         return here[0]
@@ -112,8 +112,8 @@ def refuse_second_registry(node: Any) -> None:
     if node.s["recorded"] and not node.note.get("began"):
         raise Problem(
             "replica %s, which this node carried, is gone, and there is no other: restore the registry by %s, or"
-            " decommission the node and commission it again for an empty one, which deletes the node's containers and"
-            " volumes" % (node.s["recorded"], RESTORE)
+            " decommission the node and commission it again for an empty one, which deletes the node's containers"
+            % (node.s["recorded"], RESTORE)
         )
     away = [
         entry["Description"]["Hostname"]

@@ -1,9 +1,12 @@
 """Takes replicas out of the registry, through a healthy one that stays."""
 
+import os
+
 from typing import Any, Dict, List, Sequence
 
 from ansible.module_utils.clusterctl_before import spared
 from ansible.module_utils.clusterctl_engine import EngineError, segment
+from ansible.module_utils.clusterctl_kept_volumes import has_files
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.dtr_backup import remove_backup
 from ansible.module_utils.dtr_registry import NETWORK, Replica
@@ -78,13 +81,50 @@ def leave(node: Any) -> Dict[str, Any]:
         return {}
     others = [replica for replica in node.replicas() if replica.id not in ids + [recorded]]
     if others:
+        for replica in ids:
+            keep_images(node, replica)
         take_out(node, ids + [recorded] if recorded and recorded not in ids else ids)
     elif ids:
         refuse_the_end(node, ids)
-        take_out(node, ids)
-        remove_network(node)
+        if may_delete_data(node):  # The vendor's tool deletes all volumes.
+            take_out(node, ids)
     tidy(node, here)
+    if ids and not others:
+        remove_network(node)
     return {}
+
+
+def is_own_work(node: Any) -> bool:
+    return bool(node.note.get("order") and node.note["order"] == node.s["order"])
+
+
+def may_delete_data(node: Any) -> bool:
+    return bool(node.s["wipe"]) or is_own_work(node)
+
+
+def holds_data(volume: Dict[str, Any]) -> bool:
+    """The files of a share or a folder outlast the volume that stands for it."""
+    return volume.get("Driver") == "local" and not volume.get("Options") and has_files(volume["Mountpoint"])
+
+
+def volumes_of(node: Any) -> List[Dict[str, Any]]:
+    return list((node.engine.get("/volumes") or {}).get("Volumes") or [])
+
+
+def keep_images(node: Any, replica: str) -> None:
+    """The others have its database, but not the images on its own disk. Links take no room, and leave it working."""
+    own = [one for one in volumes_of(node) if one["Name"] == "dtr-registry-" + replica and holds_data(one)]
+    if not own or may_delete_data(node):
+        return
+    name = "images-of-dtr-" + replica
+    folder = node.engine.post("/volumes/create", {"Name": name})["Mountpoint"]
+    code, _out, error = node.module.run_command(["cp", "-alf", os.path.join(own[0]["Mountpoint"], "."), folder])
+    if code != 0:
+        raise Problem(
+            "the images in the volume %s cannot be kept (%s): move them out of it, or add --wipe, which deletes them"
+            % (own[0]["Name"], error.strip().partition("\n")[0])
+        )
+    node.changes.append("kept the images in the volume " + name)
 
 
 def is_part(name: str, ids: Sequence[str]) -> bool:
@@ -113,11 +153,10 @@ def refuse_the_end(node: Any, ids: List[str]) -> None:
 
     What the same job has installed may go, and so may all when the cluster ends.
     """
-    own_work = node.note.get("order") and node.note["order"] == node.s["order"]
-    if node.s["remove_last"] or own_work or not node.s["managers"]:
+    if node.s["remove_last"] or is_own_work(node) or not node.s["managers"]:
         return
     raise Problem(
-        "%s carries the last replica of the registry (%s), and all images would be lost with it: set"
+        "%s carries the last replica of the registry (%s), and no node could pull its images afterwards: set"
         " dtr_remove_last=true if that is meant" % (node.name, ", ".join(ids))
     )
 
@@ -133,7 +172,8 @@ def remove_network(node: Any) -> None:
 
 
 def tidy(node: Any, ids: Sequence[str]) -> None:
-    """Removes what the tool left on this node, or could not remove because UCP is gone."""
+    """Removes what the tool has not removed from this node, except the volumes with content."""
+    deletes_data = may_delete_data(node)
     forget_key(node)
     node.forget_note()
     if not ids:
@@ -143,9 +183,9 @@ def tidy(node: Any, ids: Sequence[str]) -> None:
             for part, container in replica.parts.items():
                 node.engine.delete("/containers/" + container["Id"], {"force": "true", "v": "true"})
                 node.changes.append("removed %s-%s" % (part, replica.id))
-        for volume in (node.engine.get("/volumes") or {}).get("Volumes") or []:
+        for volume in volumes_of(node):
             name = volume["Name"]
-            if is_part(name, ids):
+            if is_part(name, ids) and (deletes_data or not holds_data(volume)):
                 node.engine.delete("/volumes/" + segment(name))
                 node.changes.append("removed the volume %s" % name)
     except EngineError as error:

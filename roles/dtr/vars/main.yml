@@ -16,6 +16,7 @@ dtr_settings:
   manager: "{{ clusterctl_role == 'manager' }}"
   managers: "{{ clusterctl_managers }}"
   may_install: "{{ 'dtr-controller' in clusterctl_capabilities | default(['dtr-controller']) }}"
+  wipe: "{{ clusterctl_wipe | default(false) | bool }}"
   remove_last: "{{ dtr_remove_last }}"
   controllers: "{{ hostvars | dtr_controllers(inventory_hostname) }}"
   ucp_port: "{{ ucp_controller_port | default(443, true) }}"
