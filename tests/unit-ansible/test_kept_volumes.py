@@ -58,6 +58,12 @@ def test_emptying_the_engine_deletes_what_its_plan_has_listed(plugin, tmp_path, 
     assert [target[len("/volumes/") :] for method, target, _body in server.calls if method == "DELETE"] == deleted
 
 
+def test_the_keys_of_ucp_go_with_the_membership(root):
+    for name in ("ucp-cluster-root-ca", "ucp-node-certs", "ucp-notes"):
+        (root / f"volumes/{name}/_data/key.pem").mkdir(parents=True)
+    assert kept_volumes(False) == {"ucp-notes"}
+
+
 @pytest.mark.parametrize("level, answers", [("state", True), ("state", False), ("packages", True), ("images", True)])
 @pytest.mark.parametrize("below", ["", "1000.1000"])
 @pytest.mark.parametrize("wipe, kept", [(False, FILLED), (True, ["db"])])

@@ -6,6 +6,7 @@ names in a note on the node.
 
 import contextlib
 import os
+import re
 
 from typing import Iterable, Set
 
@@ -13,6 +14,12 @@ from ansible.module_utils import clusterctl_before
 from ansible.module_utils import clusterctl_dockerd as dockerd
 from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import Problem
+
+# These hold a node's keys and its share of UCP's stores. They go with its membership, as the swarm's folder does.
+UCP_VOLUME = re.compile(
+    r"ucp-(auth-(api|store|worker)-(certs|data)|(client|cluster)-root-ca|controller-(client|server)-certs|kv(-certs)?"
+    r"|metrics-(data|inventory)|node-certs)"
+)
 
 
 def note_path() -> str:
@@ -33,7 +40,7 @@ def volumes_with_content(root: str = "") -> Set[str]:
         name
         for folder in dockerd.work_folders(root or dockerd.configured_root())
         for name in dockerd.entries(folder + "/volumes")
-        if has_files("%s/volumes/%s/_data" % (folder, name))
+        if has_files("%s/volumes/%s/_data" % (folder, name)) and not UCP_VOLUME.fullmatch(name)
     }
 
 

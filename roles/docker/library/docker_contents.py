@@ -41,7 +41,7 @@ from ansible.module_utils import clusterctl_process  # pylint: disable=unused-im
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_before import Before, spared
 from ansible.module_utils.clusterctl_engine import Engine, EngineError, is_probe
-from ansible.module_utils.clusterctl_kept_volumes import volumes_with_content
+from ansible.module_utils.clusterctl_kept_volumes import UCP_VOLUME, volumes_with_content
 
 MOST_NAMES = 1000  # The size of a fact is limited.
 GUARD_LABELS = {"clusterctl.guard", "clusterctl.moved-to"}
@@ -90,7 +90,8 @@ def contents(engine: Any, root: str, adopted: bool = False, wipe: bool = False) 
     ]
     volumes = [name for name in all_volumes if name not in kept_volumes]
     filled = set() if wipe else volumes_with_content(root) & set(volumes)
-    volumes = [name for name in volumes if name not in filled]
+    # Without a wipe, the plan calls the others empty.
+    volumes = [name for name in volumes if name not in filled and (wipe or not UCP_VOLUME.fullmatch(name))]
     return {
         "v": 1,
         "kept": chosen_names_first(list(filled)),

@@ -8,6 +8,7 @@ import re
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError, remove_container, segment
+from ansible.module_utils.clusterctl_kept_volumes import UCP_VOLUME
 from ansible.module_utils.clusterctl_problem import Problem, still_wrong
 from ansible.module_utils.ucp_containers import SERVER_CERTIFICATES, VERSION_LABEL
 from ansible.module_utils.ucp_converge import KUBELET
@@ -16,10 +17,6 @@ from ansible.module_utils.ucp_node import Node
 from ansible.module_utils.ucp_ready import OWN_CERTIFICATE
 
 IMAGE = re.compile(r"(?:docker\.io/)?(?:docker|mirantis)/ucp-")
-VOLUME = re.compile(
-    r"ucp-(auth-(api|store|worker)-(certs|data)|(client|cluster)-root-ca|controller-(client|server)-certs|kv(-certs)?"
-    r"|metrics-(data|inventory)|node-certs)"
-)
 
 
 def is_of_ucp(labels: Any, image: str) -> bool:
@@ -73,7 +70,7 @@ def remove_from_node(node: Node) -> None:
         volumes = [
             one["Name"]
             for one in (node.ask("/volumes") or {}).get("Volumes") or []
-            if VOLUME.fullmatch(one["Name"]) and one["Name"] not in keeps
+            if UCP_VOLUME.fullmatch(one["Name"]) and one["Name"] not in keeps
         ]
         try:
             for name in containers:
