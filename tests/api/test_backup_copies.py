@@ -203,6 +203,7 @@ def test_a_copy_that_is_cut_off_is_finished_by_the_next_daemon(cluster, s3, key)
 def test_a_backup_host_fetches_only_encrypted_backups(cluster, key, place):
     clear = start_backup(cluster)
     host, admin = holder(cluster, "host", "backup"), holder(cluster, "ann", "admin")
+    host.get(f"/v1/backups/{clear}/archive").problem(403, "missing_right")
     assert "--with-controller" in host.cli("cluster", "backups", "fetch", "controller").stderr
     public = recipient(key)[1]
     admin.send("PATCH", "/v1/backups/policy", {"recipients": [public], "controller": True}).problem(403, "not_by_token")
@@ -222,7 +223,7 @@ def test_a_backup_host_fetches_only_encrypted_backups(cluster, key, place):
         assert done.returncode == 0 and len(names(place)) == 2, done.stderr
     assert made in trial(cluster, 0, place, "--identity", key)
     assert made in host.cli("cluster", "backups").stdout
-    host.get(f"/v1/backups/{clear}/archive").problem(403, "missing_right")
+    assert host.get(f"/v1/backups/{clear}/archive").body.startswith("age-encryption.org/")
     host.get("/v1/nodes").problem(403, "missing_right")
 
 
@@ -237,7 +238,8 @@ def test_archives_go_to_standard_output(cluster, key):
         )
 
     assert "state/clusterctl.db" in shell(f"{own} {' '.join(recipient(key))} | age -d -i {key} | tar t").stdout
-    assert shell(f"{own} >own.tar").returncode == 0 and "restored" in trial(cluster, 0, key.with_name("own.tar"))
+    assert shell(f"{own} >own.tar").returncode == 0
+    assert "restored" in trial(cluster, 0, key.with_name("own.tar"), "--identity", key)
     assert (
         "etcd/data"
         in shell(

@@ -31,7 +31,7 @@ JOURNAL = r"""
 db_pass=planted-former license_key: planted-licence {"DB_PASS": "a\"planted"} harmless_name=planted-changed
 curl -u admin:planted-curl ["curl", "--user", "admin:planted-listed"] said "a\"b\\planted" twice
 started as usual
-the proxy refused planted-proxy and planted-environment
+the proxy refused planted-unknown and planted-environment
 cannot post to http://127.0.0.1:1/hooks/planted-hook or https://other.example.com/planted-path?key=planted-query
 through http://bob:planted/login@proxy.example.com and SWMTKN-1-planted-join with AGE-SECRET-KEY-1PLANTED
 Authorization: Bearer planted-bearer

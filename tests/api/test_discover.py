@@ -202,6 +202,7 @@ def test_a_capability_given_at_the_acceptance_overrules_the_suggested_group(bare
     bare.cli("node", "accept", "n75", "--as-requested", "--capabilities", "ucp-controller")
     bare.cli("global", "set", "scheduler_provider=swarm-mode")
     assert "n75 as service-master" in bare.cli("node", "commission", "n75", "--plan")
+    bare.cli("global", "set", "scheduler_provider-")
 
 
 def test_what_rest_finds_waits_for_acceptance(bare):

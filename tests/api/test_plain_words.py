@@ -24,7 +24,6 @@ WITHOUT_ALL = {
     "node demote": "a cluster needs a manager",
     "node confirm-hardware": "each machine is confirmed by name",
     "cluster recover": "the names are the new managers",
-    "cluster token": "its selector is a scope",
     "bmc rm": "the names are BMCs",
     "bmc scan": "the names are BMCs",
     "global get": "the names are variables",
@@ -131,6 +130,7 @@ def test_every_command_that_selects_nodes_takes_all(cluster):
     cluster.add("n1", "worker")
     cluster.add("pending", "worker", acceptance="pending")
     selecting = {path: options for path, _, options in commands(cluster) if options & {"NAMES", "NODES", "--selector"}}
+    del selecting["cluster token"]  # Its selector is a scope, and its --all names tokens.
     assert {path for path, options in selecting.items() if "--all" not in options} == set(WITHOUT_ALL)
     for path in sorted(set(selecting) - set(WITHOUT_ALL)):
         words = [*path.split(), *(ARGUMENTS.get(path, "").split() if path != "node accept" else []), "--all"]

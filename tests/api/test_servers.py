@@ -221,7 +221,7 @@ def test_version_warns_of_another_version_and_still_works(stopped, fake):
 def test_fields_of_a_newer_daemon_are_not_minded(stopped, fake):
     node = {"id": "abcdefghijkl", "name": "n1", "role": "worker", "mood": "fine", "spec": {"addr": "192.0.2.1", "colour": "blue"},
             "status": {"lifecycle": "Hibernating", "presence": "Elsewhere", "services": {"new": {"healthy": "maybe"}}, "conditions": [{"kind": 1}, 5]}}
-    server = fake(other_version("9.9.9", 1, {"/v1/nodes": {"nodes": [node], "sum": 1}}))
+    server = fake(other_version("9.9.9", 1, {"/v1/nodes": {"nodes": [node], "sum": 1}, "/v1/status": {"mood": "fine"}}))
     done = stopped.cli("--server", server.url, "node", "ls")
     assert done.returncode == 0 and "Hibernating" in done.stdout and done.stderr == ""
 

@@ -11,7 +11,7 @@ MORE = {"node allocate": ["--as", "spare"], "node label": ["x=1"], "node commiss
 BEFORE = {"node maintenance": ["enter"], "node power": ["off"], "cluster token": ["revoke"]}
 # They only look, or concern no daemon's things, or one thing.
 LOOK = {"node get", "node inspect", "global get", "context rm", "node replace"}
-NEEDS_A_BACKUP = {"cluster recover"}  # test_cluster_restore.py tries it.
+NEED_A_CLUSTER = {"cluster recover", "workload pin"}  # test_cluster_restore.py and test_workload_pin.py try them.
 
 
 def world(daemon):
@@ -24,7 +24,7 @@ def test_no_command_changes_one_when_another_is_unknown(fleet):
     found = [name for name, text in commands(fleet) if re.search(r"Usage: .*\[?(NAMES|OLD)\b.*\.\.\.", text)]
     tried = 0
     for name in found:
-        if name in LOOK | NEEDS_A_BACKUP:
+        if name in LOOK | NEED_A_CLUSTER:
             continue
         tried += 1
         for good, options in ((("w1", []), (joined, ["--join"])) if name == "cluster token" else (("w1", []),)):
