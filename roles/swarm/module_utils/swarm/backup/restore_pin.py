@@ -218,7 +218,7 @@ class RestorePin:
         def have_stopped() -> bool:
             rule = self.pins.read()
             return not any(
-                task["ID"] in self.params["stopped"] for service in rule.services for task in service.healthy
+                task["ID"] in self.params["stopped"] for service in rule.services for task in service.current
             )
 
         comes_true(have_stopped, 30)

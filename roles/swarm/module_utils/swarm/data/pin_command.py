@@ -10,7 +10,7 @@ from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.clusterctl_tasks import is_live, reason_of
 from ansible.module_utils.swarm.base.anonymous import require_none
-from ansible.module_utils.swarm.base.nodes import comes_true, is_open
+from ansible.module_utils.swarm.base.nodes import comes_true, is_open, is_ready
 from ansible.module_utils.swarm.base.pin import FILE, REQUEST, pin_labels, without_pin
 from ansible.module_utils.swarm.base.placement import (
     Room,
@@ -231,7 +231,12 @@ class Pin:
         if is_job(service.raw):
             self.pins.label(self.rule, {self.name: set(homes.values())})
             return None
-        dead = [slot[-1].get("NodeID", "") for slot in service.dead_slots() if not runs_when_changed(service)]
+        dead = [
+            slot[-1].get("NodeID", "")
+            for slot in service.dead_slots()
+            # A task that a restore has stopped may have ended with 0, as if its run were over.
+            if not runs_when_changed(service) or slot[-1]["ID"] in self.params.get("stopped", ())
+        ]
         dropped = [*self.dropped, *stale_constraints(self.rule, service, homes)]
         return Order(self.name, homes, REQUEST, insists=True, dead=dead, dropped=dropped)
 
@@ -267,6 +272,7 @@ class Pin:
             is_elsewhere = homes and any(
                 is_live(task)
                 and task.get("NodeID") in self.rule.storage
+                and is_ready(self.rule.nodes.get(task["NodeID"]))  # Otherwise swarm does not hear of their end.
                 and task["NodeID"] not in homes
                 and task["DesiredState"] != "ready"
                 for task in service.tasks
