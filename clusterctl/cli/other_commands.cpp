@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/strings.h"
 
 namespace clusterctl::cli {
@@ -36,6 +38,21 @@ constexpr Signpost kSignposts[] = {
      "`clusterctl node power off` switches a node off, and `clusterctl cluster shutdown` all"},
 };
 
+// A command line that cannot be read gets the hint if it has all of the `words`.
+struct WrongGuess {
+  std::string_view words, hint;
+};
+constexpr WrongGuess kWrongGuesses[] = {
+    {"backups restore",
+     "`clusterctl workload restore` restores a service's volumes, and `clusterctl cluster recover "
+     "--from-backup` the cluster's own data"},
+    {"restore --volumes",
+     "`clusterctl workload restore SERVICE --to NODE` restores a service's volumes"},
+    {"backup --volumes",
+     "`clusterctl cluster backup` includes the volumes after `clusterctl cluster backup-policy "
+     "--volumes`"},
+};
+
 // Returns the commands and nouns of that name.
 std::vector<std::string> commands_named(const Tree& tree, const std::string& word) {
   std::vector<std::string> out;
@@ -68,6 +85,12 @@ std::string hint_for_unknown(const Tree& tree, const Respelled& typed) {
 }  // namespace
 
 Error with_other_command(const Tree& tree, const Respelled& typed, Error error) {
+  const auto is_typed = [&](const auto& word) { return contains(typed.args, std::string(word)); };
+  for (const WrongGuess& guess : kWrongGuesses) {
+    if (!std::ranges::all_of(split(guess.words, ' '), is_typed)) continue;
+    error.hint = guess.hint;
+    return error;
+  }
   std::string hint = typed.unknown.empty() ? "" : hint_for_unknown(tree, typed);
   if (hint.empty()) return error;
   error.message = fmt::format("{} does not know \"{}\"", trim("clusterctl " + typed.noun),
