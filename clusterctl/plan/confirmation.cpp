@@ -76,6 +76,8 @@ class RiskList {
     add_workloads();
     if (std::ranges::count(plan_.stages, kRemoveVolumesStage, &Stage::name) > 0) {
       add_newest_backup();
+    } else if (std::ranges::count(plan_.stages, kRemoveCopyStage, &Stage::name) > 0) {
+      add({"is to " + plan_.title});
     } else {
       add_choices();
     }

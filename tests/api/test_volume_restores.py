@@ -52,10 +52,13 @@ def test_a_restore_takes_one_path_another_service_or_all_of_a_node(cluster: Any)
 def test_backups_follow_their_volume_through_a_renamed_stack(cluster: Any) -> None:
     backup = save(turn_on(cluster), "w1:shop_db")
     renamed = {"name": "store_db", "mode": "replicated", "running": 1, "wanted": 1, "mounts": ["shop_db_data:/data"]}
-    cluster.double.orders(workloads={"services": [renamed], "to_back_up": []})
+    cluster.double.orders(
+        workloads={"services": [renamed], "to_back_up": [{"service": "store_db", "takes": ["shop_db_data"]}]}
+    )
     turn_looks_on(cluster).restart()
     wait_for(lambda: "store_db" in cluster.cli("workload", "ls").stdout, "a look")
     for name in ("store_db", "shop_db"):
+        assert backup in said(cluster, "cluster", "backups", "ls", "--volumes", name)
         assert "store_db restarts on w1" in said(cluster, *RESTORE, name, "--to", "w1", "--plan")
         said(cluster, *RESTORE, name, "--to", "w1", "--yes")
         assert wanted(cluster) == ([("shop_db", backup)], "", "store_db")

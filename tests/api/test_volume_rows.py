@@ -8,12 +8,13 @@ import pathlib
 from typing import Any
 
 import pytest
-from copying import COPY, POLICY, run, settled
+from copying import COPY, POLICY, copy_to, run, s3_options, settled
+from copying import key_file, s3_server  # pylint: disable=unused-import
 from harness import wait_for
 from looking import SHOP_DB, health, start_looking
 from test_volume_backups import events
 from volume_backups import listed, save, stores, turn_on
-from working import do, told
+from working import do, plan_of, told
 
 BACKUPS = ("cluster", "backups")
 ONLY_THE_NEWEST = {"keep_hourly": 0, "keep_daily": 0, "keep_weekly": 0, "keep_monthly": 0}
@@ -150,6 +151,64 @@ def test_a_wipe_is_told_at_once_and_its_last_backup_stays(cluster: Any) -> None:
     assert listed(cluster)[-1]["id"] == full
 
 
+def test_the_last_backup_before_a_wipe_stays_although_the_size_is_the_same(cluster: Any) -> None:
+    turn_on(cluster, keep=1, **ONLY_THE_NEWEST)
+    ids = [save(cluster, "w1:db:716800:same:" + generation) for generation in "aabbb"]
+    assert [one["id"] for one in listed(cluster)] == [ids[4], ids[2], ids[1]]
+
+
+def test_a_backup_without_one_mount_fails_its_job_and_can_be_restored(cluster: Any) -> None:
+    row = {"service": "db", "takes": ["db_data", "/srv/uploads"]}
+    orders = ["data:w1:db", "unsaved:db", "lacks:db:the bind mount /srv/uploads"]
+    see(turn_on(start_looking(cluster)), row, backup_volumes=orders)
+    do(cluster, "backup", state="failed", workloads=["db"])
+    assert rows(cluster)["db"]["state"] == "partial" and "no room" in rows(cluster)["db"]["problem"]
+    shown = words(cluster, 0, "workload", "restore", "db", "--to", "w1", "--plan")
+    assert "does not come back: the bind mount /srv/uploads" in shown
+
+
+def test_a_repository_that_is_missing_from_a_bucket_is_an_alarm(cluster: Any, key: pathlib.Path, s3: Any) -> None:
+    folder = copy_to(cluster, key, s3.url, *s3_options(s3), "--volumes")
+    cluster.double.orders(backup_volumes=["gate:stored", "data:w1:db"])
+    job = cluster.submit("backup", workloads=["db"])["id"]
+    cluster.double.wait_gate("stored")
+    (name,) = (one for one in list(s3.objects) if one.endswith(".key.age"))
+    assert folder in name
+    files = {name.removesuffix(".key.age") + one: b"restic" for one in ("/config", "/snapshots/0a")}
+    s3.objects.update(files)
+    cluster.double.open_gate("stored")
+    cluster.wait(job, "succeeded")
+    run(cluster, 0, *COPY)
+    assert [one["state"] for one in listed(cluster)] == ["verified"]
+    for file in files:
+        del s3.objects[file]
+    run(cluster, 0, *COPY)
+    assert [one["state"] for one in listed(cluster)] == ["missing"] and "BackupsMissing" in checks(cluster)
+    s3.objects.update(files)
+    run(cluster, 0, *COPY)
+    wait_for(lambda: listed(cluster)[0]["state"] == "verified", "the new list")
+
+
+def test_a_yes_to_a_removal_covers_no_newer_backup_and_no_other_copy(cluster: Any) -> None:
+    def confirmed(**request: Any) -> dict[str, Any]:
+        return {"kind": "volume-remove", "confirmation": plan_of(cluster, "volume-remove", **request)["confirmation"]}
+
+    save(turn_on(cluster), "w1:db")
+    yes = confirmed(workloads=["db"])
+    newer = save(cluster, "w1:db")
+    refusal = cluster.send("POST", "/v1/jobs", dict(yes, workloads=["db"])).problem(412, "plan_changed")
+    assert newer in str(refusal) and len(listed(cluster)) == 2
+    yes = confirmed(workloads=["db"])
+    save(cluster, "w1:wiki")
+    cluster.wait(cluster.send("POST", "/v1/jobs", dict(yes, workloads=["db"])).ok(202)["id"], "succeeded")
+    assert [one["services"] for one in listed(cluster)] == [["wiki"]]
+
+    yes = confirmed(backup="w1:db_data.old-1")
+    save(cluster, "w1:db")
+    cluster.send("POST", "/v1/jobs", dict(yes, backup="w1:db_data.old-2")).problem(412, "plan_changed")
+    cluster.wait(cluster.send("POST", "/v1/jobs", dict(yes, backup="w1:db_data.old-1")).ok(202)["id"], "succeeded")
+
+
 def test_the_preview_names_each_backup_that_the_next_one_deletes(cluster: Any) -> None:
     turn_on(cluster, **ONLY_THE_NEWEST)
     ids = [save(cluster, "w1:db") for _backup in range(3)]
@@ -231,6 +290,10 @@ def test_the_first_guesses_of_a_new_user_work_or_lead_on(cluster: Any) -> None:
     for guess in ("workload backup db", "cluster backup db", "cluster backup --service db"):
         assert "cluster backup --volumes-of" in words(cluster, 64, *guess.split())
     assert "`clusterctl cluster backups`" in words(cluster, 65, "cluster", "backup", "ls")
+    for guess in ("cluster backups restore", "cluster backups restore db", "restore --volumes"):
+        assert "`clusterctl workload restore" in words(cluster, 64, *guess.split())
+    for guess in ("backup --volumes", "cluster backup --volumes", "cluster backup --volumes db"):
+        assert "cluster backup-policy --volumes" in words(cluster, 64, *guess.split())
     assert "db has no backup" in words(cluster, 0, *BACKUPS, "ls", "db")
     for options in (["--at", "02:30"], ["--every", "daily"]):
         assert "every 1d" in words(cluster, 0, *POLICY, *options, "--plan")

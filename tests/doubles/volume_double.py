@@ -15,7 +15,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "playbooks/plu
 
 
 def volumes_of(playbook: Any) -> List[Dict[str, Any]]:
-    """The order is data:HOST:SERVICE[:BYTES[:DATA]], and the service's volume is named SERVICE_data."""
+    """The order is data:HOST:SERVICE[:BYTES[:DATA[:GENERATION]]], and the service's volume is named SERVICE_data."""
     only = playbook.given.vars.get("clusterctl_workloads")
     return [
         {
@@ -23,6 +23,7 @@ def volumes_of(playbook: Any) -> List[Dict[str, Any]]:
             "service": name,
             "bytes": int(more[0]) if more else 20 << 20,
             "data": more[1] if more[1:] else f"{name}@{host}",
+            "generation": "".join(more[2:]),
         }
         for host, name, *more in playbook.orders.all("data")
         if (not only or name in only) and name not in playbook.given.vars.get("clusterctl_not_due", [])
@@ -103,6 +104,7 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
     services: Dict[str, Any] = {name: {"left_out": "it has the label"} for name, in playbook.orders.all("left-out")}
     for one in volumes_of(playbook):
         name = one["service"]
+        lacks = dict(playbook.orders.all("lacks")).get(name, "")
         if [name] in playbook.orders.all("unsaved"):
             services[name] = {
                 "problem": {
@@ -111,8 +113,9 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
                     "hint": "free some space there",
                 }
             }
-            continue
-        services[name] = {"saved": True, "lacks": dict(playbook.orders.all("lacks")).get(name, "")}
+            if not lacks:
+                continue
+        services[name] = dict(services.get(name) or {"saved": True}, lacks=lacks)
         backups.insert(
             0,
             {
@@ -125,7 +128,13 @@ def save(playbook: Any, store: Dict[str, Any]) -> Dict[str, Any]:
                 "cause": store["cause"],
                 "bytes": one["bytes"],
                 "paused_ms": 300,
-                "volumes": [{"kind": "volume", "source": name + "_data", "bytes": one["bytes"], "data": one["data"]}],
+                "volumes": [
+                    {
+                        "kind": "volume",
+                        "source": name + "_data",
+                        **{key: one[key] for key in ("bytes", "data", "generation")},
+                    }
+                ],
             },
         )
     gone = expired(backups, store["expire"], store["id"], time.time())
@@ -175,7 +184,7 @@ def restore_volumes(playbook: Any) -> None:
     elif host:
         switches = playbook.given.vars["clusterctl_restore_step"] == "switch"
         if switches:
-            down = {"service": playbook.given.vars["clusterctl_workloads"][0], "from": time.time() - 3, "at_most": True}
+            down = {"service": wanted["service"], "from": time.time() - 3, "at_most": True}
             playbook.events.fact(host, "clusterctl_scheduling", {"v": 1, "downtimes": [dict(down, until=time.time())]})
         notice = {"code": "restored", "message": f"{wanted['service']} is restored"}
         playbook.events.fact(host, "clusterctl_report", {"v": 1, "warnings": [notice] if switches else []})

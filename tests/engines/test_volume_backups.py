@@ -138,11 +138,11 @@ def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_nei
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("target", ["node1", "node2"])
-def test_a_restore_over_a_running_service_renames_its_copy(new_swarm, tmp_path, target):
+@pytest.mark.parametrize("target, restarts", [("node1", "on-failure"), ("node1", "none"), ("node2", "on-failure")])
+def test_a_restore_over_a_running_service_renames_its_copy(new_swarm, tmp_path, target, restarts):
     world = World(new_swarm(2), tmp_path)
     world.owner.start(
-        definition("db", "rows", constraints=("node.hostname == node1",), restart={"Condition": "on-failure"})
+        definition("db", "rows", constraints=("node.hostname == node1",), restart={"Condition": restarts})
     )
     world.backups.back_up()
     (world.folder("node1", "rows") / "mistake").touch()
@@ -241,8 +241,11 @@ def test_the_data_of_a_removed_stack_is_restored_for_its_next_deploy(new_swarm, 
     world.owner.start_on(definition("db", "rows"), "node1")
     world.backups.back_up()
     world.owner.remove("db")
-    assert world.backups.restore("db", "node2")[-1]["hint"] == "deploy it with the constraint node.hostname == node2"
-    world.owner.start(definition("db", "rows", constraints=("node.hostname == node2",)))
+    pin = "node.labels.clusterctl.pin.db == true"
+    assert world.backups.restore("db", "node2")[-1]["hint"] == "deploy it with the constraint " + pin
+    with Keeper(world.swarm) as keeper:
+        keeper.start()
+        world.owner.start(definition("db", "rows", constraints=(pin,)))
     assert world.last_start("db") == ("node2", 1)
 
 
@@ -264,6 +267,65 @@ def test_backups_after_an_empty_start_push_no_good_one_out(alone):
         and newest["volumes"][0]["data"] != good["volumes"][0]["data"]
         and backups.drill("db", "node1", good)
     )
+
+
+@pytest.mark.full
+def test_files_that_are_all_new_begin_a_generation_and_a_restore_keeps_it(alone):
+    def generation():
+        assert backups.back_up() == {"db": SAVED}
+        return backups.of("db")[0]["volumes"][0]["generation"]
+
+    top, backups = alone.folder("node1", "rows"), alone.backups
+    (top / "settings").write_text("stay")
+    (top / "table").write_bytes(os.urandom(700 << 10))
+    first = generation()
+    (top / "table").write_bytes(os.urandom(700 << 10))
+    (top / "journal").write_bytes(os.urandom(8 << 20))
+    assert first and generation() == first
+    for name in ("table", "journal"):
+        (top / name).unlink()
+    (top / "table").write_bytes(os.urandom(700 << 10))
+    assert generation() not in ("", first)
+    backups.restore("db", "node1", backups.of("db")[1])
+    assert generation() == first
+
+
+def with_folder(spec, folder):
+    folder.mkdir(exist_ok=True)
+    mount = {"Type": "bind", "Source": str(folder), "Target": "/uploads"}
+    spec["TaskTemplate"]["ContainerSpec"]["Mounts"].append(mount)
+    return spec
+
+
+WRITES_IN_THE_PAUSE = """
+def put_aside(self, aside, until, original=InstantCopy.put_aside):
+    return original(self, aside, until) and all(one.place["kind"] == "volume" for one in self.volumes)
+InstantCopy.put_aside = put_aside
+"""
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("code", ["cannot_copy", "keeps_changing"])
+def test_a_bind_mount_that_cannot_be_copied_costs_the_volumes_no_backup(new_swarm, tmp_path, monkeypatch, code):
+    world = World(new_swarm(1), tmp_path)
+    backups, folder = world.backups, world.swarm.memory / "uploads"
+    world.owner.start(with_folder(definition("db", "rows"), folder))
+    world.owner.start(definition("dump", "rows"))
+    (world.folder("node1", "rows") / "table").write_text("saved")
+    (folder / "share").mkdir()
+    if code == "cannot_copy":
+        subprocess.run(["mount", "-t", "tmpfs", "share", folder / "share"], check=True)
+    else:
+        change_the_nodes_program(monkeypatch, WRITES_IN_THE_PAUSE)
+    outcome = backups.back_up()
+    assert outcome["dump"] == SAVED and outcome["db"]["problem"]["code"] == code
+    assert outcome["db"]["lacks"] == f"the bind mount {folder}" and "saved" not in outcome["db"]
+    assert [(one / "table").read_text() for one in backups.drill("db", "node1")] == ["saved"]
+
+    folder.rename(folder.with_name("away"))
+    assert (
+        "lacks" not in backups.back_up()["db"] and len(backups.of("db")) == 1
+    ), "a folder that is gone is no such case"
 
 
 @pytest.mark.full
@@ -311,6 +373,17 @@ def test_a_wrong_key_or_an_absent_destination_pauses_nothing(alone, setting, val
         and os.listdir(backups.destination) == ["cluster"]
         and backups.drill("db", "node1")
     )
+
+
+@pytest.mark.full
+def test_a_destination_that_is_read_only_says_so_and_still_restores(alone):
+    backups, folder = alone.backups, alone.backups.destination / "cluster"
+    subprocess.run(["mount", "-t", "tmpfs", "destination", folder], check=True)
+    backups.back_up()
+    subprocess.run(["mount", "-o", "remount,ro", folder], check=True)
+    with pytest.raises(Failure, match="cannot be used: it is read-only$"):
+        backups.back_up()
+    assert alone.count_pauses() == 1 and backups.drill("db", "node1")
 
 
 @pytest.mark.full

@@ -16,6 +16,7 @@ PLACE = {
     "kind": "volume",
     "source": "rows",
     "data": "a",
+    "generation": "",
     "bytes": GIB,
     "files": 3,
     "is_file": False,

@@ -30,6 +30,7 @@
 #include "http/body.h"
 #include "http/paging.h"
 #include "http/problem.h"
+#include "plan/backup/restore_volumes.h"
 
 namespace clusterctl::api {
 namespace {
@@ -90,12 +91,13 @@ Result<Response> list_volume_backups(const controller::Controller& c, const Requ
   const auto snapshot = c.core().fleet();
   const Time now = c.core().clock().now();
   const std::string only = r.query_string("service"), id = r.query_string("id");
+  const auto seen = c.looks().looked()->workloads;
   Json out{{"backups", Json::array()}, {"services", Json::array()}, {"summary", nullptr}};
   for (const fleet::VolumeBackup& backup : fleet::volumes_of(*snapshot).backups) {
-    if ((only.empty() || contains(backup.services, only)) && backup.id.starts_with(id))
+    if (backup.id.starts_with(id) &&
+        (only.empty() || plan::is_backup_of(*snapshot, seen.get(), backup, only)))
       out["backups"].push_back(fleet::volume_backup_view(backup));
   }
-  const auto seen = c.looks().looked()->workloads;
   if (fleet::backups_of(*snapshot).policy.volumes)
     out["summary"] = fleet::summarize_volumes(*snapshot, seen.get(), now);
   for (const fleet::VolumeRow& row : fleet::volume_rows(*snapshot, seen.get(), now)) {

@@ -109,8 +109,10 @@ Json volume_expiry_orders(const fleet::Snapshot& snapshot, fleet::BackupCause ca
     Json& entry = out.emplace_back(volume_backup_entry(*one.backup));
     entry["needs"] = Json::array();
     for (const fleet::SavedVolume& need : one.needs)
-      entry["needs"].push_back(
-          {{"source", need.source}, {"data", need.data}, {"bytes", need.bytes}});
+      entry["needs"].push_back({{"source", need.source},
+                                {"data", need.data},
+                                {"bytes", need.bytes},
+                                {"generation", need.generation}});
   }
   return out;
 }

@@ -10,7 +10,7 @@
 namespace clusterctl::fleet {
 namespace {
 
-constexpr int kKeptShrinkings = 3;
+constexpr int kKeptShrinkings = 3, kKeptGenerations = 3;
 constexpr int64_t kSmallLoss = 32 << 10;
 
 using DataName = std::pair<std::string, std::string>;  // the source, and SavedVolume::data
@@ -19,6 +19,7 @@ struct SavedData {
   const VolumeBackup* backup;
   int64_t bytes;
   bool counts;  // One that may not be restorable displaces no other.
+  std::string_view generation;
 };
 using DataHistory = std::vector<SavedData>;  // the newest first
 
@@ -102,6 +103,21 @@ void keep_around_shrinkings(const DataHistory& history, std::set<std::string>& k
   }
 }
 
+// Data may have been wiped and have regrown between two backups. A program that replaces its files
+// whenever it saves keeps only a few such pairs.
+void keep_around_new_generations(const DataHistory& history, std::set<std::string>& kept) {
+  int left = kKeptGenerations;
+  const SavedData* next = nullptr;
+  for (const SavedData& one : history) {
+    if (one.backup->missing || one.generation.empty()) continue;
+    if (next && next->generation != one.generation && left > 0) {
+      kept.insert({one.backup->id, next->backup->id});
+      if (one.counts) --left;
+    }
+    if (one.counts) next = &one;
+  }
+}
+
 // Returns the ids. The rules for the scheduled backups do not see those that were made by hand.
 std::set<std::string> kept_of(const DataHistory& history, const BackupPolicy& policy, int keep) {
   std::set<std::string> kept;
@@ -121,6 +137,7 @@ std::set<std::string> kept_of(const DataHistory& history, const BackupPolicy& po
     if (std::ranges::count(verdicts, true) > 0) kept.insert(backup.id);
   }
   keep_around_shrinkings(history, kept);
+  keep_around_new_generations(history, kept);
   return kept;
 }
 
@@ -129,8 +146,10 @@ std::map<DataName, DataHistory> histories_of(const VolumeCatalog& catalog) {
   std::map<DataName, DataHistory> out;
   for (const VolumeBackup& backup : catalog.backups) {
     if (!backup.read_back) continue;
-    for (const SavedVolume& volume : backup.volumes)
-      out[{volume.source, volume.data}].push_back({&backup, volume.bytes, catalog.trusts(backup)});
+    for (const SavedVolume& volume : backup.volumes) {
+      out[{volume.source, volume.data}].push_back(
+          {&backup, volume.bytes, catalog.trusts(backup), volume.generation});
+    }
   }
   for (auto& [name, history] : out) {
     std::ranges::stable_sort(history, std::greater(), [](const SavedData& one) {
@@ -191,12 +210,14 @@ std::vector<VolumeExpiry> foresee_volume_expiry(const VolumeCatalog& catalog,
   for (auto& [name, history] : histories_of(catalog)) {
     const std::set<std::string> kept = kept_of(history, policy, keep);
     const int64_t bytes = history.front().bytes;
-    if (in_use.contains(name)) history.insert(history.begin(), {&next, bytes, true});
+    const std::string generation(history.front().generation);
+    if (in_use.contains(name)) history.insert(history.begin(), {&next, bytes, true, generation});
     const std::set<std::string> kept_then = kept_of(history, policy, keep);
     for (const SavedData& one : history) {
       if (!kept.contains(one.backup->id)) continue;
       if (kept_then.contains(one.backup->id)) staying.insert(one.backup);
-      needs[one.backup].push_back({"", name.first, least_usual_size(bytes), name.second});
+      needs[one.backup].push_back(
+          {"", name.first, least_usual_size(bytes), name.second, generation});
     }
   }
   std::vector<VolumeExpiry> out;

@@ -69,17 +69,47 @@ const VolumeBackup* last_before_loss(const ServiceBackups& good, const SavedVolu
   return of_other_data;
 }
 
+// Returns the last backup from before all main files of `volume` were new. That says nothing of a
+// program that replaces its files as it saves, so the former ones must have lasted.
+const VolumeBackup* last_of_former_files(const ServiceBackups& good, const SavedVolume& volume,
+                                         Time now) {
+  constexpr std::chrono::hours kLastingFirst{20};
+  constexpr std::chrono::days kLastingLater{30};
+  if (volume.generation.empty()) return nullptr;
+  const VolumeBackup *next = nullptr, *last = nullptr;
+  std::string former;
+  std::chrono::seconds lasted{0};
+  for (const VolumeBackup* backup : good) {
+    const SavedVolume* then = volume_in(*backup, volume.source);
+    if (!then || then->data != volume.data || then->generation.empty()) continue;
+    if (!last && then->generation == volume.generation) {
+      next = backup;
+      continue;
+    }
+    if (!last) {
+      if (!next || now - next->time() > kLossIsNews) return nullptr;
+      last = backup;
+      former = then->generation;
+    }
+    if (then->generation != former) return lasted >= kLastingLater ? last : nullptr;
+    lasted = std::chrono::seconds(last->seconds - backup->seconds);
+  }
+  return lasted >= kLastingFirst ? last : nullptr;
+}
+
 void note_loss(const ServiceBackups& good, Time now, VolumeRow& row) {
   for (const VolumeBackup* newest : good) {
     if (newest->id != good[0]->id) continue;
     for (const SavedVolume& volume : newest->volumes) {
       row.before_loss = last_before_loss(good, volume, now);
+      const bool has_new_files = !row.before_loss;
+      if (has_new_files) row.before_loss = last_of_former_files(good, volume, now);
       if (!row.before_loss) continue;
       const SavedVolume& then = *volume_in(*row.before_loss, volume.source);
       row.loss = fmt::format(
           "{} of {} has {}: it has {}, and had {} in the backup of {}", volume.source, row.service,
-          then.data == volume.data ? "shrunk" : "begun anew", format_bytes(volume.bytes),
-          format_bytes(then.bytes), minute_of(*row.before_loss));
+          then.data == volume.data && !has_new_files ? "shrunk" : "begun anew",
+          format_bytes(volume.bytes), format_bytes(then.bytes), minute_of(*row.before_loss));
       return;
     }
   }

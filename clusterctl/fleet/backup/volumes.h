@@ -20,6 +20,9 @@ struct SavedVolume {
   std::string kind, source;  // "volume" and its name, or "bind" and its path
   int64_t bytes = 0;
   std::string data;  // It stays through moves and restores, and changes with an empty start.
+  // Data without folders has one. It changes when none of the main files is left, which is a wipe
+  // for most programs, and the usual way of saving for some.
+  std::string generation = {};
   bool operator==(const SavedVolume&) const = default;
 };
 

@@ -89,16 +89,16 @@ void take_volume_result(VolumeCatalog& catalog, const std::string& name, const J
     return get_string(object, key).value_or("");
   };
   const Json problem = get_object(result, "problem").value_or(Json::object());
+  const std::string lacks = volume_text(text(result, "lacks"));
+  for (VolumeBackup& backup : catalog.backups) {
+    if (!lacks.empty() && backup.id == catalog.job && contains(backup.services, name))
+      backup.lacks[name] = lacks;
+  }
   if (get_bool(result, "saved").value_or(false)) {
     VolumeService saved;
     saved.backup = catalog.job;
     saved.every = catalog.services[name].every;
     catalog.services[name] = saved;
-    const std::string lacks = volume_text(text(result, "lacks"));
-    for (VolumeBackup& backup : catalog.backups) {
-      if (!lacks.empty() && backup.id == catalog.job && contains(backup.services, name))
-        backup.lacks[name] = lacks;
-    }
   } else if (!problem.empty()) {
     note_volume_problem(catalog.services[name], catalog.job, text(problem, "message"),
                         text(problem, "hint"));
@@ -135,6 +135,7 @@ static void convert(JsonFields& f, SavedVolume& volume) {
   f.required("source", volume.source);
   f.required("bytes", volume.bytes).at_least(0);
   f.required("data", volume.data);
+  f.unless_empty("generation", volume.generation);
 }
 
 static void convert(JsonFields& f, VolumeBackup& backup) {
@@ -233,6 +234,7 @@ Json volume_backup_view(const VolumeBackup& backup) {
                                     : "unchecked";
   out["cause"] = backup.cause;
   out["lacks"] = backup.lacks;
+  for (Json& volume : out["volumes"]) volume.erase("generation");
   for (const char* key : {"read_back", "damaged", "missing"}) out.erase(key);
   return out;
 }

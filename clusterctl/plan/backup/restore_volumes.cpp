@@ -65,19 +65,23 @@ bool is_deployed(const fleet::Workloads& seen, const std::string& service) {
   return std::ranges::count(seen.services, service, &fleet::Workload::name) > 0;
 }
 
-// Returns the services that write to the backup's volumes now, and did not when it was made. One
-// that has other data under such a name on another node is not among them.
+// Returns true if the service writes to the backup's volumes now, and did not when it was made.
+// One that has other data under such a name on another node is no heir.
+bool is_heir(const fleet::Snapshot& snapshot, const fleet::Workload& service,
+             const VolumeBackup& backup) {
+  const auto is_its_own = [&](const VolumeBackup& other) {
+    return other.node != backup.node && contains(other.services, service.name) &&
+           has_begun_anew(other, backup);
+  };
+  return !contains(backup.services, service.name) && writes_to_backup(service, backup) &&
+         std::ranges::none_of(fleet::volumes_of(snapshot).backups, is_its_own);
+}
+
 std::vector<std::string> heirs_of(const fleet::Snapshot& snapshot, const fleet::Workloads& seen,
                                   const VolumeBackup& backup) {
   std::vector<std::string> out;
   for (const fleet::Workload& one : seen.services) {
-    const auto is_its_own = [&](const VolumeBackup& other) {
-      return other.node != backup.node && contains(other.services, one.name) &&
-             has_begun_anew(other, backup);
-    };
-    if (!contains(backup.services, one.name) && writes_to_backup(one, backup) &&
-        std::ranges::none_of(fleet::volumes_of(snapshot).backups, is_its_own))
-      out.push_back(one.name);
+    if (is_heir(snapshot, one, backup)) out.push_back(one.name);
   }
   return out;
 }
@@ -148,10 +152,19 @@ void warn_of_restored(const fleet::Snapshot& snapshot, const RestoredService& on
                              "without --backup, the newest good one is restored", ""});
   }
   if (const auto lack = one.backup->lacks.find(one.service); lack != one.backup->lacks.end()) {
+    const auto& all = fleet::volumes_of(snapshot).backups;
+    const auto whole = std::ranges::find_if(all, [&](const VolumeBackup& other) {
+      return other.is_good() && other.node == one.backup->node &&
+             contains(other.services, one.service) && !other.lacks.contains(one.service) &&
+             other.volumes.size() > one.backup->volumes.size();
+    });
     plan.warnings.push_back(
         {"not_restored",
          fmt::format("{} has data that does not come back: {}", one.service, lack->second),
-         "check that the restored volumes still fit it", ""});
+         whole == all.end() ? "check that the restored volumes still fit it"
+                            : fmt::format("to restore all of it as of {}, add --backup {}",
+                                          minute_of(*whole), whole->id),
+         ""});
   }
   warn_of_better_backup(snapshot, one.service, *one.backup, plan);
 }
@@ -208,6 +221,16 @@ Result<std::vector<RestoredService>> services_to_restore(const fleet::Snapshot& 
   return fail(Code::kNotFound, "no_such_backup",
               "no service has its last good backup from " + fleet::shown(request.from),
               "`clusterctl cluster backups ls --volumes` lists them");
+}
+
+bool is_backup_of(const fleet::Snapshot& snapshot, const fleet::Workloads* seen,
+                  const VolumeBackup& backup, const std::string& service) {
+  if (contains(backup.services, service)) return true;
+  if (!seen || seen->truncated) return false;
+  const auto own = std::ranges::find(seen->services, service, &fleet::Workload::name);
+  const auto is_gone = [&](const std::string& name) { return !is_deployed(*seen, name); };
+  return own != seen->services.end() && is_heir(snapshot, *own, backup) &&
+         std::ranges::any_of(backup.services, is_gone);
 }
 
 Request settle_volume_restore(const fleet::Snapshot& snapshot, const fleet::Workloads* seen,

@@ -15,6 +15,11 @@ struct RestoredService {
 Result<std::vector<RestoredService>> services_to_restore(const fleet::Snapshot& snapshot,
                                                          const Request& request);
 
+// Returns true if the backup is the service's own, or from before its stack was renamed. `seen` may
+// be null.
+bool is_backup_of(const fleet::Snapshot& snapshot, const fleet::Workloads* seen,
+                  const fleet::VolumeBackup& backup, const std::string& service);
+
 // Completes a request: a path returns to the node that had it, and a backup follows its volume to
 // the service that has it now. `seen` may be null.
 Request settle_volume_restore(const fleet::Snapshot& snapshot, const fleet::Workloads* seen,

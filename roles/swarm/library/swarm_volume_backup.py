@@ -7,6 +7,7 @@ short_description: Take one step in a backup or a restore of volumes
 description:
   - On a manager, C(choose) returns the groups of volumes to save, and C(select) the volumes to restore.
   - On a node with volumes, C(preview) measures its O(groups), and C(begin_backup) prepares the backup of one.
+    C(list_copyable) returns those of its places that a backup can take.
   - On the target of a restore, C(examine) refuses or accepts the O(backup), C(begin_restore) prepares its arrival,
     C(publish) gives it new names, and
     C(install) gives it to the services, or C(install_path) one path of it. C(end_work) deletes the temporary copies.
@@ -60,7 +61,7 @@ STEPS: Dict[str, Any] = {
     **dict.fromkeys(("choose", "list_folders"), BackupChoice),
     **dict.fromkeys(("list_copies", "remove_copy"), OldCopies),
     "select": RestoreChoice,
-    **dict.fromkeys(("preview", "begin_backup", "end_work"), BackupSource),
+    **dict.fromkeys(("preview", "list_copyable", "begin_backup", "end_work"), BackupSource),
     **dict.fromkeys(("examine", "begin_restore", "publish", "install", "install_path", "stop_former"), RestoreTarget),
     **dict.fromkeys(("plan", "close_node", "note_home", "start"), RestorePin),
 }

@@ -35,6 +35,7 @@ def tags_of(backup: Item, place: Item) -> List[str]:
         *(("userns", one) for one in backup["user_mapping"]),
         (place["kind"], place["source"]),
         ("data", place["data"]),
+        *([("generation", place["generation"])] if place["generation"] else []),
         ("bytes", int(place["bytes"])),
         ("files", int(place["files"])),
         *([("file", 1)] if place["is_file"] else []),
@@ -62,6 +63,7 @@ def backups_in(snapshots: Iterable[Item], repository: str) -> List[Item]:
                 "kind": kind,
                 "source": tags[kind][0],
                 "data": tags["data"][0],
+                "generation": "".join(tags["generation"][:1]),
                 "bytes": int(tags["bytes"][0]),
                 "files": int(tags["files"][0]),
                 "is_file": bool(tags["file"]),
@@ -121,7 +123,8 @@ def listed(backups: List[Item], most: int) -> List[Item]:
                 {
                     **{key: backup[key] for key in LISTED_FIELDS},
                     "volumes": [
-                        {key: one[key] for key in ("kind", "source", "bytes", "data")} for one in backup["volumes"]
+                        {key: one[key] for key in ("kind", "source", "bytes", "data", "generation")}
+                        for one in backup["volumes"]
                     ],
                 }
             )

@@ -12,6 +12,12 @@ from clusterctl_volumes.store import Store
 PRUNE_SECONDS = 20 * 3600
 
 
+def in_part(outcome: Item) -> Item:
+    lacks = " and ".join(outcome["lacks"])
+    message = "%s, so the backup has all but %s" % (outcome["problem"]["message"], lacks)
+    return {"problem": dict(outcome["problem"], message=message), "lacks": lacks}
+
+
 class Closing:
     """`state` has what the steps of Saving have done."""
 
@@ -51,6 +57,7 @@ class Closing:
             **{name: {"saved": True} for name in saved},
             **{name: {"saved": True, "lacks": what} for name, what in choice["lacks"].items() if name in saved},
             **{name: {"problem": problem} for name, problem in problems.items()},
+            **{name: in_part(group) for group in groups if "lacks" in group for name in group["services"]},
         }
 
     def close(self, choice: Item) -> Item:

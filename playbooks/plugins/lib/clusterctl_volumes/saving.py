@@ -22,6 +22,7 @@ from clusterctl_volumes.store import Store
 from clusterctl_volumes.turns import read_due_shares
 
 OF_THE_DESTINATION = ("destination_failed", "destination_full", "wrong_key", "repository_locked")
+OF_ANY_PLACE = ("keeps_changing", "pause_too_short", "no_room")
 HINTS = {
     "no_room": "free that room, or leave the mount out with the label clusterctl.backup-skip",
     "cannot_copy": "back it up yourself, and leave the mount out with the label clusterctl.backup-skip",
@@ -211,6 +212,40 @@ class Saving:
                 self.recover_destination(failure)
             return {"problem": problem_of(failure, node.name)}
 
+    def what_may_succeed(self, node: Node, group: Item, code: str) -> List[Item]:
+        """Returns the places that are worth another try after this problem.
+
+        A place that is gone leaves none, because the default of a restore must be a backup that has it.
+        """
+        if code == "cannot_copy" and len(group["places"]) > 1:
+            with contextlib.suppress(Failure, LookupError, TypeError):
+                sources = node.call("list_copyable", groups=[group])["sources"]
+                return [one for one in group["places"] if one["source"] in sources]
+        return [one for one in group["places"] if one["kind"] == "volume" and code in OF_ANY_PLACE]
+
+    def save_most(self, node: Node, group: Item) -> List[Item]:
+        """Returns the outcome of each service. One mount that cannot be copied costs the others no backup."""
+        outcome = self.save_or_explain(node, group)
+        places = self.what_may_succeed(node, group, outcome["problem"]["code"]) if "problem" in outcome else []
+        if not places or places == group["places"]:
+            return [dict(outcome, services=group["services"])]
+        own = {name: set(sources) for name, sources in group["sources"].items()}
+        taken = {one["source"] for one in places}
+        rest = dict(group, places=places, services=[name for name in group["services"] if own[name] & taken])
+        found = {name: dict(outcome, services=[name]) for name in group["services"]}
+        for later in self.save_most(node, rest):
+            for name in later["services"]:
+                lacks = [
+                    "the %s %s" % ("bind mount" if one["kind"] == "bind" else "volume", one["source"])
+                    for one in group["places"]
+                    if one["source"] in own[name] - taken
+                ]
+                if not lacks or ("problem" in later and "lacks" not in later):
+                    found[name] = dict(later, services=[name])
+                else:
+                    found[name]["lacks"] = lacks + later.get("lacks", [])
+        return list(found.values())
+
     def recover_destination(self, failure: Failure) -> None:
         """No further service is paused for a destination that is gone.
 
@@ -228,8 +263,9 @@ class Saving:
         """It fails only if the job is cancelled."""
         self.state = self.store.read("state")
         with self.store.locked(fcntl.LOCK_EX, "another backup", ".save"):
-            outcome = {"problem": self.state["trouble"]} if self.state["trouble"] else self.save_or_explain(node, group)
+            trouble = {"problem": self.state["trouble"], "services": group["services"]}
+            outcomes = [trouble] if self.state["trouble"] else self.save_most(node, group)
         self.say("")
-        self.state["groups"].append(dict(outcome, services=group["services"]))
+        self.state["groups"] += outcomes
         self.store.write("state", self.state)
-        return {"msg": outcome["problem"]["message"]} if "problem" in outcome else {"changed": True}
+        return next(({"msg": one["problem"]["message"]} for one in outcomes if "problem" in one), {"changed": True})

@@ -30,7 +30,9 @@ class VolumeDiary {
   std::string back_up(BackupCause cause = BackupCause::kSchedule) {
     std::set<std::string> gone;
     for (const VolumeExpiry& one : foresee_volume_expiry(catalog, policy, {"db"}, cause, now)) {
-      const auto is_met = [&](const SavedVolume& n) { return n.data == data && n.bytes <= bytes; };
+      const auto is_met = [&](const SavedVolume& n) {
+        return n.data == data && n.bytes <= bytes && n.generation == generation;
+      };
       if (std::ranges::all_of(one.needs, is_met)) gone.insert(one.backup->id);
     }
     std::erase_if(catalog.backups, [&](const VolumeBackup& one) { return gone.contains(one.id); });
@@ -39,7 +41,7 @@ class VolumeDiary {
     made.repository = catalog.repositories.back();
     made.seconds = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch()).count();
     made.services = {"db"};
-    made.volumes = {{"volume", "rows", bytes, data}};
+    made.volumes = {{"volume", "rows", bytes, data, generation}};
     made.read_back = true;
     made.cause = backup_word(cause);
     catalog.backups.insert(catalog.backups.begin(), made);
@@ -67,7 +69,7 @@ class VolumeDiary {
   VolumeCatalog catalog;
   Time now = *parse_time("2027-01-01T02:30:00Z");
   int64_t bytes = 100 * kMebibyte;
-  std::string data = "a";
+  std::string data = "a", generation;
 
  private:
   int made_ = 0;
@@ -133,6 +135,21 @@ TEST(VolumeRetention, TheLastBackupBeforeALossStaysWhenTheDataRegrows) {
     EXPECT_TRUE(diary.has(last_with_data)) << full << " to " << left;
     EXPECT_EQ(diary.catalog.backups.size(), 3U);
   }
+}
+
+TEST(VolumeRetention, TheLastBackupOfFilesThatWereAllReplacedStays) {
+  VolumeDiary diary(1);
+  diary.policy.keep_by_age = {0, 0, 0, 0};
+  diary.generation = "before";
+  diary.run(3, days(1));
+  diary.generation = "after";
+  diary.run(10, days(1));
+  EXPECT_EQ(diary.dates("a"), "01-13 01-04 01-03 ");
+  for (int night = 0; night < 100; ++night) {
+    diary.generation = std::to_string(night);
+    diary.run(1, days(1));
+  }
+  EXPECT_EQ(diary.catalog.backups.size(), 5U);
 }
 
 TEST(VolumeRetention, DataThatSwingsKeepsOnlyAFewBackups) {

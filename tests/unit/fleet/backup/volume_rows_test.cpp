@@ -110,6 +110,24 @@ TEST_F(VolumeRows, ALossIsNewsForThreeDays) {
   EXPECT_EQ(row().loss, "");
 }
 
+TEST_F(VolumeRows, NewFilesAreALossUnlessTheProgramKeepsReplacingThem) {
+  const auto loss_after = [&](const std::string& generations, int minutes) {
+    catalog->backups.clear();
+    int ago = minutes * static_cast<int>(generations.size());
+    for (const char generation : generations) {
+      save(ago -= minutes);
+      catalog->backups[0].volumes[0].generation = generation;
+    }
+    return row().loss;
+  };
+  EXPECT_NE(loss_after("aab", 1440).find("begun anew"), std::string::npos);
+  EXPECT_EQ(row().before_loss, &catalog->backups[1]);
+  EXPECT_NE(loss_after("a" + std::string(40, 'b') + "cc", 1440), "");
+  for (const char* usual : {"aaa", "ab", "abcd", "aabbc", "aaba", "aabbbbb"})
+    EXPECT_EQ(loss_after(usual, 1440), "") << usual;
+  EXPECT_EQ(loss_after("aaaab", 15), "");
+}
+
 TEST_F(VolumeRows, NewDataIsALossButNeitherAReplicaNorARestoreIs) {
   save(50);
   save(40);

@@ -12,7 +12,7 @@ from ansible.module_utils.swarm.data.strays import as_warnings, losses, strays
 
 
 def grouped(data: Dict[str, Set[Tuple[str, LocalMount]]]) -> List[JsonObject]:
-    """`data` is by service. A group has all that its services keep on one node."""
+    """`data` is by service. A group has all that its services keep on one node, and the `sources` of each."""
     groups: List[Tuple[str, Set[str], Set[LocalMount]]] = []
     for name, pairs in sorted(data.items()):
         for node in sorted({node for node, _place in pairs}):
@@ -25,6 +25,7 @@ def grouped(data: Dict[str, Set[Tuple[str, LocalMount]]]) -> List[JsonObject]:
             "node_id": node,
             "services": sorted(names),
             "places": [{"kind": one.kind, "source": one.source} for one in sorted(places)],
+            "sources": {name: sorted(one.source for where, one in data[name] if where == node) for name in names},
         }
         for node, names, places in groups
     ]

@@ -11,15 +11,17 @@ from typing import Any, List
 
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.swarm.backup.space import begin_work, folder_of, scratch_beside
+from ansible.module_utils.swarm.backup.units import OURS
 from ansible.module_utils.swarm.base.placement import listing
 from ansible.module_utils.swarm.base.storage import MOST_ENTRIES, file_systems, is_within
 from ansible.module_utils.swarm.base.volumes import JsonObject, find_volume, size_of, title_of, user_mapping
-from ansible.module_utils.swarm.copying.tree import usage
+from ansible.module_utils.swarm.copying.tree import TICK, usage
 from ansible.module_utils.swarm.data.node_guards import is_guard
 
 PATIENCE = 120  # seconds for which a copy is kept without a word from the controller
 PREVIEW_SECONDS = 5  # A plan counts files for so long.
 DATA_ID = "trusted.clusterctl.data"  # Containers cannot see this attribute, and both a move and a restore keep it.
+MARKED_FILES, SMALL_FILE, QUICKLY_READ = 8, 32 << 10, 32 << 20
 
 
 def is_bound(options: JsonObject) -> bool:
@@ -56,6 +58,32 @@ def data_id(place: JsonObject, node_id: str) -> str:
             return name
     born = 0 if place["kind"] == "bind" else int(os.stat(os.path.dirname(top)).st_mtime)
     return hashlib.sha256(ascii((node_id, top, born)).encode()).hexdigest()[:12]
+
+
+def generation_of(place: JsonObject) -> str:
+    """Returns a name that data without folders keeps while one of its main files is left, or else ""."""
+    if place["is_file"]:
+        return ""
+    files = []
+    with os.scandir(place["path"]) as entries:
+        for one in itertools.islice(entries, MOST_ENTRIES):
+            if one.is_dir(follow_symlinks=False) and one.name != "lost+found" and not one.name.startswith(OURS):
+                return ""
+            with contextlib.suppress(FileNotFoundError):
+                if one.is_file(follow_symlinks=False):
+                    files.append((one.stat(follow_symlinks=False).st_size, one.path))
+    files.sort(reverse=True)
+    marks = [attribute(path) for size, path in files if size >= min(files[0][0] // 8, SMALL_FILE)]
+    name = next((one for one in marks if re.fullmatch("[0-9a-f]{12}", one)), os.urandom(6).hex())
+    touched = 0
+    for size, path in files[:MARKED_FILES]:
+        with contextlib.suppress(OSError):
+            if attribute(path) != name:
+                os.setxattr(path, DATA_ID, name.encode(), follow_symlinks=False)
+                touched += size
+    if touched > QUICKLY_READ:
+        time.sleep(TICK)  # The mark has changed their times, so they would count as busy and be read twice.
+    return name if any(attribute(path) == name for _size, path in files) else ""
 
 
 class BackupSource:
@@ -119,9 +147,24 @@ class BackupSource:
                 )
         return {"notices": notices}
 
+    def list_copyable(self) -> JsonObject:
+        """Returns the `sources` of the group without those that no backup can take. One that is gone stays."""
+        (group,), root = self.params["groups"], os.path.realpath(self.engine.info()["DockerRootDir"])
+        sources = [place["source"] for place in group["places"]]
+        for place in group["places"]:
+            try:
+                self.located(place, root)
+            except Problem as problem:
+                if code_of(problem).get("code") == "cannot_copy":
+                    sources.remove(place["source"])
+        return {"sources": sources}
+
     def begin_backup(self) -> JsonObject:
         (group,) = self.params["groups"]
-        places = [dict(place, data=data_id(place, group["node_id"])) for place in self.measured(group, 0)]
+        places = [
+            dict(place, data=data_id(place, group["node_id"]), generation=generation_of(place))
+            for place in self.measured(group, 0)
+        ]
         order = {"places": places, "socket": self.engine.path, "max_pause": self.params["max_pause"]}
         work = begin_work(self.params["program"], order, PATIENCE)
         return dict(work, places=places, user_mapping=user_mapping(self.engine))
