@@ -44,7 +44,7 @@ def played(top, tmp_path):
             text = json.dumps(TASK).replace("%s", "%s %s" % (door, service))
             (tasks / (door + ".yml")).write_text(text)
 
-    def run(playbook, **variables):
+    def run(playbook, *options, refusal="", **variables):
         log = tmp_path / "log"
         log.write_text("")
         common = {
@@ -76,6 +76,7 @@ def played(top, tmp_path):
                 "-i",
                 str(tmp_path / "hosts.json"),
                 str(tmp_path / "playbooks" / (playbook + ".yml")),
+                *options,
             ],
             cwd=tmp_path,
             env=dict(os.environ, LANG="C.UTF-8", ANSIBLE_CONFIG=str(tmp_path / "ansible.cfg")),
@@ -83,7 +84,7 @@ def played(top, tmp_path):
             stderr=subprocess.STDOUT,
             text=True,
         )
-        assert done.returncode == 0, done.stdout
+        assert (done.returncode != 0) == bool(refusal) and refusal in done.stdout, done.stdout
         return [tuple(line.split()) for line in log.read_text().splitlines()]
 
     return run
@@ -104,8 +105,13 @@ def test_a_converge(played):
 
 
 @pytest.mark.full
+def test_a_cleanup_that_names_no_host_removes_none(played):
+    assert played("cleanup", refusal="pass --limit") == []
+
+
+@pytest.mark.full
 def test_a_cleanup(played):
-    steps = played("cleanup")
+    steps = played("cleanup", "--limit", "all")
     assert [name for _, name, _ in steps[:2]] == ["dtr"] * 2 and hosts_of(steps, "cleanup", "dtr") == ["r1", "r2"]
     swarm = hosts_of(steps, "cleanup", "swarm")
     assert sorted(swarm[:3]) == ["r1", "r2", "w1"] and swarm[3:] == ["m2", "m1"]

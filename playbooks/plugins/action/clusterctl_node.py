@@ -128,6 +128,8 @@ class ActionModule(BundlingAction):
         try:
             found = {"clusterctl_services": list(filters.read_catalog()["services"])} if stranger else {}
             if leaving and "clusterctl_leaving" not in task_vars:
+                if not task_vars.get("ansible_limit"):
+                    raise AnsibleError("no host is named to leave the cluster: pass --limit HOSTS, or --limit all")
                 found["clusterctl_leaving"] = list(task_vars["ansible_play_hosts_all"])
                 task_vars = dict(task_vars)
             if not stranger:
