@@ -98,6 +98,8 @@ CASES = {
     "workload-move": ([], {"workloads": ["db"], "from": "w2", "to": "w1"}, MOVE_W2, "the worker w2"),
     "workload-pin": ([], {"workloads": ["db"], "to": "w1"}, job("commission", "n1"), None),
     "workload-start-empty": ([], {"workloads": ["db"], "to": "w1"}, job("commission", "n1"), None),
+    "volume-check": ([leave_backup_of_db], {"workloads": ["db"]}, leave_backup_of_db, None),
+    "volume-remove": ([leave_backup_of_db], {"workloads": ["db"]}, leave_backup_of_db, "deletes the backup"),
     "workload-restore": (
         [leave_backup_of_db],
         {"workloads": ["db"], "to": "w2"},
