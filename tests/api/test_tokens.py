@@ -208,7 +208,7 @@ def test_a_named_token_makes_and_revokes_none(daemon):
 
 
 def test_the_command_line(daemon):
-    made = daemon.cli("cluster", "token", "create", "--name", "ci", "--expires", "30d", "-q")
+    made = daemon.cli("cluster", "token", "create", "--name", "ci", "--role", "admin", "--expires", "30d", "-q")
     assert made.returncode == 0 and re.fullmatch(r"CCTA-1-[a-z0-9]{12}-[0-9a-f]{40}\n", made.stdout) and not made.stderr
     file = daemon.directory / "ci"
     file.write_text(made.stdout)
@@ -217,14 +217,14 @@ def test_the_command_line(daemon):
     shown = daemon.cli("cluster", "token", "create", "--name", "dashboard", "--read-only")
     assert shown.stdout.startswith("CCTA-1-") and "only time" in shown.stderr
     listed = daemon.cli("cluster", "token", "ls").stdout.splitlines()
-    assert [line.split()[1:4] for line in listed] == [["NAME", "KIND", "ACCESS"], ["ci", "api", "all"], ["dashboard", "api", "read"]]
+    assert [line.split()[1:4] for line in listed] == [["NAME", "KIND", "ACCESS"], ["ci", "api", "admin"], ["dashboard", "api", "read"]]
     assert daemon.cli("cluster", "token", "ls", "-q").stdout == "ci\ndashboard\n"
     assert len(json.loads(daemon.cli("cluster", "token", "ls", "--json").stdout)["tokens"]) == 2
     assert daemon.cli("cluster", "token", "revoke", "ci").returncode == 0
     refused = daemon.cli("node", "ls", env=over_tcp)
     assert refused.returncode == 77 and "revoked" in refused.stderr
     assert daemon.cli("cluster", "token", "revoke", "ci").returncode == 65
-    for wrong in (["create"], ["create", "ci"], ["revoke"], ["ls", "x"], ["ls", "--name", "x"], ["make"], []):
+    for wrong in (["create"], ["create", "ci"], ["create", "--name", "x"], ["revoke"], ["ls", "x"], ["ls", "--name", "x"], ["make"], []):
         assert daemon.cli("cluster", "token", *wrong).returncode == 64, wrong
 
 

@@ -144,7 +144,7 @@ def take_screenshots(lab, name, user):
                 f"https://{lab.address('node1')}:9007",
                 f"{folder}/{name}",
             ],
-            input=clusterctl(lab, f"cluster token create --name {user} -q"),
+            input=clusterctl(lab, f"cluster token create --name {user} --role admin -q"),
             text=True,
             check=False,
         )

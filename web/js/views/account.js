@@ -41,7 +41,7 @@ export function signInView(problem) {
       h("button.first", "Sign in"),
     ),
     h("p.dim", "Run ", h("code", "clusterctl ui"), ", or create a token on the controller:"),
-    h("p", h("code", "clusterctl cluster token create --name NAME --expires 30d")),
+    h("p", h("code", "clusterctl cluster token create --name NAME --role ROLE")),
     h("p.dim", "The browser forgets it when you sign out or close the last tab."),
   ];
 }

@@ -47,7 +47,7 @@ class ClusterToken final : public Command {
         "revoke a leaked token by passing the token itself; its secret part is not sent.\n\n"
         "After a restore of the controller, API tokens are held until you confirm them.\n\n"
         "Examples:\n"
-        "  clusterctl cluster token create --name ci --expires 30d\n"
+        "  clusterctl cluster token create --name ci --role admin --expires 30d\n"
         "  clusterctl cluster token create --name ann --role operator --selector rack=a\n"
         "  clusterctl cluster token create --join --uses 20 --expires 2h\n"
         "  clusterctl cluster token create --name dashboard --read-only -q > token\n"
@@ -67,8 +67,7 @@ class ClusterToken final : public Command {
             "2027-01-31T00:00:00Z; default: "
             "never (with --join: a lifetime of at most 30d, default 24h)");
     o.flag("--read-only", read_only_, "for create: the token can read but not change anything");
-    o.value("--role", "ROLE", role_, "for create: the token's role; default: root on every node")
-        .choices = access::role_words();
+    o.value("--role", "ROLE", role_, "for create: the token's role").choices = access::role_words();
     o.value("-l,--selector", "SELECTOR", selector_,
             "for create --role: only the workers with these labels: k=v,k2!=v2");
     o.value("-g,--host-group", "GROUP", host_group_,
@@ -114,6 +113,9 @@ class ClusterToken final : public Command {
   Result<int> create(Session& session) {
     if (!names_.empty()) return usage("use --name to name a new token");
     if (name_.empty()) return usage("name the token: --name NAME");
+    if (role_.empty() && !read_only_)
+      return usage(
+          "say what the token may do: --read-only, or --role ROLE (admin is root on every node)");
     Json body{{"name", name_}};
     if (!expires_.empty()) body["expires"] = expires_;
     if (read_only_) body["read_only"] = true;
