@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <set>
@@ -220,6 +221,8 @@ class Restorer {
     const auto marker = to_.trial ? trial_marker(to_.state_dir) : restored_marker(to_.state_dir);
     if (auto ok = created_.file(marker, "", 0600); !ok) return ok;
     std::vector<const char*> entries(kStateEntries.begin(), kStateEntries.end());
+    // The daemon's own token may have been replaced since, so the daemon makes a new one.
+    std::erase(entries, std::string_view("token"));
     entries.push_back("runs");
     entries.push_back(kStoreFile);
     for (const char* entry : entries) {
@@ -278,6 +281,8 @@ class Restorer {
   // Returns where the file is now. The archive does not get to choose a folder to write in.
   Result<fs::path> place_key(const NamedFile& file) {
     const std::string member = (scratch_ / "keys" / file.setting).string();
+    const bool is_own_token = file.setting == "auth.token_file";
+    if (is_own_token) ::unlink(member.c_str());
     const auto content = read_file(member);
     const fs::path in_state = path_below(from_.state_dir, file.path);
     if (!in_state.empty() && (!content || has_content(to_.state_dir / in_state, *content)))
@@ -285,6 +290,7 @@ class Restorer {
     const fs::path name = path_below(from_.config.parent_path(), file.path);
     const bool same_place = to_.config == from_.config && !to_.trial;
     if (same_place && content && has_content(file.path, *content)) return file.path;
+    if (same_place && is_own_token && ::access(file.path.c_str(), F_OK) == 0) return file.path;
     const bool beside = !name.empty() && !name.has_parent_path();
     fs::path path = to_.config.parent_path() / (beside ? name : fs::path(file.setting));
     Status done = content ? place_file(path, *content, 0600) : Status();

@@ -103,7 +103,7 @@ void Scheduler::do_periodic_work(Edit& edit) {
   core_.probe_store(edit);
   enforce_time_limits(edit);
   expire_job_secrets(edit);
-  if (bool& done = secrets_hidden_.get(edit); !done) done = hide_clear_secrets(edit);
+  if (bool& done = secrets_hidden_.get(edit); !done) done = hide_clear_secrets(core_, edit);
   Plans::expire(edit);
   presence_.commit_delayed(edit);
   audit_.keep(edit);

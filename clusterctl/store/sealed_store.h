@@ -39,6 +39,7 @@ class SealedStore final : public Store {
 
   Result<std::vector<Record>> load(std::string_view prefix) override;
   Result<uint64_t> commit(const std::vector<Operation>& batch) override;
+  Status scrub() override { return inner_.scrub(); }
 
   // Gives a store without a key its first one, seals what is clear, and finishes a rotation. Call
   // it at each start. After a failure the store still works, in clear if key_id() is empty.

@@ -317,7 +317,7 @@ class Daemon:
         return self.state_dir / "api-pki/ca.crt"
 
     def token(self):
-        return (self.directory / "token").read_text().strip()
+        return pathlib.Path(self.config.get("auth", {}).get("token_file", self.directory / "token")).read_text().strip()
 
     def ask(self, method, path, body=None, headers=None, via="unix", source=None):
         """One request as it is: `body` is text or bytes. `source` is the loopback address from which it comes."""

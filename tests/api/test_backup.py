@@ -131,7 +131,7 @@ def test_a_backup_under_twenty_jobs_is_restored_elsewhere(stopped, other):
     live.add("m1", "service-master")
     first = live.commission("m1")["id"]
     live.send("PATCH", "/v1/globals", {"vars": {"some_password": "S3cret-Value"}}).ok()
-    named_token = succeeds(live.cli("cluster", "token", "create", "--name", "ann", "-q")).strip()
+    named_token = succeeds(live.cli("cluster", "token", "create", "--name", "ann", "--read-only", "-q")).strip()
     names = [live.add("w%d" % number, "service-worker")["name"] for number in range(21)]
     live.double.orders(site="hang")
     *running, queued = [live.submit("commission", nodes=[name])["id"] for name in names]
@@ -156,7 +156,9 @@ def test_a_backup_under_twenty_jobs_is_restored_elsewhere(stopped, other):
     now = other.get("/v1/cluster").ok()
     assert now == dict(cluster, term=now["term"], version=cluster["version"] + 1) and now["term"] > cluster["term"]
     assert log and succeeds(other.cli("job", "logs", first)) == log
-    for token in (own_token, named_token):
+    other.get("/v1/nodes", via="tcp", headers={"Authorization": "Bearer " + own_token}).problem(401, "wrong_token")
+    succeeds(other.cli("cluster", "token", "confirm", "--all"))
+    for token in (other.token(), named_token):
         other.get("/v1/nodes", via="tcp", headers={"Authorization": "Bearer " + token}).ok()
     for job in (queued, running[0]):
         other.wait(other.send("POST", "/v1/jobs/%s/resume" % job, {}).json["id"], "succeeded")
@@ -242,7 +244,8 @@ def test_a_machine_that_lost_only_its_state_keeps_its_configuration(stopped):
     stopped.config_file.write_text("# A comment stays.\n" + stopped.config_file.read_text())
     archive = backup(stopped)
     shutil.rmtree(stopped.state_dir / "playbooks", ignore_errors=True)
-    (stopped.state_dir / "sealing-key.path").unlink()  # Each start writes it.
+    for name in ("sealing-key.path", "token"):  # A start writes them.
+        (stopped.state_dir / name).unlink()
     before = {path: content for path, content in files_in(stopped.directory).items() if content}
     shutil.rmtree(stopped.state_dir)
     succeeds(run(stopped, "restore", archive))

@@ -138,6 +138,35 @@ def test_passwords_that_a_release_stored_in_clear_are_hidden_and_no_node_drifts(
     assert {name: daemon.double.variables("check")["w2"][name] for name in values} == values
 
 
+def test_passwords_that_a_release_stored_in_clear_leave_revisions_plans_and_the_file(stopped):
+    """The release stored them like these values, which the test then swaps for passwords."""
+    daemon = stopped.start()
+    daemon.add("n1", vars={"mirror": "ftp://ops-S3cret-node@files.example"})
+    daemon.send("PATCH", "/v1/nodes/n1", {"spec": {"vars": {"mirror": None}}}).ok()
+    set_globals(daemon, proxy="http://ops-S3cret-former@proxy.example", ucarp_secret="x")
+    former = daemon.get("/v1/revisions").ok()["revisions"][0]["revision"]
+    set_globals(daemon, proxy=PROXY.replace("ops:", "ops-"), rack="a")
+    set_globals(daemon, rack="b")
+    for value in ("http://ops-S3cret-plan@site.example", "harmless"):
+        changes = {"nodes": [{"name": "n1", "spec": {"vars": {"site": value}}}]}
+        harmless = daemon.send("POST", "/v1/plans", {"changes": changes}).ok(201)["id"]
+    daemon.stop()
+    with contextlib.closing(sqlite3.connect(daemon.state_dir / "clusterctl.db")) as store:
+        store.execute(
+            "UPDATE record SET value = replace(value, 'ops-S3cret', 'ops:S3cret') WHERE value LIKE '%ops-S3%'"
+        )
+        store.commit()
+
+    daemon.start()
+    files = list(daemon.state_dir.glob("clusterctl.db*"))
+    wait_for(lambda: not any(b"ops:S3cret" in file.read_bytes() for file in files), "the passwords to go")
+    assert [plan["id"] for plan in daemon.restart().get("/v1/plans").ok()["plans"]] == [harmless]
+    daemon.send("POST", "/v1/plans", {"to_revision": former}).problem(409, "secrets_gone")
+    back = daemon.send("POST", "/v1/plans", {"to_revision": former + 1}).ok(201)
+    assert "rack" in str(back) and "proxy" not in str(back), "the password that is in use is the same secret"
+    assert stored(daemon)["proxy"] != set_globals(daemon, proxy=PROXY + "/new")["proxy"]
+
+
 def test_a_nightly_backup_restores_on_a_new_machine_with_and_without_the_policys_key(daemon):
     daemon.add("n1")
     misnamed = run(daemon, "backup", daemon.directory / "monday.tar.age")
@@ -174,7 +203,7 @@ def test_a_restore_revives_no_token_until_root_confirms_it(daemon):
         def use(name):
             return other.get("/v1/nodes", headers={"Authorization": "Bearer " + tokens[name]}, via="tcp")
 
-        other.restart()
+        assert other.restart().token() != daemon.token()
         for name in tokens:
             use(name).problem(401, "token_held")
         assert [one["state"] for one in other.get("/v1/join-tokens").ok()["tokens"]] == ["revoked"]
@@ -184,6 +213,20 @@ def test_a_restore_revives_no_token_until_root_confirms_it(daemon):
         assert says(other, 0, "token", "confirm", "--all") == "ci is confirmed\n"
         assert use("ci").ok() and use("thief").problem(401, "wrong_token")
         assert "tokens" not in other.cli("health").stdout
+
+
+def test_a_restore_keeps_a_token_file_that_was_replaced_and_does_not_bring_back_a_lost_one(stopped):
+    file = stopped.directory / "api.token"
+    stopped.config.update(state_dir=str(stopped.state_dir), auth={"token_file": str(file)})
+    stopped.start().stop()
+    leaked = file.read_text()
+    succeeds(run(stopped, "backup", stopped.directory / "backup.tar"))
+    with restored(stopped.directory / "backup.tar") as other:
+        assert pathlib.Path(other.config["auth"]["token_file"]).read_text() != leaked
+    file.write_text("replaced" * 8)
+    shutil.rmtree(stopped.state_dir)
+    succeeds(run(stopped, "restore", stopped.directory / "backup.tar"))
+    assert file.read_text() == "replaced" * 8
 
 
 def test_a_sealed_archive_outlives_a_rotation_and_gets_the_first_key(cluster):

@@ -12,6 +12,7 @@
 #include "controller/jobs/job_queue.h"
 #include "controller/jobs/surveys.h"
 #include "controller/nodes/node_records.h"
+#include "controller/nodes/secret_records.h"
 #include "controller/state/by_prefix.h"
 #include "controller/state/change.h"
 #include "controller/state/core.h"
@@ -28,11 +29,6 @@
 
 namespace clusterctl::controller {
 namespace {
-
-void drop_plan(const StoredPlan& stored, Change& change) {
-  for (const auto& [name, waiting] : stored.secrets) change.secrets[waiting] = std::nullopt;
-  change.plans[stored.id] = std::nullopt;
-}
 
 // Returns the plan that the key has created, or null. Fails if it can no longer be applied.
 Result<std::shared_ptr<const StoredPlan>> plan_of_key(const Edit& edit, const std::string& key,

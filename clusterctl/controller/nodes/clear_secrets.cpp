@@ -1,5 +1,7 @@
 #include "controller/nodes/clear_secrets.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/log.h"
@@ -32,7 +34,11 @@ void hide_in_fleet(Edit& edit) {
   const auto now = edit.state();
   const fleet::Snapshot& before = *now->fleet;
   const auto hidden = [&](const Json& vars, const std::string& scope) {
-    return put_secrets(edit, vars, vars, scope).value_or(vars);
+    std::map<std::string, Json> values;
+    Json out = hide_stored_secrets(vars, edit.core().secret_names(), scope, next_revision(*now) - 1,
+                                   values);
+    edit.change.secrets.insert(values.begin(), values.end());
+    return out;
   };
   if (Json vars = hidden(before.globals, "globals"); vars != before.globals)
     edit.change.globals = std::move(vars);
@@ -56,13 +62,8 @@ void hide_in_jobs(Edit& edit) {
   const auto now = edit.state();
   for (const auto& [id, stored] : now->jobs) {
     std::map<std::string, Json> dropped;
-    // The references of a job may have lost their values already, and are left as they are.
-    Json vars = stored->request.vars;
-    for (const auto& [name, value] : stored->request.vars.items()) {
-      const auto hidden = hide_secrets(Json{{name, value}}, {}, edit.core().secret_names(),
-                                       "job." + id, *now, dropped);
-      if (hidden) vars[name] = hidden->at(name);
-    }
+    Json vars = hide_stored_secrets(stored->request.vars, edit.core().secret_names(), "job." + id,
+                                    next_revision(*now), dropped);
     if (vars == stored->request.vars) continue;
     job::Job& job = edit.change.jobs[id] = *stored;
     job.request.vars = std::move(vars);
@@ -72,21 +73,81 @@ void hide_in_jobs(Edit& edit) {
   }
 }
 
+// A value that is still in use keeps its secret, so that its revision can be restored.
+void point_to_new_secrets(Json& vars, const std::map<std::string, Json>& values, const Edit& edit) {
+  if (const auto name = secret_reference(vars)) {
+    const auto value = values.find(*name);
+    if (value == values.end()) return;
+    const std::string current =
+        fmt::format("{}@{}", name->substr(0, name->rfind('@')), next_revision(*edit.state()) - 1);
+    const auto kept = edit.change.secrets.find(current);
+    if (kept != edit.change.secrets.end() && kept->second == value->second)
+      vars["secret"] = current;
+  } else if (vars.is_structured()) {
+    for (Json& item : vars) point_to_new_secrets(item, values, edit);
+  }
+}
+
+// A value that has been replaced is gone afterwards, like that of any other secret.
+void hide_in_revisions(Core& core, Edit& edit) {
+  const auto now = edit.state();
+  for (const auto& [number, revision] : now->revisions) {
+    const std::string below = revision_key(number) + "/";
+    const auto records = core.load_records(edit, below);
+    if (!records) continue;
+    for (const store::Record& stored : *records) {
+      const std::string id = stored.key.substr(below.size());
+      const Json::json_pointer place(id == "globals" ? "/vars" : "/spec/vars");
+      auto record = parse_json_object(stored.value, stored.key);
+      if (!record || !record->contains(place)) continue;
+      std::map<std::string, Json> values;
+      Json vars = hide_stored_secrets((*record)[place], core.secret_names(),
+                                      id == "globals" ? id : "node." + id, number - 1, values);
+      if (values.empty()) continue;
+      point_to_new_secrets(vars, values, edit);
+      (*record)[place] = std::move(vars);
+      edit.change.revision_values[stored.key] = std::move(*record);
+    }
+  }
+}
+
+// A saved plan lasts a day, and can be made again.
+void drop_plans_with_clear_secrets(Edit& edit) {
+  const auto now = edit.state();
+  for (const auto& [id, stored] : now->plans) {
+    std::map<std::string, Json> found;
+    const auto search = [&](const Json& holder) {
+      if (holder.is_object() && holder.contains("vars"))
+        hide_stored_secrets(holder["vars"], edit.core().secret_names(), "", 0, found);
+    };
+    search(stored->job);
+    if (stored->wanted) {
+      search({{"vars", stored->wanted->globals.value_or(Json())}});
+      for (const plan::DesiredNode& node : stored->wanted->nodes) search(node.spec);
+    }
+    if (!found.empty()) drop_plan(*stored, edit.change);
+  }
+}
+
 }  // namespace
 
-bool hide_clear_secrets(Edit& edit) {
+bool hide_clear_secrets(Core& core, Edit& edit) {
   const auto now = edit.state();
   const auto has_ended = [](const auto& entry) { return job::is_final(entry.second->state); };
   if (!std::ranges::all_of(now->jobs, has_ended)) return false;
   hide_in_fleet(edit);
   hide_in_jobs(edit);
-  if (edit.change.secrets.empty() && edit.change.jobs.empty()) {
+  hide_in_revisions(core, edit);
+  drop_plans_with_clear_secrets(edit);
+  const Change& change = edit.change;
+  if (change.secrets.empty() && change.jobs.empty() && change.revision_values.empty() &&
+      change.plans.empty()) {
     edit.discard();
     return true;
   }
   edit.change.what = "hide passwords that were stored in clear";
   edit.change.only_hides_secrets = true;
-  const Status done = edit.commit();
+  const Status done = edit.commit().and_then([&] { return core.scrub_store(edit); });
   if (!done) log::warn("stored passwords cannot be hidden: {}", done.error().line());
   return true;
 }

@@ -7,6 +7,6 @@ namespace clusterctl::controller {
 
 // No node drifts by it. Returns false if it has to be called again, because a job that is under way
 // would take the new form for a change.
-bool hide_clear_secrets(Edit& edit);
+bool hide_clear_secrets(Core& core, Edit& edit);
 
 }  // namespace clusterctl::controller

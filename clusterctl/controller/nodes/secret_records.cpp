@@ -69,6 +69,11 @@ void forget_job_secrets(job::Job& job, Change& change) {
   job.continuation.keeps_secrets = false;
 }
 
+void drop_plan(const StoredPlan& stored, Change& change) {
+  for (const auto& [name, waiting] : stored.secrets) change.secrets[waiting] = std::nullopt;
+  change.plans[stored.id] = std::nullopt;
+}
+
 void expire_job_secrets(Edit& edit) {
   const auto now = edit.state();
   for (const auto& [id, stored] : now->jobs) {

@@ -26,6 +26,9 @@ void copy_job_secrets(const State& now, const job::Job& old, job::Job& job, Chan
 
 void forget_job_secrets(job::Job& job, Change& change);
 
+// Removes the plan with the secrets that wait for it.
+void drop_plan(const StoredPlan& stored, Change& change);
+
 // Removes the secrets of jobs that are too old to be continued, in one commit per job.
 void expire_job_secrets(Edit& edit);
 

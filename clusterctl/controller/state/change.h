@@ -66,6 +66,7 @@ struct Change {
   std::optional<AuditCut> audit_cut = std::nullopt;
   // The variables keep their values, and their former records must not be stored again.
   bool only_hides_secrets = false;
+  std::map<std::string, Json> revision_values = {};  // records below revisions, by their keys
   bool folds_events = false;  // see fold_events(); the nodes' histories keep every entry
 
   // `node` is a name and `job` an id; either may be empty.

@@ -75,6 +75,7 @@ class Core {
     return writer_.load(prefix);
   }
   void probe_store(Edit&) { writer_.probe(); }
+  Status scrub_store(Edit&) { return deps_.store.scrub(); }
 
  private:
   friend class Edit;

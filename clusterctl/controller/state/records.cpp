@@ -374,6 +374,7 @@ void put_records(const State& before, const Change& change, Batch& batch) {
   batch.set(kRemovedMachinePrefix, change.removed_machines, record);
   for (const auto& [id, plan] : change.plans) put_plan(id, plan, batch);
   batch.set(kKeyPrefix, change.keys, record);
+  for (const auto& [key, value] : change.revision_values) batch.put(key, value);
 }
 
 }  // namespace clusterctl::controller

@@ -49,15 +49,16 @@ std::string password_in(const Json& value) {
 
 class Hider {
  public:
-  Hider(const SecretNames& names, const State& now, const Json& current,
+  // `own` has the references that the values may hold.
+  Hider(const SecretNames& names, uint64_t revision, std::set<std::string> own,
         std::map<std::string, Json>& values)
-      : names_(names), now_(now), own_(secret_references(current)), values_(values) {}
+      : names_(names), revision_(revision), own_(std::move(own)), values_(values) {}
 
   Result<Json> hide(const Json& value, const std::string& path, bool secret) {
     if (const Json* marked = marked_value(value, kSecretMark)) return hide(*marked, path, true);
     if (const auto name = secret_reference(value)) {
       // A reference to another object's secret would disclose it in the caller's own run.
-      if (!own_.count(*name) || !now_.secrets.count(*name)) {
+      if (!own_.count(*name)) {
         return fail(Code::kInvalid, "no_such_secret",
                     fmt::format("there is no secret \"{}\"", one_line(*name)),
                     "send the value itself: a reference is valid only where it was shown");
@@ -65,7 +66,7 @@ class Hider {
       return value;
     }
     if (secret ? !value.is_null() : !password_in(value).empty()) {
-      std::string name = fmt::format("{}@{}", path, next_revision(now_));
+      std::string name = fmt::format("{}@{}", path, revision_);
       values_[name] = value;
       return Json{{"secret", name}};
     }
@@ -90,7 +91,7 @@ class Hider {
 
  private:
   const SecretNames& names_;
-  const State& now_;
+  const uint64_t revision_;
   const std::set<std::string> own_;
   std::map<std::string, Json>& values_;
 };
@@ -175,8 +176,17 @@ Result<RoleVariables> read_role_variables(const fs::path& roles) {
 Result<Json> hide_secrets(const Json& vars, const Json& current, const SecretNames& names,
                           const std::string& scope, const State& now,
                           std::map<std::string, Json>& values) {
-  return Hider(names, now, current, values)
+  std::set<std::string> own = secret_references(current);
+  std::erase_if(own, [&](const std::string& name) { return !now.secrets.contains(name); });
+  return Hider(names, next_revision(now), std::move(own), values)
       .hide(keep_known(vars, current, now.secrets), scope, false);
+}
+
+Json hide_stored_secrets(const Json& vars, const SecretNames& names, const std::string& scope,
+                         uint64_t revision, std::map<std::string, Json>& values) {
+  return Hider(names, revision, secret_references(vars), values)
+      .hide(vars, scope, false)
+      .value_or(vars);
 }
 
 void keep_omitted_secrets(const Json& current, Json& vars) {

@@ -57,6 +57,11 @@ Result<Json> hide_secrets(const Json& vars, const Json& current, const SecretNam
                           const std::string& scope, const State& now,
                           std::map<std::string, Json>& values);
 
+// Hides what an earlier release has stored in clear in `vars`, which are those of `revision`.
+// References stay as they are, also if their values are gone.
+Json hide_stored_secrets(const Json& vars, const SecretNames& names, const std::string& scope,
+                         uint64_t revision, std::map<std::string, Json>& values);
+
 // For `vars` that replace `current`: a variable that holds a secret stays unless it is named, and
 // null removes it. No revision could bring its value back.
 void keep_omitted_secrets(const Json& current, Json& vars);
