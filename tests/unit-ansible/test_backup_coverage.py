@@ -1,6 +1,9 @@
 """Which data of a service a backup takes, as a quick look at a swarm in memory reports it."""
 
+import types
+
 import pytest
+from ansible.module_utils.swarm.backup.choice import BackupChoice
 from data_world import NFS, bind, volume
 from test_look_data import holding, look, three_nodes  # pylint: disable=unused-import
 
@@ -54,6 +57,8 @@ def test_an_anonymous_volume_is_lacking_until_its_hint_is_followed(swarm, mounts
     anonymous = {"anonymous": {"db": ["/var/lib/postgresql"]}}
     row = row_of(swarm, mounts, **anonymous)
     assert "anonymous volume at /var/lib/postgresql" in row["lacks"]
+    params = {"storage": {"a": dict(holding(), **anonymous)}, "services": [], "hosts": {"a": "a"}, "not_due": []}
+    assert BackupChoice(swarm, types.SimpleNamespace(params=params)).choose()["lacks"] == {"db": row["lacks"]}
     key, value = row["hint"].split()[-1].split("=")
     swarm.services["db"]["Spec"]["Labels"][key] = value
     (row,) = look(swarm, a=dict(holding(), **anonymous))["to_back_up"]

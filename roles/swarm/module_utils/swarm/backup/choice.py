@@ -60,7 +60,9 @@ class BackupChoice:
         """Returns the `groups` to save, each with its `host`, and the `notices`. By service, it returns the `problems`,
         what is `left_out` on purpose, and what each backup `lacks`.
         """
-        rule, named = Pins(self.engine, [], self.params["storage"]).read(), set(self.params["services"])
+        storage, named = self.params["storage"], set(self.params["services"])
+        anonymous = {name for seen in storage.values() for name in seen.get("anonymous") or {}}
+        rule = Pins(self.engine, [], storage).read(anonymous)
         covered = {one.name: Coverage(rule, one) for one in rule.services + rule.jobs}
         obstacles, groups, problems = self.obstacles(rule), [], {}
         for group in grouped({name: one.taken for name, one in covered.items()}):

@@ -6,7 +6,7 @@ pin_rule.py decides. All state lies in the swarm, so any later run finishes what
 import collections
 import json
 
-from typing import Any, Dict, FrozenSet, Iterable, List, Optional, Set
+from typing import Any, Collection, Dict, FrozenSet, Iterable, List, Optional, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
@@ -101,9 +101,10 @@ class Pins(Changes):
         self.storage, self.leave_data = storage, leave_data
         self.moving: Set[str] = set()
 
-    def read(self) -> DataRule:
-        """Returns the rule for the swarm as it is now. It has only the services that it may concern."""
-        listed = list(filter(may_be_concerned, self.engine.get("/services", timeout=60)))
+    def read(self, also: Collection[str] = ()) -> DataRule:
+        """Returns the rule for the swarm as it is now, for the services that it may concern and `also` these."""
+        listed = self.engine.get("/services", timeout=60)
+        listed = [one for one in listed if may_be_concerned(one) or one["Spec"]["Name"] in also]
         filters = {"service": [one["ID"] for one in listed]} if len(listed) <= MOST_FILTERED else {}
         try:
             tasks = self.engine.get("/tasks", {"filters": json.dumps(filters)}, timeout=60) if listed else []
