@@ -56,6 +56,16 @@ Status begin_job(Edit& edit, job::Job& job) {
 
 }  // namespace
 
+Scheduler::Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit,
+                     const Health& health, const Looks& looks)
+    : core_(core),
+      presence_(presence),
+      steppers_(steppers),
+      audit_(audit),
+      looks_(looks),
+      patch_schedule_(core, health),
+      confirmations_(core, [&looks] { return looks.looked(); }) {}
+
 void Scheduler::start() {
   thread_ = std::jthread([this](std::stop_token stop) { loop(stop); });
 }

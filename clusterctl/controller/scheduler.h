@@ -24,14 +24,7 @@ class Steppers;
 class Scheduler {
  public:
   Scheduler(Core& core, Presence& presence, Steppers& steppers, Audit& audit, const Health& health,
-            const Looks& looks)
-      : core_(core),
-        presence_(presence),
-        steppers_(steppers),
-        audit_(audit),
-        looks_(looks),
-        patch_schedule_(core, health),
-        confirmations_(core, looks) {}
+            const Looks& looks);
 
   void start();
   // Joins the thread. It may be called repeatedly, and without start().

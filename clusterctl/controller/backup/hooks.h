@@ -2,13 +2,11 @@
 // controller/jobs/stage_hooks.h says when they run.
 #pragma once
 
+#include "controller/jobs/job_retention.h"
 #include "controller/state/core.h"
 #include "job/job.h"
 
 namespace clusterctl::controller {
-
-// The schedule starts its jobs under this name.
-inline constexpr const char* kBackupScheduleInitiator = "backup-schedule";
 
 // Makes the private folder into which the doors write.
 Result<Json> prepare_backup_folder(Core& core, const job::Job& job, const job::StageStatus& stage);

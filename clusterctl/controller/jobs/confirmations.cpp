@@ -4,7 +4,6 @@
 
 #include <vector>
 
-#include "controller/health/looks.h"
 #include "controller/jobs/continuation.h"
 #include "controller/jobs/surveys.h"
 #include "controller/state/core.h"
@@ -30,8 +29,8 @@ Status check_confirmation(const Core& core, const fleet::Snapshot& fleet,
   return covered;
 }
 
-QueuedConfirmations::QueuedConfirmations(Core& core, const Looks& looks)
-    : core_(core), looks_(looks), began_(core.clock().now()) {}
+QueuedConfirmations::QueuedConfirmations(Core& core, Jobs::LastLook looked)
+    : core_(core), looked_(std::move(looked)), began_(core.clock().now()) {}
 
 void QueuedConfirmations::note_waiting(Edit& edit, const job::Job& job) {
   if (!plan::has_looked(job.request.confirmation)) return;
@@ -51,7 +50,7 @@ bool QueuedConfirmations::is_ready(Edit& edit, const job::Job& job) {
 
 void QueuedConfirmations::survey_again(const job::Job& job) {
   auto survey = survey_for_stored(core_, job.request);
-  if (survey) add_last_look(core_, *looks_.looked(), *survey);
+  if (survey) add_last_look(core_, *looked_(), *survey);
   Edit edit(core_, Caller::daemon("scheduler"));
   Resurvey& entry = surveys_.get(edit).at(job.id);
   entry.survey = std::move(survey);

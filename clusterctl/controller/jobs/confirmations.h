@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/error.h"
+#include "controller/jobs/jobs.h"
 #include "controller/state/edit.h"
 #include "job/job.h"
 #include "plan/rules/losses.h"
@@ -16,7 +17,6 @@
 namespace clusterctl::controller {
 
 class Core;
-class Looks;
 
 // Returns the plan as the API shows it. Any thread may call these two.
 Json plan_to_confirm(const Core& core, const fleet::Snapshot& fleet, const plan::Request& request,
@@ -29,7 +29,7 @@ Status check_confirmation(const Core& core, const fleet::Snapshot& fleet,
 // job that has waited stays in the queue while a thread of its own surveys its nodes again.
 class QueuedConfirmations {
  public:
-  QueuedConfirmations(Core& core, const Looks& looks);
+  QueuedConfirmations(Core& core, Jobs::LastLook looked);
 
   void note_waiting(Edit& edit, const job::Job& job);
   // Returns false while the job needs a survey, which this starts. Its end wakes the scheduler.
@@ -49,7 +49,7 @@ class QueuedConfirmations {
   void survey_again(const job::Job& job);
 
   Core& core_;
-  const Looks& looks_;
+  const Jobs::LastLook looked_;
   const Time began_;  // Older jobs have waited for the daemon's start.
   Guarded<std::set<std::string>> waited_;
   Guarded<std::map<std::string, Resurvey>> surveys_;  // by job id

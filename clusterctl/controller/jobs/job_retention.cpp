@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/log.h"
-#include "controller/backup/hooks.h"
 #include "controller/nodes/secret_records.h"
 #include "controller/state/core.h"
 #include "fleet/patch_policy.h"

@@ -5,6 +5,9 @@
 
 namespace clusterctl::controller {
 
+// The schedule of backups starts its jobs under this name.
+inline constexpr const char* kBackupScheduleInitiator = "backup-schedule";
+
 // Removes a bounded number of jobs in one commit.
 void remove_old_jobs(Edit& edit);
 

@@ -14,6 +14,7 @@
 #include "fleet/problems.h"
 #include "plan/backup/restore_volumes.h"
 #include "plan/maintenance/pin_outlook.h"
+#include "plan/maintenance/site_steps.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -21,7 +22,8 @@ namespace {
 // A node that is certain to leave service does so only after the site's steps have been loaded.
 bool needs_site_steps(const plan::Plan& plan) {
   return !plan::compares_first(plan) && std::ranges::any_of(plan.stages, [](const plan::Stage& s) {
-    return s.name == plan::stage_name::kBeforeLeave && !s.optional && s.only_if.empty();
+    return plan::runs_site_steps(s) && !plan::returns_to_site(s) && !s.optional &&
+           s.only_if.empty();
   });
 }
 
