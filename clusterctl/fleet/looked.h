@@ -85,7 +85,8 @@ struct DataRisk {
     kAnonymous,
     kDeploy,
     kUnplaced,
-    kAside
+    kAside,
+    kTwice
   };
 
   Kind kind = Kind::kUnpinned;

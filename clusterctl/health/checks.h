@@ -111,6 +111,7 @@ inline constexpr std::string_view kDataLeftBehind = "DataLeftBehind";
 inline constexpr std::string_view kDataLost = "DataLost";
 inline constexpr std::string_view kDataNotPinned = "DataNotPinned";
 inline constexpr std::string_view kDataShrunk = "DataShrunk";
+inline constexpr std::string_view kTwoWriters = "TwoWriters";
 inline constexpr std::string_view kDataSplit = "DataSplit";
 inline constexpr std::string_view kDataAnonymous = "DataAnonymous";
 inline constexpr std::string_view kDisappeared = "Disappeared";

@@ -22,15 +22,11 @@ constexpr size_t kRowsOfOneRisk = 20;
 // The findings name no node, because nothing is wrong with it.
 Finding finding_of_risk(const fleet::DataRisk& risk) {
   static const std::map<RiskKind, std::string_view> kCodes{
-      {RiskKind::kAnonymous, code::kDataAnonymous},
-      {RiskKind::kUnpinned, code::kDataNotPinned},
-      {RiskKind::kSplit, code::kDataSplit},
-      {RiskKind::kStrayed, code::kDataLeftBehind},
-      {RiskKind::kLost, code::kVolumeLost},
-      {RiskKind::kUnplaced, code::kPinWithoutNode},
-      {RiskKind::kDeploy, code::kDeployAtRisk},
-      {RiskKind::kAside, code::kCopySetAside},
-      {RiskKind::kLed, code::kGuardsHit}};
+      {RiskKind::kAnonymous, code::kDataAnonymous}, {RiskKind::kUnpinned, code::kDataNotPinned},
+      {RiskKind::kTwice, code::kTwoWriters},        {RiskKind::kSplit, code::kDataSplit},
+      {RiskKind::kStrayed, code::kDataLeftBehind},  {RiskKind::kLost, code::kVolumeLost},
+      {RiskKind::kUnplaced, code::kPinWithoutNode}, {RiskKind::kDeploy, code::kDeployAtRisk},
+      {RiskKind::kAside, code::kCopySetAside},      {RiskKind::kLed, code::kGuardsHit}};
   return {kCodes.at(risk.kind), nullptr, risk.message, risk.service, risk.service, risk.since};
 }
 

@@ -112,7 +112,8 @@ std::vector<fleet::DataRisk> decode_risks(const Json& given) {
   static const std::map<std::string, fleet::DataRisk::Kind> kRiskKinds{
       {"anonymous", kAnonymous}, {"unpinned", kUnpinned}, {"split", kSplit},
       {"strayed", kStrayed},     {"lost", kLost},         {"deploy", kDeploy},
-      {"unplaced", kUnplaced},   {"aside", kAside},       {"led", kLed}};
+      {"unplaced", kUnplaced},   {"aside", kAside},       {"led", kLed},
+      {"twice", kTwice}};
   std::vector<fleet::DataRisk> out;
   for (const Json* one : objects_of(given, "risks", kMaxRisks)) {
     const auto kind = kRiskKinds.find(line_of(*one, "kind"));

@@ -866,6 +866,11 @@ TABLE = [
     Untested("DeployAtRisk", "a start-first service has no pin", "the owner changes the stack file"),
     Untested("PinWithoutNode", "its data is only in a backup", "its second choice is the restore of VolumeLost"),
     Untested("CopySetAside", "a node has returned after an empty start", "it is only a note"),
+    Elsewhere(
+        "TwoWriters",
+        "a watchdog has restarted a container",
+        "engines/test_backup_pause.py::test_a_container_that_a_watchdog_has_restarted_is_named",
+    ),
     Untested("DataSplit", "the service has run on another node", "its command is that of DataLeftBehind"),
     Elsewhere(
         "DataNotPinned",

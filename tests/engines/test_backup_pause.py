@@ -5,6 +5,7 @@ import subprocess
 import pytest
 from ansible.module_utils.swarm.backup.pause import begins_a_check
 
+import guard_runs
 from owner import definition
 from real_swarm import SECOND, until
 from test_volume_backups import SAVED, World
@@ -40,6 +41,25 @@ def test_a_task_that_breaks_before_its_next_check_is_replaced(new_swarm, tmp_pat
     world.backups.say = break_it
     assert world.backups.back_up() == {"db": SAVED} and (world.folder("node1", "rows") / "broken").exists()
     until(lambda: {one["Id"] for one in node.containers("db")} - {first}, "swarm starts another task", 60)
+
+
+@pytest.mark.full
+def test_a_container_that_a_watchdog_has_restarted_is_named(new_swarm, tmp_path):
+    def cures():
+        found = guard_runs.look(world.swarm.manager, guard_runs.surveys(world.swarm.reachable()))
+        return [one["first"] for one in found["risks"] if one["kind"] == "twice"]
+
+    world = World(new_swarm(1), tmp_path)
+    world.owner.start(definition("db", "rows"))
+    node = world.swarm.nodes["node1"]
+    first = node.containers("db")[0]["Id"]
+    node.engine.post(f"/containers/{first}/stop")
+    until(lambda: len(world.swarm.reports.starts("db")) == 2, "swarm starts another task")
+    assert not cures()
+    node.engine.post(f"/containers/{first}/start")
+    assert cures() == [f"run docker stop {first[:12]} on node1, and check the data"]
+    node.engine.post(f"/containers/{first}/stop")
+    assert not cures()
 
 
 @pytest.fixture

@@ -126,6 +126,14 @@ def test_split_data_gets_a_pin_for_each_copy(swarm):
     )
 
 
+def test_a_second_writer_is_named_unless_the_service_allows_it(swarm):
+    swarm.add("db", "a")
+    twice = dict(holding(), twice={"db": ["0a1b"]})
+    assert risks(swarm, a=twice)["twice"]["first"].startswith("run docker stop 0a1b on node-a")
+    swarm.add("shared", "b", labels={"clusterctl.concurrent-writers": "true"})
+    assert "twice" not in risks(swarm, b=dict(holding(), twice={"shared": ["0a1b"]}))
+
+
 def test_a_volume_that_something_else_uses_is_not_split(swarm):
     swarm.add("db", "a")
     swarm.add("other", "b")

@@ -20,6 +20,7 @@ const DATA_STATES = {
   PinWithoutNode: ["fault", "no node has its data"],
   GuardsHit: ["warning", "a deploy has missed its data"],
   DeployAtRisk: ["warning", "its next deploy may not arrive"],
+  TwoWriters: ["warning", "two containers write to its data"],
   DataSplit: ["warning", "its data is split"],
   DataAnonymous: ["warning", "its volume has no name"],
 };

@@ -9,7 +9,7 @@ import os
 import re
 import stat
 
-from typing import Any, Collection, Dict, Iterable, List, NamedTuple, Tuple
+from typing import Any, Collection, Dict, Iterable, List, NamedTuple, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import HOLDER, PROBE_LABEL, EngineError, is_probe
 from ansible.module_utils.swarm.base.contents import was_emptied_in_use
@@ -300,6 +300,7 @@ def read_storage(engine: Any) -> JsonObject:
     mount_points:   {mount point: [service]} that tasks have used, apart from /
     anonymous:      {service: [path in the container]} of the anonymous volumes that hold data
     mounted:        {service.slot: {path in the container: name or path}}, of the running or else the newest task
+    twice:          {service: [container]} that run although a later task of their slot writes to the same data
     checked:        the services whose containers have a health check
     containers:     [{name, restarts, writes}] of the running containers that belong to no service; `stops_job` marks
                     one that nothing starts again
@@ -343,6 +344,21 @@ def read_storage(engine: Any) -> JsonObject:
         elif container.get("State") == "running" and is_plain(container) and len(found["containers"]) < MOST_ENTRIES:
             with contextlib.suppress(EngineError):  # It may have just ended.
                 found["containers"].append(plain_container(engine, container))
+    twice = superseded(containers)
+    return dict(found, twice=twice) if twice else found
+
+
+def superseded(containers: List[JsonObject]) -> Dict[str, List[str]]:
+    """A container that somebody has restarted runs on, although swarm has replaced its task."""
+    found: Dict[str, List[str]] = {}
+    written: Dict[str, Set[str]] = {}
+    for one in sorted(containers, key=lambda one: -one.get("Created", 0)):
+        labels = one.get("Labels") or {}
+        slot = labels.get("com.docker.swarm.task.name", "").rpartition(".")[0]
+        if slot and SERVICE_LABEL in labels and one.get("State") in ("running", "paused"):
+            own = set(sources_of({"Mounts": [each for each in one.get("Mounts") or [] if each.get("RW")]}).values())
+            add_to(found, labels[SERVICE_LABEL], [one["Id"][:12]] if own & written.get(slot, set()) else [])
+            written.setdefault(slot, set()).update(own)
     return found
 
 

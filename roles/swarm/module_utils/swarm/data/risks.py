@@ -203,6 +203,7 @@ class Risks:
         """`expected` is the rule as it would be with all guards in place."""
         unused, found = unused_copies(self.rule), []
         for service in self.rule.services:
+            found += self.second_writer(service)
             if not service.wait and self.rule.stays(service, set(self.rule.data(service))):
                 gravest = (
                     []
@@ -211,6 +212,21 @@ class Risks:
                 )
                 found += (gravest or self.past_deploy(service) or self.next_deploy(service)) + self.set_aside(service)
         return found
+
+    def second_writer(self, service: Service) -> List[JsonObject]:
+        """With start-first, swarm itself runs two tasks of a slot for a while."""
+        if service.label(WRITERS_LABEL) == "true" or has_start_first(service.spec):
+            return []
+        for node, seen in sorted(self.rule.storage.items()):
+            for container in (seen.get("twice") or {}).get(service.name, []):
+                where = self.names([node])
+                message = "a former container of %s runs again on %s, and writes to the data of its task" % (
+                    service.name,
+                    where,
+                )
+                first = "run docker stop %s on %s, and check the data" % (container, where)
+                return [risk("twice", service, [node], message, first=first)]
+        return []
 
     def unpinned(self, service: Service, expected: DataRule) -> List[JsonObject]:
         """A node's death would start the service empty."""
