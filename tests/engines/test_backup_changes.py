@@ -12,7 +12,7 @@ import time
 
 import pytest
 from ansible.module_utils.swarm.copying.tree import TICK, checksum, entries, mapped_inodes
-from clusterctl_volumes import draft, parts, receiving
+from clusterctl_volumes import draft, parts, receiving, saving
 
 from backups import change_the_nodes_program
 from debian_engines import unpack_packages
@@ -210,6 +210,28 @@ def test_no_pause_begins_that_cannot_suffice(alone, monkeypatch):
     change_the_nodes_program(monkeypatch, "\nfastest_reading = lambda: 1\nsys.modules[Scan.__module__].TICK = 3600\n")
     problem = alone.backups.back_up()["db"]["problem"]
     assert problem["code"] == "pause_too_short" and "--max-pause" in problem["hint"] and not alone.count_pauses()
+
+
+SLOW_LISTING = """
+def one_pass(self, original=InstantCopy.one_pass):
+    return (61, *original(self)[1:])
+InstantCopy.one_pass = one_pass
+"""
+
+
+@pytest.mark.full
+def test_no_pause_begins_for_more_files_than_it_can_list(alone, monkeypatch):
+    change_the_nodes_program(monkeypatch, SLOW_LISTING)
+    problem = alone.backups.back_up()["db"]["problem"]
+    assert (
+        problem["code"] == "pause_too_short" and "cannot be listed" in problem["message"] and not alone.count_pauses()
+    )
+
+
+@pytest.mark.parametrize("paused_ms, hints", [(5000, []), (5001, ["--max-pause"]), (12000, ["health check"])])
+def test_a_pause_of_over_half_its_limit_warns(paused_ms, hints):
+    notices = saving.notice_of_pause("db", paused_ms, 10)
+    assert len(notices) == len(hints) and all(hint in one["hint"] for hint, one in zip(hints, notices))
 
 
 @pytest.mark.full

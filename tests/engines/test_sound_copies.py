@@ -197,9 +197,8 @@ class Mapped:
     @staticmethod
     def last_write(data, _sockets):
         numbers = memoryview((data / "pages").read_bytes()).cast("Q")[:: mmap.PAGESIZE // 8].tolist()
-        assert (
-            numbers == sorted(numbers, reverse=True) and numbers[0] - numbers[-1] <= 1
-        ), f"the pages have the numbers {sorted(set(numbers))}"
+        is_in_order = numbers == sorted(numbers, reverse=True)  # pytest -v would take minutes to show the difference.
+        assert is_in_order and numbers[0] - numbers[-1] <= 1, f"the pages have the numbers {sorted(set(numbers))}"
         return numbers[-1]
 
 
