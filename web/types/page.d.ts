@@ -104,6 +104,8 @@ interface Field {
   words?: (value: string) => string[];
   /** The value is neither read from the address nor written to it. */
   private?: boolean;
+  /** The present value is sent too if the user types it again, as for a new disk at an old path. */
+  repeats?: boolean;
   /** The value cannot change the plan. */
   remark?: boolean;
 }
@@ -184,6 +186,8 @@ interface Form {
   input: Record<string, string>;
   /** The present values when the form was opened. */
   presets: Record<string, string>;
+  /** The fields with `repeats` in which the user has typed. */
+  repeated: Set<string>;
   /** The fields that are shown without "More options". */
   shown: Set<string>;
   phase: "incomplete" | "planning" | "planned" | "refused" | "starting";

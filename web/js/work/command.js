@@ -1,5 +1,6 @@
 // Writes a form as the equivalent command line.
-import { assignments, changesIn, filledIn } from "./fields.js";
+import { changesIn } from "./changes.js";
+import { assignments, filledIn } from "./fields.js";
 
 /** @typedef {ReturnType<typeof filledIn>[number]} Entry */
 

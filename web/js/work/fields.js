@@ -102,7 +102,12 @@ export const FIELDS = {
     hint: "age1…",
     private: true,
   },
-  to: { label: "Copy to", hint: "/mnt/backups, https://HOST/BUCKET, or off", private: true },
+  to: {
+    label: "Copy to",
+    hint: "/mnt/backups, https://HOST/BUCKET, or off",
+    private: true,
+    repeats: true,
+  },
   access_key: { label: "Access key of S3" },
   secret_key: {
     label: "Secret key",
@@ -247,30 +252,13 @@ export const filledIn = input =>
     .filter(({ text }) => text);
 
 /** @param {Record<string, string>} input @returns {Values} */
-const parseInput = input =>
+export const parseInput = input =>
   Object.fromEntries(
     filledIn(input).map(({ key, text, field }) => [
       key,
       PARSERS[field.type ?? "text"](text, field),
     ]),
   );
-
-/**
- * Returns the input that differs from the present values. A colleague may be changing the others.
- * @param {Pick<Form, "input"> & Partial<Form>} form
- */
-export function changesIn({ input, presets = {} }) {
-  const changed = Object.entries(input).filter(([key, text]) => text.trim() !== presets[key]);
-  const emptied = Object.keys(presets).filter(key => presets[key] && !input[key].trim());
-  return { changed: Object.fromEntries(changed), emptied };
-}
-
-/** @param {Form} form @returns {Values} */
-export function valuesToSend(form) {
-  const { changed, emptied } = changesIn(form);
-  const unset = emptied.map(key => [key, FIELDS[key].type === "flag" ? false : null]);
-  return { ...parseInput(changed), ...Object.fromEntries(unset) };
-}
 
 /** @param {string} kind @param {Values} values */
 export const jobRequest = (

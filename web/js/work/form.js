@@ -6,7 +6,8 @@ import { refreshNow } from "../daemon/sync.js";
 import { noticeOnArrival, redraw, state } from "../state.js";
 import { plain, someNames } from "../text.js";
 import { ACTIONS } from "./actions.js";
-import { badInput, FIELDS, valuesToSend } from "./fields.js";
+import { valuesToSend } from "./changes.js";
+import { badInput, FIELDS } from "./fields.js";
 import { job } from "./methods.js";
 
 const TYPING_PAUSE_MS = 300;
@@ -59,6 +60,7 @@ export function currentForm() {
       ...Object.fromEntries(preset.map(key => [key, query[key]])),
     },
     presets,
+    repeated: new Set(),
     shown: new Set(shown.flat().filter(key => !TARGETS.includes(key) || asksFor(action, key))),
     emptyInLink: CHOICES.filter(key => query[key]?.trim() === ""),
     phase: "planning",
@@ -139,6 +141,7 @@ export function setInput(open, key, text) {
   if (open.phase === "starting") return;
   const field = FIELDS[key];
   open.input[key] = text;
+  if (field.repeats) open.repeated.add(key);
   if (!field.private) replaceQuery({ [key]: text });
   const matters = !field.remark || (!text.trim() && open.action.required?.includes(key));
   if (matters || open.phase !== "planned") replan(open, TYPING_PAUSE_MS);
