@@ -697,6 +697,7 @@ PARTS = [
         "lab/test_data_health.py",
         covers="clusterctl/health/ *look roles/swarm/",
     ),
+    Part("lab-page", "lab", "lab", 6, "a reboot and a restore in the browser", "lab/test_page.py", covers="web/js/"),
     Part(
         "lab-adopted-data",
         "lab",
