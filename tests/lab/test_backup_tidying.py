@@ -77,8 +77,15 @@ def test_the_copy_of_a_drill_is_listed_and_removed(lab, c):
 
 
 def test_a_vanished_repository_is_an_alarm_and_fails_the_next_backup(c, place):
+    shown(c, "cluster", "backup-policy", "--keep", "5")  # A backup that would have expired is not missed.
+    shown(c, *BACKUPS, "copy")
     (repository,) = (one for one in place.glob("*/volumes-*") if one.is_dir())
     repository.rename(place / "away")
     shown(c, *BACKUPS, "copy")
     assert "BackupsMissing" in shown(c, "status", code=None)
-    assert "are gone from the destination" in shown(c, "cluster", "backup", "--volumes-of", "files", code=1)
+
+    def errors():
+        return [job["error"] for job in c.rest("GET", "/v1/jobs")["jobs"] if job["state"] == "failed"]
+
+    assert "are gone from the destination" in c.until(errors, 120, "the label has started a backup")[0]
+    assert [one["state"] for one in backups_of(c, "db")] == ["verified", "missing", "missing"]

@@ -26,8 +26,9 @@ NOTES = "/var/lib/docker/volumes/shop_notes/_data"
 # Python runs this at its start. The copy hangs where it asks for threads, and so the pause lasts.
 HOOK = "/usr/lib/python3/dist-packages/hang.pth"
 HANGS = (
-    b"import sys, time, concurrent.futures as futures;"
-    b" sys.argv[1:2] == ['copy'] and setattr(futures, 'ThreadPoolExecutor', lambda _count: time.sleep(600))\n"
+    b"import sys, concurrent.futures as futures;"
+    b" sys.argv[1:2] == ['copy'] and"
+    b" setattr(futures, 'ThreadPoolExecutor', lambda _count: __import__('time').sleep(600))\n"
 )
 
 lab = product.running_lab("volumebackup", nodes=5)

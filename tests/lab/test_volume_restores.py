@@ -52,5 +52,5 @@ def test_all_services_leave_a_node_that_is_cut_off_from_the_swarm(lab, c):
     lab.sh("node2", f"iptables -I INPUT -s {lab.address('node1')} -j DROP")
     c.until(lambda: lab.sh("node1", "docker node inspect -f '{{.Status.State}}' node2") == "down", 120)
     restore(c, "--from", "node2", "--to", "node1")
-    assert tasks(lab, "shop_app") == tasks(lab, "wiki_app") == ["node1"] and page(lab, "node1", "shop_data") == "shop"
+    assert len(lab.sh("node1", "docker ps -qf name=_app").split()) == 2 and page(lab, "node1", "shop_data") == "shop"
     assert not lab.sh("node2", "docker ps -qf name=_app")

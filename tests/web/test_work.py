@@ -11,7 +11,7 @@ import joining
 from browser import START
 from harness import wait_for
 from looking import DB, WEB, WORKLOADS, start_looking
-from test_volume_rows import ONLY_THE_NEWEST, see
+from test_volume_rows import ONLY_THE_NEWEST, repository, see
 from volume_backups import leave_backup_of_db, save, stores, turn_on
 
 
@@ -359,6 +359,18 @@ def test_the_page_turns_backups_of_volumes_on_and_restores_one(page, cluster):
     page.start()
     page.job_is("succeeded")
     assert (cluster.job("last")["request"]["to"], stores(cluster)[-1]["restore"]["backups"][0]["node"]) == ("m2", "w1")
+
+
+def test_the_page_is_not_green_after_a_failed_try_or_a_lost_repository(page, cluster):
+    see(turn_on(start_looking(cluster)), "db")
+    save(cluster, "w1:db")
+    see(cluster, "db", backup_volumes=["data:w1:db", "unsaved:db"])
+    cluster.wait(cluster.submit("backup")["id"], "failed")
+    page.open(cluster).shows("the last try has failed for db", ".card.warning")
+    repository(cluster).rename(cluster.directory / "away")
+    assert not cluster.cli("cluster", "backups", "copy").returncode
+    page.go("/backups")
+    page.shows("1 missing", "table.services")
 
 
 def test_the_page_shows_all_data_and_names_what_a_policy_deletes(page, cluster):
