@@ -21,6 +21,7 @@ ansible.module_utils.__path__ += [
 ]
 
 import debian_engines
+from ansible.module_utils.swarm.base import storage
 from real_swarm import RealSwarm, hide_later_mounts
 
 
@@ -49,6 +50,7 @@ def private_mounts() -> None:
     if os.geteuid() != 0:
         pytest.skip("engines need root")
     hide_later_mounts()
+    storage.MOUNTINFO = "/proc/thread-self/mountinfo"  # A worker of xdist may run the tests outside its main thread.
 
 
 @pytest.fixture
