@@ -13,7 +13,7 @@ using std::chrono::seconds;
 constexpr size_t kMaxLogins = 16;        // at a time, apart from those of watched nodes
 constexpr size_t kMaxOpenSessions = 40;  // Beyond these, no troubled node keeps its session.
 constexpr milliseconds kHurriedGap{100}, kFirstLookGap{200};
-constexpr seconds kSecondLook{5};
+constexpr seconds kSecondLook{5}, kRefreshGap{1};
 // `ufw limit` allows five connections in 30 s, of which the presence probe takes two.
 constexpr std::array kAfterNoConnection{seconds(5), seconds(20)};
 // fail2ban bans after five failures in ten minutes.
@@ -115,6 +115,7 @@ bool Schedule::finish(const std::string& id, Outcome outcome, Steady now) {
   Entry& entry = it->second;
   const Target& target = entry.target;
   entry.busy = entry.open = false;
+  const bool again = std::exchange(entry.again, false);
   if (std::exchange(entry.outdated, false)) return false;
   if (outcome == Outcome::kCutOff) {
     entry.due = now;
@@ -136,7 +137,7 @@ bool Schedule::finish(const std::string& id, Outcome outcome, Steady now) {
   if (outcome == Outcome::kDoubted) {
     entry.due = now + std::min(kSecondLook, pace_.manager_interval);
   } else if (target.watched || (target.troubled && static_cast<size_t>(open) < kMaxOpenSessions)) {
-    entry.due = now + pace_.manager_interval;
+    entry.due = again ? now : now + pace_.manager_interval;
   } else {
     return false;
   }
@@ -151,9 +152,18 @@ void Schedule::hurry(const std::string& id, Steady now) {
   it->second.due = std::min(it->second.due.value_or(earliest), earliest);
 }
 
+void Schedule::refresh(const std::string& id, Steady now) {
+  const auto it = entries_.find(id);
+  if (it == entries_.end() || !it->second.open) return;
+  Entry& entry = it->second;
+  entry.again = entry.busy;
+  const Steady earliest = std::max(now, entry.tried.value_or(Steady{}) + kRefreshGap);
+  if (!entry.busy) entry.due = std::min(entry.due.value_or(earliest), earliest);
+}
+
 void Schedule::refresh_watched(Steady now) {
-  for (auto& [id, entry] : entries_) {
-    if (entry.target.watched && entry.open && !entry.busy) entry.due = now;
+  for (const auto& [id, entry] : entries_) {
+    if (entry.target.watched) refresh(id, now);
   }
 }
 

@@ -44,7 +44,9 @@ class Schedule {
   bool finish(const std::string& id, Outcome outcome, Steady now);
   // Looks at the node soon, unless it has refused the login.
   void hurry(const std::string& id, Steady now);
-  // Looks at once at the watched nodes whose session is open, which needs no login.
+  // Looks at the node if its session is open, which needs no login. That happens at once, but at
+  // most once a second, and after a look that is under way.
+  void refresh(const std::string& id, Steady now);
   void refresh_watched(Steady now);
 
   std::chrono::seconds round() const;
@@ -59,6 +61,7 @@ class Schedule {
     int failures = 0;             // in a row
     bool refused = false, busy = false, open = false;
     bool outdated = false;  // Its login has changed during a look.
+    bool again = false;     // A refresh has come during a look.
   };
 
   void update(Entry& entry, Target target, Steady now, std::vector<std::string>& closing);

@@ -9,14 +9,14 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <optional>
+#include <utility>
 
 #include "base/strings.h"
 
 namespace clusterctl::look {
 namespace {
 
-constexpr std::string_view kAnswerWord = "clusterctl-look ";
+constexpr std::string_view kAnswerWord = "clusterctl-look ", kRing = "clusterctl-ring";
 constexpr size_t kMaxAnswerBytes = 16 << 20;
 constexpr size_t kMaxErrorBytes = 4096;
 constexpr int kPollMs = 200;
@@ -25,16 +25,6 @@ constexpr int kPollMs = 200;
 constexpr std::array<std::string_view, 6> kNetworkErrors{
     "connect to host", "Could not resolve",       "timed out",
     "not responding",  "stdio forwarding failed", "kex_exchange_identification"};
-
-// Removes the complete lines up to the answer. A login script may print others.
-std::optional<std::string> take_answer(std::string& received) {
-  for (size_t end = received.find('\n'); end != std::string::npos; end = received.find('\n')) {
-    const std::string line = received.substr(0, end);
-    received.erase(0, end + 1);
-    if (line.starts_with(kAnswerWord)) return line.substr(kAnswerWord.size());
-  }
-  return std::nullopt;
-}
 
 }  // namespace
 
@@ -66,13 +56,14 @@ Session::~Session() {
 Result<std::string> Session::ask(const std::string& request, std::chrono::milliseconds limit,
                                  const std::stop_token& stop) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
+  rung_ = false;
   unsent_ += request + "\n";
   if (has_answered_) error_text_.clear();
   while (!stop.stop_requested() && std::chrono::steady_clock::now() < deadline) {
     const size_t searched = received_.size();
-    const bool open = transfer();
+    const bool open = transfer(kPollMs);
     if (received_.find('\n', searched) != std::string::npos) {
-      if (auto answer = take_answer(received_)) {
+      if (auto answer = take_answer()) {
         has_answered_ = true;
         return std::move(*answer);
       }
@@ -82,6 +73,23 @@ Result<std::string> Session::ask(const std::string& request, std::chrono::millis
       return fail(Code::kTooLarge, "look_failed", "the node's answer is longer than 16 MiB");
   }
   return fail(failure(true));
+}
+
+bool Session::has_rung() {
+  if (received_.size() < kMaxAnswerBytes) transfer(0);
+  take_answer();
+  return std::exchange(rung_, false);
+}
+
+// Removes the complete lines up to the answer. A login script may print others.
+std::optional<std::string> Session::take_answer() {
+  for (size_t end = received_.find('\n'); end != std::string::npos; end = received_.find('\n')) {
+    const std::string line = received_.substr(0, end);
+    received_.erase(0, end + 1);
+    if (line.starts_with(kAnswerWord)) return line.substr(kAnswerWord.size());
+    rung_ = rung_ || line == kRing;
+  }
+  return std::nullopt;
 }
 
 void Session::log_out() {
@@ -96,11 +104,11 @@ void Session::log_out() {
   }
 }
 
-// Waits briefly, and sends and receives what it can. Returns false once ssh has closed its end.
-bool Session::transfer() {
+// Sends and receives what it can. Returns false once ssh has closed its end.
+bool Session::transfer(int wait_ms) {
   const auto wanted = static_cast<short>(unsent_.empty() ? POLLIN : POLLIN | POLLOUT);
   std::array<pollfd, 2> waiting{{{socket_.get(), wanted, 0}, {errors_.get(), POLLIN, 0}}};
-  if (::poll(waiting.data(), waiting.size(), kPollMs) <= 0) return true;
+  if (::poll(waiting.data(), waiting.size(), wait_ms) <= 0) return true;
   if (waiting[1].revents != 0) read_errors();
   if ((waiting[0].revents & POLLOUT) != 0) {
     const ssize_t sent =

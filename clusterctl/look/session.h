@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 
@@ -29,19 +30,22 @@ class Session {
   // Sends one line and returns the answer's JSON text. After an Error the session is useless.
   Result<std::string> ask(const std::string& request, std::chrono::milliseconds limit,
                           const std::stop_token& stop);
+  // Returns true once if the node has asked for a look since the last request. It does not wait.
+  bool has_rung();
   // Lets ssh log out, which takes a moment. Without this the node logs a broken connection.
   void log_out();
 
  private:
   Session() = default;
-  bool transfer();
+  bool transfer(int wait_ms);
+  std::optional<std::string> take_answer();
   void read_errors();
   Error failure(bool timed_out);
 
   pid_t pid_ = 0;
   Fd socket_, errors_;
   std::string unsent_, received_, error_text_;
-  bool has_answered_ = false;
+  bool has_answered_ = false, rung_ = false;
 };
 
 }  // namespace clusterctl::look

@@ -17,6 +17,17 @@ RECENT_SECONDS = 0.3
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 LONGEST_BODY = 4096
 DISK_WARNINGS = ["disk_space", "data_disk"]
+OUTPUT = threading.Lock()
+
+
+def say(line: str) -> None:
+    with OUTPUT:
+        print(line, flush=True)
+
+
+def ring() -> None:
+    """Asks the daemon for the next look now. It listens to the manager that reports the workloads."""
+    say("clusterctl-ring")
 
 
 def fact(message: str = "", cause: str = "", patience: float = 0, **fields: Any) -> Fact:

@@ -65,11 +65,12 @@ def main() -> None:
     os.chdir("/")  # A kept session must not keep a home folder mounted.
     sys.meta_path.insert(0, Importer(decoded(sys.stdin.readline())))
     session = importlib.import_module(PREFIX + "look_answers").Session()
+    say = importlib.import_module(PREFIX + "look_node").say
     for line in iter(sys.stdin.readline, ""):
         request = decoded(line)
         if request.get("v") != 1:
             end("the request is not of version 1")
-        print(session.line(request), flush=True)
+        say(session.line(request))
     end()
 
 

@@ -118,3 +118,11 @@ def test_the_only_manager_is_asked_while_a_job_works_on_it(fleet):
     wait_for_checks(fleet, "DataLeftBehind")
     (fleet.double.directory / "go").touch()
     fleet.wait(job["id"], "succeeded")
+
+
+def test_the_workloads_show_what_a_job_has_done_as_soon_as_it_has_ended(cluster):
+    cluster.double.orders(workloads={"services": [WEB]})
+    start_looking(cluster, manager_interval=20)
+    cluster.double.orders(workloads={"services": [dict(WEB, running=0)]})
+    cluster.wait(cluster.submit("pause", nodes=["w1"], force=True)["id"], "succeeded")
+    assert [one["running"] for one in cluster.get("/v1/workloads").ok()["workloads"]] == [0]

@@ -1,10 +1,12 @@
 """Pins on real engines: deploys with and without the line, a dead node, and what the API hides."""
 
 import time
+from urllib.parse import urlencode
 
 import pytest
 from ansible.module_utils.swarm.base.pin import has_own_pin
 from ansible.module_utils.swarm.base.service import hit_guard
+from ansible.module_utils.swarm.looks.deploy_bell import DeployBell
 
 import guard_runs
 from jobs import Jobs
@@ -63,6 +65,21 @@ def test_a_deploy_without_the_line_arrives_and_can_be_rolled_back(life, dies):
     assert not life.swarm.reports.faults()
 
 
+def test_the_bell_rings_once_for_a_deploy_that_meets_a_guard(life):
+    life.crowd("node2")
+    bell, manager = DeployBell(), life.swarm.manager
+    bell.services = frozenset([life.owner.service("db")["ID"]])
+
+    def has_news():
+        return bell.has_news(lambda path, query: manager.exchange("GET", f"{path}?{urlencode(query)}")[1])
+
+    with life.keeper.lock:
+        assert not has_news() and not bell.deploys
+        life.owner.deploy("db")
+        until(has_news, "the bell rings")
+        assert any(map(hit_guard, life.swarm.tasks("db"))) and not has_news()
+
+
 @pytest.mark.parametrize("broken", [True, pytest.param(False, marks=pytest.mark.full)])
 def test_a_start_first_deploy_that_meets_a_guard_keeps_its_old_task(life, broken):
     life.crowd("node2")
@@ -79,6 +96,25 @@ def test_a_start_first_deploy_that_meets_a_guard_keeps_its_old_task(life, broken
     )
     until(lambda: [one["ID"] for one in life.wanted_tasks("db")] == task, "only the old task is left")
     assert "was undone" in risks(life)["led"] and len(life.swarm.reports.starts("db")) == 1
+
+
+@pytest.mark.full
+def test_a_job_on_the_data_of_a_service_is_pinned_after_its_first_failure(life):
+    life.crowd("node2")
+    migration = definition(
+        "migrate",
+        "rows",
+        once=True,
+        restart={"Condition": "on-failure", "Delay": 5 * 10**9},
+        mode={"ReplicatedJob": {}},
+    )
+    with life.keeper.lock:
+        life.owner.create(migration)
+        until(lambda: any(map(hit_guard, life.swarm.tasks("migrate"))), "the job hits a guard")
+        life.keeper.look()
+        assert has_own_pin(life.owner.service("migrate")["Spec"])
+        until(lambda: any(one["Status"]["State"] == "complete" for one in life.swarm.tasks("migrate")), "the job ends")
+    assert [start.node for start in life.swarm.reports.starts("migrate")] == ["node2"]
 
 
 @pytest.mark.parametrize("count", [3, pytest.param(40, marks=pytest.mark.full)])

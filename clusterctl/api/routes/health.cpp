@@ -66,9 +66,9 @@ Result<Response> set_dismissal(Controller& c, const Request& request, bool dismi
 }
 
 Result<Response> list_workloads(const Controller& c, const Request& request) {
+  const auto looked = c.looks().looked_after_work();
   auto page = http::page_of(
-      request,
-      controller::workloads_view(*c.core().fleet(), *c.looks().looked(), c.core().clock().now()),
+      request, controller::workloads_view(*c.core().fleet(), *looked, c.core().clock().now()),
       "workloads", true, "name");
   if (page && (page->contains("next") || !request.query_string("fields").empty()))
     page->erase("reboot");
@@ -79,7 +79,8 @@ Result<Response> list_tasks(const Controller& c, const Request& request) {
   const auto fleet = c.core().fleet();
   const auto nodes = nodes_of_filter(request, *fleet);
   if (!nodes) return fail(nodes.error());
-  auto tasks = controller::tasks_view(*fleet, *c.looks().looked(), c.core().clock().now(),
+  const auto looked = c.looks().looked_after_work();
+  auto tasks = controller::tasks_view(*fleet, *looked, c.core().clock().now(),
                                       nodes->size() == 1 ? nodes->front() : nullptr,
                                       request.query_string("service"));
   if (!tasks) return fail(tasks.error());

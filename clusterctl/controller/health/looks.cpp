@@ -21,6 +21,7 @@ namespace {
 constexpr std::chrono::milliseconds kLookTick{100}, kReadTargets{1000};
 // A look that fails later than this has waited for the node, and not lost its connection.
 constexpr std::chrono::seconds kEndedConnection{10};
+constexpr std::chrono::seconds kPatienceAfterWork{5};
 
 // Replaces the published value by a changed copy.
 template <typename Change>
@@ -62,6 +63,19 @@ std::shared_ptr<const fleet::Looked> Looks::looked() const {
   return looked_;
 }
 
+std::shared_ptr<const fleet::Looked> Looks::looked_after_work() const {
+  const std::optional<Time> ended = under_work(*core_.state()).last_end;
+  const auto deadline = std::chrono::steady_clock::now() + kPatienceAfterWork;
+  auto out = looked();
+  while (ended && out->workloads && out->workloads->observed < *ended &&
+         std::chrono::abs(core_.clock().now() - *ended) < kPatienceAfterWork &&
+         std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(kLookTick);
+    out = looked();
+  }
+  return out;
+}
+
 look::Loads Looks::loads() const {
   const MutexLock lock(mutex_);
   return loads_;
@@ -98,6 +112,9 @@ void Looks::loop(const std::stop_token& stop) {
     }
     flights_.remove_if([](const Flight& flight) { return flight.landed.load(); });
     const MutexLock lock(mutex_);
+    if (const auto manager = visits_.find(workloads_from_);
+        manager != visits_.end() && manager->second.session && manager->second.session->has_rung())
+      schedule_.refresh(manager->first, now);
     for (const std::string& id : schedule_.take_due(now)) {
       launch([this, id, kept = std::move(visits_[id])](const std::stop_token& ended) mutable {
         visit(id, std::move(kept), ended);

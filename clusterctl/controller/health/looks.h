@@ -31,6 +31,8 @@ class Looks {
   void start();
   void stop() EXCLUDES(mutex_);
   std::shared_ptr<const fleet::Looked> looked() const EXCLUDES(mutex_);
+  // Just after a job, it waits a few seconds for workloads that show what the job has done.
+  std::shared_ptr<const fleet::Looked> looked_after_work() const EXCLUDES(mutex_);
   look::Loads loads() const EXCLUDES(mutex_);
   // Makes each node report its volumes at its next look.
   void outdate_storage() EXCLUDES(mutex_);

@@ -185,15 +185,16 @@ def storage(node: Node) -> Optional[Dict[str, Any]]:
 
 
 def workloads(node: Node) -> Optional[Dict[str, Any]]:
-    from ansible.module_utils.swarm.looks.data_watch import (
-        DataWatch,
-    )  # Most looks do without it, and its import takes time.
+    # Most looks do without these, and their import takes time.
+    from ansible.module_utils.swarm.looks.data_watch import DataWatch, guarded_services
+    from ansible.module_utils.swarm.looks.deploy_bell import DeployBell
 
     try:
         engine = LookEngine(node, 9)
         if not (engine.info().get("Swarm") or {}).get("ControlAvailable"):
             return None
         swarm = list_swarm(engine)
+        node.remembered("bell", None, DeployBell).watch(engine, guarded_services(swarm))
     except (Fault, EngineError):
         return None
     watch = node.remembered("data", None, DataWatch)

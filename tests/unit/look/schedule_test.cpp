@@ -66,6 +66,20 @@ TEST_F(ScheduleTest, ARefreshLooksAtOnceAtManagersWithAnOpenSessionOnly) {
   EXPECT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
 }
 
+TEST_F(ScheduleTest, ARefreshDuringALookFollowsItAndOthersComeOnceASecond) {
+  add("m", 1, true);
+  run_for(4s);
+  schedule_.refresh("m1", now_);
+  ASSERT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
+  schedule_.refresh("m1", now_);
+  schedule_.finish("m1", Outcome::kSeen, now_);
+  ASSERT_THAT(schedule_.take_due(now_), testing::ElementsAre("m1"));
+  schedule_.finish("m1", Outcome::kSeen, now_);
+  schedule_.refresh("m1", now_);
+  EXPECT_THAT(schedule_.take_due(now_), testing::IsEmpty());
+  EXPECT_THAT(schedule_.take_due(now_ + 1s), testing::ElementsAre("m1"));
+}
+
 TEST_F(ScheduleTest, ManagersLogInOnceAndFiftyWorkersAreSpreadOverFourMinutes) {
   add("m", 3, true);
   add("w", 50);

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <thread>
+
 #include "base/json.h"
 #include "base/strings.h"
 #include "fakes/fleet_builder.h"
@@ -26,6 +28,18 @@ TEST(LookSession, TheAnswerIsFoundAmongOtherLinesAfterALongOpening) {
   EXPECT_EQ(ask_shell("echo welcome; echo noise >&2; echo clusterctl-look $(head -n 2 | wc -c)",
                       std::string(1 << 20, 'x') + "\n"),
             std::to_string((1 << 20) + 9));
+}
+
+TEST(LookSession, ARingBetweenTwoRequestsIsHeardOnce) {
+  ProcessSpec spec;
+  spec.argv = {"sh", "-c", "read r; echo clusterctl-look 1; echo clusterctl-ring; read r"};
+  const auto session = Session::open(spec, "");
+  ASSERT_EQ((*session)->ask("request", std::chrono::seconds(60), {}), "1");
+  for (int tries = 0; !(*session)->has_rung(); ++tries) {
+    ASSERT_LT(tries, 6000);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  EXPECT_FALSE((*session)->has_rung());
 }
 
 TEST(LookSession, ARefusalIsToldFromSilence) {

@@ -67,6 +67,11 @@ def places_of(swarm: Listing) -> Dict[str, List[str]]:
     }
 
 
+def guarded_services(swarm: Listing) -> List[str]:
+    users = {name for volume in swarm.volumes.volumes.values() for name in volume.users}
+    return [one["ID"] for one in swarm.services if one["Spec"]["Name"] in users]
+
+
 def names_of(members: Dict[str, JsonObject]) -> Dict[str, str]:
     return {key: one["name"] for key, one in members.items()}
 
