@@ -20,6 +20,14 @@
 
 namespace clusterctl::health {
 
+// A restore of volumes that has begun to switch services to the restored data.
+struct Switch {
+  std::string job, to;             // `to` is the name of the node that gets the data.
+  std::string service;             // It is empty for all services of a node.
+  std::optional<Time> ended = {};  // The job may still be running.
+  bool broke_off = false, resumable = false;
+};
+
 // The order is that of the verdict. Not knowing is worse than a warning, which would hide it.
 enum class Level { kOk, kWarning, kUnknown, kCritical };
 std::string_view word(Level level);
@@ -41,6 +49,7 @@ struct Facts {
   std::optional<Time> last_work = {};     // when the last job that changes nodes has ended
   std::set<std::string> known = {};       // the faults of the previous report (lasting_faults.h)
   std::set<std::string> as_on_duty = {};  // ids of busy nodes that are judged by their records
+  std::vector<Switch> switches = {};      // the latest first
 };
 
 struct Check;
@@ -108,6 +117,7 @@ inline constexpr std::string_view kControllersDiffer = "ControllersDiffer";
 inline constexpr std::string_view kControllerTrouble = "ControllerTrouble";
 inline constexpr std::string_view kCopySetAside = "CopySetAside";
 inline constexpr std::string_view kDataLeftBehind = "DataLeftBehind";
+inline constexpr std::string_view kRestoreUnfinished = "RestoreUnfinished";
 inline constexpr std::string_view kDataLost = "DataLost";
 inline constexpr std::string_view kDataNotPinned = "DataNotPinned";
 inline constexpr std::string_view kDataShrunk = "DataShrunk";

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
+
 namespace clusterctl::health {
 namespace {
 
@@ -35,11 +37,31 @@ bool has_ended(const fleet::DataRisk& alarm, const Facts& facts) {
   return service == workloads.services.end() || !lacks_storage_for(alarm, *service, facts.looked);
 }
 
+// A restore notes the new place of the data a moment before it starts the service there.
+bool is_halfway_through_restore(const fleet::DataRisk& alarm, const Facts& facts) {
+  const Switch* one = switch_behind(facts, alarm);
+  return one && !one->broke_off && (!one->ended || facts.looked.workloads->observed <= one->ended);
+}
+
 }  // namespace
 
 bool is_data_alarm(const fleet::DataRisk& risk) {
   using enum fleet::DataRisk::Kind;
   return risk.kind == kStrayed || risk.kind == kLost || risk.kind == kUnplaced;
+}
+
+const Switch* switch_behind(const Facts& facts, const fleet::DataRisk& alarm) {
+  if (alarm.kind != fleet::DataRisk::Kind::kStrayed) return nullptr;
+  const auto is_home = [&](const auto& entry) {
+    return contains(alarm.members, entry.second.member_id);
+  };
+  const auto found = std::ranges::find_if(facts.switches, [&](const Switch& one) {
+    const fleet::Node* to = facts.fleet.by_name(one.to);
+    return (one.service.empty() || one.service == alarm.service) && to &&
+           std::ranges::any_of(to->status.services, is_home) &&
+           (!one.ended || alarm.since < one.ended);
+  });
+  return found == facts.switches.end() ? nullptr : &*found;
 }
 
 bool data_is_settled(const Facts& facts) {
@@ -54,7 +76,7 @@ std::vector<fleet::DataRisk> open_data_alarms(const Facts& facts, const Memory& 
   std::set<std::string_view> reported;
   if (facts.looked.workloads) {
     for (const fleet::DataRisk& risk : facts.looked.workloads->risks) {
-      if (!is_data_alarm(risk)) continue;
+      if (!is_data_alarm(risk) || is_halfway_through_restore(risk, facts)) continue;
       out.push_back(risk);
       reported.insert(risk.service);
     }

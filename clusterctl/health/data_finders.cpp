@@ -72,6 +72,39 @@ void offer_restore(const Facts& facts, const fleet::DataRisk& alarm, Finding& fi
   }
 }
 
+std::string node_running(const Facts& facts, const std::string& service) {
+  if (!facts.looked.workloads) return "";
+  for (const fleet::WorkloadTask& task : facts.looked.workloads->tasks) {
+    if (task.service != service || task.desired != "running" || task.state != "running") continue;
+    for (const auto& [id, node] : facts.fleet.nodes) {
+      const auto runs = [&](const auto& entry) { return entry.second.member_id == task.member_id; };
+      if (std::ranges::any_of(node.status.services, runs)) return node.name;
+    }
+  }
+  return "";
+}
+
+Finding finding_of_restore(const Facts& facts, const Switch& one, const std::string& service) {
+  const std::string node = node_running(facts, service);
+  Finding out{code::kRestoreUnfinished,
+              nullptr,
+              fmt::format("{} is still on its former data{}, and the restored copy is on {}",
+                          service, node.empty() ? "" : " on " + node, one.to),
+              service,
+              service,
+              one.ended};
+  if (!one.broke_off) {
+    out.advice = fmt::format("job {} has taken it up; this ends shortly after that job", one.job);
+    return out;
+  }
+  out.command = one.resumable
+                    ? "clusterctl job resume " + one.job
+                    : fmt::format("clusterctl workload restore {} --to {}", service, one.to);
+  out.otherwise = fmt::format("to stay on the former data, run clusterctl workload pin {} --to {}",
+                              service, node.empty() ? "NODE" : node);
+  return out;
+}
+
 // Counts the rows of each check, and moves a finding into a shared row if there are too many.
 class RiskRows {
  public:
@@ -132,6 +165,14 @@ void find_data_alarms(const Facts& facts, const Memory& memory, Findings& out) {
   };
   RiskRows rows;
   for (const fleet::DataRisk& alarm : open_data_alarms(facts, memory)) {
+    if (const Switch* restore = switch_behind(facts, alarm)) {
+      // While the restore is resumed, and just afterwards, the row keeps its name.
+      Finding unfinished = finding_of_restore(facts, *restore, alarm.service);
+      if (restore->broke_off || was_known(facts, unfinished)) {
+        out.push_back(std::move(unfinished));
+        continue;
+      }
+    }
     Finding finding = finding_of_risk(alarm);
     const bool has_own_row = rows.has_own_row(finding);
     if (has_own_row && after_work && std::ranges::count(workloads->risks, alarm) == 0) {

@@ -838,9 +838,9 @@ TABLE = [
     Elsewhere("BootNearlyFull", "old kernels fill it", HOST_CHECKS),
     Elsewhere("UnattendedReboots", "Automatic-Reboot is set", HOST_CHECKS),
     Elsewhere(
-        "DataLeftBehind",
-        "a stack is deployed during maintenance",
-        "lab/test_usual_stacks.py::test_a_deploy_during_a_wait_without_guards_raises_the_alarm_and_a_pin_returns_the_service",
+        "RestoreUnfinished",
+        "the controller loses power",
+        "lab/test_adopted_data.py::test_health_names_a_restore_that_broke_off_and_the_second_file_works_after_it",
     ),
     Elsewhere(
         "DataLeftBehind",

@@ -93,7 +93,7 @@ class Client(Onlooker):
         super().__init__()
         self.port = port
         self.addresses = [lab.address(node) for node in nodes]
-        self.connection, self.found_empty = None, False
+        self.connection, self.found_empty, self.rests = None, False, False
         self.acknowledged = []  # Each row holds the time of its insert, in nanoseconds.
 
     def connect(self):
@@ -122,7 +122,7 @@ class Client(Onlooker):
 
     def look(self):
         self.connection = self.connection or self.connect()
-        if not self.connection:
+        if not self.connection or self.rests:
             return
         row = time.time_ns()
         try:

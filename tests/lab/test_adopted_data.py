@@ -1,4 +1,4 @@
-"""An adopted swarm with default settings keeps its data through deploys, a reboot and a power cut.
+"""An adopted swarm with default settings keeps its data through deploys, patches, a power cut and a restore.
 
 Every test builds on the one before. With `-s`, they print the downtimes.
 """
@@ -58,6 +58,11 @@ def runs(lab, release):
     return any(f"RELEASE={release}" in lab.sh(node, command, check=False).strip("[]").split() for node in NODES)
 
 
+def tasks_of_release(lab, release):
+    newest = json.loads(lab.sh("node1", "docker inspect $(docker service ps -q shop_db)"))
+    return [one for one in newest if f"RELEASE={release}" in one["Spec"]["ContainerSpec"]["Env"]]
+
+
 def starts(lab, name, node="node2"):
     command = f"docker exec $(docker ps -qf name=shop_{name}) /busybox cat /data/log"
     return len(lab.sh(node, command, check=False).split())
@@ -100,6 +105,7 @@ def test_the_adoption_names_its_pin_and_restarts_nothing(lab, c, orders):
 def test_a_deploy_without_the_pin_arrives_and_can_be_rolled_back(lab, c, orders):
     """Swarm tries node1 first, which has fewer tasks."""
     for release in (1, 2, 3):
+        time.sleep(12)  # The daemon rests between two of its runs.
         rows = len(orders.acknowledged)
         deploy(lab, release)
         c.until(lambda release=release: runs(lab, release), 180, "the new release")
@@ -108,6 +114,26 @@ def test_a_deploy_without_the_pin_arrives_and_can_be_rolled_back(lab, c, orders)
     c.until(lambda: "GuardsHit" in codes(c), 120, "the warning")
     lab.sh("node1", "docker service rollback -d shop_db")
     c.until(lambda: runs(lab, 2), 180, "the former release")
+    orders.assert_no_row_is_missing()
+
+
+def test_a_patch_window_leaves_out_only_the_node_with_the_anonymous_volume(lab, c, orders):
+    c.until(lambda: "DataAnonymous" in codes(c), 120, "the warning")
+    containers, start = lab.sh("node2", "docker ps -q"), time.time() + 5
+    for node in NODES:
+        # Debian's pending updates would make each run differ.
+        lab.sh(node, "mkdir /root/apt; mv /etc/apt/sources.list* /root/apt; touch /run/reboot-required")
+    hours = "-".join(time.strftime("%T", time.gmtime(moment)) for moment in (start, start + 3600))
+    policy = ("cluster", "patch-policy", "-o", "json")
+    c.cli(*policy, "--days", "daily", "--window", hours, "--time-zone", "UTC", "--allow-outage", "--accept-downtime")
+    last = c.until(lambda: time.sleep(2) or json.loads(c.cli(*policy).stdout).get("last"), 900, "the window ends")
+    print("a patch window:", last)
+    c.cli("cluster", "patch-policy", "--days", "off")
+    for node in NODES:
+        lab.sh(node, "cp -r /root/apt/* /etc/apt")
+    assert "node2 is left out, because a reboot would delete the anonymous volume of shop_queue" in json.dumps(last)
+    assert [node for node in NODES if lab.sh(node, "ls /run/reboot-required", check=False)] == ["node2"]
+    assert lab.sh("node2", "docker ps -q") == containers and starts(lab, "files") == starts(lab, "queue") == 1
     orders.assert_no_row_is_missing()
 
 
@@ -148,11 +174,32 @@ def test_with_the_second_file_no_deploy_meets_a_guard_also_after_a_move(lab, c, 
         c.until(lambda release=release: runs(lab, release), 180, "the new release")
         orders.assert_no_row_is_missing()
         print("a deploy with the pin:", orders.summary(rows))
-        newest = lab.sh("node1", "docker inspect $(docker service ps -q shop_db)")
-        of_release = [one for one in json.loads(newest) if f"RELEASE={release}" in one["Spec"]["ContainerSpec"]["Env"]]
-        assert len(of_release) == 1
+        assert len(tasks_of_release(lab, release)) == 1
     assert tasks(lab, "shop_db") == ["node1"]
     c.until(lambda: "GuardsHit" not in codes(c), 120, "the end of the warning")
+
+
+def test_health_names_a_restore_that_broke_off_and_the_second_file_works_after_it(lab, c, orders, tmp_path):
+    """The client rests, because the rows that it wrote after the backup would be gone."""
+    orders.rests = True
+    c.cli("global", "set", "backup_passphrase=a phrase for this test")
+    c.cli("cluster", "backup-policy", "--to", tmp_path, "--allow-same-disk", "--volumes")
+    c.cli("cluster", "backup")
+    job = c.cli("workload", "restore", "shop_db", "--to", "node2", "--yes", "--detach", "-o", "name").stdout.strip()
+    c.until(lambda: "Stop the services on a node" in json.dumps(c.events(job)), 120, "the new place is noted")
+    c.power_cut()
+    c.start()
+    c.until(lambda: "RestoreUnfinished" in codes(c), 180, "the alarm")
+    said = " ".join(c.cli("health", code=None).stdout.split())
+    print(said)
+    assert f"clusterctl job resume {job}" in said and "started empty" not in said and tasks(lab, "shop_db") == ["node1"]
+    c.cli("job", "resume", job)
+    deploy(lab, 30, "pins.yml")
+    c.until(lambda: runs(lab, 30), 180, "the new release")
+    assert tasks(lab, "shop_db") == ["node2"] and len(tasks_of_release(lab, 30)) == 1
+    orders.rests = False
+    orders.assert_no_row_is_missing()
+    c.until(lambda: not codes(c) & {"RestoreUnfinished", "DataLeftBehind", "GuardsHit"}, 120, "the end of the alarm")
 
 
 def test_a_first_deploy_with_the_pin_gets_a_node(lab, c):

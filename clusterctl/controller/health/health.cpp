@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "controller/health/dismissals.h"
 #include "controller/health/under_work.h"
+#include "controller/jobs/resumable.h"
 #include "health/incidents.h"
 #include "health/lasting_faults.h"
 #include "plan/plan.h"
@@ -59,6 +60,30 @@ Error nothing_to_mute(const health::Report& report, const health::Check& check) 
       .value();
 }
 
+std::vector<health::Switch> switches_of(const State& state) {
+  const auto switches = [](const job::StageStatus& stage) {
+    return stage.started && type_of(stage.def).places_service &&
+           type_of(stage.def).opens_repository;
+  };
+  std::vector<health::Switch> out;
+  Resumable resumable(state);
+  for (const auto& [id, job] : state.jobs) {
+    const plan::Request& request = job->request;
+    if (request.to.empty() || !request.restore_path.empty() ||
+        std::ranges::none_of(job->stages, switches))
+      continue;
+    const auto to = state.fleet->find(request.to);
+    if (!to) continue;
+    const bool broke_off = job->ended && job->state != job::State::kSucceeded;
+    const std::string named = request.workloads.empty() ? "" : request.workloads[0];
+    out.push_back({id, (*to)->name, request.restore_as.empty() ? named : request.restore_as,
+                   job->ended, broke_off, broke_off && resumable.check(*job).has_value()});
+  }
+  std::ranges::sort(out, std::greater(),
+                    [](const health::Switch& one) { return one.ended.value_or(Time::max()); });
+  return out;
+}
+
 // Returns a text that changes when the page has to show something else. The count of nodes that
 // were not seen is left out, because it falls with every look after a start.
 std::string outline_of(const health::Report& report) {
@@ -101,6 +126,7 @@ std::shared_ptr<const Assessment> Health::assess() const {
   facts.busy = std::move(work.busy);
   facts.awaited = std::move(work.awaited);
   facts.last_work = work.last_end;
+  facts.switches = switches_of(*state);
   if (const auto before = last_watched()) facts.known = health::known_faults(before->report);
   if (own_problems) facts.own = own_problems();
   if (const auto trouble = core_.store_trouble()) {

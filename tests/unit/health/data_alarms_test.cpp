@@ -73,6 +73,33 @@ TEST_F(DataAlarmTest, EachServiceThatStartsEmptyIsToldAtOnceWithBothChoices) {
   EXPECT_EQ(news_.back(), "health.raised critical: queue has started without its data");
 }
 
+TEST_F(DataAlarmTest, AServiceOnItsFormerDataDuringARestoreHasNotStartedEmpty) {
+  workloads_->tasks.push_back({"t1", "db", 1, member("w2"), "running", "running", "", ""});
+  stray("db");
+  switches_ = {{.job = "j7", .to = "w1", .service = "db"}};
+  look_for(10);
+  EXPECT_THAT(rows(), IsEmpty());
+
+  switches_ = {{"j7", "w1", "db", fleet::at(now_), true, true}};
+  look_for(10);
+  ASSERT_THAT(rows(), ElementsAre("RestoreUnfinished/db"));
+  EXPECT_EQ(report_.rows[0].findings.at(0).command, "clusterctl job resume j7");
+  EXPECT_THAT(report_.rows[0].findings[0].otherwise, HasSubstr("workload pin db --to w2"));
+
+  switches_.insert(switches_.begin(), {.job = "j8", .to = "w1", .service = "db"});
+  busy_ = {fleet_["w1"].id};
+  look_for(10);
+  EXPECT_THAT(rows(), ElementsAre("RestoreUnfinished/db"));
+}
+
+TEST_F(DataAlarmTest, AnEarlierRestoreOrThatOfAnotherServiceHidesNoEmptyStart) {
+  switches_ = {{.job = "j8", .to = "w1", .service = "queue"},
+               {"j7", "w1", "db", fleet::at(now_ - 100), true, true}};
+  stray("db");
+  look_for(10);
+  EXPECT_THAT(rows(), ElementsAre("DataLeftBehind/db"));
+}
+
 TEST_F(DataAlarmTest, TheReturnOfTheNodeSendsNoAllClearAndKeepsTheAge) {
   kill("w1");
   look_for(30);

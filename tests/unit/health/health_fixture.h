@@ -64,8 +64,8 @@ class HealthTest : public testing::Test {
   std::string verdict(bool starting = false) {
     views_ = plan::observe_members(fleet_.snapshot(), catalog_);
     const Facts facts{
-        fleet_.snapshot(), catalog_, views_, looked_, fleet::at(now_), busy_, busy_, own_, "",
-        last_work_,        known_};
+        fleet_.snapshot(), catalog_, views_, looked_,  fleet::at(now_), busy_, busy_, own_, "",
+        last_work_,        known_,   {},     switches_};
     report_ = assess(facts, memory_);
     known_ = known_faults(report_);
     for (const News& one : advance(memory_, report_, facts, starting))
@@ -96,6 +96,7 @@ class HealthTest : public testing::Test {
   fleet::FleetBuilder fleet_;
   fleet::Looked looked_;
   std::set<std::string> busy_, known_;
+  std::vector<Switch> switches_;
   std::vector<Problem> own_;
   std::optional<Time> last_work_;
   int64_t now_ = 0;

@@ -16,6 +16,7 @@ export const isShort = ({ running, wanted }) => running < wanted;
 /** @type {Record<string, [Mark, string]>} */
 const DATA_STATES = {
   DataLeftBehind: ["fault", "without its data"],
+  RestoreUnfinished: ["fault", "its restore has broken off"],
   VolumeLost: ["fault", "its data is gone"],
   PinWithoutNode: ["fault", "no node has its data"],
   GuardsHit: ["warning", "a deploy has missed its data"],
