@@ -78,7 +78,10 @@ def test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_sta
     lab.sh("node1", DEPLOY)
     c.cli("node", "maintenance", "exit", "node2")
     runs_on(lab, c, ["node2"])
-    c.until(lambda: not lab.sh("node1", "docker volume ls -q; docker config ls -q"), 120, "the guards to go")
+    c.until(lambda: not lab.sh("node1", "docker volume ls -q"), 120, "the guards to go")
+    assert "clusterctl.pin.shop_db" in lab.sh("node1", "docker service inspect -f '{{json .Spec}}' shop_db")
+    lab.sh("node1", DEPLOY)
+    c.until(lambda: not lab.sh("node1", "docker config ls -q"), 120, "the map to go with the pin")
 
     assert c.until(lambda: commands(c).get("DataNotPinned"), 300, "the note") == "clusterctl workload pin shop_db"
     lab.run("kill", "node2")

@@ -287,7 +287,7 @@ def test_databases_on_a_named_volume_and_on_volplugin_outlast_a_reboot_and_a_bac
 
 
 def test_two_variables_give_a_swarm_without_ucp(site, c):
-    print("cleanup of all:", datacenter.seconds(c.do("decommission", EVERYBODY, seconds=2400)))
+    print("cleanup of all:", datacenter.seconds(c.do("decommission", EVERYBODY, seconds=2400, wipe=True)))
     assert {node: product.leftovers(site.lab, node) for node in EVERYBODY} == {node: {} for node in EVERYBODY}
     # The upgrade of UCP has made a cluster backup, which holds the licence. test_datacenter_restore.py looks for the
     # other secrets there.

@@ -87,10 +87,10 @@ def test_a_release_that_would_lock_the_owner_out_changes_nothing(lab, c):
     assert on(lab, ADOPTED, TRACES) == before
 
 
-def test_a_service_that_waits_for_a_drained_node_stops_the_release(c):
+def test_a_drain_leaves_a_pin(lab, c):
     c.do("drain", ["node2"], accept_downtime=True)
-    assert "a temporary change of the service db" in release(c, "node2", "--yes", code=None)
     c.do("activate", ["node2"])
+    assert "clusterctl.pin.db" in lab.sh("node1", "docker service inspect db")
 
 
 def test_adopted_nodes_are_left_as_they_were_found(lab, c):
@@ -102,9 +102,9 @@ def test_adopted_nodes_are_left_as_they_were_found(lab, c):
     lab.sh("node2", "mv /root/away /root/.ssh")
     c.do("verify", ["node1"])
     release(c, "--all", "--yes")
-    assert by_hand.state(lab, ADOPTED) == before and "clusterctl" not in before["swarm"] + lab.sh(
-        "node1", "docker service inspect db web"
-    )
+    left = before["swarm"] + lab.sh("node1", "docker service inspect db web")
+    assert by_hand.state(lab, ADOPTED) == before and "clusterctl" not in left.replace("clusterctl.pin", "")
+    assert lab.sh("node1", "docker node ls -f node.label=clusterctl.pin.db --format {{.Hostname}}") == "node2"
     assert on(lab, ADOPTED, f"{ACCESS}; {TRACES}") == c.untouched
     c.until(
         lambda: not any(on(lab, ADOPTED, "pgrep -f '^sshd.*: clusterctl' || true").values()),

@@ -67,10 +67,10 @@ def start_this_release(c):
 
 
 def await_no_guards_or_records(lab, c):
-    """While guards are off, the daemon lifts those of a job after it has ended."""
+    """While guards are off, the daemon lifts those of a job after it has ended. The map stays for the pins."""
     c.cli("cluster", "update", "--guards", "off")
     c.until(
-        lambda: not lab.sh("node1", "docker config ls -q")
+        lambda: "clusterctl-move" not in lab.sh("node1", "docker config ls")
         and not any(lab.sh(node, "docker volume ls -qf label=clusterctl.guard") for node in NODES),
         120,
         "the guards and records are gone",

@@ -12,6 +12,7 @@ import pytest
 
 import lived
 import product
+from pinned_services import owners_spec
 from real_cluster import give_image, swarm
 
 pytestmark = pytest.mark.full
@@ -134,6 +135,4 @@ def test_a_manager_that_a_recovery_removes_returns_with_its_labels_and_its_volum
     assert len(lab.sh("node1", "docker ps -q -f name=loose").split()) == 1
     c.do("commission", ["node2"], keep_existing=True)
     assert_own_data(lab, c, "node1", NODES)
-    assert lab.sh("node2", "docker ps -q -f name=loose") and "clusterctl" not in lab.sh(
-        "node1", "docker service inspect loose"
-    )
+    assert lab.sh("node2", "docker ps -q -f name=loose") and "clusterctl" not in json.dumps(owners_spec(lab, "loose"))

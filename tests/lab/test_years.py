@@ -17,6 +17,7 @@ import product
 from etcd_writer import MANAGERS, writing
 from onlookers import Load
 from open_stack import REPLICAS, holders, registry_vip
+from pinned_services import owners_spec
 from real_cluster import create, etcd_leader, give_image, swarm, tasks, volumes
 from site_server import Site, needs_s3
 
@@ -390,7 +391,7 @@ def test_a_cluster_is_shut_down_and_comes_back_with_its_data(lab, c):
     lab.sh("node1", "docker swarm update --autolock=true")
     assert "swarm_unlock_key is not set" in said(c.cli("cluster", "shutdown", "--yes", code=1))
     c.cli("global", "set", "swarm_unlock_key=" + lab.sh("node1", "docker swarm unlock-key -q"))
-    definition = lab.sh("node1", "docker service inspect --format '{{json .Spec}}' loose")
+    definition = owners_spec(lab, "loose")
 
     # The controller takes node1 for its own machine, which has to go last.
     lab.feed("node1", "cat >/etc/machine-id", pathlib.Path("/etc/machine-id").read_bytes())
@@ -419,7 +420,7 @@ def test_a_cluster_is_shut_down_and_comes_back_with_its_data(lab, c):
             "started",
         ]
         assert [other for other in NODES if name in volumes(lab, other)] == [node]
-    assert lab.sh("node1", "docker service inspect --format '{{json .Spec}}' loose") == definition
+    assert owners_spec(lab, "loose") == definition
     assert lab.sh("node4", "docker ps -q --filter name=plain")
     push(lab, "app:next")
     assert pulls(lab, "node2", "app:next") and pulls(lab, "node2", "multi:all")
