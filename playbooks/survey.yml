@@ -51,6 +51,14 @@
       loop_control: {loop_var: clusterctl_service}
       when: (clusterctl_drains is defined or clusterctl_gone is defined) and clusterctl_peer | default('') == inventory_hostname
 
+    - name: Predict a rebalance
+      ansible.builtin.include_role:
+        name: "{{ clusterctl_service }}"
+        tasks_from: predict_rebalance
+      loop: "{{ clusterctl_services | clusterctl_schedulers }}"
+      loop_control: {loop_var: clusterctl_service}
+      when: clusterctl_rebalanced is defined and clusterctl_peer | default('') == inventory_hostname
+
     - name: Predict the moves of data
       ansible.builtin.include_role:
         name: "{{ clusterctl_service }}"

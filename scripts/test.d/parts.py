@@ -702,9 +702,9 @@ PARTS = [
         "lab-adopted-data",
         "lab",
         "lab",
-        8,
-        "pins on an adopted swarm: deploys, a reboot, a power cut",
-        "lab/test_adopted_data.py",
+        14,
+        "pins on an adopted swarm: deploys, patches, a power cut, restores",
+        "lab/test_adopted_data.py lab/test_recovered_data.py",
         covers="roles/swarm/",
     ),
     Part(

@@ -6,9 +6,11 @@ import pathlib
 
 import pytest
 
+from ansible.module_utils.swarm.base import storage
 from ansible.module_utils.swarm.base.storage import guard_text, read_storage
 from ansible.module_utils.swarm.data.holders import hold, release_holders
 from ansible.module_utils.swarm.data.node_guards import lift_guard, place_guard
+from ansible.module_utils.swarm.recovery import task_data
 
 from jobs import Jobs, members
 from keeper import Keeper
@@ -143,3 +145,23 @@ def test_the_tag_that_a_prune_takes_from_a_held_image_comes_back(new_swarm):
     engine.post("/images/prune", query={"filters": json.dumps({"dangling": ["false"]})})
     release_holders(engine)
     assert IMAGE in engine.get("/images/json")[0]["RepoTags"]
+
+
+def test_a_recovery_names_the_anonymous_volume_of_a_task_that_it_ends(new_swarm, monkeypatch, tmp_path):
+    monkeypatch.setattr(storage, "RAN_NOTE", str(tmp_path / "ran.json"))
+    swarm = new_swarm(2)
+    owner, node = Owner(swarm), swarm.nodes["node2"]
+    for name in ("ends", "stays"):
+        owner.start_on(unnamed(name), "node2")
+    until(lambda: len(read_storage(node.engine)["anonymous"]) == 2, "both have written")
+    assert len(task_data.keep(node.engine)) == 2 and not task_data.keep(node.engine)
+    assert storage.survey(node.engine)["ran"] == ["ends", "stays"]
+
+    swarm.manager.delete("/services/ends")  # So does a swarm whose backup is older than the task.
+    until(lambda: len(node.engine.get("/containers/json", {"all": "true"})) == 3, "its container is gone")
+    wanted = task_data.surviving(swarm.manager, [one["task"] for one in task_data.keepers(node.engine).values()])
+    (notice,) = task_data.settle(node.engine, wanted)
+    (name,) = (one for one in node.volumes() if not storage.ANONYMOUS.match(one))
+    assert name in notice["hint"] and generation(node, name, "ends") == 2
+    assert len(node.volumes()) == 2 and not task_data.keepers(node.engine)
+    assert read_storage(node.engine)["anonymous"] == {"stays": ["/data"]}

@@ -351,6 +351,31 @@ def test_what_the_nodes_have_outranks_a_restored_swarm(swarm):
     assert not read_map(swarm).restored
 
 
+@pytest.mark.parametrize("old_copy_stays", [False, True], ids=["moved", "restored elsewhere"])
+def test_a_restored_swarm_follows_a_folder_to_the_node_on_which_its_service_has_run(swarm, monkeypatch, old_copy_stays):
+    kept(swarm, mount=bind("/srv/db"), **WITH_LINE)
+    swarm.binds["b"]["/srv/db"] = dict(swarm.binds["c"]["/srv/db"])
+    swarm.binds["c"]["/srv/db"].update({} if old_copy_stays else {"gone": True})
+    storage = swarm.storage
+    monkeypatch.setattr(
+        swarm,
+        "storage",
+        lambda *nodes: {key: dict(one, ran=["db"] * (key == "b")) for key, one in storage(*nodes).items()},
+    )
+    restore_swarm(swarm, "a")
+    swarm.stop(task_of(swarm), "No such container")
+    swarm.keep_guards()
+    assert (swarm.places("db"), swarm.labelled("db"), swarm.made, swarm.risks()) == ("b", "b", [], {})
+
+
+def test_the_restart_of_an_only_node_needs_no_pin(monkeypatch):
+    swarm = GuardSwarm("a")
+    swarm.clock.install(monkeypatch)
+    swarm.add("db", "a", bind("/srv/db"), labels={CHANGE_LABEL: "false"})
+    Pins(swarm, [], swarm.storage()).keep({"a"}, seconds=600)
+    assert swarm.places("db") == "a" and not swarm.is_pinned("db")
+
+
 def test_a_wait_of_a_release_before_2_becomes_a_pin(swarm):
     spec = swarm.add("db", "c", bind("/srv/db"))
     record = {"waits": {"1": ["c", "c"]}, "for": ["c"], "most": [None, 1], "nodes": ["version-1"], "v": 1}

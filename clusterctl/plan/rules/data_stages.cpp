@@ -81,13 +81,7 @@ std::optional<Stage> hold_stage(const Context& context, NodeList nodes) {
     return !context.is_scheduled(*node) || last_availability(*node) == fleet::Availability::kDrain;
   });
   if (nodes.empty() || !context.peer({})) return std::nullopt;
-  const auto is_another_member = [&](const auto& entry) {
-    return entry.first != nodes[0]->id && is_commissioned(entry.second);
-  };
   // The tasks of an only member can go nowhere else, but they still lose their anonymous volumes.
-  if (context.request().drain != "never" &&
-      std::ranges::none_of(context.snapshot().nodes, is_another_member))
-    return std::nullopt;
   Stage out = stage_with_a_manager(context, stage_name::kHoldServices, nodes);
   out.vars.own[kDataStepVariable] = "hold";
   // If the restart may be what repairs the cluster, only a refusal stops the job.

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
+#include "plan/maintenance/rebalance.h"
 #include "plan/rules/adopted.h"
 #include "plan/rules/data_notes.h"
 #include "plan/rules/data_stages.h"
@@ -72,6 +73,9 @@ std::set<std::string> nodes_asked_for_mounts(const fleet::Snapshot& snapshot,
   std::ranges::for_each(questions.gone, add);
   std::ranges::for_each(questions.labelled, add);
   for (const auto& [id, role] : questions.new_roles) add(id);
+  for (const auto& [id, node] : snapshot.nodes) {
+    if (questions.rebalance && answers_for_tasks(node)) add(id);
+  }
   return out;
 }
 

@@ -10,6 +10,7 @@ from ansible.module_utils.clusterctl_network import host_of
 from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words, still_wrong
 from ansible.module_utils.clusterctl_swarm import member
 from ansible.module_utils.swarm.base.engine_folder import SwarmFolder
+from ansible.module_utils.swarm.recovery import task_data
 from ansible.module_utils.swarm.recovery.redirect import Redirects
 from ansible.module_utils.swarm.recovery.survivor import Survivor
 
@@ -21,8 +22,13 @@ description:
   - On the survivor, C(force) makes it the only manager unless it has a majority. C(reconnect) waits until the other
     nodes have found it.
   - On another node, C(redirect) sends connections for dead managers to the survivor, and C(end_redirect) ends that.
+  - On any node, C(keep_task_data) keeps the written anonymous volumes in use, and C(kept_tasks) lists their tasks.
+    C(surviving) returns those of O(tasks) that a manager still wants. With them, C(settle_task_data) gives names to
+    the volumes of the others.
 options:
-  op: {type: str, required: true, choices: [assess, force, reconnect, redirect, end_redirect], description: The step.}
+  op: {type: str, required: true, choices: [assess, force, reconnect, redirect, end_redirect, keep_task_data,
+    kept_tasks, surviving, settle_task_data], description: The step.}
+  tasks: {type: list, elements: str, default: [], description: Ids of tasks.}
   address: {type: str, default: "", description: The survivor's address. On a manager it only counts if the engine has
     stored none.}
   addresses: {type: list, elements: str, default: [], description: The addresses of all managers (assess), or of those
@@ -36,7 +42,9 @@ author: [clusterctl]
 
 RETURN = r"""
 standing: {description: an entry of clusterctl_standings, type: dict, returned: by assess}
-notices: {description: entries of clusterctl_warnings, type: list, elements: dict, returned: by reconnect}
+notices: {description: entries of clusterctl_warnings, type: list, elements: dict, returned: by reconnect and
+  settle_task_data}
+tasks: {description: ids of tasks, type: list, elements: str, returned: by kept_tasks and surviving}
 """
 
 FIND_SECONDS = 30  # The leader gives a node this long, and a node calls a failed peer this often.
@@ -104,12 +112,40 @@ def reconnect(survivor: Any) -> Dict[str, Any]:
     return {"notices": [dict(notice, service="swarm") for notice in notices]}
 
 
+def running_engine(survivor: Any) -> Any:
+    if survivor.unit().get("ActiveState") != "active":  # A request would start it.
+        raise Problem("docker.service is stopped")
+    return survivor.engine
+
+
+def keep_task_data(survivor: Any) -> Dict[str, Any]:
+    survivor.changes += task_data.keep(running_engine(survivor))
+    return {}
+
+
+def kept_tasks(survivor: Any) -> Dict[str, Any]:
+    return {"tasks": [one["task"] for one in task_data.keepers(running_engine(survivor)).values()]}
+
+
+def surviving(survivor: Any) -> Dict[str, Any]:
+    return {"tasks": task_data.surviving(survivor.engine, survivor.params["tasks"])}
+
+
+def settle_task_data(survivor: Any) -> Dict[str, Any]:
+    survivor.changes.append("released the anonymous volumes")
+    return {"notices": task_data.settle(survivor.engine, survivor.params["tasks"])}
+
+
 STEPS = {
     "assess": Survivor.assess,
     "force": Survivor.force,
     "reconnect": reconnect,
     "redirect": redirect,
     "end_redirect": end_redirect,
+    "keep_task_data": keep_task_data,
+    "kept_tasks": kept_tasks,
+    "surviving": surviving,
+    "settle_task_data": settle_task_data,
 }
 
 
@@ -119,6 +155,7 @@ def main() -> None:
             "op": {"type": "str", "required": True, "choices": list(STEPS)},
             "address": {"type": "str", "default": ""},
             "addresses": {"type": "list", "elements": "str", "default": []},
+            "tasks": {"type": "list", "elements": "str", "default": []},
             "port": {"type": "int", "default": 2377},
             "gossip_port": {"type": "int", "default": 7946},
             "unlock_key": {"type": "str", "default": "", "no_log": True},

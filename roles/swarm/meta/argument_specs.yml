@@ -102,6 +102,9 @@ argument_specs:
   predict_drains:
     short_description: "Read-only: predict what the planned drains and removals do to each service"
     options: *options
+  predict_rebalance:
+    short_description: "Read-only: say which tasks a rebalance would move"
+    options: *options
   predict_moves:
     short_description: "Read-only: say how much data would move from this node, or why it cannot"
     options: *options
@@ -169,7 +172,7 @@ argument_specs:
     short_description: Send the node's connections for dead managers to the survivor, or end that
     options: *options
   await_nodes:
-    short_description: "Read-only: wait until the other nodes have found the survivor"
+    short_description: Wait until the other nodes have found the survivor, and name the anonymous volumes of its ended tasks
     options: *options
   rotate:
     short_description: Take one step in the rotation of the join tokens, the CA or the unlock key

@@ -7,3 +7,8 @@
 - name: Report the nodes that have not
   ansible.builtin.set_fact:
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_reconnected.notices }}"
+
+- name: Give the data of the tasks back
+  ansible.builtin.import_tasks: settle_task_data.yml
+  vars:
+    swarm_judge: "{{ inventory_hostname }}"

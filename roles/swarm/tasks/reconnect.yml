@@ -29,3 +29,8 @@
   ansible.builtin.set_fact:
     clusterctl_report: {v: 1, joins_anew: "{{ swarm_reconnected.left }}"}
   when: swarm_reconnected.left != ''
+
+- name: Give the data of the tasks back
+  ansible.builtin.import_tasks: settle_task_data.yml
+  vars:
+    swarm_judge: "{{ clusterctl_peer or inventory_hostname }}"

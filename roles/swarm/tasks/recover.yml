@@ -1,4 +1,7 @@
 ---
+- name: Keep the data of the tasks
+  ansible.builtin.import_tasks: keep_task_data.yml
+
 - name: Make this manager the only one
   swarm_recovery:
     op: force

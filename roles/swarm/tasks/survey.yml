@@ -4,7 +4,7 @@
     op: survey
   register: swarm_local
   failed_when: false
-  when: clusterctl_drains is defined or clusterctl_gone is defined
+  when: clusterctl_drains is defined or clusterctl_gone is defined or clusterctl_rebalanced is defined
 
 - name: Predict what the new labels do
   clusterctl_swarm:
@@ -18,18 +18,3 @@
   ansible.builtin.set_fact:
     clusterctl_label_findings: "{{ swarm_labels_predicted.prediction }}"
   when: swarm_labels_predicted is not skipped
-
-- name: Predict a rebalance
-  swarm_tasks:
-    op: predict
-    members: "{{ clusterctl_rebalanced | swarm_lost }}"
-    services: "{{ clusterctl_workloads | default([]) }}"
-    change_services: "{{ clusterctl_change_services | default(false) }}"
-    leave_data: "{{ swarm_leave_data }}"
-  register: swarm_moves_predicted
-  when: clusterctl_rebalanced is defined and clusterctl_peer | default('') == inventory_hostname
-
-- name: Report the moves
-  ansible.builtin.set_fact:
-    clusterctl_rebalance_findings: "{{ swarm_moves_predicted.prediction }}"
-  when: swarm_moves_predicted is not skipped

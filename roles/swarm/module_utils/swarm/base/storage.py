@@ -8,10 +8,12 @@ import itertools
 import os
 import re
 import stat
+import time
 
 from typing import Any, Collection, Dict, Iterable, List, NamedTuple, Set, Tuple
 
 from ansible.module_utils.clusterctl_engine import HOLDER, PROBE_LABEL, EngineError, is_probe
+from ansible.module_utils.clusterctl_notes import read_note
 from ansible.module_utils.swarm.base.contents import was_emptied_in_use
 
 JsonObject = Dict[str, Any]
@@ -45,6 +47,7 @@ STACK_LABEL = "com.docker.stack.namespace"
 PASSING_FILE = re.compile(r".*[.-](pid|lock|sock|socket)$")
 MOST_ENTRIES, MOST_VOLUMES, MOST_LINKS = 200, 2000, 40
 COPY_SECONDS = 60  # The engine has filled a new volume from the image within this time.
+RAN_NOTE, RAN_SECONDS = "/var/lib/clusterctl-node/before-recovery.json", 6 * 3600
 
 
 class FileSystem(NamedTuple):
@@ -362,10 +365,17 @@ def superseded(containers: List[JsonObject]) -> Dict[str, List[str]]:
     return found
 
 
+def ran_before_recovery() -> List[str]:
+    """Returns the services that had a task here when a recent recovery or restore of the swarm began."""
+    note = read_note(RAN_NOTE)
+    return list(note.get("services") or []) if time.time() - note.get("at", 0) < RAN_SECONDS else []
+
+
 def survey(engine: Any, paths: Iterable[str] = ()) -> JsonObject:
     """Returns read_storage, also for the bound `paths`.
 
     `changed` says when a volume was last created or removed, in ms, and `up_since` when the engine got its socket.
+    `ran` has the result of ran_before_recovery, if there is one.
     """
     root = engine.info()["DockerRootDir"]
     try:
@@ -374,6 +384,8 @@ def survey(engine: Any, paths: Iterable[str] = ()) -> JsonObject:
         changed = 0
     found, systems = read_storage(engine), file_systems()
     found["binds"].update({path: describe(path, systems) for path in paths if path not in found["binds"]})
+    ran = ran_before_recovery()
+    found.update({"ran": ran} if ran else {})
     return dict(found, root=root, changed=changed, up_since=int(os.stat(engine.path).st_mtime))
 
 

@@ -248,7 +248,8 @@ class Pins(Changes):
         many `seconds`, only a run about these nodes ends their absence.
         """
         rule, orders, stopping = self.read_unmoved(), [], absent if drains else set()
-        staying = self.staying(rule, absent)
+        is_alone = len(rule.nodes) == 1 and seconds  # The tasks of a node that only restarts can go nowhere else.
+        staying = [] if is_alone else self.staying(rule, absent)
         for service in staying:
             homes = rule.homes(service)
             joins = may_join(rule, service, absent)

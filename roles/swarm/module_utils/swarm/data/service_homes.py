@@ -63,7 +63,7 @@ class ServiceHomes:
         if service and service.id in self.moving:
             return old
         homes = {}
-        for before, home in old.homes.items():
+        for before, home in (self.homes_since_backup(service, old) or old.homes).items():
             node = self.members.successor(before, home)
             if node not in self.members.seen:
                 homes[node] = home
@@ -81,6 +81,16 @@ class ServiceHomes:
             if node not in self.members.seen or not self.is_broken(service, node, home)
         }
         return old._replace(homes=homes, left=left)
+
+    def homes_since_backup(self, service: Optional[Service], old: Volume) -> Dict[str, Home]:
+        """What the nodes have outranks a restored map: the service has run on its data until the restore."""
+        if not service or not self.rule.volumes.restored or len(old.homes) != 1 or service.wanted > 1:
+            return {}
+        nodes = [node for node in self.members.seen if service.name in self.rule.storage[node].get("ran", ())]
+        if len(nodes) != 1 or nodes[0] in old.homes:
+            return {}
+        home = self.home(service, nodes[0], next(iter(old.homes.values())).slots, None)
+        return {nodes[0]: home} if home.has_content else {}
 
     def is_replaced_by_guard(self, service: Optional[Service], node: str) -> bool:
         return any(

@@ -227,6 +227,8 @@ class Outlook:
         )
         if group.absence == REMOVED:
             return self.of_removed_data(service, group, node, where)
+        if group.undrained and len(self.rule.nodes) == 1:
+            return self.of_stuck(service, group, stuck, where)
         obstacle = why_not_kept(self.rule, service, group.nodes) if tasks else None
         if obstacle:
             return self.refuse(service, node, obstacle)
