@@ -84,6 +84,7 @@ def test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_sta
     c.until(lambda: not lab.sh("node1", "docker config ls -q"), 120, "the map to go with the pin")
 
     assert c.until(lambda: commands(c).get("DataNotPinned"), 300, "the note") == "clusterctl workload pin shop_db"
+    starts = lab.sh("node2", "sync; cat /var/lib/docker/volumes/shop_data/_data/log").split()
     lab.run("kill", "node2")
     runs_on(lab, c, ["node1"])
     c.until(lambda: commands(c).get("DataLeftBehind"), 300, "the alarm")
@@ -91,4 +92,4 @@ def test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_sta
     follow(c, "DataLeftBehind")
     runs_on(lab, c, ["node2"])
     assert lab.sh("node1", "cat /var/lib/docker/volumes/shop_data.old-*/_data/log") == "started"
-    assert lab.sh("node2", "cat /var/lib/docker/volumes/shop_data/_data/log").split() == ["started"] * 3
+    assert lab.sh("node2", "cat /var/lib/docker/volumes/shop_data/_data/log").split() == starts + ["started"]
