@@ -20,7 +20,7 @@ from ansible.module_utils.swarm.base.service import (
 )
 from ansible.module_utils.swarm.data.left_data import before_removal
 from ansible.module_utils.swarm.data.pins import Pins
-from ansible.module_utils.swarm.data.volume_map import read_map
+from ansible.module_utils.swarm.data.volume_map import change_map, read_map
 
 START_FIRST = {"Parallelism": 1, "Order": "start-first"}
 WITH_LINE = {"Placement": {"Constraints": [pin_line("db")]}}
@@ -351,9 +351,11 @@ def test_what_the_nodes_have_outranks_a_restored_swarm(swarm):
     assert not read_map(swarm).restored
 
 
+@pytest.mark.parametrize("is_noted", [True, False], ids=["", "never surveyed"])
 @pytest.mark.parametrize("old_copy_stays", [False, True], ids=["moved", "restored elsewhere"])
-def test_a_restored_swarm_follows_a_folder_to_the_node_on_which_its_service_has_run(swarm, monkeypatch, old_copy_stays):
+def test_a_restored_swarm_follows_a_folder_to_where_its_service_has_run(swarm, monkeypatch, old_copy_stays, is_noted):
     kept(swarm, mount=bind("/srv/db"), **WITH_LINE)
+    change_map(swarm, lambda old: old if is_noted else old._replace(services={}))
     swarm.binds["b"]["/srv/db"] = dict(swarm.binds["c"]["/srv/db"])
     swarm.binds["c"]["/srv/db"].update({} if old_copy_stays else {"gone": True})
     storage = swarm.storage

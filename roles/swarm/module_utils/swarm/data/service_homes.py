@@ -35,6 +35,10 @@ class ServiceHomes:
         }
         self.rule, self.services = rule, services
         checked = {name: self.checked(services.get(name), old) for name, old in rule.volumes.services.items()}
+        for name in set(services) - set(checked):  # The backup may be older than its first survey.
+            homes = self.homes_since_backup(services[name], Volume({}))
+            if any(kind_of(source) == "bind" for home in homes.values() for source in home.mounts):
+                checked[name] = Volume(homes)
         self.rule = rule.with_map(rule.volumes._replace(services=checked))
 
     def plan(self) -> Dict[str, Volume]:
@@ -63,7 +67,7 @@ class ServiceHomes:
         if service and service.id in self.moving:
             return old
         homes = {}
-        for before, home in (self.homes_since_backup(service, old) or old.homes).items():
+        for before, home in (old.homes and self.homes_since_backup(service, old) or old.homes).items():
             node = self.members.successor(before, home)
             if node not in self.members.seen:
                 homes[node] = home
@@ -84,12 +88,12 @@ class ServiceHomes:
 
     def homes_since_backup(self, service: Optional[Service], old: Volume) -> Dict[str, Home]:
         """What the nodes have outranks a restored map: the service has run on its data until the restore."""
-        if not service or not self.rule.volumes.restored or len(old.homes) != 1 or service.wanted > 1:
+        if not service or (old.homes and not self.rule.volumes.restored) or max(len(old.homes), service.wanted) > 1:
             return {}
         nodes = [node for node in self.members.seen if service.name in self.rule.storage[node].get("ran", ())]
         if len(nodes) != 1 or nodes[0] in old.homes:
             return {}
-        home = self.home(service, nodes[0], next(iter(old.homes.values())).slots, None)
+        home = self.home(service, nodes[0], sorted(self.rule.homes(service)) or [1], None)
         return {nodes[0]: home} if home.has_content else {}
 
     def is_replaced_by_guard(self, service: Optional[Service], node: str) -> bool:
