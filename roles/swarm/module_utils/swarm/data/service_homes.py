@@ -88,10 +88,12 @@ class ServiceHomes:
 
     def homes_since_backup(self, service: Optional[Service], old: Volume) -> Dict[str, Home]:
         """What the nodes have outranks a restored map: the service has run on its data until the restore."""
-        if not service or (old.homes and not self.rule.volumes.restored) or max(len(old.homes), service.wanted) > 1:
+        is_doubted = self.rule.volumes.restored or not any(home.has_content for home in old.homes.values())
+        if not service or not is_doubted or max(len(old.homes), service.wanted) > 1:
             return {}
         nodes = [node for node in self.members.seen if service.name in self.rule.storage[node].get("ran", ())]
-        if len(nodes) != 1 or nodes[0] in old.homes:
+        runs_at_home = service.on(set(old.homes)) and not self.rule.volumes.restored
+        if len(nodes) != 1 or nodes[0] in {*old.homes, *old.former} or runs_at_home:
             return {}
         home = self.home(service, nodes[0], sorted(self.rule.homes(service)) or [1], None)
         return {nodes[0]: home} if home.has_content else {}
