@@ -23,9 +23,9 @@
 #include "plan/drift/key_rotations.h"
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
-#include "plan/maintenance/rebalance.h"
 #include "plan/plan.h"
 #include "plan/rules/adopted.h"
+#include "plan/rules/data_stages.h"
 #include "plan/rules/losses.h"
 
 namespace clusterctl::job {

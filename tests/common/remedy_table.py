@@ -875,7 +875,7 @@ TABLE = [
     Elsewhere(
         "DataNotPinned",
         "a volume and no constraint",
-        "lab/test_power_cuts.py::test_only_the_services_without_a_guard_need_a_pin",
+        "lab/test_data_health.py::test_without_the_setting_a_job_guards_a_service_and_a_pin_mends_an_empty_start",
     ),
     Elsewhere(
         "ReplicasOnOneNode",

@@ -14,7 +14,6 @@
 #include "job/hooks/survey.h"
 #include "plan/drift/labels.h"
 #include "plan/kinds.h"
-#include "plan/maintenance/rebalance.h"
 #include "plan/maintenance/site_steps.h"
 #include "plan/rules/adopted.h"
 #include "plan/rules/data_stages.h"

@@ -5,7 +5,6 @@
 
 #include "job/gate.h"
 #include "plan/kinds.h"
-#include "plan/maintenance/rebalance.h"
 #include "plan/rules/absences.h"
 #include "plan/rules/data_stages.h"
 

@@ -53,8 +53,8 @@ Result<Plan> plan_adopt(const Context& context) {
   plan.stages.push_back(context.stage("adopt", targets, vars));
   plan.stages.push_back(context.stage(stage_name::kVerify, targets, vars));
   plan.notes.emplace_back(
-      "No engine and no container restarts, and no label, availability or setting changes. Each "
-      "node gets only a record of what belongs to you, and a note.");
+      "No engine and no container restarts, and none of your labels or settings changes. Each "
+      "node gets a record of what belongs to you, a note, and guards for the services' volumes.");
   return plan;
 }
 

@@ -1,16 +1,11 @@
 #include "plan/maintenance/rebalance.h"
 
 #include "base/name_lists.h"
-#include "fleet/identity/recognize.h"
 #include "plan/context.h"
+#include "plan/rules/data_stages.h"
 #include "plan/rules/majority.h"
 
 namespace clusterctl::plan {
-
-bool answers_for_tasks(const fleet::Node& node) {
-  return serves(node) && node.status.presence != fleet::Presence::kDisappeared &&
-         !fleet::identity_block(node, false);
-}
 
 std::optional<Stage> rebalance_stage(const fleet::Snapshot& snapshot,
                                      const catalog::Catalog& catalog) {

@@ -32,6 +32,11 @@ bool may_run_no_tasks(const Context& context, const Node& node) {
 
 }  // namespace
 
+bool answers_for_tasks(const fleet::Node& node) {
+  return serves(node) && node.status.presence != fleet::Presence::kDisappeared &&
+         !fleet::identity_block(node, false);
+}
+
 Stage move_data_stage(const Context& context, const NodeList& sources, const NodeList& destinations,
                       bool moves) {
   Stage out = stage_with_a_manager(context, stage_name::kMoveData, sources);

@@ -13,6 +13,9 @@ namespace clusterctl::plan {
 // The code of a refusal that only the owner of a service can lift.
 inline constexpr std::string_view kLeavesData = "leaves_data";
 
+// Returns true if a run may ask this node about its tasks, or stop them.
+bool answers_for_tasks(const fleet::Node& node);
+
 // Builds a stage that moves the data of services to `destinations`. If `moves` is false, the stage
 // only refuses to leave data behind.
 Stage move_data_stage(const Context& context, const NodeList& sources, const NodeList& destinations,

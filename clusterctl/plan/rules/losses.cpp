@@ -8,7 +8,6 @@
 #include "base/strings.h"
 #include "plan/context.h"
 #include "plan/kinds.h"
-#include "plan/maintenance/rebalance.h"
 #include "plan/rules/adopted.h"
 #include "plan/rules/data_notes.h"
 #include "plan/rules/data_stages.h"

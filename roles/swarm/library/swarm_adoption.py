@@ -146,7 +146,7 @@ def describe_pins(told: Description, rule: DataRule) -> None:
     """Only the definitions are known yet, so a folder that proves to be shared or empty gets no pin after all."""
     rule = rule.with_map(expected_map(rule))
     names = [
-        one.name
+        "%s to %s" % (one.name, " and ".join(sorted(map(rule.name_of, rule.data(one)))))
         for one in rule.services
         if rule.stays(one, set(rule.data(one)))
         and is_loose(rule, one)
@@ -156,8 +156,8 @@ def describe_pins(told: Description, rule: DataRule) -> None:
     if names:
         told.remark(
             "will_pin",
-            "no guard can protect the data of these services, so each is pinned to its node, which restarts nothing "
-            "but overwrites its rollback version: " + ", ".join(names),
+            "no guard can protect the data of these services, so each is pinned, which restarts nothing but "
+            "overwrites its rollback version: " + ", ".join(names),
             "to spare one, first give it the label %s=true or %s=true, or pin it in its stack file"
             % (LEAVE_LABEL, SHARED_LABEL),
         )
