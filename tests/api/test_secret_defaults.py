@@ -67,6 +67,16 @@ def test_an_omitted_secret_stays_until_it_is_named(stopped):
     assert list(stored(daemon)) == ["swarm_unlock_key"]
 
 
+def test_an_omitted_secret_stays_in_its_dictionary(daemon):
+    proxy = set_globals(daemon, env={"ftp_proxy": PROXY, "old": "x"})["env"]["ftp_proxy"]
+    daemon.send("PUT", "/v1/globals", {"vars": {"env": {"no_proxy": "a"}}}).ok()
+    assert stored(daemon) == {"env": {"ftp_proxy": proxy, "no_proxy": "a"}}
+    succeeds(apply_text(daemon, f"all: {{{HOSTS}, vars: {{env: {{no_proxy: b}}}}}}"))
+    assert stored(daemon) == {"env": {"ftp_proxy": proxy, "no_proxy": "b"}}
+    succeeds(apply_text(daemon, f"all: {{{HOSTS}, vars: {{env: {{no_proxy: b, ftp_proxy: null}}}}}}"))
+    assert stored(daemon) == {"env": {"no_proxy": "b"}}
+
+
 def test_a_file_keeps_the_omitted_secret_of_a_node(daemon):
     daemon.add("n1", addr="192.0.2.1", vars={"db_password": "S3cret", "rack": "a"})
     succeeds(apply_text(daemon, f"all: {{{HOSTS}}}"))

@@ -193,7 +193,14 @@ void keep_omitted_secrets(const Json& current, Json& vars) {
   for (const auto& [name, value] : current.items()) {
     if (secret_references(value).empty()) continue;
     const auto given = vars.emplace(name, value).first;
-    if (given->is_null()) vars.erase(given);
+    const auto is_dictionary = [](const Json& one) {
+      return one.is_object() && !secret_reference(one);
+    };
+    if (given->is_null()) {
+      vars.erase(given);
+    } else if (is_dictionary(value) && is_dictionary(*given)) {
+      keep_omitted_secrets(value, *given);
+    }
   }
 }
 

@@ -63,7 +63,7 @@ Json hide_stored_secrets(const Json& vars, const SecretNames& names, const std::
                          uint64_t revision, std::map<std::string, Json>& values);
 
 // For `vars` that replace `current`: a variable that holds a secret stays unless it is named, and
-// null removes it. No revision could bring its value back.
+// null removes it. So does an entry of a dictionary. No revision could bring its value back.
 void keep_omitted_secrets(const Json& current, Json& vars);
 
 // Replaces references with their values, for a run. Fails with kInternal if a value is missing.
