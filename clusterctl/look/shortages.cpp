@@ -18,8 +18,10 @@ void take_workloads(fleet::Looked& looked, std::shared_ptr<const fleet::Workload
   for (const fleet::Workload& one : workloads->services) {
     const auto known = before.find(one.name);
     if (one.is_short()) {
-      // A service whose node is back gets the usual time to start.
-      const bool is_new = known == before.end() || (known->second.waiting && one.waits_for.empty());
+      // A service gets the usual time to start if its node is back, or in a deploy after a failure.
+      const bool is_new = known == before.end() ||
+                          (known->second.waiting && one.waits_for.empty()) ||
+                          (known->second.paused && !one.failing);
       fleet::Shortage next = is_new ? fleet::Shortage{now, now, false, false, ""} : known->second;
       next.waiting = !one.waits_for.empty();
       next.relapsed = std::exchange(next.paused, false) || next.relapsed;

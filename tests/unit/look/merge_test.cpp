@@ -158,6 +158,21 @@ TEST(Shortages, OneIsOverAtOnceUnlessATaskHasFailed) {
   }
 }
 
+TEST(Shortages, ADeployAfterAFailureIsNoRelapse) {
+  for (const bool fails_again : {false, true}) {
+    fleet::Looked looked;
+    for (const int look : {0, 1, 2}) {
+      auto workloads = std::make_shared<fleet::Workloads>();
+      workloads->observed = at(100 + 10 * look);
+      workloads->services.push_back({"db", "replicated", "postgres", look % 2, 1, false, "starting",
+                                     look == 0 || fails_again});
+      take_workloads(looked, workloads);
+    }
+    EXPECT_EQ(looked.shortages.at("db").relapsed, fails_again);
+    EXPECT_EQ(looked.shortages.at("db").first, at(fails_again ? 100 : 120));
+  }
+}
+
 TEST(Shortages, AWaitForANodeIsOverAsSoonAsTheServiceRuns) {
   fleet::Looked looked;
   for (const int running : {0, 1}) {
