@@ -13,7 +13,7 @@
       swarm_recovery:
         op: surviving
         tasks: "{{ swarm_kept_tasks.tasks }}"
-      delegate_to: "{{ swarm_judge }}"
+      delegate_to: "{{ swarm_judge or inventory_hostname }}"
       register: swarm_surviving
       failed_when: false
 

@@ -43,7 +43,8 @@ FATES = {
         " on %s"
     ),
     STRAYED: (
-        "%s started without its data at %s, and was taken back to %s; what it wrote meanwhile is on the other node"
+        "%s started without its data at %s, and was taken back to %s; what it wrote meanwhile stays on each other"
+        " node that docker service ps lists"
     ),
 }
 
