@@ -277,6 +277,9 @@ def test_old_copies_are_listed_with_their_sizes_and_removed_by_their_id(cluster:
     assert "is not an old copy" in words(cluster, 65, *BACKUPS, "rm", "w1:db_data", "--yes")
     run(cluster, 0, *BACKUPS, "rm", "w1:" + name, "--yes")
     assert told(cluster, "backup_volumes")["clusterctl_old_copy"] == {"node": "w1", "name": name}
+    folder = "/srv/files.replaced-0a1b2c3d"
+    run(cluster, 0, *BACKUPS, "rm", "w1:" + name, "w1:" + folder, "--yes")
+    assert told(cluster, "backup_volumes")["clusterctl_old_copy"] == {"node": "w1", "name": folder}
 
     staging = dict(SHOP_DB, name="staging", running=0, wanted=0, mounts=[name + ":/data"])
     start_looking(cluster).double.orders(workloads={"services": [staging]})

@@ -208,7 +208,7 @@ class VolumeRemovalHooks : public RequestHooks {
     for (const fleet::Workload& service : looked().workloads->services) {
       if (std::ranges::any_of(service.mounts, mounts_it))
         return fail(Code::kConflict, "in_use", service.name + " mounts " + name,
-                    "remove that service first");
+                    "`clusterctl cluster backups ls --old-copies` lists the unused copies");
     }
     return request;
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "base/byte_size.h"
@@ -54,14 +55,18 @@ void warn_of_last_backups(const fleet::VolumeCatalog& catalog, const ChosenBacku
         {"no_backup", "no good backup of " + service + " will be left", "", ""});
 }
 
+// The node checks the whole name.
+constexpr std::array kMarksOfCopies{".old-", ".restored-", ".replaced-", ".clusterctl-"};
+
 Result<Plan> plan_copy_removal(const Context& context) {
   const std::string& id = context.request().volume_backup;
   const std::string name = id.substr(id.find(':') + 1);
+  const auto is_in_name = [&](const char* mark) { return name.find(mark) != std::string::npos; };
   const auto node = context.snapshot().find(id.substr(0, id.find(':')));
   if (!node) return fail(node.error());
   if (!context.request().workloads.empty() || name != one_line(name) ||
       name.find_first_of("{}") != std::string::npos ||
-      (name.find(".old-") == std::string::npos && name.find(".restored-") == std::string::npos)) {
+      std::ranges::none_of(kMarksOfCopies, is_in_name)) {
     return fail(Code::kNotFound, "no_such_backup", fleet::shown(id) + " is not an old copy",
                 "`clusterctl cluster backups ls --old-copies` lists them");
   }

@@ -123,6 +123,7 @@ class ClusterBackups final : public Command {
     if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
     if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
     const auto is_of_volumes = [&](const std::string& id) {
+      if (id.find(':') != std::string::npos) return true;  // An old copy may be a path.
       const auto known = session.get(backup_route(id));
       return !known && known.error().code == Code::kNotFound &&
              (is_volume_id(session, id) || has_volume_backups(session, id));
