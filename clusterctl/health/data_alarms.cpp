@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/pins.h"
 
 namespace clusterctl::health {
 namespace {
@@ -26,10 +27,21 @@ bool lacks_storage_for(const fleet::DataRisk& alarm, const fleet::Workload& serv
   return runs_unseen || (!decided && std::ranges::any_of(alarm.members, is_missed));
 }
 
+// Other jobs do not hide the end of a loss that a restore has mended.
+bool is_restored(const fleet::DataRisk& alarm, const Facts& facts) {
+  const auto& workloads = facts.looked.workloads;
+  if (alarm.kind != fleet::DataRisk::Kind::kLost || !alarm.since || !workloads) return false;
+  const fleet::Workload* service = fleet::find_workload(workloads.get(), alarm.service);
+  const auto last = std::ranges::find(facts.switches, alarm.service, &Switch::service);
+  return service && service->running > 0 && last != facts.switches.end() && !last->broke_off &&
+         last->ended > alarm.since &&
+         last->ended < workloads->observed - facts.looked.interval * kLooksAfterWork;
+}
+
 // The last look has not reported the alarm. Returns true if that proves its end.
 bool has_ended(const fleet::DataRisk& alarm, const Facts& facts) {
   if (!facts.looked.off.empty()) return true;  // Nothing could ever end it.
-  if (!data_is_settled(facts)) return false;
+  if (!data_is_settled(facts) && !is_restored(alarm, facts)) return false;
   const fleet::Workloads& workloads = *facts.looked.workloads;
   const auto service = std::ranges::find(workloads.services, alarm.service, &fleet::Workload::name);
   if (service == workloads.services.end() && !workloads.truncated) return true;

@@ -148,7 +148,7 @@ std::string restore_sentence(const Facts& facts, const std::string& service,
   const auto copy = seen && seen->data ? seen->data->in_use : std::nullopt;
   std::string instead = to == node ? "" : " without what was written since";
   if (copy && copy->written && !seen->data->lost)
-    instead = " in place of data of " + fleet::minute_in_utc(*copy->written);
+    instead = " in place of data of " + fleet::minute_in_utc(*copy->written) + " or later";
   // One command restores all services that share the volumes.
   return fmt::format("to restore the backup of {}{}, run {}", minute_of(*backup), instead,
                      restore_command(facts.fleet, backup->services.front(), *backup, to));

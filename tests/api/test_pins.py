@@ -157,7 +157,7 @@ def test_a_backup_is_known_to_the_guards_and_is_offered_with_the_age_of_the_data
     assert runs(cluster)[-1]["clusterctl_backed_up"] == ["shop_db"]
     waiting = {"services": [dict(SHOP_DB, running=0, waits_for=["w1"])], "to_back_up": []}
     cut_power(turn_looks_on(cluster).restart(), "w1", waiting)
-    offer = "in place of data of 2026-01-02 08:50 UTC, run clusterctl workload restore shop_db"
+    offer = "in place of data of 2026-01-02 08:50 UTC or later, run clusterctl workload restore shop_db"
     wait_for(lambda: offer in said(cluster.cli("health")), "the offer")
     assert {tuple(one["request"]["backed_up"]) for one in looks(cluster) if "workloads" in one["request"]} == {
         ("shop_db",)

@@ -170,6 +170,21 @@ TEST_F(DataAlarmTest, ALostVolumeIsCriticalDuringAJob) {
               ElementsAre("Found: it is gone", "What to do: restore it", "Or: start it empty", ""));
 }
 
+TEST_F(DataAlarmTest, ARestoreEndsTheAlarmOfALostVolumeWhileOtherJobsRun) {
+  busy_ = {fleet_["w3"].id};
+  workloads_->risks = {{kLost, "db", "it is gone", "", "restore it", {}, "", fleet::at(now_)}};
+  look_for(10);
+  workloads_->risks.clear();
+  look_for(100);
+  EXPECT_THAT(rows(), Contains("VolumeLost/db"));
+  switches_ = {{"j7", "w1", "db", fleet::at(now_), true, true}};
+  look_for(100);
+  EXPECT_THAT(rows(), Contains("VolumeLost/db")) << "the restore has broken off";
+  switches_ = {{"j8", "w1", "db", fleet::at(now_)}};
+  look_for(100);
+  EXPECT_THAT(rows(), IsEmpty());
+}
+
 TEST_F(DataAlarmTest, APinWithoutANodeOutlastsARestart) {
   workloads_->risks = {{kUnplaced, "db", "its data is only in a backup", ""}};
   look_for(5);
