@@ -396,3 +396,9 @@ def test_a_wait_of_a_release_before_2_becomes_a_pin(swarm):
     swarm.put_back("c")
     swarm.assert_as_deployed(spec)
     assert swarm.is_pinned("db") and swarm.made == []
+
+
+def test_the_manager_learns_what_ran_on_a_node_before_a_recovery(plugin):
+    volumes = plugin("filter", "swarm_guards").swarm_volumes
+    said = {"node3": {"survey": {"node_id": "n3", "storage": {"volumes": {}, "ran": ["files"]}}}}
+    assert volumes(said, ["node3"], ["survey"])["n3"]["ran"] == ["files"]

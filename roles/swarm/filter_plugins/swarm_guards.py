@@ -9,6 +9,7 @@ KEPT = (
     "containers",
     "changed",
     "up_since",
+    "ran",
     "truncated",
     "holders",
     "anonymous",
