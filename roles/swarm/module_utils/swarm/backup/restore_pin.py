@@ -233,14 +233,24 @@ class RestorePin:
             for node in order["left"]
             if node in self.rule.nodes and node not in self.rule.storage
         }
+        folders = {source for source in self.sources if source.startswith("/")}
+        fates = (
+            (
+                self.sources - folders,
+                "is renamed to NAME.old-DATE when that node answers",
+                "a decommission with --wipe deletes it",
+            ),
+            (folders, "keeps its name", "move it away once that node is back, so that no task finds it"),
+        )
         notices += [
             {
                 "code": "old_copy",
-                "hint": "it has what was written after the backup; a decommission with --wipe deletes it",
-                "message": "the copy of %s on %s is renamed to NAME.old-DATE when that node answers"
-                % (listing(sorted(self.sources)), name),
+                "hint": "it has what was written after the backup; " + hint,
+                "message": "the copy of %s on %s %s" % (listing(sorted(sources)), name, fate),
             }
             for name in sorted(map(self.rule.name_of, away))
+            for sources, fate, hint in fates
+            if sources
         ]
         if not any(one.name == self.params["service"] for one in self.rule.services + self.rule.jobs):
             notices.append(
