@@ -52,7 +52,7 @@ def test_debian_gets_its_packages_without_a_warning(run):
 
 
 DEMO = {"g++", "ccache", "ansible-core", "etcd-server", "docker.io", "mmdebstrap", "busybox-static", "jq", "arping"}
-TESTS = {"libgtest-dev", "clang-19", "pylint", "python3-pytest", "zsh", "fish"}
+TESTS = {"libgtest-dev", "clang-19", "pylint", "python3-pytest-xdist", "zsh", "fish"}
 
 
 @pytest.mark.parametrize(
