@@ -169,16 +169,21 @@ def tasks_of(engine: Any, service_id: str) -> List[JsonObject]:
     return sorted(wanted_tasks(tasks), key=lambda task: str(task["CreatedAt"]))
 
 
-def await_new_tasks(engine: Any, service_id: str, line: str) -> None:
-    """Waits until the scheduler has found no node for a task of the last write, and so has forgotten those before."""
+def await_new_tasks(engine: Any, service_id: str, line: str, older: Collection[JsonObject] = ()) -> None:
+    """Waits until the scheduler has found no node for a task of the last write, and so has forgotten those before.
+
+    One of the `older` tasks may have the same line from a pin that a deploy has dropped.
+    """
+    known = {task["ID"] for task in older}
 
     def has_happened() -> bool:
         waiting = [task for task in tasks_of(engine, service_id) if not task.get("NodeID")]
         return not waiting or any(
-            line in all_constraints({"TaskTemplate": task["Spec"]}) and has_no_node(task) for task in waiting
+            line in all_constraints({"TaskTemplate": task["Spec"]}) and has_no_node(task) and task["ID"] not in known
+            for task in waiting
         )
 
-    comes_true(has_happened, FORGOTTEN_SECONDS, 0.05)
+    comes_true(has_happened, EFFECT_SECONDS if known else FORGOTTEN_SECONDS, 0.05)
 
 
 class PinWriter:
@@ -219,7 +224,8 @@ class PinWriter:
         self.label(rule, {one.service.name: one.nodes for one in labelled})
         writes = [one for one in writes if self.replace(one, one.pinned(one.final(), one.last_line), one.way == BOTH)]
         for write in writes:
-            await_new_tasks(self.engine, write.service.id, write.last_line)
+            older = write.service.current if write.starts_first and not write.kept else ()
+            await_new_tasks(self.engine, write.service.id, write.last_line, older)
         writes = [
             one
             for one in writes
