@@ -214,7 +214,8 @@ def test_a_backup_host_fetches_only_encrypted_backups(cluster, key, place):
     admin.send("PATCH", "/v1/globals", {"vars": {"backup_passphrase": "theirs"}}).problem(403, "not_by_token")
     admin.send("PATCH", "/v1/backups/policy", {"keep": 3}).ok()
     (made,) = wait_for(
-        lambda: host.get("/v1/backups/controller").json.get("cluster_backups"), "the controller's backup"
+        lambda: set(host.get("/v1/backups/controller").json.get("cluster_backups", ())) - {clear},
+        "the controller's backup",
     )
     settled(cluster)
     place = place / "new folder"
