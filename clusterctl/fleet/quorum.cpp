@@ -181,6 +181,15 @@ std::optional<Problem> check_step(const StepCase& c) {
   return std::nullopt;
 }
 
+int needed_for(Step step, int total) {
+  StepCase c;
+  c.step = step;
+  c.count.total = total;
+  c.allow_outage = true;
+  while (c.count.reachable <= total && check_step(c)) ++c.count.reachable;
+  return c.count.reachable;
+}
+
 std::optional<Problem> check_election(const View& view, const std::string& node) {
   const std::vector<std::string> without_data = view.without_data();
   // A member that differs from a leader without the data may have the only good copy.

@@ -123,6 +123,8 @@ std::string majority_hint(std::vector<std::string> missing, const std::vector<st
 
 // Returns nullopt if the step is safe, or else a problem "quorum" with the counts and a hint.
 std::optional<Problem> check_step(const StepCase& c);
+// Returns how many of `total` members must answer for the step, if its caller accepts an outage.
+int needed_for(Step step, int total);
 // Refuses to stop or remove the member `node` while an election could choose one without the data.
 // An empty name stands for all members.
 std::optional<Problem> check_election(const View& view, const std::string& node);

@@ -37,6 +37,12 @@ Json members(const fleet::View& view) {
   return out;
 }
 
+Json needs(int members) {
+  return {{"majority", fleet::majority(members)},
+          {"to_stop_one", fleet::needed_for(fleet::Step::kDisrupt, members)},
+          {"to_remove_one", fleet::needed_for(fleet::Step::kRemove, members)}};
+}
+
 Json service_counts(const std::vector<fleet::View>& views) {
   Json out = Json::object();
   for (const fleet::View& view : views) {
@@ -45,6 +51,7 @@ Json service_counts(const std::vector<fleet::View>& views) {
     out[view.service] = {{"members", count.total},
                          {"reachable", count.reachable},
                          {"tolerates", count.tolerates()},
+                         {"needs", needs(count.total)},
                          {"leader", view.leader()},
                          {"list", members(view)},
                          {"observed", view.observed ? Json(format_time(*view.observed)) : Json()}};

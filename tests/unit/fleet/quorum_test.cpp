@@ -83,6 +83,15 @@ TEST(Quorum, TheTableOfRules) {
   }
 }
 
+TEST(Quorum, SaysHowManyMembersAStepNeeds) {
+  const std::vector<std::array<int, 3>> rows = {{1, 0, 0}, {2, 0, 2}, {3, 3, 3},
+                                                {4, 4, 3}, {5, 4, 4}, {7, 5, 5}};
+  for (const auto& [members, to_stop, to_remove] : rows) {
+    EXPECT_EQ(needed_for(Step::kDisrupt, members), to_stop) << members;
+    EXPECT_EQ(needed_for(Step::kRemove, members), to_remove) << members;
+  }
+}
+
 TEST(Quorum, ARefusalHasNumbersAndAHint) {
   StepCase c = step_case(Step::kRemove, 3, 2);
   c.missing = {"n3"};

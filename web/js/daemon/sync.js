@@ -21,7 +21,7 @@ const READINESS_MS = 5000;
 const MOST_NAMES = 50;
 const STATUS_FIELDS = [
   "services.*.members,services.*.reachable,services.*.tolerates,vip,backup,health,warnings",
-  "services.*.list.name,services.*.list.reachable",
+  "services.*.needs,services.*.list.name,services.*.list.reachable",
   JOB_FIELDS.map(field => `running_jobs.${field}`),
 ];
 

@@ -45,4 +45,4 @@ export function untold(warnings, rows) {
 }
 
 /** @param {Members} service */
-export const hasMajority = ({ members, reachable }) => reachable * 2 > members;
+export const hasMajority = ({ needs, reachable }) => reachable >= needs.majority;

@@ -24,7 +24,7 @@ import { managersAreSeen, verdictHeadline } from "./verdict.js";
  */
 const PURPOSES = { registry: "trust and login", distribution: "the registry" };
 
-/** @param {Service["quorum"]} quorum @param {Fleet} fleet */
+/** @param {Members | undefined} quorum @param {Fleet} fleet */
 function mayFail(quorum, fleet) {
   if (!quorum) return null;
   if (!managersAreSeen(fleet)) return "?";
@@ -33,7 +33,7 @@ function mayFail(quorum, fleet) {
 
 /** @param {Service} service @param {Fleet} fleet */
 function serviceRow(service, fleet) {
-  const { name, versions, builds, nodes, healthy, unhealthy, quorum, upgradable } = service;
+  const { name, versions, builds, nodes, healthy, unhealthy, upgradable } = service;
   const shown = builds ? String : shortVersion;
   const versionLines = Object.entries(builds ?? versions).map(([version, n]) => {
     const short = shown(version);
@@ -63,7 +63,7 @@ function serviceRow(service, fleet) {
       newer && h("small", `${shown(newer)} is on offer`),
     ],
     [number(nodes), healthy < nodes && h("a.ill", { href }, `${number(nodes - healthy)} faulty`)],
-    mayFail(quorum, fleet),
+    mayFail(fleet.status.services[name], fleet),
   ];
 }
 

@@ -14,20 +14,13 @@ const quorums = () => Object.values(state.fleet?.status.services ?? {});
 const isGoverned = () => quorums().every(hasMajority);
 
 /**
- * A cluster of one or two members may go on with an outage, which the plan offers.
- * @param {number} members @param {number} reachable
- */
-const sparesOne = (members, reachable, leaves = false) =>
-  members <= 2 || (reachable - 1) * 2 > members - +leaves;
-
-/**
  * A member that is faulty itself may be repaired, also when no other one may stop.
  * @param {FleetNode} node
  */
 function mayStop({ name, status }, leaves = false) {
   const isNeeded = quorums().some(
-    ({ members, reachable, list }) =>
-      !sparesOne(members, reachable, leaves) &&
+    ({ needs, reachable, list }) =>
+      reachable < (leaves ? needs.to_remove_one : needs.to_stop_one) &&
       list.some(one => one.name === name && one.reachable),
   );
   const facts = Object.values(status.services);
@@ -104,12 +97,13 @@ export const hasRole = role => node =>
 export function mayUpdateAll(nodes) {
   const targets = nodes.filter(node => serves(node) && answers(node) && !node.status.maintenance);
   const names = new Set(targets.map(node => node.name));
-  const keepsMajorities = quorums().every(({ members, list }) =>
-    sparesOne(members, list.filter(one => one.reachable || names.has(one.name)).length),
+  const keepsMajorities = quorums().every(
+    ({ needs, list }) =>
+      list.filter(one => one.reachable || names.has(one.name)).length >= needs.to_stop_one,
   );
   return targets.length > 0 && targets.every(trusted) && keepsMajorities;
 }
 
 /** @param {FleetNode[]} nodes */
 export const mayUpgrade = nodes =>
-  mayUpdateAll(nodes) && quorums().every(one => sparesOne(one.members, one.reachable));
+  mayUpdateAll(nodes) && quorums().every(one => one.reachable >= one.needs.to_stop_one);
