@@ -50,7 +50,7 @@ ENGINES = (
 VOLUMES = "*backup *restore *instant_copy playbooks/plugins/lib/clusterctl_volumes/"
 VOLUME_TESTS = (
     "engines/test_volume_backups.py engines/test_backup_changes.py engines/test_backup_pause.py"
-    " engines/test_volume_tidying.py engines/test_restores.py engines/test_sound_copies.py"
+    " engines/test_volume_tidying.py engines/test_restores.py engines/test_sound_copies.py engines/test_buckets.py"
 )
 TOUR = "clusterctl/ playbooks/ roles/ packaging/ tests/lab/product.py"
 

@@ -40,10 +40,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body * (self.command != "HEAD"))
 
-    def refuse(self, status, code):
+    def refuse(self, status, code, text="the reason"):
         self.answer(
             status,
-            f"<Error><Code>{code}</Code><Message>the reason</Message><Endpoint>other.example.com</Endpoint></Error>".encode(),
+            f"<Error><Code>{code}</Code><Message>{text}</Message><Endpoint>other.example.com</Endpoint></Error>".encode(),
         )
 
     def fault_of_signature(self, path, query, body):
@@ -117,6 +117,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             and self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode()
         ):
             self.refuse(400, "InvalidRequest")
+        elif self.command == "PUT" and self.server.used() + len(body) > self.server.quota:
+            self.refuse(400, "XMinioAdminBucketQuotaExceeded", "Bucket quota exceeded")
         elif self.command == "PUT":
             objects[key] = body[::-1] if self.server.garbles else body
             self.answer(200)
@@ -141,7 +143,7 @@ class Server(http.server.ThreadingHTTPServer):
         self.objects: dict[str, bytes] = {}
         self.refuses: dict[str, str] = {}  # the code of the error for objects, by method
         self.next_answers: dict[str, list[tuple[int, str]]] = {}  # status and code, by method; each is given once
-        self.garbles = False
+        self.garbles, self.quota = False, float("inf")
         self.secret_key, self.region = SECRET_KEY, "us-east-1"
         self.hangs_on, self.hanging = "", threading.Event()  # a pattern for "METHOD KEY"
         self.ca_file, key = directory / "s3.crt", directory / "s3.key"
@@ -172,3 +174,6 @@ class Server(http.server.ThreadingHTTPServer):
         self.socket = context.wrap_socket(self.socket, server_side=True)
         self.url = f"https://127.0.0.1:{self.server_address[1]}/{BUCKET}"
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def used(self) -> int:
+        return sum(map(len, list(self.objects.values())))

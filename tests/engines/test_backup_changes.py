@@ -7,7 +7,6 @@ import pathlib
 import re
 import struct
 import subprocess
-import sys
 import time
 
 import pytest
@@ -15,14 +14,10 @@ from ansible.module_utils.swarm.copying.tree import TICK, checksum, entries, map
 from clusterctl_volumes import draft, parts, receiving, saving
 
 from backups import change_the_nodes_program
-from debian_engines import unpack_packages
 from owner import definition
 from test_volume_backups import SAVED, World, alone, fill_with_odd_files  # pylint: disable=unused-import
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(TOP / "tests/api"))
-import s3_double
-
 MIB = 1 << 20
 ACL = struct.pack("<I" + "HHi" * 5, 2, 1, 6, -1, 2, 4, 1000, 4, 0, -1, 16, 4, -1, 32, 0, -1)
 
@@ -232,29 +227,3 @@ def test_no_pause_begins_for_more_files_than_it_can_list(alone, monkeypatch):
 def test_a_pause_of_over_half_its_limit_warns(paused_ms, hints):
     notices = saving.notice_of_pause("db", paused_ms, 10)
     assert len(notices) == len(hints) and all(hint in one["hint"] for hint, one in zip(hints, notices))
-
-
-@pytest.mark.full
-@pytest.mark.parametrize("release", ["bookworm", "trixie"])
-def test_a_bucket_gets_only_changes_and_survives_its_faults(alone, tmp_path, monkeypatch, release):
-    unpack_packages(release, tmp_path / release, "restic")
-    monkeypatch.setenv("PATH", f"{tmp_path / release}/usr/bin:{os.environ['PATH']}")
-    backups, top = alone.backups, alone.folder("node1", "rows")
-    with s3_double.Server(tmp_path) as server:
-        keys = {"access_key": s3_double.ACCESS_KEY, "secret_key": s3_double.SECRET_KEY}
-        backups.settings.update(keys, url=server.url, ca=server.ca_file.read_text())
-        fill(top)
-        assert backups.back_up() == {"db": SAVED}
-        stored, pauses = sum(map(len, server.objects.values())), alone.count_pauses()
-        for methods in (["PUT"], ["GET", "HEAD"]):
-            server.refuses = dict.fromkeys(methods, "AccessDenied")
-            with pytest.raises(draft.Failure, match="volumes-0a cannot be used"):
-                backups.back_up()
-        server.refuses = {}
-        overwrite(top / "table", 17 * MIB, b"changed")
-        assert alone.count_pauses() == pauses and backups.back_up() == {"db": SAVED} and len(backups.of("db")) == 2
-        assert sum(map(len, server.objects.values())) - stored < 1.3 * MIB
-        assert content_of(backups.drill("db", "node1")[0]) == content_of(top)
-        del server.objects["cluster/volumes-0a/config"]
-        assert backups.back_up() == {"db": SAVED} and "has lost its config" in backups.notices[0]["message"]
-        server.shutdown()

@@ -30,13 +30,16 @@ KEPT_VARIABLES = (
     "SSL_CERT_FILE",
     "SSL_CERT_DIR",
 )
+# These are the words of Linux, Ceph, MinIO, Backblaze and StorageGRID.
+OVER_QUOTA = "quota ?exceeded|minimum free|storage cap exceeded|storage quota"
 CAUSES = {
     "wrong password": ("wrong_key", "the key does not open it"),
     "no space left": ("destination_full", "its disk is full"),
+    OVER_QUOTA: ("destination_full", "it is full, or has reached its quota"),
     "read-only file system": ("destination_failed", "it is read-only"),
 }
 # restic would repeat a write that fails in this way for minutes.
-HOPELESS = re.compile(r"Save\(.*(no space left|read-only file system|permission denied|access ?denied)", re.IGNORECASE)
+HOPELESS = re.compile(r"Save\(.*(%s|permission denied|access ?denied)" % "|".join(CAUSES), re.IGNORECASE)
 LOCKED = re.compile(r"already locked (?:exclusively )?by PID (\d+) on (\S*)")
 
 
@@ -74,7 +77,7 @@ class Repository:
                 "%s is locked by the restic with PID %s on %s" % (self.place, *holder.groups()), "repository_locked"
             )
         for pattern, (code, text) in CAUSES.items():
-            if any(pattern in line.lower() for line in lines):
+            if any(re.search(pattern, line.lower()) for line in lines):
                 return Failure("%s cannot be used: %s" % (self.place, text), code)
         said = next(
             (line for line in lines if line.startswith("Fatal: ")), lines[-1] if lines else "it does not answer"
