@@ -32,8 +32,9 @@ struct WorkloadData {
   int64_t max_replicas_per_node = 0;
   std::vector<std::string> homes = {}, shares = {};  // members, and services
   bool lost = false;
-  std::optional<DataCopy> in_use = {};  // at its homes; only the size and the time
-  std::vector<DataCopy> copies = {};    // those that are not in use
+  std::optional<DataCopy> in_use = {};                  // at its homes; only the size and the time
+  std::vector<DataCopy> copies = {};                    // those that are not in use
+  std::map<std::string, std::string> given_names = {};  // by path, volumes that were anonymous
 
   bool is_pinned_by_owner() const { return pinned == "file" || pinned == "request"; }
 };

@@ -14,7 +14,7 @@ namespace clusterctl::fleet {
 namespace {
 
 constexpr std::string_view kDowntimeLabel = "labels: {clusterctl.accept-downtime: \"true\"}";
-constexpr int kVersionWithMaxReplicas = 8;  // of the compose format 3
+constexpr int kVersionWithOrder = 4, kVersionWithMaxReplicas = 8;  // of the compose format 3
 
 std::string without_blanks(std::string text) {
   std::erase(text, ' ');
@@ -28,9 +28,27 @@ std::string placement_of(const WorkloadData& data) {
                          : "");
 }
 
-std::string name_in_stack(const Workload& service) {
+// Without quotes, Docker would refuse a service that is called 1 or no.
+std::string quoted_for_stack(const std::string& text) {
+  return dump_json(Json(join(split(text, '$'), "$$")));
+}
+
+std::string name_in_stack(const Workload& service, const std::string& name) {
   const std::string prefix = service.stack + "_";
-  return service.name.starts_with(prefix) ? service.name.substr(prefix.size()) : service.name;
+  return name.starts_with(prefix) ? name.substr(prefix.size()) : name;
+}
+
+// A deploy without these lines would start the service on a new anonymous volume.
+void add_given_names(const Workload& service, int minor, std::string& out, std::string& volumes) {
+  if (service.data->given_names.empty()) return;
+  if (minor >= kVersionWithOrder) out += "      update_config: {order: stop-first}\n";
+  out += "    volumes:\n";
+  for (const auto& [path, volume] : service.data->given_names) {
+    const std::string key = name_in_stack(service, volume);
+    out += fmt::format("      - {}\n", quoted_for_stack(key + ":" + path));
+    volumes += fmt::format("  {}: {{labels: {{clusterctl.given-name: \"true\"}}}}\n",
+                           quoted_for_stack(key));
+  }
 }
 
 // Returns the number after "3.", or nothing if Docker's stacks have no such version.
@@ -155,6 +173,7 @@ Result<std::string> override_file(const std::vector<const Workload*>& services,
       "# docker stack deploy -c STACK_FILE -c THIS_FILE {}\n"
       "# Both files must have the same version.\n{}services:\n",
       one_line(services.at(0)->stack), version.empty() ? "" : "version: \"" + version + "\"\n");
+  std::string volumes;
   for (const Workload* service : services) {
     if (service->data->max_replicas_per_node > 0 && *minor < kVersionWithMaxReplicas) {
       return fail(Code::kInvalid, "bad_version",
@@ -162,12 +181,12 @@ Result<std::string> override_file(const std::vector<const Workload*>& services,
                               service->name, version),
                   "set the version of the stack file to 3.8");
     }
-    // Without quotes, Docker would refuse a service that is called 1 or no.
     out += fmt::format("  {}:\n    deploy:\n      {}\n      {}\n",
-                       dump_json(Json(name_in_stack(*service))), kDowntimeLabel,
+                       quoted_for_stack(name_in_stack(*service, service->name)), kDowntimeLabel,
                        placement_of(*service->data));
+    add_given_names(*service, *minor, out, volumes);
   }
-  return out;
+  return volumes.empty() ? out : out + "volumes:\n" + volumes;
 }
 
 std::vector<std::string> members_in_use(const Workloads& seen, const Workload& service) {

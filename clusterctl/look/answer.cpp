@@ -104,6 +104,8 @@ std::optional<fleet::WorkloadData> decode_data(const Json& service) {
   if (given->contains("bytes")) out.in_use = decode_copy(*given);
   for (const Json* one : objects_of(*given, "copies", kMaxMembers))
     out.copies.push_back(decode_copy(*one));
+  for (const Json* one : objects_of(*given, "given_names", kMaxMembers))
+    out.given_names[line_of(*one, "path")] = line_of(*one, "volume");
   return out;
 }
 

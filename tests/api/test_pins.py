@@ -107,6 +107,14 @@ def test_the_override_file_has_the_pins_of_one_stack_and_the_version_of_its_file
     assert shop.job("last")["id"] == last
 
 
+def test_the_override_file_keeps_the_names_that_anonymous_volumes_have_got(shop: Daemon) -> None:
+    report(shop, [with_data("wiki_db", given_names=[{"volume": "wiki_db_data", "path": "/var/$a b"}])])
+    file = yaml.safe_load(shop.cli("workload", "pin", "wiki", "--override").stdout)
+    assert file["services"]["db"]["volumes"] == ["db_data:/var/$$a b"]
+    assert file["services"]["db"]["deploy"]["update_config"] == {"order": "stop-first"}
+    assert file["volumes"] == {"db_data": {"labels": {"clusterctl.given-name": "true"}}}
+
+
 def test_the_lists_the_setting_and_a_release_name_the_missing_pins(shop: Daemon) -> None:
     data = {one["name"]: one.get("data") for one in shop.get("/v1/workloads").ok()["workloads"]}
     assert data["shop_db"]["nodes"] == ["w1"] and data["shop_db"]["copies"][0]["node"] == "m2" and not data["web"]

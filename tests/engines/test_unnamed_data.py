@@ -7,9 +7,11 @@ import pathlib
 import pytest
 
 from ansible.module_utils.swarm.base import storage
+from ansible.module_utils.swarm.base.service import Service
 from ansible.module_utils.swarm.base.storage import guard_text, read_storage
 from ansible.module_utils.swarm.data.holders import hold, release_holders
 from ansible.module_utils.swarm.data.node_guards import lift_guard, place_guard
+from ansible.module_utils.swarm.data.pins import stack_file_lines
 from ansible.module_utils.swarm.recovery import task_data
 
 from jobs import Jobs, members
@@ -82,6 +84,8 @@ def test_an_anonymous_volume_refuses_jobs_until_it_has_a_name_and_keeps_its_file
     assert owner.await_service("shop_db") == ["node2"] and generation(node, "shop_db_data_2", "shop_db") == 3
     after = owner.service("shop_db")
     assert after["PreviousSpec"] == after["Spec"]
+    given_names = stack_file_lines(Service(after, [], set()), {})["given_names"]
+    assert given_names == [{"volume": "shop_db_data_2", "path": "/data"}]
     assert after["Spec"]["TaskTemplate"]["Placement"] == before["TaskTemplate"]["Placement"]
     assert dict(after["Spec"], TaskTemplate=None) == dict(before, TaskTemplate=None)
     assert not name_volumes(swarm, "shop_db")

@@ -40,6 +40,7 @@ MOVED_PATH = "/proc/data-was-moved-to-"  # the same for the guard that a move le
 RECORD_LABEL = "clusterctl.temporary-change"
 # While a service restarts to give its anonymous volumes names, this label says what to restore afterwards.
 NAMING_LABEL = "clusterctl.naming"
+GIVEN_NAME_LABEL = "clusterctl.given-name"  # on the mount of a volume that was anonymous
 ALLOW_CHANGE = "pass --change-services, or give the service the label %s=true" % CHANGE_LABEL
 UNFINISHED = "its last update is not finished"
 NO_PLACEMENT = (
@@ -48,6 +49,7 @@ NO_PLACEMENT = (
 RECENT_SECONDS = 300
 FRESH_SECONDS = 120  # A task that is older has written data of its own.
 PROOF_SECONDS = 10  # A task has to run at least so long before earlier failures of its slot are forgotten.
+DEFAULT_GRACE = 10  # seconds
 OLD_TASK_SECONDS = 60  # Swarm starts a replacement after this time, even if the old task is still stopping.
 WATCH_SECONDS, LONGEST_WATCH = 5, 60  # swarm's default for update_config.monitor, and our limit for it
 AFTER_FAILURE = 15  # A task is watched for at most so much longer if the one before it has failed.
@@ -269,11 +271,11 @@ class Service:
     @property
     def may_overlap(self) -> bool:
         """Returns True if swarm might start a second writer although it stops the old task first."""
-        return (
-            self.replicated
-            and self.writes_alone
-            and (at(self.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 > OLD_TASK_SECONDS
-        )
+        return self.replicated and self.writes_alone and self.stop_grace > OLD_TASK_SECONDS
+
+    @property
+    def stop_grace(self) -> float:
+        return float(at(self.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or DEFAULT_GRACE * 10**9) / 1e9
 
     def written_mounts(self) -> List[JsonObject]:
         return [

@@ -20,6 +20,7 @@ from ansible.module_utils.swarm.base.nodes import comes_true, is_open, update
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.service import (
     CHANGE_LABEL,
+    GIVEN_NAME_LABEL,
     NAMING_LABEL,
     JsonObject,
     Service,
@@ -152,7 +153,7 @@ class ServiceVolumes:
     def mount(self) -> JsonObject:
         """No update replaces a task here, so neither its order nor its failure_action can do harm."""
         order = {key: value for key, value in self.params["order"].items() if key != "renames"}
-        grace = (at(self.read().spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9
+        grace = self.read().stop_grace
         if NAMING_LABEL not in (self.read().spec.get("Labels") or {}):
             self.write(lambda spec: stop_with_mounts(spec, order))
         self.changes.append("mounted %s in %s" % (listing(sorted(order["mounts"].values())), self.name))
@@ -204,7 +205,9 @@ def stop_with_mounts(spec: JsonObject, order: JsonObject) -> None:
     container, placement = spec["TaskTemplate"]["ContainerSpec"], spec["TaskTemplate"]["Placement"]
     former = {os.path.normpath(one["Target"]): one for one in container.get("Mounts") or []}
     for path, name in order["mounts"].items():
-        options = dict(at(former.get(path), "VolumeOptions") or {}, Labels=order["labels"])
+        options = dict(
+            at(former.get(path), "VolumeOptions") or {}, Labels={**order["labels"], GIVEN_NAME_LABEL: "true"}
+        )
         former[path] = {"Type": "volume", "Source": name, "Target": path, "VolumeOptions": options}
     container["Mounts"] = list(former.values())
     order["constraints"] = [one for one in order["constraints"] if one not in placement["Constraints"]]

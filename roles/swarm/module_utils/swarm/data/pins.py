@@ -16,6 +16,7 @@ from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listin
 from ansible.module_utils.swarm.base.service import (
     DATA_LABEL,
     DOWNTIME_LABEL,
+    GIVEN_NAME_LABEL,
     UNGUARDED_LABEL,
     JsonObject,
     Service,
@@ -69,12 +70,18 @@ def may_be_concerned(service: JsonObject) -> bool:
 
 
 def stack_file_lines(service: Service, homes: Homes) -> JsonObject:
-    """Returns the values that the owner's stack file needs under deploy.placement."""
+    """Returns the values that the owner's stack file needs under deploy.placement, and the volumes that it lacks."""
+    given_names = [
+        {"volume": one["Source"], "path": one["Target"]}
+        for one in lasting_mounts(service.spec["TaskTemplate"])
+        if GIVEN_NAME_LABEL in (at(one, "VolumeOptions.Labels") or {})
+    ]
     counts = collections.Counter(homes.values())
     needs_limit = len(counts) > 1 and not has_start_first(service.spec) and not owners_limit(service.spec)
     return {
         "constraint": pin_line(service.name),
         **({"max_replicas_per_node": max(counts.values())} if needs_limit else {}),
+        **({"given_names": given_names} if given_names else {}),
     }
 
 
