@@ -343,9 +343,8 @@ class Services:
 
         def may_run(service: Service, task: JsonObject) -> bool:
             """A task whose node has lost the label counts as rejected at once, and no later state is reported."""
-            grace = (at(service.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 10**10) / 1e9
             return is_live(task) or (
-                state_of(task) == "rejected" and time.time() - changed_at(task) < grace + REPORT_PAUSE
+                state_of(task) == "rejected" and time.time() - changed_at(task) < service.stop_grace + REPORT_PAUSE
             )
 
         def is_stopping() -> bool:

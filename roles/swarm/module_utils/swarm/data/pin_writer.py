@@ -10,8 +10,9 @@ from typing import Any, Callable, Collection, Dict, List, NamedTuple, Set
 
 from ansible.module_utils.clusterctl_engine import EngineError, segment
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.clusterctl_tasks import WANTED, by_slot, state_of
 from ansible.module_utils.swarm.base.kept_labels import TRIES
-from ansible.module_utils.swarm.base.nodes import comes_true, labels_of
+from ansible.module_utils.swarm.base.nodes import comes_true, is_ready, labels_of
 from ansible.module_utils.swarm.base.pin import (
     ADDED_LABEL,
     AUTOMATIC,
@@ -53,6 +54,9 @@ from ansible.module_utils.swarm.data.volume_map import Homes
 
 FORGOTTEN_SECONDS = 3  # The scheduler takes about one for a task that it has not forgotten.
 UPDATER_SECONDS = 1  # Within this time, swarm begins to replace the tasks that a write has outdated.
+REACTION_SECONDS = 0.2  # The updater's first change of a task follows the write within this time.
+SCHEDULER_SECONDS = 1.1  # The scheduler puts off its round for at most one second.
+WRITING = ("starting", "running")  # the states in which a task may write
 EFFECT_SECONDS = SHORT_DELAY + 5
 
 
@@ -111,6 +115,11 @@ class Write:
         return dict(self.service.spec, TaskTemplate={**without_placement(task["Spec"]), **template})
 
     @property
+    def may_restart(self) -> bool:
+        """Only a service that has been updated can differ from its tasks."""
+        return bool(self.kept and self.order.insists and self.service.raw.get("PreviousSpec"))
+
+    @property
     def starts_first(self) -> bool:
         return has_start_first(self.service.spec) or (
             self.way == BOTH and has_start_first(self.service.raw["PreviousSpec"])
@@ -158,15 +167,45 @@ def finish_pins(changes: Changes) -> None:
         changes.undo(key)
 
 
-def tasks_of(engine: Any, service_id: str) -> List[JsonObject]:
-    """Returns the tasks that are meant to run."""
+def all_tasks_of(engine: Any, service_id: str) -> List[JsonObject]:
     try:
-        tasks = engine.get("/tasks", {"filters": json.dumps({"service": [service_id]})}, timeout=60)
+        return list(engine.get("/tasks", {"filters": json.dumps({"service": [service_id]})}, timeout=60))
     except EngineError as error:
         if error.status != 404:
             raise
         return []
-    return sorted(wanted_tasks(tasks), key=lambda task: str(task["CreatedAt"]))
+
+
+def tasks_of(engine: Any, service_id: str) -> List[JsonObject]:
+    """Returns the tasks that are meant to run."""
+    return sorted(wanted_tasks(all_tasks_of(engine, service_id)), key=lambda task: str(task["CreatedAt"]))
+
+
+def await_stops(engine: Any, service: Service, nodes: Set[str]) -> None:
+    """Waits until the tasks on these nodes that were told to stop have ended."""
+
+    def is_stopping(task: JsonObject) -> bool:
+        return task.get("NodeID") in nodes and task["DesiredState"] not in WANTED and state_of(task) in WRITING
+
+    def have_stopped() -> bool:
+        stopping = {task["NodeID"] for task in all_tasks_of(engine, service.id) if is_stopping(task)}
+        return not any(is_ready(engine.get("/nodes/" + segment(node))) for node in stopping)
+
+    comes_true(have_stopped, service.stop_grace + EFFECT_SECONDS, 0.05)
+
+
+def await_delays(engine: Any, service_id: str) -> bool:
+    """Returns True if two tasks of a slot wait for a node, once swarm holds back neither of them.
+
+    The scheduler forgets the older one, but takes it up again when its delay ends.
+    """
+
+    def pairs() -> List[JsonObject]:
+        waiting = [task for task in tasks_of(engine, service_id) if not task.get("NodeID")]
+        return [task for slot in by_slot(waiting).values() if len(slot) > 1 for task in slot]
+
+    comes_true(lambda: all(task["DesiredState"] == "running" for task in pairs()), EFFECT_SECONDS, 0.05)
+    return bool(pairs())
 
 
 def await_new_tasks(engine: Any, service_id: str, line: str, older: Collection[JsonObject] = ()) -> None:
@@ -222,7 +261,7 @@ class PinWriter:
         writes = [one for one in self.without_restarts(writes) if self.write_first(one)]
         self.await_first_writes(writes)
         self.label(rule, {one.service.name: one.nodes for one in labelled})
-        writes = [one for one in writes if self.replace(one, one.pinned(one.final(), one.last_line), one.way == BOTH)]
+        writes = [one for one in writes if self.write_last(one)]
         for write in writes:
             older = write.service.current if write.starts_first and not write.kept else ()
             await_new_tasks(self.engine, write.service.id, write.last_line, older)
@@ -231,8 +270,16 @@ class PinWriter:
             for one in writes
             if not (one.way == BOTH and not one.order.insists and self.take_back_if_restarted(one))
         ]
+        self.await_single_writers(writes)
         self.changes.nodes.unpause(self.paused)
         return writes
+
+    def await_single_writers(self, writes: List[Write]) -> None:
+        """The task of the last write waits only for the task of the first one, which has never run."""
+        for write in writes:
+            await_stops(self.engine, write.service, self.paused)
+        if [one for one in writes if one.starts_first and await_delays(self.engine, one.service.id)]:
+            time.sleep(SCHEDULER_SECONDS)
 
     def pause(self, rule: DataRule) -> None:
         """Swarm would also end the tasks on an active node that loses its label, without waiting for them to stop."""
@@ -292,28 +339,26 @@ class PinWriter:
             time.sleep(UPDATER_SECONDS)
         return [one for one in writes if one not in tried or not self.take_back_if_restarted(one)]
 
+    def restarted(self, write: Write) -> List[JsonObject]:
+        """Returns the kept tasks for which swarm has made a new one."""
+        tasks = tasks_of(self.engine, write.service.id)
+        return [
+            task for task in write.kept if any(one["ID"] != task["ID"] and one["Slot"] == task["Slot"] for one in tasks)
+        ]
+
     def take_back_if_restarted(self, write: Write) -> bool:
         """Returns True if swarm has made a new task for one that runs.
 
         The service is then pinned once that has ended.
         """
-
-        def restarted() -> List[JsonObject]:
-            tasks = tasks_of(self.engine, write.service.id)
-            return [
-                task
-                for task in write.kept
-                if any(one["ID"] != task["ID"] and one["Slot"] == task["Slot"] for one in tasks)
-            ]
-
-        found = [task for task in restarted() if not write.service.outdated([task])]
+        found = [task for task in self.restarted(write) if not write.service.outdated([task])]
         if found:
             spec = dict(
                 write.service.spec, Labels={**(write.service.spec.get("Labels") or {}), ADDED_LABEL: found[0]["ID"]}
             )
             for _write in range(2):
                 self.replace(write, spec)
-            comes_true(lambda: not restarted(), EFFECT_SECONDS, 0.05)
+            comes_true(lambda: not self.restarted(write), EFFECT_SECONDS, 0.05)
         return bool(found)
 
     def write_first(self, write: Write) -> bool:
@@ -332,6 +377,14 @@ class PinWriter:
         is_previous = write.way == RUNNING and bool(write.service.raw.get("PreviousSpec"))
         return self.replace(write, write.pinned(write.final(), write.first_line), is_previous)
 
+    def write_last(self, write: Write) -> bool:
+        """If the first write restarts the replicas, another would stop a second one, and the two could swap nodes."""
+        rolls_back = at(write.service.spec, "UpdateConfig.FailureAction") == "rollback"
+        if write.may_restart and write.service.wanted > 1 and not rolls_back and self.restarted(write):
+            write.last_line = write.first_line
+            return True
+        return self.replace(write, write.pinned(write.final(), write.last_line), write.way == BOTH)
+
     def await_first_writes(self, writes: List[Write]) -> None:
         """A start-first update leaves the task that it replaces.
 
@@ -344,6 +397,8 @@ class PinWriter:
             is_dead = write.order.dead and len(tasks) <= len(write.service.current)
             return not is_astray and not is_dead
 
+        if any(write.may_restart for write in writes):
+            time.sleep(REACTION_SECONDS)
         others = self.paused - {node for write in writes for node in write.nodes}
         if others and any(write.starts_first for write in writes):
             self.changes.nodes.unpause(others)

@@ -12,7 +12,7 @@ from ansible.module_utils.clusterctl_tasks import is_live
 from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import is_open
 from ansible.module_utils.swarm.base.placement import at, listing
-from ansible.module_utils.swarm.base.service import Service, has_no_place, idle_nodes, services_of
+from ansible.module_utils.swarm.base.service import DEFAULT_GRACE, Service, has_no_place, idle_nodes, services_of
 from ansible.module_utils.swarm.data.pin_rule import is_loose, may_join, may_swap
 from ansible.module_utils.swarm.data.revival import Dependants, revive, was_stopped
 from ansible.module_utils.swarm.data.rule import DataRule, is_allowed_on
@@ -22,7 +22,7 @@ from ansible.module_utils.swarm.membership.autolock import restart_problem
 
 JsonObject = Dict[str, Any]
 
-DEFAULT_GRACE, MARGIN = 10, 60  # seconds
+MARGIN = 60  # seconds
 START_SECONDS = 300
 HOPELESS_SECONDS = 15  # A task that has had no node for so long is not waited for.
 
@@ -144,10 +144,7 @@ class Shutdown(Manager):
         pins = self.pins()
         pins.keep({entry["id"] for entry in ours}, drains=True)
         self.set_all({entry["id"]: "drain" for entry in ours})
-        grace = max(
-            [(at(one.spec, "TaskTemplate.ContainerSpec.StopGracePeriod") or 0) / 1e9 for one in services]
-            + [DEFAULT_GRACE]
-        )
+        grace = max([one.stop_grace for one in services] + [DEFAULT_GRACE])
         left = self.await_end(
             {entry["id"] for entry in ours}, self.params["deadline"] if self.params["deadline"] >= 0 else grace + MARGIN
         )
