@@ -270,7 +270,7 @@ def test_databases_on_a_named_volume_and_on_volplugin_outlast_a_reboot_and_a_bac
     subprocess.run(["age-keygen", "-o", tmp_path / "key"], check=True, capture_output=True)
     recipient = subprocess.check_output(["age-keygen", "-y", tmp_path / "key"], text=True).strip()
     (tmp_path / "copies").mkdir()
-    c.cli("cluster", "backup-policy", "--recipient", recipient, "--to", str(tmp_path / "copies"))
+    c.cli("cluster", "backup-policy", "--recipient", recipient, "--to", str(tmp_path / "copies"), "--allow-same-disk")
     c.cli("cluster", "backup-policy", "--volumes")
     with named, shared:
         c.cli("node", "reboot", WORKER, "--yes", timeout=900)
