@@ -375,7 +375,11 @@ class Storm:
 
     def try_release(self) -> bool:
         """A good release arrives unless a guard makes swarm or us undo it, and a rollback returns to the former one."""
-        name = self.pick_service(lambda one: one in RELEASED and self.swarm.running(one))
+        name = self.pick_service(
+            lambda one: one in RELEASED
+            and self.swarm.running(one)
+            and self.owner.files[one]["Mode"]["Replicated"]["Replicas"]  # A rollback may have undone a scale to 0.
+        )
         if not name or not self.is_calm():
             return False
         former, broken = release_of(self.owner.service(name)["Spec"]["TaskTemplate"]), self.random.random() < 0.5
@@ -481,8 +485,9 @@ class Storm:
             time.sleep(self.random.choice((1, 8)))
             self.bring_up(node)
         elif self.random.random() < 0.7:
-            self.swarm.await_state(node, "down")
-            self.say(f"{node.name} is down")
+            with contextlib.suppress(AssertionError):  # A manager that has been frozen itself may never notice it.
+                self.swarm.await_state(node, "down")
+                self.say(f"{node.name} is down")
         return True
 
     def cut_power(self) -> bool:
