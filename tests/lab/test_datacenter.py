@@ -272,8 +272,12 @@ def test_databases_on_a_named_volume_and_on_volplugin_outlast_a_reboot_and_a_bac
     (tmp_path / "copies").mkdir()
     c.cli("cluster", "backup-policy", "--recipient", recipient, "--to", str(tmp_path / "copies"), "--allow-same-disk")
     c.cli("cluster", "backup-policy", "--volumes")
+    site.lab.sh("node1", f"docker service update -d --constraint-rm node.hostname=={WORKER} shop")
+    guards = "docker volume ls -qf label=clusterctl.guard"
+    c.until(lambda: "shop_data" in site.lab.sh("node4", guards), 300, "the named volume has guards")
     with named, shared:
-        c.cli("node", "reboot", WORKER, "--yes", timeout=900)
+        c.cli("node", "reboot", WORKER, "--yes", "--accept-downtime", timeout=900)
+        assert "clusterctl.pin.shop" in site.lab.sh("node1", "docker service inspect shop")
         c.cli("cluster", "backup", timeout=900)
         named.assert_no_row_is_missing()
         shared.assert_no_row_is_missing()
