@@ -19,6 +19,7 @@ from ansible.module_utils.swarm.base.service import (
     WRITERS_LABEL,
 )
 from ansible.module_utils.swarm.data.left_data import before_removal
+from ansible.module_utils.swarm.data.pin_writer import Order
 from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.data.volume_map import change_map, read_map
 
@@ -402,3 +403,29 @@ def test_the_manager_learns_what_ran_on_a_node_before_a_recovery(plugin):
     volumes = plugin("filter", "swarm_guards").swarm_volumes
     said = {"node3": {"survey": {"node_id": "n3", "storage": {"volumes": {}, "ran": ["files"]}}}}
     assert volumes(said, ["node3"], ["survey"])["n3"]["ran"] == ["files"]
+
+
+def set_availability(swarm, nodes, availability):
+    for node in nodes.split():
+        swarm.nodes[node]["Spec"]["Availability"] = availability
+
+
+def test_a_pin_is_dropped_if_the_task_has_just_found_its_data_and_it_would_cost_the_rollback_version(swarm):
+    spec = kept(swarm)
+    set_availability(swarm, "a b", "pause")
+    deploy(swarm, changed(spec, Image="v2"))
+    set_availability(swarm, "a b", "active")
+    Pins(swarm, [], {}).pin([Order("db", {1: "c"})])
+    assert (swarm.places("db"), swarm.images("db")) == ("c", ["v2", "v1"]) and "pause" not in str(swarm.nodes)
+
+
+def test_an_added_replica_that_the_scheduler_has_forgotten_gets_a_new_task(swarm):
+    spec = kept(swarm, mount=volume("part-{{.Task.Slot}}"), **WITH_LINE)
+    set_availability(swarm, "a b c", "pause")
+    for _write in range(2):
+        deploy(swarm, dict(spec, Mode={"Replicated": {"Replicas": 2}}))
+    swarm.wanted("db")[-1]["Forgotten"] = True
+    set_availability(swarm, "a b c", "active")
+    for _round in range(2):
+        swarm.keep_guards()
+    assert len(swarm.places("db").split()) == 2

@@ -199,9 +199,14 @@ def has_forgotten_task(rule: DataRule, service: Service) -> bool:
     ]
     if not service.replicated or not any(seconds_of(slot[-1]["CreatedAt"]) < updated for slot in slots):
         return False
-    free = collections.Counter(rule.homes(service).values()) - collections.Counter(
-        one.get("NodeID", "") for one in service.current
+    homes = rule.homes(service)
+    used = collections.Counter(one.get("NodeID", "") for one in service.current)
+    free = set(collections.Counter(homes.values()) - used)
+    is_unchanged = has_own_pin(service.spec) and not (
+        service.has_rollback_target() or service.outdated(service.healthy)
     )
+    if is_unchanged and service.healthy and any(slot[-1]["Slot"] not in homes for slot in slots):  # an added replica
+        free |= rule.allowed(service) - set(used)
     return any(is_open(rule.nodes.get(node)) and not rule.has_lost(service, node) for node in free)
 
 

@@ -80,6 +80,8 @@ class Write:
         is_held = order.added == AUTOMATIC
         self.nodes = {node for node in homes if not (is_held and rule.has_lost(service, node)) or service.on({node})}
         self.way = way_to_pin(rule, service, self.nodes, stopping) or (PRESENT if order.insists else "")
+        if not order.insists and costs_rollback(service, self.way) and rule.can_be_guarded(service):
+            self.way = ""  # Its task has found the data since the order was made.
         self.kept = [task for task in kept_tasks(service, self.nodes - stopping) if task in service.healthy]
         is_whole = len(homes) < 2 or homes <= {task.get("NodeID") for task in service.current}
         present = 0 if is_whole else at(service.spec, "TaskTemplate.Placement.MaxReplicas")
