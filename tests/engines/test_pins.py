@@ -145,9 +145,16 @@ def test_the_services_of_a_dead_node_rest_and_return_by_themselves(new_swarm, co
         until(all_rest, "all services are pinned")
         print(f"{count} services rest {time.monotonic() - began:.0f} s after the power cut")
         with keeper.lock:
-            tasks = {task["ID"] for task in swarm.tasks()}
-        time.sleep(4)
-        assert {task["ID"] for task in swarm.tasks()} <= tasks
+            placed = {task["ID"] for task in swarm.tasks() if task.get("NodeID")}
+
+        def gets_no_new_task():
+            """A start-first service may have a pending task too many, which takes one more write."""
+            known = {task["ID"] for task in swarm.tasks()}
+            time.sleep(4)
+            return {task["ID"] for task in swarm.tasks()} <= known
+
+        until(gets_no_new_task, "swarm makes no more tasks", 30)
+        assert {task["ID"] for task in swarm.tasks() if task.get("NodeID")} <= placed
         node.power_on()
         assert {place for name in names for place in owner.await_service(name)} == {"node2"}
     assert not swarm.reports.faults()
