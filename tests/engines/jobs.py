@@ -94,7 +94,7 @@ class Jobs:
         return foreseen["findings"] + account.get("warnings", []) + scheduled["notices"]
 
     def evacuate(self, **arguments: Any) -> Item:
-        """tasks/move.yml"""
+        """tasks/drain/move.yml"""
         result: Item = {"state": {}, "stop": []}
         while "stop" in result:
             for order in result["stop"]:
@@ -133,7 +133,7 @@ class Jobs:
         guard_runs.after_return(node.engine)
         return found
 
-    # ---- tasks/join.yml -----------------------------------------------------------------------
+    # ---- tasks/membership/join.yml ------------------------------------------------------------
 
     def commission(self) -> Node:
         with self.keeper.lock:

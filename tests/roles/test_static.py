@@ -16,7 +16,7 @@ ROLES = sorted(path for path in (TOP / "roles").iterdir() if path.is_dir())
 PLAYBOOKS = sorted(path.stem for path in (TOP / "playbooks").glob("*.yml") if path.stem not in ("catalog", "hints"))
 FORBIDDEN = {"serial", "run_once", "throttle", "tags", "import_role", "ansible.builtin.import_role"}
 # The tasks of all drained hosts count towards the same limits, so one call has to move them all. A batch also has one note of what works.
-RUNS_ONCE = [TOP / f"roles/swarm/tasks/{name}.yml" for name in ("move_once", "note", "return")]
+RUNS_ONCE = [TOP / f"roles/swarm/tasks/{name}.yml" for name in ("drain/move_once", "note", "return")]
 
 
 def read(path):
@@ -35,7 +35,7 @@ def mappings(value):
 
 
 def task_files():
-    return sorted(TOP.glob("playbooks/*.yml")) + sorted(TOP.glob("playbooks/tasks/*.yml")) + sorted(TOP.glob("roles/*/tasks/*.yml"))
+    return sorted(TOP.glob("playbooks/*.yml")) + sorted(TOP.glob("playbooks/tasks/*.yml")) + sorted(TOP.glob("roles/*/tasks/**/*.yml"))
 
 
 def specs(role):

@@ -27,7 +27,7 @@ def surveys(nodes, paths=()):
 
 
 def renew(manager, nodes, mode="keep", leave_data=(), managed=None, paths=()):
-    """This is tasks/guard.yml. Returns the notices."""
+    """This is tasks/data/guard.yml. Returns the notices."""
     params = {
         "mode": mode,
         "lead": True,

@@ -15,7 +15,7 @@ def members(nodes):
 
 
 def call(swarm, step, nodes, stops=True, tune=lambda hosts: [], **options):
-    """Calls a step as tasks/move.yml does, until it has no more containers to stop. `tune` returns its failures."""
+    """Calls a step as tasks/drain/move.yml does, until it has no more containers to stop. `tune` returns its failures."""
     params = {
         "members": members(nodes),
         "state": {},

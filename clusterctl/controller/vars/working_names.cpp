@@ -47,7 +47,7 @@ void add_working_names(const fs::path& role, ansible::WorkingNames& out) {
   Collector names(role.filename().string(), out);
   if (const auto vars = read_yaml(role / "vars" / "main.yml")) names.keys_of(*vars);
   std::error_code ec;
-  for (const auto& file : fs::directory_iterator(role / "tasks", ec)) {
+  for (const auto& file : fs::recursive_directory_iterator(role / "tasks", ec)) {
     if (file.path().extension() != ".yml") continue;
     if (const auto list = read_yaml(file.path())) names.tasks(*list);
   }

@@ -7,7 +7,7 @@
 
 namespace clusterctl::controller {
 
-// Adds the names in the role's tasks/*.yml and vars/main.yml. It skips unreadable files.
+// Adds the names in the role's task files and vars/main.yml. It skips unreadable files.
 void add_working_names(const fs::path& role, ansible::WorkingNames& out);
 
 }  // namespace clusterctl::controller

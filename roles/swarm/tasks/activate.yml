@@ -13,7 +13,7 @@
       when: swarm_local.storage is defined
       block:
         - name: Compare the volumes with the map, and guard them
-          ansible.builtin.import_tasks: guard_orders.yml
+          ansible.builtin.import_tasks: data/guard_orders.yml
           vars:
             swarm_guard_hosts: ["{{ inventory_hostname }}"]
             swarm_guard_result: swarm_local

@@ -15,7 +15,7 @@
   when: inventory_hostname in swarm_answering
 
 - name: Compare the volumes with the map, and guard them
-  ansible.builtin.include_tasks: guard_orders.yml
+  ansible.builtin.include_tasks: data/guard_orders.yml
   vars:
     swarm_guard_hosts: "{{ ansible_play_hosts }}"
     swarm_guard_result: swarm_local
@@ -24,7 +24,7 @@
     and hostvars | swarm_volumes(ansible_play_hosts, ['swarm_local']) | length > 0
 
 - name: Compare mounts and images with the other nodes
-  ansible.builtin.include_tasks: ask_others.yml
+  ansible.builtin.include_tasks: drain/ask_others.yml
   when: >-
     inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_drained(ansible_play_hosts) | length > 0
     and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
@@ -49,7 +49,7 @@
   when: clusterctl_availability == 'drain'
 
 - name: Move the tasks
-  ansible.builtin.include_tasks: evacuate.yml
+  ansible.builtin.include_tasks: drain/evacuate.yml
   when: clusterctl_availability == 'drain' and swarm_deadline | int > 0
 
 - name: Set the availability
@@ -110,7 +110,7 @@
   when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and swarm_returns
 
 - name: End the hold on the volumes
-  ansible.builtin.include_tasks: release_holders.yml
+  ansible.builtin.include_tasks: data/release_holders.yml
   when: clusterctl_availability != 'drain' and swarm_local.storage.holders | default(false)
 
 - name: Report

@@ -9,6 +9,6 @@
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_reconnected.notices }}"
 
 - name: Give the data of the tasks back
-  ansible.builtin.import_tasks: settle_task_data.yml
+  ansible.builtin.import_tasks: recovery/settle_task_data.yml
   vars:
     swarm_judge: "{{ inventory_hostname }}"

@@ -1,7 +1,7 @@
 ---
 # The first host of the play leads, and reaches the others as delegates. It sets `swarm_volume_notices`.
 - name: Check, list or remove backups and old copies
-  ansible.builtin.include_tasks: tidy_volumes.yml
+  ansible.builtin.include_tasks: backup/tidy.yml
   when: clusterctl_volume_step is defined
 
 - name: Back up the volumes

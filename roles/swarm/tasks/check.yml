@@ -14,4 +14,4 @@
   when: swarm_found | length > 0
 
 - name: Compare the address pools with the routes
-  ansible.builtin.import_tasks: check_routes.yml
+  ansible.builtin.import_tasks: membership/check_routes.yml

@@ -1,6 +1,6 @@
 ---
 - name: Keep the data of the tasks
-  ansible.builtin.import_tasks: keep_task_data.yml
+  ansible.builtin.import_tasks: recovery/keep_task_data.yml
   when: not clusterctl_recovered | default(false)
 
 # A node on which this fails may still find the survivor by itself, and the door await_nodes reports it if it does not.
@@ -16,7 +16,7 @@
   failed_when: false
 
 - name: Give the data of the tasks back
-  ansible.builtin.import_tasks: settle_task_data.yml
+  ansible.builtin.import_tasks: recovery/settle_task_data.yml
   vars:
     swarm_judge: "{{ groups.clusterctl_targets | first }}"
   when: clusterctl_recovered | default(false)

@@ -14,7 +14,7 @@
     swarm_guard_manager: "{{ swarm_guard_asked }}"
   block:
     - name: Place and lift them
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
       when: clusterctl_guards_survey | default(true)
 
     - name: Keep the pins, and lead the tasks that hit guards to their data

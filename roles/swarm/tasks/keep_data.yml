@@ -13,14 +13,14 @@
   when: inventory_hostname in (clusterctl_coming_back | default([]) if clusterctl_data_step == 'hold' else swarm_answering)
 
 - name: Compare the volumes with the map, and guard them
-  ansible.builtin.include_tasks: guard_orders.yml
+  ansible.builtin.include_tasks: data/guard_orders.yml
   vars:
     swarm_guard_hosts: "{{ ansible_play_hosts }}"
     swarm_guard_result: swarm_local
   when: clusterctl_data_step == 'release' and hostvars | swarm_volumes(ansible_play_hosts, ['swarm_local']) | length > 0
 
 - name: Compare mounts and images with the other nodes
-  ansible.builtin.include_tasks: ask_others.yml
+  ansible.builtin.include_tasks: drain/ask_others.yml
   when: >-
     inventory_hostname == ansible_play_hosts[0] and clusterctl_data_step == 'hold'
     and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
@@ -40,7 +40,7 @@
   when: clusterctl_data_step == 'release' and swarm_returns
 
 - name: End the hold on the volumes
-  ansible.builtin.include_tasks: release_holders.yml
+  ansible.builtin.include_tasks: data/release_holders.yml
   when: clusterctl_data_step == 'release' and swarm_local.storage.holders | default(false)
 
 - name: Report

@@ -14,7 +14,7 @@
   when: clusterctl_only_undo | default(false) and swarm_unsettled.problem | default('') != ''
 
 - name: End the moves that broke off
-  ansible.builtin.include_tasks: move_data_end.yml
+  ansible.builtin.include_tasks: copying/end.yml
   loop: "{{ swarm_unsettled.moves | default([]) }}"
   loop_control: {loop_var: swarm_record, label: "{{ swarm_record.title }}"}
 
@@ -27,14 +27,14 @@
       register: swarm_local
 
     - name: Compare shared mounts with the other nodes
-      ansible.builtin.include_tasks: ask_others.yml
+      ansible.builtin.include_tasks: drain/ask_others.yml
       when: inventory_hostname == ansible_play_hosts[0] and hostvars | swarm_storage(ansible_play_hosts_all) | swarm_uses_shares
 
     - name: Refuse before the first change
-      ansible.builtin.import_tasks: move_data_plan.yml
+      ansible.builtin.import_tasks: copying/plan.yml
 
     - name: One node after another
-      ansible.builtin.include_tasks: move_data_turn.yml
+      ansible.builtin.include_tasks: copying/turn.yml
       loop: "{{ hostvars | swarm_with_moves(ansible_play_hosts) }}"
       loop_control: {loop_var: swarm_turn}
 

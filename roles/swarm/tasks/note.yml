@@ -14,7 +14,7 @@
   when: clusterctl_worked is defined
 
 - name: Look at what had not come back
-  ansible.builtin.include_tasks: note_missing.yml
+  ansible.builtin.include_tasks: drain/note_missing.yml
   when: clusterctl_worked.containers | default({}) | length > 0 or clusterctl_worked.units | default([]) | length > 0 or swarm_noted.not_back | default([]) | length > 0
 
 - name: Report what works

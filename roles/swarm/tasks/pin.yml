@@ -17,7 +17,7 @@
       when: swarm_acts
 
     - name: Find out where the data is
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
 
     - name: Look for copies that the chosen node has renamed
       swarm_guards:
@@ -61,7 +61,7 @@
           when: swarm_given_up.copies | default({}) | length > 0 and swarm_chosen.homes is not defined
 
     - name: Open the way to that copy
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
       when: not swarm_has_failed
 
     - name: Start the services there
@@ -77,7 +77,7 @@
       when: swarm_acts
 
     - name: Rename the other copies
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
       when: not swarm_has_failed
 
     - name: Report

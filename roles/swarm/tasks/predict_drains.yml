@@ -1,7 +1,7 @@
 ---
 # It follows the door survey, in which the nodes have described their mounts.
 - name: Compare mounts and images with the other nodes
-  ansible.builtin.include_tasks: ask_others.yml
+  ansible.builtin.include_tasks: drain/ask_others.yml
   when: hostvars | swarm_storage(ansible_play_hosts_all) | swarm_depends_on_others
 
 - name: Predict the drains

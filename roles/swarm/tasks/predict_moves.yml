@@ -6,7 +6,7 @@
   register: swarm_local
 
 - name: Compare shared mounts with the other nodes
-  ansible.builtin.include_tasks: ask_others.yml
+  ansible.builtin.include_tasks: drain/ask_others.yml
   when: hostvars | swarm_storage(clusterctl_move_from) | swarm_uses_shares
 
 - name: Find out which services have data here

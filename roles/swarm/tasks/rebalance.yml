@@ -1,10 +1,10 @@
 ---
 - name: Look for anonymous volumes
-  ansible.builtin.include_tasks: ask_all.yml
+  ansible.builtin.include_tasks: drain/ask_all.yml
   when: not clusterctl_only_undo | default(false)
 
 - name: Spread the replicas
-  ansible.builtin.include_tasks: move.yml
+  ansible.builtin.include_tasks: drain/move.yml
   vars:
     swarm_through: "{{ inventory_hostname }}"
     swarm_move:

@@ -31,6 +31,6 @@
   when: swarm_reconnected.left != ''
 
 - name: Give the data of the tasks back
-  ansible.builtin.import_tasks: settle_task_data.yml
+  ansible.builtin.import_tasks: recovery/settle_task_data.yml
   vars:
     swarm_judge: "{{ clusterctl_peer or inventory_hostname }}"

@@ -1,6 +1,6 @@
 ---
 - name: Keep the data of the tasks
-  ansible.builtin.import_tasks: keep_task_data.yml
+  ansible.builtin.import_tasks: recovery/keep_task_data.yml
 
 - name: Make this manager the only one
   swarm_recovery:

@@ -35,11 +35,11 @@
       when: swarm_acts
 
     - name: Bring the data to the node
-      ansible.builtin.include_tasks: restore_volumes_fetch.yml
+      ansible.builtin.include_tasks: backup/fetch.yml
       when: not swarm_has_failed and swarm_step != 'switch'
 
     - name: Give it to the services
-      ansible.builtin.include_tasks: restore_volumes_switch.yml
+      ansible.builtin.include_tasks: backup/switch.yml
       when: not swarm_has_failed and swarm_step != 'fetch' and not swarm_backup.drill and swarm_backup.path | length == 0
 
     - name: Put one path back

@@ -7,10 +7,10 @@
   failed_when: false
 
 - name: Compare the volumes with the map, and guard them
-  ansible.builtin.include_tasks: guard_start.yml
+  ansible.builtin.include_tasks: data/guard_start.yml
 
 - name: Start the tasks
-  ansible.builtin.include_tasks: whole_cluster.yml
+  ansible.builtin.include_tasks: drain/whole_cluster.yml
   vars:
     swarm_step: start
 
@@ -20,7 +20,7 @@
   when: swarm_local.problem | default('') != ''
 
 - name: End the hold on the volumes
-  ansible.builtin.include_tasks: release_holders.yml
+  ansible.builtin.include_tasks: data/release_holders.yml
   when: clusterctl_availability != 'drain' and swarm_local.storage.holders | default(false)
 
 - name: Start the containers that could not start on a drained node

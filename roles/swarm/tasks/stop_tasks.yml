@@ -1,5 +1,5 @@
 ---
 - name: Stop the tasks
-  ansible.builtin.include_tasks: whole_cluster.yml
+  ansible.builtin.include_tasks: drain/whole_cluster.yml
   vars:
     swarm_step: stop

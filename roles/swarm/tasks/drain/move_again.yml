@@ -1,4 +1,4 @@
 ---
 - name: Take another step
-  ansible.builtin.include_tasks: move_once.yml
+  ansible.builtin.include_tasks: drain/move_once.yml
   when: swarm_moved.stop is defined

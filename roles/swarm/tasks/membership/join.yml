@@ -12,7 +12,7 @@
   when: swarm_anew and swarm_peer == inventory_hostname
 
 - name: Ask a manager
-  ansible.builtin.import_tasks: ask.yml
+  ansible.builtin.import_tasks: membership/ask.yml
 
 - name: Note that the swarm is the operator's
   clusterctl_swarm:
@@ -46,7 +46,7 @@
   when: swarm_anew
 
 - name: Make a member that is listed as down register again
-  ansible.builtin.include_tasks: renew_session.yml
+  ansible.builtin.include_tasks: membership/renew_session.yml
   when: swarm_asked.known and not swarm_asked.settled and not ansible_check_mode
 
 - name: Take the place in the cluster
@@ -74,13 +74,13 @@
       register: swarm_joined
 
     - name: Label the node
-      ansible.builtin.import_tasks: label_newcomer.yml
+      ansible.builtin.import_tasks: membership/label_newcomer.yml
       vars:
         swarm_new_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
       when: clusterctl_scheduler_labels is defined
 
     - name: Guard the volumes of other nodes
-      ansible.builtin.include_tasks: guard_newcomer.yml
+      ansible.builtin.include_tasks: data/guard_newcomer.yml
       when: swarm_asked.has_guards
 
     - name: Look for anonymous volumes, whose tasks a new role must not displace

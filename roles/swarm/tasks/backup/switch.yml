@@ -12,7 +12,7 @@
       storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded']) }}"
   block:
     - name: Find out where the data was
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
 
     - name: Put the data in place
       when: swarm_acts
@@ -68,7 +68,7 @@
       when: not swarm_has_failed and swarm_guarded.node_id | default('') in swarm_backup.cut_off
 
     - name: Guard the other nodes
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
       when: not swarm_has_failed
 
     - name: Start the services on the restored data
@@ -87,7 +87,7 @@
       when: swarm_acts
 
     - name: Rename the former copies
-      ansible.builtin.include_tasks: guard.yml
+      ansible.builtin.include_tasks: data/guard.yml
       when: not swarm_has_failed
 
     - name: Keep what there is to tell

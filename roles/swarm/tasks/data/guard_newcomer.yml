@@ -7,7 +7,7 @@
   register: swarm_guarded
 
 - name: Place the guards
-  ansible.builtin.include_tasks: guard_orders.yml
+  ansible.builtin.include_tasks: data/guard_orders.yml
   vars:
     swarm_guard_hosts: ["{{ inventory_hostname }}"]
     swarm_guard_result: swarm_guarded

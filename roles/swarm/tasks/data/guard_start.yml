@@ -9,7 +9,7 @@
   when: clusterctl_role == 'manager'
 
 - name: Follow the map
-  ansible.builtin.include_tasks: guard_orders.yml
+  ansible.builtin.include_tasks: data/guard_orders.yml
   vars:
     swarm_guard_hosts: "{{ ansible_play_hosts }}"
     swarm_guard_result: swarm_local

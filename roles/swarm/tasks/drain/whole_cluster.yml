@@ -11,7 +11,7 @@
     swarm_actor: "{{ ansible_play_hosts[0] }}"
 
 - name: Look for anonymous volumes
-  ansible.builtin.include_tasks: ask_all.yml
+  ansible.builtin.include_tasks: drain/ask_all.yml
   when: inventory_hostname == swarm_actor and swarm_step == 'examine'
 
 - name: Take the step for the whole swarm

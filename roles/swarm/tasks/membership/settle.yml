@@ -51,13 +51,13 @@
   register: swarm_made
 
 - name: Label the first manager
-  ansible.builtin.import_tasks: label_newcomer.yml
+  ansible.builtin.import_tasks: membership/label_newcomer.yml
   vars:
     swarm_new_id: "{{ swarm_made.node_id }}"
   when: swarm_made is not skipped and clusterctl_scheduler_labels is defined
 
 - name: Join
-  ansible.builtin.include_tasks: join.yml
+  ansible.builtin.include_tasks: membership/join.yml
   vars:
     swarm_peer: "{{ hostvars | swarm_peer(inventory_hostname, swarm_here, swarm_elsewhere.results | default([])) }}"
     # The swarm keeps the address with which a node joined, so a node that moved joins anew. Its volumes and labels stay.

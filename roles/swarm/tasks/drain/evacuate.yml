@@ -1,6 +1,6 @@
 ---
 - name: Empty the nodes
-  ansible.builtin.include_tasks: move.yml
+  ansible.builtin.include_tasks: drain/move.yml
   vars:
     swarm_move:
       op: evacuate
