@@ -51,6 +51,16 @@ def test_every_door_is_there_and_has_its_entry_point(role):
         assert (role / "tasks" / (entry + ".yml")).exists(), "%s: the entry point %s has no task file" % (role.name, entry)
 
 
+def test_an_import_names_its_file_from_its_own_folder_and_an_include_from_that_of_the_doors():
+    """Ansible crashes if it finds an import only further up."""
+    for path in TOP.glob("roles/*/tasks/**/*.yml"):
+        doors = TOP.joinpath(*path.relative_to(TOP).parts[:3])
+        for task in mappings(read(path)):
+            for action, folder in (("import_tasks", path.parent), ("include_tasks", doors)):
+                name = task.get("ansible.builtin." + action)
+                assert not isinstance(name, str) or "{{" in name or (folder / name).is_file(), (path, name)
+
+
 def test_what_schedules_has_the_door_availability():
     services = read(TOP / "playbooks" / "catalog.yml")["services"]
     named = [name for name, service in services.items() if service.get("schedules")]

@@ -1,7 +1,7 @@
 ---
 # Moves the services `swarm_title` from this host. The services are down from the step stop until the step commit.
 - name: Plan again, because each move changes where there is room
-  ansible.builtin.import_tasks: copying/plan.yml
+  ansible.builtin.import_tasks: plan.yml
 
 - name: Measure the data
   swarm_move:
@@ -99,6 +99,6 @@
   register: swarm_step
 
 - name: End the move
-  ansible.builtin.import_tasks: copying/end.yml
+  ansible.builtin.import_tasks: end.yml
   vars:
     swarm_record: "{{ swarm_chosen.move }}"

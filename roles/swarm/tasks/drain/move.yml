@@ -1,7 +1,7 @@
 ---
 # Calls the module swarm_tasks with `swarm_move` until it has no more containers to stop. The loop keeps the recursion shallow.
 - name: Take the first step
-  ansible.builtin.import_tasks: drain/move_once.yml
+  ansible.builtin.import_tasks: move_once.yml
 
 - name: Take further steps
   ansible.builtin.include_tasks: drain/move_again.yml

@@ -12,7 +12,7 @@
   when: swarm_anew and swarm_peer == inventory_hostname
 
 - name: Ask a manager
-  ansible.builtin.import_tasks: membership/ask.yml
+  ansible.builtin.import_tasks: ask.yml
 
 - name: Note that the swarm is the operator's
   clusterctl_swarm:
@@ -74,7 +74,7 @@
       register: swarm_joined
 
     - name: Label the node
-      ansible.builtin.import_tasks: membership/label_newcomer.yml
+      ansible.builtin.import_tasks: label_newcomer.yml
       vars:
         swarm_new_id: "{{ swarm_here.node_id if swarm_asked.known else swarm_joined.node_id }}"
       when: clusterctl_scheduler_labels is defined

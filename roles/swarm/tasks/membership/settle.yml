@@ -51,7 +51,7 @@
   register: swarm_made
 
 - name: Label the first manager
-  ansible.builtin.import_tasks: membership/label_newcomer.yml
+  ansible.builtin.import_tasks: label_newcomer.yml
   vars:
     swarm_new_id: "{{ swarm_made.node_id }}"
   when: swarm_made is not skipped and clusterctl_scheduler_labels is defined
