@@ -77,6 +77,13 @@ def test_a_running_engine_that_differs_is_drained(cluster, findings, drain, drai
     assert targets(job, "site") == [["w1"]] and targets(job, "drain") == [["w1"]] * drained
 
 
+def test_the_quorum_is_observed_before_each_manager_unless_it_only_reloads(cluster):
+    def observations(finding):
+        return len(targets(update(cluster, *(finding % name for name in ("m1", "m2", "m3"))), "observe"))
+
+    assert observations("reloads:%s:docker") == 1 and observations("differs:%s:docker:x") >= 3
+
+
 def test_the_plan_drains_only_for_settings_that_the_engine_cannot_reload(cluster):
     def is_drained(options, **request):
         if options:
