@@ -24,6 +24,7 @@ std::optional<Stepper::Next> Stepper::await_guards(const StageStatus& stage, boo
       awaited_ = kAwaitedGuards;
       return Next::kContinue;
     }
+    c_.runs.start_ahead(job_.id, stage.def.name, stage.def.playbook, c_.ids);
     if (mentioned || (!answer.has_work && std::chrono::steady_clock::now() < mention_at)) continue;
     mentioned = true;
     awaited_ = kAwaitedGuards;

@@ -241,6 +241,17 @@ def test_a_look_that_has_found_nothing_to_guard_spares_a_pause_its_run_but_not_a
     cluster.wait(job, "succeeded")
 
 
+def test_a_pause_and_an_activation_need_no_run_while_all_guards_stand_but_a_drained_node_does(watched: Daemon) -> None:
+    def runs_during(kind: str) -> int:
+        before = len(runs(watched))
+        do(watched, kind, "w1")
+        return len(runs(watched)) - before
+
+    wait_for_looks(watched, "m1", 2)
+    assert [runs_during(kind) for kind in ("pause", "activate", "pause", "activate")] == [0, 0, 0, 0]
+    assert runs_during("drain") and runs_during("activate")
+
+
 @pytest.mark.full
 def test_leading_needs_one_manager_and_is_repeated_only_after_a_pause(watched: Daemon) -> None:
     watched.double.orders(workloads={"guards": {"needed": True, "due": "lead db", "survey": False}})

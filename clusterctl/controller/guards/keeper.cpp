@@ -65,13 +65,21 @@ job::GuardAnswer GuardKeeper::await(const job::Job& job, const job::StageStatus&
   if (guards != plan::Guards::kNone && core_.runs().lacks_playbook(job.id, "guards.yml"))
     guards = plan::Guards::kNone;
   // A drained node has no task to lose, and its return places its own guards.
-  const bool asks = guards != plan::Guards::kNone && !stage.added_to_undo &&
-                    !kind.suspends_guard_runs && !job::keeps_service_waiting(job, stage);
+  bool asks = guards != plan::Guards::kNone && !stage.added_to_undo && !kind.suspends_guard_runs &&
+              !job::keeps_service_waiting(job, stage);
+  const bool moves_no_task = only_pauses_or_resumes(job, *core_.fleet());
   const auto deadline = SteadyClock::now() + kLongestAwait;
   const MutexLock lock(mutex_);
-  if (guards != plan::Guards::kNone) holders_.insert(job.id);
-  if (limit != GuardLimit::kNone && !plan::is_read_only(stage.def)) changers_.insert(job.id);
+  if (!setting_ || !moves_no_task) {
+    if (guards != plan::Guards::kNone) holders_.insert(job.id);
+    if (limit != GuardLimit::kNone && !plan::is_read_only(stage.def)) changers_.insert(job.id);
+  }
   Turn& turn = turns_[job.id];
+  // A pin begins with the survey of such a run. A pause or an activation guards its own nodes.
+  if (setting_ && turn.phase == Turn::Phase::kIdle &&
+      (type_of(stage.def).places_service ||
+       (moves_no_task && pacing_.is_settled(SteadyClock::now()))))
+    asks = false;
   turn.repairs = kind.suspends_guard_runs && !kind.gives_up_access;
   do {
     pacing_.take_look(looks_.looked()->workloads.get(), core_.clock().now());

@@ -46,6 +46,10 @@ GuardPacing::Due GuardPacing::due(look::Steady now) const {
   return seen_->survey ? Due::kAll : Due::kLeading;
 }
 
+bool GuardPacing::is_settled(look::Steady now) const {
+  return !requested_ && failures_ == 0 && (seen_ ? seen_->due.empty() : now < rested_);
+}
+
 void GuardPacing::begin_run(bool surveys, look::Steady now) {
   serves_request_ = surveys && requested_;
   if (surveys) requested_.reset();

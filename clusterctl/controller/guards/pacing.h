@@ -28,6 +28,8 @@ class GuardPacing {
   // Ends the pauses between the repetitions of the same work, because it may succeed now.
   void forget_tries() { tries_.clear(); }
   Due due(look::Steady now) const;
+  // Returns true if a fresh look, or a run that has just succeeded, leaves nothing to do.
+  bool is_settled(look::Steady now) const;
 
   void begin_run(bool surveys, look::Steady now);
   // `why_failed` is empty after a success.

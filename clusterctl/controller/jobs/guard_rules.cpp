@@ -44,6 +44,16 @@ plan::Guards guards_for(const job::StageStatus& stage, const fleet::Snapshot& fl
              : plan::Guards::kNone;
 }
 
+bool only_pauses_or_resumes(const job::Job& job, const fleet::Snapshot& fleet) {
+  using enum fleet::Availability;
+  const auto was_drained = [&](const job::NodeOutcome& n) {
+    const auto node = fleet.nodes.find(n.node);
+    return node == fleet.nodes.end() || plan::last_availability(node->second) == kDrain;
+  };
+  return plan::kind_of(job.kind).sets.value_or(kDrain) != kDrain &&
+         std::ranges::none_of(job.nodes, was_drained);
+}
+
 bool holds_guards(const job::Job& job, const fleet::Snapshot& fleet) {
   if (job.state != job::State::kRunning && job.state != job::State::kPaused) return false;
   return std::ranges::any_of(job.stages, [&](const job::StageStatus& stage) {

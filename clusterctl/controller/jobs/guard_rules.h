@@ -24,6 +24,9 @@ GuardLimit limit_of_jobs(const State& state, const std::string& except = "");
 // Returns the column of the stage's type, or kNone if the stage only installs new nodes.
 plan::Guards guards_for(const job::StageStatus& stage, const fleet::Snapshot& fleet);
 
+// Returns true if the job pauses or activates nodes of which none is drained, and so moves no task.
+bool only_pauses_or_resumes(const job::Job& job, const fleet::Snapshot& fleet);
+
 // Returns true if the job is running or paused, and has begun a stage that needs the guards.
 bool holds_guards(const job::Job& job, const fleet::Snapshot& fleet);
 // Returns "on", "job" or "off", as clusterctl_guards in docs/dev/run-contract.md.
