@@ -9,6 +9,7 @@ from ansible.module_utils.swarm.base.service import hit_guard
 from ansible.module_utils.swarm.looks.deploy_bell import DeployBell
 
 import guard_runs
+from engine_storm import SHAPES
 from jobs import Jobs
 from keeper import Keeper
 from owner import Owner, definition, release_of, with_line
@@ -178,3 +179,23 @@ def test_a_pin_restarts_no_task_where_no_guard_can_stand(new_swarm, password, is
     time.sleep(1)
     assert task_ids(swarm, "db") == task and has_own_pin(owner.service("db")["Spec"]) == is_pinned
     assert owner.service("db")["Spec"]["UpdateConfig"]["Order"] == "stop-first" and not swarm.reports.faults()
+
+
+@pytest.mark.parametrize("shape", ["db", "ring", "batch"])
+def test_without_guards_a_pinned_stack_that_is_removed_and_deployed_again_finds_its_data(new_swarm, shape):
+    swarm = new_swarm(3)
+    owner, spec = Owner(swarm), with_line(next(one[0] for one in SHAPES if one[0]["Name"] == shape))
+    with Keeper(swarm, "off") as keeper:
+
+        def deploy():
+            known = len(swarm.reports.starts(shape))
+            owner.create(spec)
+            until(lambda: keeper.look() or owner.works(shape) and swarm.reports.starts(shape)[known:], "it runs")
+            keeper.run()
+            return swarm.reports.starts(shape)[known:]
+
+        first = deploy()
+        owner.remove(shape)
+        until(lambda: not any(node.containers(shape) for node in swarm.nodes.values()), "its tasks have ended")
+        keeper.run()
+        assert {start.node for start in deploy()} == {start.node for start in first}

@@ -1,6 +1,7 @@
 """The storm (engine_storm.py). CI runs a few seeds, and the full tier 200, counted from CLUSTERCTL_TEST_SEED."""
 
 import os
+import re
 
 import pytest
 
@@ -24,9 +25,15 @@ def test_no_guarded_task_starts_empty_stale_or_twice_and_all_run_again(new_swarm
 
 
 def test_without_guards_the_storm_starts_a_service_empty(new_swarm):
-    """Swarm's own choices may spare one storm, but hardly five."""
-    with pytest.raises(AssertionError, match=r"^seed \d+: \S+ started empty"):
-        for seed in range(5):
-            swarm = new_swarm(3)
+    """Swarm's own choices may spare one storm or end it with another fault, but hardly eight."""
+    faults = []
+    for seed in range(8):
+        swarm = new_swarm(3)
+        try:
             with Keeper(swarm, "off") as keeper:
                 Storm(swarm, seed, keeper).run()
+        except AssertionError as fault:
+            if re.match(r"seed \d+: \S+ started empty", str(fault)):
+                return
+            faults.append(str(fault))
+    pytest.fail("\n".join(["no service has started empty", *faults]))

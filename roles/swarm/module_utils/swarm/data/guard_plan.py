@@ -95,6 +95,8 @@ class Planner:
         )
         if mode == OFF and not self.is_needed(new):
             pinned = {one.name for one in self.rule.services if pin_labels(one.spec)}
+            if not self.old.lasting:  # A new deploy of a removed stack has to find its data too.
+                pinned |= set(self.old.services) - {one.name for one in self.rule.services}
             new, kept = self.completed({}, mode, pinned), set()
         orders = self.orders(new, kept)
         may_have_left_guards = self.old.exists and mode != OFF and (orders or self.managed - set(self.seen))

@@ -484,7 +484,11 @@ def nodes_to_label(rule: DataRule, service: Service, backed_up: Optional[Set[str
     if not homes:
         if backed_up is None or not pin_labels(service.spec) or any(task.get("NodeID") for task in service.current):
             return None
-        if service.name in backed_up or copies_elsewhere(rule, service, "volume"):
+        copies = copies_elsewhere(rule, service, "volume")
+        is_only_copy = len(copies) == tasks_at_once(service) == 1 and set(rule.nodes) <= set(rule.storage)
+        if is_only_copy and not rule.volumes.volumes:  # With guards, the map would have it.
+            return copies
+        if service.name in backed_up or copies:
             return set()
         return copies_elsewhere(rule, service, "bind") or candidates(rule, service)
     sound = {node for node in homes.values() if node in rule.nodes and not rule.has_lost(service, node)}
