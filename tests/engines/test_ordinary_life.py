@@ -184,6 +184,18 @@ def test_leading_a_task_does_not_spread_the_failed_update_of_a_global_service(li
     assert life.swarm.places("proxy") == serving != []
 
 
+def test_a_start_on_purpose_happens_once_however_long_the_pin_takes(life, monkeypatch):
+    swarm, pin = life.swarm, guard_runs.PinCommand.pin
+    monkeypatch.setattr(guard_runs.PinCommand, "pin", lambda command: time.sleep(5) or pin(command))
+    life.crowd("node3")
+    with life.keeper.lock:
+        swarm.nodes["node2"].cut_power()
+        swarm.await_state(swarm.nodes["node2"], "down")
+        guard_runs.pin(swarm.manager, swarm.reachable(), "db", swarm.nodes["node3"].id, empty=True)
+    life.await_start("db", 2)
+    assert [start.node for start in swarm.reports.starts("db")] == ["node2", "node3"]
+
+
 def test_a_pin_takes_back_the_copy_that_a_start_on_purpose_has_given_up(life, monkeypatch):
     swarm, node, during = life.swarm, life.swarm.nodes["node2"], []
     take_back = guard_runs.take_back

@@ -107,7 +107,7 @@ def pin(manager, nodes, service, to="", empty=False, mode="on"):
         PinCommand(manager, dict(params, storage=surveys(nodes))).find_given_up()["copies"] if to and not empty else {}
     )
     notices += take_back(nodes[to], copies, to)["notices"] if copies else []
-    homes = PinCommand(manager, dict(params, storage=surveys(nodes))).choose()["homes"]
-    notices += renew(manager, nodes, mode)
-    notices += PinCommand(manager, dict(params, storage=surveys(nodes), homes=homes)).pin()["notices"]
-    return notices + renew(manager, nodes, mode)
+    chosen = PinCommand(manager, dict(params, storage=surveys(nodes))).choose()
+    notices += renew(manager, nodes, mode) if chosen["may_change"] else []
+    notices += PinCommand(manager, dict(params, storage=surveys(nodes), homes=chosen["homes"])).pin()["notices"]
+    return notices + (renew(manager, nodes, mode) if chosen["may_change"] else [])

@@ -1,5 +1,6 @@
 ---
-# The guards are renewed before the choice, which needs the map, after it, and when the other copies are no longer in use.
+# The guards are renewed before the choice, which needs the map. If they may change, that is repeated after it, and when the other copies are
+# no longer in use.
 - name: Pin the services
   vars:
     swarm_guard_mode: "{{ clusterctl_guards | default('job') | swarm_guard_mode }}"
@@ -7,7 +8,7 @@
     swarm_guard_leave: []
     swarm_guard_paths: "{{ hostvars[ansible_play_hosts_all[0]].swarm_guards_asked.paths | default([]) }}"
     swarm_acts: "{{ inventory_hostname == ansible_play_hosts_all[0] }}"
-    swarm_has_failed: "{{ ansible_play_hosts_all[0] not in ansible_play_hosts }}"
+    swarm_guards_may_change: "{{ ansible_play_hosts_all[0] in ansible_play_hosts and hostvars[ansible_play_hosts_all[0]].swarm_chosen.may_change }}"
   block:
     - name: Ask which folders the services bind
       swarm_guards:
@@ -62,7 +63,7 @@
 
     - name: Open the way to that copy
       ansible.builtin.include_tasks: data/guard.yml
-      when: not swarm_has_failed
+      when: swarm_guards_may_change
 
     - name: Start the services there
       swarm_guards:
@@ -78,7 +79,7 @@
 
     - name: Rename the other copies
       ansible.builtin.include_tasks: data/guard.yml
-      when: not swarm_has_failed
+      when: swarm_guards_may_change
 
     - name: Report
       ansible.builtin.set_fact:

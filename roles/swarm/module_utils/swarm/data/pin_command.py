@@ -3,7 +3,7 @@
 import collections
 import time
 
-from typing import Any, Dict, List, Optional, Sequence, Set
+from typing import Any, Collection, Dict, List, Optional, Sequence, Set
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.clusterctl_swarm import member
@@ -201,6 +201,19 @@ class Pin:
             raise Problem("no node in service may run %s; name one with --to" % self.name)
         return homes
 
+    def rests(self, service: Service, homes: Homes) -> bool:
+        """Returns True if the service runs on its only copy and all guards stand, so that the map stays as it is."""
+        rule, nodes = self.rule, set(homes.values())
+        volumes = [volume for _use, volume in rule.mapped(service)]
+        return (
+            not (self.params["to"] or self.params["empty"] or self.name in rule.volumes.services or service.missing())
+            and rule.is_guarded(service)
+            and {task.get("NodeID") for task in service.current} == nodes
+            and {node for volume in volumes for node in volume.homes} == nodes
+            and not any(volume.former or volume.missing or volume.blocked for volume in volumes)
+            and not any(rule.has_lost(service, node) for node in nodes)
+        )
+
     def note(self, service: Service, homes: Homes) -> None:
         """All other copies are given up, so the next order of the guards renames them."""
         rule = self.rule
@@ -224,7 +237,6 @@ class Pin:
         uses = [use for use in rule.uses(service, rule.volumes.volumes) if use.is_local and use.slot in (0, *homes)]
         change_map(self.engine, change)
         note_homes(self.engine, rule, service, homes, decided=True)
-        note_deploys(self.engine, {self.name: ""})
 
     def order(self, service: Service, homes: Homes) -> Optional[Order]:
         """Any change would run a job again, so that follows the label only if it has the pin."""
@@ -350,8 +362,19 @@ class PinCommand:
         self.pins.nodes.pause_if_harmless({node} if copies else ())
         return {"copies": copies}
 
+    def hold_down(self, rule: DataRule, names: Collection[str]) -> DataRule:
+        """Pins each service that only guards hold down. Once those are lifted, it would start on any node."""
+        for service in (one for one in rule.services if one.name in names and one.replicated and one.missing()):
+            homes = homes_to_keep(rule, service)
+            if homes and not rule.is_pinned(service) and not runs_when_changed(service):
+                self.pins.hold(rule, service, homes)
+        return self.pins.read()
+
     def choose(self) -> JsonObject:
-        """Refuses, or notes in the map which copies count. Returns the `homes` of each service that is to be pinned."""
+        """Refuses, or notes in the map which copies count.
+
+        Returns the `homes` of each service that is to be pinned, and whether the guards `may_change` for that.
+        """
         finish_pins(self.pins)
         rule, wanted = self.pins.read(), {}
         for name in self.params["services"]:
@@ -363,10 +386,20 @@ class PinCommand:
                 node, pin = min(wanted[name].values()), self.pin_of(other.name)
                 pin.require_allowed(pin.read(rule), {node})
                 wanted[other.name] = dict.fromkeys(rule.homes(other) or [1], node)
+        if self.params["empty"]:
+            rule = self.hold_down(rule, wanted)
+        may_change = False
         for name, homes in wanted.items():
             pin = self.pin_of(name)
-            pin.note(pin.read(rule), homes)
-        return {"homes": {name: {str(slot): node for slot, node in homes.items()} for name, homes in wanted.items()}}
+            service = pin.read(rule)
+            if not pin.rests(service, homes):
+                pin.note(service, homes)
+                may_change = True
+        note_deploys(self.engine, dict.fromkeys(wanted, ""))
+        return {
+            "homes": {name: {str(slot): node for slot, node in homes.items()} for name, homes in wanted.items()},
+            "may_change": may_change,
+        }
 
     def pin(self) -> JsonObject:
         wanted = {
