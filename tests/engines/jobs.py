@@ -179,7 +179,10 @@ class Jobs:
             self.copy(move, source, target)
             self.lead("commit", move)
         finally:
-            started = self.lead("start", move)
+            rejected, ended = self.lead("list_rejected", move)["tasks"], {"line": ""}
+            while rejected and source.answers and "line" in ended:
+                ended = run("swarm_move", source, "await_end", move=move, tasks=rejected)
+            started = self.lead("start", move, tasks=ended.get("tasks", []))
             notices = run("swarm_move", target, "close_target", move=started["move"])["notices"] + self.set_aside(
                 started["move"], source
             )

@@ -7,6 +7,7 @@ import pytest
 from ansible.module_utils.swarm.base.storage import guard_text
 from ansible.module_utils.swarm.data.volume_map import read_map
 
+import guard_runs
 from jobs import Jobs, members
 from keeper import Keeper
 from owner import Owner, definition
@@ -59,6 +60,28 @@ def test_an_undone_move_puts_the_guard_back_and_a_finished_one_leaves_one_on_the
         {"node1": "node2", "node2": "node3", "node3": ""},
         ["node3"],
     )
+
+
+def test_an_undone_move_starts_the_service_when_its_old_task_has_ended_and_not_after_its_grace_period(
+    new_swarm, monkeypatch
+):
+    swarm = new_swarm(3)
+    owner, jobs, spec = Owner(swarm), Jobs(swarm, Keeper(swarm, "on")), definition("db", "rows", order="start-first")
+    spec["TaskTemplate"]["ContainerSpec"]["StopGracePeriod"] = 3600 * 10**9
+    owner.start_on(spec, "node2")
+    jobs.keeper.run()
+    guard_runs.pin(swarm.manager, swarm.reachable(), "db")
+    copy = jobs.copy
+
+    def copy_and_break_off(*arguments):
+        copy(*arguments)
+        assert "rejected" in [task["Status"]["State"] for task in swarm.tasks("db")]
+        raise StepFailed("the controller is gone")
+
+    monkeypatch.setattr(jobs, "copy", copy_and_break_off)
+    with pytest.raises(StepFailed, match="the controller is gone"):
+        jobs.move("db", "node2", "node3")
+    assert owner.await_service("db") == ["node2"] and not swarm.reports.faults()
 
 
 @pytest.mark.full

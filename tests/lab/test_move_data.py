@@ -66,6 +66,7 @@ def test_a_database_runs_on_a_node_where_root_may_not_log_in(lab, c):
         ),
     )
     create(lab, "db", "src=db", "--constraint node.hostname==node2 --update-order start-first")
+    c.until(lambda: "clusterctl.pin.db:" in lab.sh("node1", "docker node inspect -f {{.Spec}} node2"), 180)
     assert_settled(lab, c, "node2")
 
 

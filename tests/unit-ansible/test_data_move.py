@@ -110,6 +110,7 @@ def take(swarm, move, steps, **params):
                 "wait": 600,
                 "waited": swarm.clock.now - began,
                 "verdict": "",
+                "tasks": [],
                 "problems": TIDY,
                 **params,
             }

@@ -15,6 +15,7 @@ description:
   - On the target, C(examine) checks the space and the names, C(prepare) makes a key, C(copy) and C(copy_rest) fetch the
     data, C(compare) tells whether
     anything has written to the copy, and C(close_target) removes what is left.
+  - Before an undo, C(list_rejected) on a manager returns O(tasks), and C(await_end) on the source waits for their end.
   - For a plan, C(preview_source) and C(preview_target) make the checks of C(measure) and C(examine) for all O(moves).
   - A step that returns a C(line) of progress has not ended. The action calls it again.
 options:
@@ -38,6 +39,8 @@ options:
   login: {description: The result of C(offer)., type: dict, default: {}}
   verdict: {description: The phase that a committed move gets if its services have not started., type: str, default: "",
     choices: ["", done, undone]}
+  tasks: {description: The ids of tasks on the source. For C(start), they have ended., type: list, elements: str,
+    default: []}
   problems: {description: Why the C(source) and the C(target) have not tidied up., type: dict, default: {}}
   add: {description: The volumes that an earlier run has kept stay too., type: bool, default: false}
   wait: {description: Seconds that a service may take to stop or start., type: int, default: 600}
@@ -59,15 +62,15 @@ from ansible.module_utils.swarm.copying.move_target import Target
 
 STEPS: Dict[str, Any] = {
     **dict.fromkeys(("unsettled", "plan", "hand_over", "keep_for_successor"), Choice),
-    **dict.fromkeys(("begin", "stop", "commit", "start", "halt", "end"), Services),
-    **dict.fromkeys(("survey", "keep", "measure", "preview_source", "offer", "close_source"), Source),
+    **dict.fromkeys(("begin", "stop", "commit", "list_rejected", "start", "halt", "end"), Services),
+    **dict.fromkeys(("survey", "keep", "measure", "preview_source", "offer", "await_end", "close_source"), Source),
     **dict.fromkeys(("examine", "preview_target", "prepare", "copy", "copy_rest", "compare", "close_target"), Target),
 }
 ARGUMENTS: Dict[str, Any] = {
     "op": {"type": "str", "required": True, "choices": list(STEPS)},
     **dict.fromkeys(("move", "storage", "volumes", "login", "problems", "successor"), {"type": "dict", "default": {}}),
     **dict.fromkeys(("members", "to", "moves"), {"type": "list", "elements": "dict", "default": []}),
-    **dict.fromkeys(("services", "leave_data"), {"type": "list", "elements": "str", "default": []}),
+    **dict.fromkeys(("services", "leave_data", "tasks"), {"type": "list", "elements": "str", "default": []}),
     **dict.fromkeys(("move_data", "copy_binds", "last", "add", "preview", "joins"), {"type": "bool", "default": False}),
     **dict.fromkeys(("public", "program"), {"type": "str", "default": ""}),
     "verdict": {"type": "str", "default": "", "choices": ["", "done", "undone"]},

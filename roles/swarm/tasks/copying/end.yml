@@ -1,9 +1,27 @@
 ---
 # Ends the move `swarm_record` from whichever phase the swarm has recorded (module_utils/swarm/data/move_record.py). Either node may be dead.
+- name: Ask which old tasks may still be stopping
+  swarm_move:
+    op: list_rejected
+    move: "{{ swarm_record }}"
+  delegate_to: "{{ swarm_through }}"
+  register: swarm_rejected
+
+- name: Wait until they have ended
+  swarm_move:
+    op: await_end
+    move: "{{ swarm_record }}"
+    tasks: "{{ swarm_rejected.tasks }}"
+    wait: "{{ swarm_drain_wait }}"
+  delegate_to: "{{ swarm_record.source.name or inventory_hostname }}"
+  register: swarm_old_ended
+  when: swarm_rejected.tasks | default([]) | length > 0
+
 - name: Wait until the services run on the true copy
   swarm_move:
     op: start
     move: "{{ swarm_record }}"
+    tasks: "{{ swarm_old_ended.tasks | default([]) }}"
     wait: "{{ swarm_drain_wait }}"
   delegate_to: "{{ swarm_through }}"
   register: swarm_started

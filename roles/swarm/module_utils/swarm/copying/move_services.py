@@ -338,25 +338,41 @@ class Services:
             downtimes=downtimes,
         )
 
-    def await_old_tasks(self) -> JsonObject:
-        """Swarm would start a task on the source beside the one that is still stopping there."""
+    def old_tasks(self) -> List[JsonObject]:
+        """Returns the tasks that may still be stopping on the source, if the move has stopped any.
+
+        A task whose node has lost the label counts as rejected at once, and no later state is reported.
+        """
 
         def may_run(service: Service, task: JsonObject) -> bool:
-            """A task whose node has lost the label counts as rejected at once, and no later state is reported."""
             return is_live(task) or (
                 state_of(task) == "rejected" and time.time() - changed_at(task) < service.stop_grace + REPORT_PAUSE
             )
 
+        old = [
+            task
+            for service, _entry in self.read()
+            for task in service.tasks
+            if task.get("NodeID") == self.node("source") and task not in service.current and may_run(service, task)
+        ]
+        is_there = at(self.rule.nodes.get(self.node("source")), "Status.State") not in ("down", None)
+        return old if is_there and "stopped" in self.move else []
+
+    def list_rejected(self) -> JsonObject:
+        """Returns the `tasks` of which only the source can say whether they have ended."""
+        old = self.old_tasks() if self.load() and self.move["phase"] in (COPYING, UNDONE) else []
+        return {"tasks": [task["ID"] for task in old if state_of(task) == "rejected"]}
+
+    def await_old_tasks(self) -> JsonObject:
+        """Swarm would start a task on the source beside the one that is still stopping there.
+
+        A `verdict` follows the last copy, for which the source has seen them end.
+        """
+
         def is_stopping() -> bool:
-            old = [
-                task
-                for service, _entry in self.read()
-                for task in service.tasks
-                if task not in service.current and may_run(service, task)
-            ]
-            is_there = at(self.rule.nodes.get(self.node("source")), "Status.State") not in ("down", None)
-            return (
-                is_there and "stopped" in self.move and any(task.get("NodeID") == self.node("source") for task in old)
+            return any(
+                is_live(task) or not (self.params["verdict"] or task["ID"] in self.params["tasks"])
+                for task in self.old_tasks()
             )
 
         if self.move["phase"] != UNDONE or comes_true(lambda: not is_stopping(), REPORT_PAUSE):

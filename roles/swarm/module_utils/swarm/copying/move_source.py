@@ -13,6 +13,7 @@ from ansible.module_utils.clusterctl_kept_volumes import note_volumes, noted_vol
 from ansible.module_utils.clusterctl_key_files import key_files, read, this_connection
 from ansible.module_utils.clusterctl_notes import sync_paths
 from ansible.module_utils.clusterctl_problem import Problem
+from ansible.module_utils.swarm.base.nodes import comes_true
 from ansible.module_utils.swarm.base.placement import at, listing
 from ansible.module_utils.swarm.base.service import MOVED_PATH
 from ansible.module_utils.swarm.base.storage import ANONYMOUS, MOVED_LABEL, file_systems, is_within, read_storage
@@ -32,6 +33,7 @@ from ansible.module_utils.swarm.base.volumes import (
     users,
 )
 from ansible.module_utils.swarm.copying.control_folder import CopyFolder, lacking_packages
+from ansible.module_utils.swarm.copying.move_services import REPORT_PAUSE
 from ansible.module_utils.swarm.copying.sender import distrust, trust
 from ansible.module_utils.swarm.copying.tree import has_content, usage
 from ansible.module_utils.swarm.data.holders import hold, release_holders
@@ -176,6 +178,21 @@ class Source:
                 ],
             }
         }
+
+    def await_end(self) -> JsonObject:
+        """Returns the `tasks` once none of them has a running container."""
+
+        def have_ended() -> bool:
+            return not any(
+                (one.get("Labels") or {}).get("com.docker.swarm.task.id") in self.params["tasks"]
+                for one in self.engine.get("/containers/json")
+            )
+
+        if comes_true(have_ended, REPORT_PAUSE, 0.1):
+            return {"tasks": self.params["tasks"]}
+        if self.params["waited"] > self.params["wait"]:
+            raise Problem("its tasks have not stopped")
+        return {"line": "stopping on " + self.move["source"]["name"]}
 
     def close_source(self) -> JsonObject:
         folder = CopyFolder.of(self.move["id"], "source")
