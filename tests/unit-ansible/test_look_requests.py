@@ -231,3 +231,15 @@ def test_an_engine_that_has_missed_ipvs_lacks_it_until_it_restarts(tmp_path, mon
 )
 def test_a_service_needs_ipvs_for_a_virtual_address_or_the_routing_mesh(endpoint, needs):
     assert list(workloads.balancing({"Endpoint": endpoint})) == needs
+
+
+def test_a_namespace_that_an_engine_has_left_behind_with_its_data_is_no_endpoint(tmp_path):
+    folder = tmp_path / "root/run/docker/netns"
+    folder.mkdir(parents=True)
+    for name, made in (("lb_old", 10), ("../../docker.pid", 20), ("lb_new", 30)):
+        (folder / name).touch()
+        os.utime(folder / name, (made, made))
+    (tmp_path / "mountinfo").write_text(
+        "".join(f"1 2 0:4 net:[5] /run/docker/netns/lb_{key} rw - nsfs nsfs rw\n" for key in ("old", "new"))
+    )
+    assert list(ipvs.sandboxes_of(f"..{tmp_path}")) == ["new"]

@@ -5,6 +5,7 @@ The engine wants the setting too, but fails to make it in a namespace that is ol
 that is the case for the routing mesh.
 """
 
+import os
 import re
 
 from typing import Dict, Iterable, List
@@ -14,6 +15,7 @@ from ansible.module_utils.swarm.looks.packets import in_namespace
 
 INGRESS = "ingress"
 SANDBOX = re.compile(r" (/\S*/netns/(?:ingress_sbox|lb_(\w+))) .* - nsfs ")
+PID_FILE = "/run/docker.pid"
 SETTING = "/proc/sys/net/ipv4/vs/expire_nodest_conn"
 
 
@@ -24,8 +26,18 @@ def sandboxes_of(engine_pid: object) -> Dict[str, str]:
     """
     process = "/proc/%s" % engine_pid
     return {
-        key or INGRESS: process + "/root" + path for path, key in SANDBOX.findall(read_text(process + "/mountinfo"))
+        key or INGRESS: process + "/root" + path
+        for path, key in SANDBOX.findall(read_text(process + "/mountinfo"))
+        if not (key and is_left_over(process + "/root", path))
     }
+
+
+def is_left_over(root: str, path: str) -> bool:
+    """An engine makes its namespaces anew when it starts, but one that has lost its data leaves the old ones."""
+    try:
+        return os.stat(root + path).st_mtime < os.stat(root + PID_FILE).st_mtime
+    except FileNotFoundError:
+        return False
 
 
 def is_untuned(sandbox: str) -> bool:
