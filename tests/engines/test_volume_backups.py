@@ -113,6 +113,7 @@ def test_a_database_whose_node_is_dead_comes_back_elsewhere_and_its_old_copy_nei
     dead.cut_power()
     swarm.await_state(dead, "down")
     notices = backups.restore("db", "node3")
+    assert not backups.downtimes, "the restore cannot know since when they were down"
     assert [one["message"] for one in notices] == [
         "db is pinned to node3",
         "dump is pinned to node3",

@@ -13,8 +13,8 @@ from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
 from ansible.module_utils.swarm.base.pin import pin_line
-from ansible.module_utils.swarm.base.placement import lasting_mounts, listing, satisfies
-from ansible.module_utils.swarm.base.service import JsonObject, Service
+from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing, satisfies
+from ansible.module_utils.swarm.base.service import JsonObject, Service, changed_at, hit_guard, seconds_of
 from ansible.module_utils.swarm.data.move_record import moving_services
 from ansible.module_utils.swarm.data.pin_command import Pin, start_pinned
 from ansible.module_utils.swarm.data.pins import Pins
@@ -263,7 +263,13 @@ class RestorePin:
         return {"notices": notices, "downtimes": self.downtimes()}
 
     def downtimes(self) -> List[JsonObject]:
-        """They count from the beginning of the switch. A service that is to run nowhere has none."""
+        """They count from the beginning of the switch. A service that was down already, or is to rest, has none."""
+
+        def was_stopped(task: JsonObject) -> bool:
+            has_run = at(task, "Status.ContainerStatus.ContainerID") and not hit_guard(task)
+            was_there = seconds_of(task["CreatedAt"]) < self.params["began"] <= changed_at(task)
+            return bool(has_run and was_there) or task["ID"] in self.params["stopped"]
+
         return [
             {
                 "service": one.name,
@@ -272,5 +278,8 @@ class RestorePin:
                 "at_most": True,
             }
             for one in self.pins.read().services
-            if one.name in self.params["orders"] and one.wanted and not one.is_periodic
+            if one.name in self.params["orders"]
+            and one.wanted
+            and not one.is_periodic
+            and any(map(was_stopped, one.tasks))
         ]
