@@ -26,7 +26,7 @@ def holding(name="data", containers=(), **seen):
     return {"root": "/var/lib/docker", "volumes": {name: dict(FILLED, **seen)}, "containers": containers}
 
 
-def look(swarm, watch=None, patience=60, **storage):
+def look(swarm, watch=None, patience=60, request=None, **storage):
     listing = Listing(
         swarm.get("/nodes"), swarm.get("/services"), by_service(list(map(slim, swarm.get("/tasks")))), read_map(swarm)
     )
@@ -38,7 +38,7 @@ def look(swarm, watch=None, patience=60, **storage):
         }
         for key in swarm.nodes
     }
-    return (watch or data_watch.DataWatch()).added_to(workloads_of(listing), listing, fleet, patience)
+    return (watch or data_watch.DataWatch()).added_to(workloads_of(listing), listing, fleet, patience, request or {})
 
 
 def risks(swarm, **storage):
@@ -140,6 +140,14 @@ def test_a_volume_that_something_else_uses_is_not_split(swarm):
     assert "split" not in risks(
         swarm, a=holding(), b=holding(), c=holding(containers=[{"name": "vpn", "restarts": True, "writes": ["data"]}])
     )
+
+
+@pytest.mark.parametrize("backed_up, command", [([], "start-empty db"), (["db"], "restore db --to NODE")])
+def test_a_waiting_service_with_a_backup_is_offered_that_and_no_empty_start(swarm, backed_up, command):
+    swarm.add("db", "a", stays=False)
+    take_out(swarm, "a", returns=True)
+    (waiting,) = look(swarm, request={"backed_up": backed_up})["services"]
+    assert waiting["reason"].endswith("run clusterctl workload " + command)
 
 
 @pytest.mark.parametrize("deploys", [1, 2])

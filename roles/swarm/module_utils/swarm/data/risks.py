@@ -80,17 +80,20 @@ class Risks:
     def names(self, nodes: Iterable[str]) -> str:
         return str(listing(sorted(map(self.words.name, nodes))))
 
-    def waits(self) -> Dict[str, JsonObject]:
+    def waits(self, backed_up: Set[str]) -> Dict[str, JsonObject]:
         """Returns `waits_for` and `reason` by the name of each service that waits for a node."""
         found = {}
         for service in (one for one in self.rule.services if one.missing() and self.is_kept(one)):
             homes = set(homes_to_keep(self.rule, service).values()) - {one["NodeID"] for one in service.healthy}
             away = {node for node in homes if not is_open(self.rule.nodes.get(node))}
             if away:
-                reason = (
-                    "waits for %s, which %s its data; to start it without that data, run clusterctl workload"
-                    " start-empty %s" % (self.names(away), "has" if len(away) == 1 else "have", service.name)
-                )
+                way_out = (
+                    "if that is lost, run clusterctl workload restore %s --to NODE"
+                    if service.name in backed_up
+                    else "to start it without that data, run clusterctl workload start-empty %s"
+                ) % service.name
+                have = "has" if len(away) == 1 else "have"
+                reason = "waits for %s, which %s its data; %s" % (self.names(away), have, way_out)
                 found[service.name] = {
                     "waits_for": sorted(away),
                     "reason": reason,

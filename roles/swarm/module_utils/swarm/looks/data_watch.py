@@ -134,7 +134,7 @@ class DataWatch:
             risks = Risks(rule, names_of(members))
             rows = {one.name: {"data": data} for one in rule.services for data in [risks.data_of(one)] if data}
             rule.leave_out(swarm.moving)
-            rows.update({name: dict(rows.get(name, {}), **wait) for name, wait in risks.waits().items()})
+            rows.update({name: dict(rows.get(name, {}), **wait) for name, wait in risks.waits(backed_up).items()})
             self.urgent = stamp, rule, {"rows": rows, "risks": risks.alarms(backed_up), "to_back_up": saved}, survey
         _stamp, rule, found, survey = self.urgent
         return dict(
