@@ -27,15 +27,14 @@ bool lacks_storage_for(const fleet::DataRisk& alarm, const fleet::Workload& serv
   return runs_unseen || (!decided && std::ranges::any_of(alarm.members, is_missed));
 }
 
-// Other jobs do not hide the end of a loss that a restore has mended.
+// A restore has verified the data, so the first look that finds its service running ends the loss.
 bool is_restored(const fleet::DataRisk& alarm, const Facts& facts) {
   const auto& workloads = facts.looked.workloads;
   if (alarm.kind != fleet::DataRisk::Kind::kLost || !alarm.since || !workloads) return false;
   const fleet::Workload* service = fleet::find_workload(workloads.get(), alarm.service);
   const auto last = std::ranges::find(facts.switches, alarm.service, &Switch::service);
   return service && service->running > 0 && last != facts.switches.end() && !last->broke_off &&
-         last->ended > alarm.since &&
-         last->ended < workloads->observed - facts.looked.interval * kLooksAfterWork;
+         last->ended > alarm.since && last->ended < workloads->observed;
 }
 
 // The last look has not reported the alarm. Returns true if that proves its end.

@@ -181,7 +181,7 @@ TEST_F(DataAlarmTest, ARestoreEndsTheAlarmOfALostVolumeWhileOtherJobsRun) {
   look_for(100);
   EXPECT_THAT(rows(), Contains("VolumeLost/db")) << "the restore has broken off";
   switches_ = {{"j8", "w1", "db", fleet::at(now_)}};
-  look_for(100);
+  look_for(10);
   EXPECT_THAT(rows(), IsEmpty());
 }
 
