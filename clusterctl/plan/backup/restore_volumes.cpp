@@ -122,7 +122,7 @@ std::vector<std::string> restore_notes(const Request& request, const RestoredSer
   if (!request.restore_path.empty()) {
     return {fmt::format("{} goes on running, and finds the restored file or folder in its place.",
                         service),
-            "Nothing is overwritten: what is there now is kept in NAME.replaced-…."};
+            "Nothing is overwritten: if something is there now, the job keeps it and says where."};
   }
   std::vector<std::string> out, others = one.backup->services;
   std::erase(others, one.service);
