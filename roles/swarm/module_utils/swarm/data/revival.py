@@ -121,10 +121,12 @@ def revive_drained(pins: Pins, node_id: str) -> None:
 def given_up_in_outage(rule: DataRule) -> Dict[Service, List[List[JsonObject]]]:
     """Returns the slots that have used up their attempts while a service that they may call was down with its node, and
     is back.
+
+    The task of a pinned service is created when the outage begins, so only its start tells the end.
     """
     began = rule.volumes.last_absent
     back = [
-        (one, began[task["NodeID"]] - STOP_SECONDS, seconds_of(task["CreatedAt"]) + SHORT_DELAY)
+        (one, began[task["NodeID"]] - STOP_SECONDS, changed_at(task) + SHORT_DELAY)
         for one in rule.services
         if rule.mapped(one) or rule.noted_homes(one)
         for task in one.healthy
