@@ -173,7 +173,10 @@ def test_a_report_from_before_the_old_copy_was_renamed_raises_no_alarm(swarm, db
     assert not swarm.look(storage=stale)["risks"]
 
 
-def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_try(swarm, db, monkeypatch):
+@pytest.mark.parametrize("is_pinned", [False, True])
+def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_try(swarm, db, monkeypatch, is_pinned):
+    if is_pinned:
+        swarm.pin("db")
     swarm.create(definition("app", 1, RestartPolicy={"MaxAttempts": 1}), "a")
     monkeypatch.setattr(
         swarm,
@@ -183,6 +186,8 @@ def test_a_service_that_has_given_up_while_its_database_was_down_gets_one_more_t
     )
     swarm.switch("c", "down")
     swarm.keep_guards()
+    swarm.clock.sleep(300)
+    swarm.wanted("app")[0]["CreatedAt"] = swarm.clock.stamp()  # Its last attempt begins late in the outage.
     swarm.end(swarm.wanted("app")[0], "failed", "task: non-zero exit (1)")
     assert not swarm.look()["guards"]["due"]
     swarm.switch("c", "ready")

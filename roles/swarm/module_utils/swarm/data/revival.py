@@ -130,7 +130,7 @@ def given_up_in_outage(rule: DataRule) -> Dict[Service, List[List[JsonObject]]]:
         for one in rule.services
         if rule.mapped(one) or rule.noted_homes(one)
         for task in one.healthy
-        if task["NodeID"] in began and seconds_of(task["CreatedAt"]) < began[task["NodeID"]] + LONGEST_OUTAGE
+        if task["NodeID"] in began and changed_at(task) < began[task["NodeID"]] + LONGEST_OUTAGE
     ]
     found = {
         service: [
