@@ -244,7 +244,8 @@ def test_a_replace_moves_a_database_that_a_label_pins_and_keeps_other_data(lab, 
     )
     assert_settled(lab, c, "node3")
     assert owners_spec(lab, "db") == before and "agent, db.old-" in said and "idle.old-" in said
-    assert len(lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()) == 3
+    kept = {path.split("/")[-3].partition("-")[0] for path in lab.sh("node2", f"ls {VOLUMES}/*/_data/rows").split()}
+    assert kept >= {"agent", "db.old", "idle.old"}
     lab.sh("node1", "docker service scale -d idle=1")
     assert_has_all_rows(lab, c, "node3", "idle", VOLUMES + "/idle/_data")
 
@@ -263,5 +264,7 @@ def test_a_database_waits_for_a_machine_that_was_removed_as_dead_and_its_commiss
 
 
 def test_the_decommission_of_all_nodes_keeps_the_data(lab, c):
-    assert "db (db)" in c.cli("node", "decommission", "node1", "node3", "--yes", "--force").stderr
+    """The volumes of node3 are its owner's, since they were there before its last commission."""
+    said = c.cli("node", "decommission", "node1", "node3", "--yes", "--force").stderr
+    assert "node1: these volumes have content, and stay" in said
     assert lab.sh("node3", f"cd {VOLUMES}/db/_data; sha256sum -c sum") == "table: OK"
