@@ -150,7 +150,7 @@ def test_nothing_relies_on_the_https_of_ansible():
 
 def variables_beside(path):
     """Returns the variables of the role that has this task file."""
-    own = path.parents[1] / "vars" / "main.yml"
+    own = TOP.joinpath(*path.relative_to(TOP).parts[:2]) / "vars" / "main.yml"
     return read(own) if own.exists() else {}
 
 
@@ -188,7 +188,7 @@ def test_every_variable_that_names_a_file_of_the_control_host_is_guarded():
     """The controller refuses its own files in these variables, and the catalog names them."""
     guarded = {name for entry in read(TOP / "playbooks/catalog.yml")["services"].values() for name in entry.get("host_files", [])}
     declared = {name for role in ROLES for door in specs(role).values() for name in door.get("options", {})}
-    text = "\n".join(path.read_text() for path in TOP.glob("roles/*/*/*.yml"))
+    text = "\n".join(path.read_text() for path in TOP.glob("roles/*/**/*.yml"))
     read_here = set(re.findall(r"lookup\('ansible\.builtin\.\w+', (\w+)", text))
     read_here |= set(re.findall(r"(\w+)\]?(?: \| default\([^)]*\))? \| clusterctl_(?:files|archives)", text))
     assert len(read_here & declared) >= 6
