@@ -3,6 +3,7 @@
 import concurrent.futures
 import http.client
 import json
+import re
 
 import lived
 import real_cluster
@@ -109,9 +110,10 @@ def serves(lab):
 
 
 def state(lab, nodes=tuple(MEMBERS)):
-    return dict(
-        on_each(nodes, lambda node: lab.sh(node, ON_A_NODE)), swarm=lab.sh("node1", IN_THE_SWARM % " ".join(nodes))
-    )
+    """Leaves out the labels of pins, which the daemon gives to the nodes with data at any time."""
+    specs = lab.sh("node1", IN_THE_SWARM % " ".join(nodes))
+    specs = re.sub(r'"clusterctl\.pin\.[^"]+":"true",?', "", specs).replace(",}", "}")
+    return dict(on_each(nodes, lambda node: lab.sh(node, ON_A_NODE)), swarm=specs)
 
 
 def ask(address):
