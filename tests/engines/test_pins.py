@@ -1,5 +1,6 @@
 """Pins on real engines: deploys with and without the line, a dead node, and what the API hides."""
 
+import copy
 import time
 from urllib.parse import urlencode
 
@@ -184,7 +185,7 @@ def test_a_pin_restarts_no_task_where_no_guard_can_stand(new_swarm, password, is
 @pytest.mark.parametrize("shape", ["db", "ring", "batch"])
 def test_without_guards_a_pinned_stack_that_is_removed_and_deployed_again_finds_its_data(new_swarm, shape):
     swarm = new_swarm(3)
-    owner, spec = Owner(swarm), with_line(next(one[0] for one in SHAPES if one[0]["Name"] == shape))
+    owner, spec = Owner(swarm), with_line(copy.deepcopy(next(one[0] for one in SHAPES if one[0]["Name"] == shape)))
     with Keeper(swarm, "off") as keeper:
 
         def deploy():
