@@ -395,3 +395,15 @@ def test_a_rollback_after_a_deploy_during_a_wait_finds_the_label_of_its_constrai
     swarm.put_back("c")
     deploy(swarm, swarm.services["web"]["PreviousSpec"])
     assert swarm.places("web") == "b"
+
+
+def test_services_that_share_only_the_name_of_a_volume_get_no_common_home_when_a_node_dies(swarm):
+    for node in "bc":
+        mounts = [{"Type": "volume", "Source": "data", "Target": "/data"}]
+        spec = definition("db-" + node, 1, Placement={"Constraints": ["node.id==" + node]})
+        spec["TaskTemplate"]["ContainerSpec"]["Mounts"] = mounts
+        swarm.create(spec, node)
+    swarm.keep_guards()
+    swarm.switch("c", "down")
+    swarm.keep_guards()
+    assert "data" not in read_map(swarm).volumes and swarm.places("db-b") == "b"

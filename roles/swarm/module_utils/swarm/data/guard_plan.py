@@ -172,7 +172,8 @@ class Planner:
         dead = self.members.down - set(volume.former) - set(self.seen)
         for use in (one for one in uses if one.service.wanted == 1 and dead):  # Its node died before the first survey.
             for node in set(self.rule.homes_before(use.service, dead).values()) & dead:
-                return volume._replace(homes={node: self.home(name, node)}, users=users)
+                if all(self.can_reach(one.service, {node}) for one in uses):  # Otherwise they share only a name.
+                    return volume._replace(homes={node: self.home(name, node)}, users=users)
         if not nodes and volume.former and uses:
             is_idle = not any(use.service.current or use.service.dead_slots() for use in uses)
             if not is_idle or not all(node in self.seen and is_open(self.rule.nodes[node]) for node in volume.former):
