@@ -486,7 +486,8 @@ def nodes_to_label(rule: DataRule, service: Service, backed_up: Optional[Set[str
             return None
         copies = copies_elsewhere(rule, service, "volume")
         is_only_copy = len(copies) == tasks_at_once(service) == 1 and set(rule.nodes) <= set(rule.storage)
-        if is_only_copy and not rule.volumes.volumes:  # With guards, the map would have it.
+        # With guards, the map would have it. A backup may be newer than it.
+        if is_only_copy and not rule.volumes.volumes and service.name not in backed_up:
             return copies
         if service.name in backed_up or copies:
             return set()
