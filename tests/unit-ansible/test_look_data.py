@@ -142,12 +142,12 @@ def test_a_volume_that_something_else_uses_is_not_split(swarm):
     )
 
 
-@pytest.mark.parametrize("backed_up, command", [([], "start-empty db"), (["db"], "restore db --to NODE")])
+@pytest.mark.parametrize("backed_up, command", [([], "start-empty db"), (["db"], "restore db --to NODE --plan")])
 def test_a_waiting_service_with_a_backup_is_offered_that_and_no_empty_start(swarm, backed_up, command):
     swarm.add("db", "a", stays=False)
     take_out(swarm, "a", returns=True)
     (waiting,) = look(swarm, request={"backed_up": backed_up})["services"]
-    assert waiting["reason"].endswith("run clusterctl workload " + command)
+    assert waiting["reason"].endswith("clusterctl workload " + command)
 
 
 @pytest.mark.parametrize("deploys", [1, 2])

@@ -88,7 +88,7 @@ class Risks:
             away = {node for node in homes if not is_open(self.rule.nodes.get(node))}
             if away:
                 way_out = (
-                    "if that is lost, run clusterctl workload restore %s --to NODE"
+                    "if that is lost, see clusterctl workload restore %s --to NODE --plan"
                     if service.name in backed_up
                     else "to start it without that data, run clusterctl workload start-empty %s"
                 ) % service.name
