@@ -107,6 +107,14 @@ def test_a_first_deploy_gets_no_node_if_its_data_is_in_doubt_until_its_owner_dec
     assert swarm.places("db") == swarm.labelled("db") == "c"
 
 
+@pytest.mark.parametrize("backed_up, place", [([], "a"), (["db"], "")])
+def test_without_guards_a_leftover_copy_is_taken_unless_a_backup_may_be_newer(swarm, backed_up, place):
+    swarm.volumes["a"]["data"] = dict(PLAIN, born=1, filled=True)
+    first_deploy(swarm)
+    swarm.keep_guards("off", backed_up=backed_up)
+    assert swarm.places("db") == swarm.labelled("db") == place
+
+
 def test_the_line_of_a_renamed_stack_follows_the_data_too(swarm):
     kept(swarm)
     swarm.services.pop("db")
