@@ -101,6 +101,21 @@ def test_the_plan_drains_only_for_settings_that_the_engine_cannot_reload(cluster
     assert is_drained({"labels": ["a=1"]})
 
 
+def test_a_lone_manager_is_reloaded_without_consent_to_an_outage_but_never_restarted(daemon):
+    def set_options(**options):
+        daemon.send("PATCH", "/v1/globals", {"vars": {"docker_daemon_options": options}}).ok()
+
+    daemon.add("m1", "service-master")
+    daemon.commission("m1")
+    set_options(labels=["a=1"])
+    assert targets(update(daemon, "reloads:m1:docker"), "site") == [["m1"]]
+    set_options(labels=["a=2"])
+    job = update(daemon, "differs:m1:docker:daemon.json was edited", state="failed")
+    assert not targets(job, "site") and "--allow-outage" in job["hint"]
+    set_options(labels=["a=2"], mtu=1400)
+    assert "--allow-outage" in daemon.send("POST", "/v1/jobs", {"kind": "update"}).problem(409)["hint"]
+
+
 def test_the_remaining_nodes_share_batches(workers):
     assert targets(update(workers, "differs:w1:base:x", "differs:w4:base:x", max_unavailable=2), "site") == [
         ["w1", "w4"]

@@ -25,21 +25,6 @@ bool selects_a_service(const catalog::Catalog& catalog, const std::string& varia
   });
 }
 
-std::set<std::string> variables_changed_on(const fleet::Snapshot& snapshot,
-                                           const catalog::Catalog& catalog,
-                                           const fleet::Node& node) {
-  const auto& before = node.status.applied->vars;
-  const auto now = variable_digests(snapshot, catalog, node, node.status.applied->host_group);
-  std::set<std::string> out;
-  for (const auto& [name, digest] : before) {
-    if (!now.contains(name) || now.at(name) != digest) out.insert(name);
-  }
-  for (const auto& [name, digest] : now) {
-    if (!before.contains(name)) out.insert(name);
-  }
-  return out;
-}
-
 }  // namespace
 
 std::vector<std::string> desired_services(const catalog::Catalog& catalog, const fleet::Node& node,

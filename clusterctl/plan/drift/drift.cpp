@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "base/strings.h"
+#include "fleet/conditions.h"
 #include "plan/drift/added_services.h"
 #include "plan/drift/carriers.h"
 #include "plan/drift/key_rotations.h"
@@ -107,7 +108,6 @@ class Comparison {
   }
 
   void variables() {
-    const auto now = variable_digests(snapshot_, catalog_, node_, applied_.host_group);
     const std::string& known = applied_.vars_fingerprint;
     if (applied_.catalog.empty()) {  // an older record, without digests
       if (!known.empty() &&
@@ -119,14 +119,7 @@ class Comparison {
       items_.emplace_back("variables were changed while it was converged");
       return;
     }
-    std::set<std::string> names;
-    for (const auto& [name, digest] : now) names.insert(name);
-    for (const auto& [name, digest] : applied_.vars) names.insert(name);
-    for (const std::string& name : names) {
-      const auto was = applied_.vars.find(name);
-      const auto is = now.find(name);
-      if (was == applied_.vars.end() || is == now.end() || was->second != is->second) add(name);
-    }
+    for (const std::string& name : variables_changed_on(snapshot_, catalog_, node_)) add(name);
   }
 
   void add(const std::string& name) {
@@ -206,6 +199,21 @@ std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snaps
   return out;
 }
 
+std::set<std::string> variables_changed_on(const fleet::Snapshot& snapshot,
+                                           const catalog::Catalog& catalog,
+                                           const fleet::Node& node) {
+  const auto& before = node.status.applied->vars;
+  const auto now = variable_digests(snapshot, catalog, node, node.status.applied->host_group);
+  std::set<std::string> out;
+  for (const auto& [name, digest] : before) {
+    if (!now.contains(name) || now.at(name) != digest) out.insert(name);
+  }
+  for (const auto& [name, digest] : now) {
+    if (!before.contains(name)) out.insert(name);
+  }
+  return out;
+}
+
 // The digests are stored. An unchanged entry must keep its digest in later releases, or every node
 // would appear to have drifted after an upgrade of the controller.
 std::string entry_digest(const catalog::Service& s) {
@@ -229,6 +237,13 @@ std::vector<std::string> drift_of(const fleet::Snapshot& snapshot, const catalog
                                   const fleet::Node& node) {
   if (!in_service(node)) return {};
   return Comparison(snapshot, catalog, node).items();
+}
+
+bool is_intact(const fleet::Node* node) {
+  return node->status.lifecycle == fleet::Lifecycle::kAllocated &&
+         std::ranges::all_of(node->status.conditions, [](const fleet::Condition& c) {
+           return c.type == fleet::condition::kDrifted;
+         });
 }
 
 std::string drift_reason(const std::vector<std::string>& items) {

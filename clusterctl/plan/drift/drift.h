@@ -8,6 +8,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +41,10 @@ std::map<std::string, std::string> variable_digests(const fleet::Snapshot& snaps
                                                     const catalog::Catalog& catalog,
                                                     const fleet::Node& node,
                                                     std::string_view host_group);
+// Returns the variables whose digests differ from those that were applied to the node.
+std::set<std::string> variables_changed_on(const fleet::Snapshot& snapshot,
+                                           const catalog::Catalog& catalog,
+                                           const fleet::Node& node);
 // Returns a digest of those parts of a catalog entry that affect a node running the service.
 std::string entry_digest(const catalog::Service& service);
 
@@ -52,6 +57,9 @@ std::string config_fingerprint(const fleet::Snapshot& snapshot, const catalog::C
 // kind and name. It never reveals a value. The list is empty for nodes that are not in service.
 std::vector<std::string> drift_of(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                                   const fleet::Node& node);
+
+// Returns true if the node is in service and has no condition other than Drifted.
+bool is_intact(const fleet::Node* node);
 
 // Formats the first few items as the reason of the condition Drifted. The text is stored and
 // compared, so rewording it changes the condition of every drifted node.

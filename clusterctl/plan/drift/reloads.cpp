@@ -6,6 +6,7 @@
 #include "fleet/vars.h"
 #include "plan/drift/drift.h"
 #include "plan/drift/installed_version.h"
+#include "plan/kinds.h"
 
 namespace clusterctl::plan {
 namespace {
@@ -55,6 +56,28 @@ bool is_reloaded(const fleet::Snapshot& snapshot, const catalog::Catalog& catalo
     return now == applied.restart_settings.at(service->name);
   return now == (applied.vars.contains(variable) ? applied.vars.at(variable)
                                                  : value_digest(snapshot, Json::object()));
+}
+
+bool only_reloads(const Context& context, const Node& node) {
+  const Request& request = context.request();
+  if (!kind_of(request.kind).compares || request.always || request.drain == "always" ||
+      !is_intact(&node) || !node.status.applied)
+    return false;
+  if (request.compared) {
+    const auto found = request.compared->find(node.id);
+    return found != request.compared->end() && found->second.differing.empty() &&
+           !found->second.reloaded.empty();
+  }
+  const fleet::Snapshot& snapshot = context.snapshot();
+  const catalog::Catalog& catalog = context.catalog();
+  auto changed = variables_changed_on(snapshot, catalog, node);
+  if (drift_of(snapshot, catalog, node).size() > changed.size()) return false;
+  for (const auto& [name, value] : request.vars.items()) changed.insert(name);
+  const Json vars =
+      effective_vars(snapshot, catalog, node, node.status.applied->host_group, request.vars);
+  return !changed.empty() && std::ranges::all_of(changed, [&](const std::string& name) {
+    return is_reloaded(snapshot, catalog, node, name, vars);
+  });
 }
 
 }  // namespace clusterctl::plan

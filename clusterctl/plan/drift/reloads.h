@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "plan/plan.h"
+#include "plan/context.h"
 
 namespace clusterctl::plan {
 
@@ -17,5 +17,8 @@ std::map<std::string, std::string> restart_settings_of(const fleet::Snapshot& sn
 // Returns true if a reload is enough to give the node the value that `variable` has in `vars`.
 bool is_reloaded(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                  const fleet::Node& node, const std::string& variable, const Json& vars);
+
+// Returns true if the update only reloads services on the node, which so stays in its quorums.
+bool only_reloads(const Context& context, const Node& node);
 
 }  // namespace clusterctl::plan

@@ -11,6 +11,7 @@
 #include "fleet/operation.h"
 #include "fleet/words.h"
 #include "plan/context.h"
+#include "plan/drift/drift.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/out_of_service.h"
 #include "plan/maintenance/site_steps.h"
@@ -19,7 +20,6 @@
 #include "plan/rules/adopted.h"
 #include "plan/rules/data_stages.h"
 #include "plan/rules/majority.h"
-#include "plan/update/stages.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "fleet/vars.h"
 #include "plan/context.h"
+#include "plan/drift/reloads.h"
 #include "plan/kinds.h"
 #include "plan/rules/repair.h"
 
@@ -320,6 +321,7 @@ std::vector<Problem> check_updating(const Context& context, const NodeList& mana
       const bool repair = needs_repair(context, *node);
       if (!member || !member->reachable || (repair && !repair_may_stop(context, *node, view)))
         continue;
+      if (only_reloads(context, *node)) continue;
       QuorumSimulation walk(context, view, problems);
       if (!repair) walk.repair_first(repaired);
       walk.come_back(managers);

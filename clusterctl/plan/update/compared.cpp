@@ -3,7 +3,7 @@
 #include "base/strings.h"
 #include "fleet/conditions.h"
 #include "fleet/identity/recognize.h"
-#include "plan/update/stages.h"
+#include "plan/drift/drift.h"
 
 namespace clusterctl::plan {
 namespace {

@@ -6,10 +6,10 @@
 #include <set>
 
 #include "base/strings.h"
-#include "fleet/conditions.h"
 #include "plan/drift/added_services.h"
 #include "plan/drift/drift.h"
 #include "plan/drift/labels.h"
+#include "plan/drift/reloads.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/drain_again.h"
 #include "plan/maintenance/no_drain.h"
@@ -19,14 +19,6 @@
 namespace clusterctl::plan {
 
 using fleet::Availability;
-
-bool is_intact(const Node* node) {
-  const auto& conditions = node->status.conditions;
-  return node->status.lifecycle == fleet::Lifecycle::kAllocated &&
-         std::all_of(conditions.begin(), conditions.end(), [](const fleet::Condition& c) {
-           return c.type == fleet::condition::kDrifted;
-         });
-}
 
 void UpdateStages::confirm_version(const NodeList& nodes) {
   plan_.stages.push_back(stage(stage_name::kVerify, nodes));
@@ -139,12 +131,6 @@ bool UpdateStages::restarts_a_service(const Node& node) const {
     const catalog::Service* service = context_.catalog().service(name);
     return service && service->disrupts != "nothing";
   });
-}
-
-// Such a node stays in its quorums.
-bool UpdateStages::only_reloads(const Node& node) const {
-  const Compared* found = comparison_of(node);
-  return found && found->differing.empty() && !should_drain(node) && !due_services({&node}).empty();
 }
 
 Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const {
@@ -260,7 +246,7 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
 
 void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   const int number = next_batch();
-  const auto is_reloaded = [&](const Node* node) { return only_reloads(*node); };
+  const auto is_reloaded = [&](const Node* node) { return only_reloads(context_, *node); };
   if (observe_first && !std::ranges::all_of(batch, is_reloaded))
     add(stage(stage_name::kObserve, context_.managers()), number);
   const WayOut way = way_out(batch);

@@ -11,9 +11,6 @@
 
 namespace clusterctl::plan {
 
-// Returns true if the node is in service and has no condition other than Drifted.
-bool is_intact(const Node* node);
-
 class UpdateStages {
  public:
   // Stages and warnings go to `plan`.
@@ -38,7 +35,6 @@ class UpdateStages {
   std::vector<std::string> due_services(const NodeList& batch) const;
   bool stops_tasks(const Node& node) const;
   bool should_drain(const Node& node) const;
-  bool only_reloads(const Node& node) const;
   bool restarts_a_service(const Node& node) const;
   bool keeps_address(const Node& node) const;
   NodeList to_drain(const NodeList& batch);
