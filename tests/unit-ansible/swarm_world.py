@@ -96,6 +96,7 @@ class Swarm:
         service = self.services[spec["Name"]] = {
             "ID": spec["Name"],
             "Version": {"Index": 1},
+            "CreatedAt": self.clock.stamp(),
             "Spec": copy.deepcopy(spec),
         }
         if previous:

@@ -246,8 +246,23 @@ def test_services_that_share_a_volume_are_pinned_together(swarm):
     assert (swarm.places("shop"), swarm.places("worker")) == ("c", "c")
 
 
+@pytest.mark.parametrize("is_deployed_again", [False, True])
+@pytest.mark.parametrize("has_older_data", [False, True])
+def test_a_slow_pull_in_a_first_deploy_is_no_split(swarm, is_deployed_again, has_older_data):
+    spec = swarm.add("db", "a b")
+    swarm.volumes["a"]["data"]["born"] = int(swarm.clock.now) - 3600 * has_older_data
+    swarm.volumes["b"]["data"]["born"] = int(swarm.clock.now) + 120
+    swarm.clock.now += 3600
+    swarm.keep_guards()
+    if is_deployed_again:
+        deploy(swarm, changed(spec, Image="v2"))
+        swarm.keep_guards()
+    assert ("split" in swarm.risks()) == has_older_data
+
+
 def test_an_added_replica_is_told_and_its_leftover_cannot_receive_the_service(swarm):
     spec = kept(swarm)
+    swarm.clock.now += 60
     deploy(swarm, changed(spec, 2))
     for _look in range(3):
         swarm.keep_guards()

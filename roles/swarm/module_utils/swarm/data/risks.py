@@ -8,7 +8,7 @@ from typing import Dict, Iterable, List, Set
 from ansible.module_utils.swarm.base.nodes import is_open
 from ansible.module_utils.swarm.base.pin import FILE, REQUEST, owners_limit, pin_labels, pin_line
 from ansible.module_utils.swarm.base.placement import at, driver_of, lasting_mounts, listing, satisfies
-from ansible.module_utils.swarm.base.service import LEAVE_LABEL, WRITERS_LABEL, JsonObject, Service
+from ansible.module_utils.swarm.base.service import LEAVE_LABEL, WRITERS_LABEL, JsonObject, Service, seconds_of
 from ansible.module_utils.swarm.base.storage import STACK_LABEL
 from ansible.module_utils.swarm.data.move_record import UNDONE
 from ansible.module_utils.swarm.data.pin_rule import (
@@ -35,6 +35,7 @@ from ansible.module_utils.swarm.data.strays import (
 from ansible.module_utils.swarm.data.volume_map import DELAYED, KEPT_OLD, STRAYED, Volume, facts_of
 
 TOLD_SECONDS = 7 * 86400  # For so long, the owner is told of a deploy that lacked the pin, or of an empty replica.
+PULL_SECONDS = 900  # A node may need so long for the image of a new service.
 FATES = {
     DELAYED: "the deploy of %s at %s met a guard on its way to the data on %s, which delayed it",
     UNDONE: "the deploy of %s at %s met a guard on its way to the data on %s, so swarm rolled it back",
@@ -66,6 +67,17 @@ def age_of(seen: List[JsonObject]) -> JsonObject:
         else {}
     )
     return dict(size, written=as_time(written)) if written else {}
+
+
+def is_from_first_deploy(service: Service, node: str, born: Dict[str, float]) -> bool:
+    """Replicas that were deployed together make their volumes at different times, because each node pulls the image."""
+    task_created = min(seconds_of(task["CreatedAt"]) for task in service.on({node}))
+    service_created = seconds_of(service.raw["CreatedAt"])
+    if min(born.values()) < service_created - FIRST_SECONDS:  # The data is older than the service.
+        return False
+    if task_created < born[node] + FIRST_SECONDS:  # This task has made the volume.
+        return task_created < service_created + FIRST_SECONDS
+    return born[node] < service_created + PULL_SECONDS
 
 
 class Risks:
@@ -325,6 +337,7 @@ class Risks:
                 newest
                 and 0 < min(born.values()) < born[newest] - FIRST_SECONDS
                 and time.time() - born[newest] < TOLD_SECONDS
+                and not is_from_first_deploy(service, newest, born)
             ):
                 message = (
                     "a replica of %s started empty on %s at %s, because the volume %s is not shared between nodes"
