@@ -54,6 +54,7 @@ from ansible.module_utils.clusterctl_notes import read_note, write_note
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm.base.placement import at
+from ansible.module_utils.swarm.base.storage import CONTAINERS_NOTE
 from ansible.module_utils.swarm.looks.ipvs import sandboxes_of, tune
 from ansible.module_utils.swarm.returning.plain_containers import await_plain, list_plain, resume_plain
 
@@ -64,7 +65,6 @@ QUIET_SECONDS = 2  # Swarm waits as long after it has taken a task out of its lo
 HOLD = ["INPUT", "!", "-i", "lo", "-p", "tcp", "--syn", "-j", "DROP"]
 LISTENING = "0A"
 OPEN = ("01", "03", "04", "08", "09")  # Data may still be on its way in these states of TCP.
-NOTE = "/var/lib/clusterctl-node/containers.json"
 
 
 def in_network_of(module: Any, pid: int, *arguments: str) -> bool:
@@ -162,16 +162,16 @@ def compare(module: Any, engine: Engine) -> JsonObject:
 
 def note(module: Any, engine: Engine) -> JsonObject:
     """A second shutdown before the start keeps the containers of the first."""
-    both = read_note(NOTE).get("containers", []) + list_containers(module, engine)["containers"]
-    write_note(NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
+    both = read_note(CONTAINERS_NOTE).get("containers", []) + list_containers(module, engine)["containers"]
+    write_note(CONTAINERS_NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
     return {}
 
 
 def resume_noted(module: Any, engine: Engine) -> JsonObject:
-    module.params["containers"] = read_note(NOTE).get("containers", [])
+    module.params["containers"] = read_note(CONTAINERS_NOTE).get("containers", [])
     result = resume(module, engine)
     with contextlib.suppress(FileNotFoundError):
-        os.remove(NOTE)
+        os.remove(CONTAINERS_NOTE)
     return result
 
 

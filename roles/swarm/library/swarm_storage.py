@@ -34,7 +34,7 @@ from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_problem import in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm.base.placement import at
-from ansible.module_utils.swarm.base.storage import survey
+from ansible.module_utils.swarm.base.storage import CONTAINERS_NOTE, survey
 from ansible.module_utils.swarm.data.holders import hold, restore_tags
 from ansible.module_utils.swarm.data.mount_points import missing_mounts, remember
 from ansible.module_utils.swarm.drain.needs import lacking, read_needs
@@ -51,6 +51,8 @@ def read(module: Any, step: str) -> Dict[str, Any]:
         storage["needs"] = read_needs(engine)
     if step in ("check", "read") and os.path.exists(HOST_NOTE):
         storage["host_note"] = True
+    if step == "check" and os.path.exists(CONTAINERS_NOTE):
+        storage["containers_note"] = True
     if step == "check" and storage.get("holders"):
         restore_tags(engine)
     if module.params["needs"]:

@@ -47,6 +47,7 @@ STACK_LABEL = "com.docker.stack.namespace"
 PASSING_FILE = re.compile(r".*[.-](pid|lock|sock|socket)$")
 MOST_ENTRIES, MOST_VOLUMES, MOST_LINKS = 200, 2000, 40
 COPY_SECONDS = 60  # The engine has filled a new volume from the image within this time.
+CONTAINERS_NOTE = "/var/lib/clusterctl-node/containers.json"  # It has the plain containers that ran before a shutdown.
 RAN_NOTE, RAN_SECONDS = "/var/lib/clusterctl-node/before-recovery.json", 6 * 3600
 
 
