@@ -133,6 +133,26 @@ def test_only_root_reads_a_secret_in_daemon_json_and_that_restarts_nothing(folde
     assert (folder / "daemon.json").stat().st_mode & 0o777 == mode and item["mode"] == "0644"
 
 
+@pytest.mark.parametrize("had_file", [False, True])
+@pytest.mark.parametrize("options", [{"labels": ["a=1"]}, {"log-opts": {"splunk-token": "abc"}}])
+def test_an_adopted_engine_is_not_restarted_again_after_its_settings_are_written(
+    folder, monkeypatch, had_file, options
+):
+    path = folder / "daemon.json"
+    recorded(dict(BY_HAND, files={str(path): None}))
+    service, _flags = engine_with(folder, monkeypatch, {}, options)
+    path.chmod(0o644)
+    if not had_file:
+        path.unlink()
+    monkeypatch.setattr(
+        docker_service, "attributes_of", lambda _path: {"mode": path.stat().st_mode & 0o777, "uid": 0, "gid": 0}
+    )
+    [item] = service.settings_files(options)
+    files = docker_service.Files(types.SimpleNamespace(check_mode=False), lambda: None)
+    files.file(dict(item, owner=str(folder.stat().st_uid), group=str(folder.stat().st_gid)))
+    assert service.settings_files(options) == [item]
+
+
 def test_the_proxy_of_a_lost_controller_gives_the_same_drop_in(plugin):
     hostvars = {"n1": {"clusterctl_node": {"address": "10.0.0.1", "subnet": "10.0.0.0/24"}}}
     for env in (

@@ -217,10 +217,13 @@ class Service:
         if same and not os.path.exists(self.path):
             return []
         item = whole_file(self.path, read_text(self.path) if same else settings.as_text(wanted))
-        if (self.operators_text() or self.before.last.get("adopted")) and os.path.exists(self.path):
-            had = attributes_of(self.path)
-            item.update(mode="%04o" % had["mode"], owner=str(had["uid"]), group=str(had["gid"]))
-        return [dict(item, private=bool(secret_keys(self.params.get("options", {}))))]
+        is_private = bool(secret_keys(self.params.get("options", {})))
+        if self.operators_text() or self.before.last.get("adopted"):
+            # The unit's record covers these, so they must be the same before and after the file is written.
+            had = attributes_of(self.path) if os.path.exists(self.path) else {"mode": 0o644, "uid": 0, "gid": 0}
+            mode = had["mode"] & 0o700 if is_private else had["mode"]
+            item.update(mode="%04o" % mode, owner=str(had["uid"]), group=str(had["gid"]))
+        return [dict(item, private=is_private)]
 
     def kept_files(self, absent: List[str]) -> List[Dict[str, Any]]:
         """Returns the drop-in that an adoption has found and that no variable describes."""
