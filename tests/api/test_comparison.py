@@ -108,7 +108,9 @@ def test_a_lone_manager_is_reloaded_without_consent_to_an_outage_but_never_resta
     daemon.add("m1", "service-master")
     daemon.commission("m1")
     set_options(labels=["a=1"])
-    assert targets(update(daemon, "reloads:m1:docker"), "site") == [["m1"]]
+    assert "allow_outage" not in str(daemon.get("/v1/health").ok()) and conditions(daemon, "m1") == ["Drifted"]
+    assert targets(update(daemon, "reloads:m1:docker", "differs:m1:base:x"), "site") == [["m1"]]
+    assert targets(update(daemon, "differs:m1:base:x", services=["base"]), "site") == [["m1"]]
     set_options(labels=["a=2"])
     job = update(daemon, "differs:m1:docker:daemon.json was edited", state="failed")
     assert not targets(job, "site") and "--allow-outage" in job["hint"]

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 #include <utility>
 
 #include "base/ids.h"
@@ -60,11 +61,20 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   if (std::none_of(remedies.begin(), remedies.end(), repeats_advice))
     add("advice:", text(row, "advice"));
   bool has_remedy = false;
+  std::set<Json> fixed;  // A remedy for other nodes is needed too, and is no second choice.
   for (const Json& remedy : remedies) {
     add("first:", text(remedy, "after"));
     std::string_view label = label_of_remedy(remedy);
     const bool gives_up_node = field(field(remedy, "request"), "powered_off") == true;
-    if (label == "fix:" && (std::exchange(has_remedy, true) || gives_up_node)) label = "or:";
+    if (label == "fix:") {
+      const Json& nodes = field(remedy, "nodes");
+      const bool is_for_others = !nodes.empty() && !fixed.empty() &&
+                                 std::none_of(nodes.begin(), nodes.end(), [&](const Json& node) {
+                                   return fixed.contains(node);
+                                 });
+      if ((std::exchange(has_remedy, true) && !is_for_others) || gives_up_node) label = "or:";
+      fixed.insert(nodes.begin(), nodes.end());
+    }
     out.push_back(fmt::format("  {:<8}{}", label, text(remedy, "command")));
     if (const RemedyCost cost = cost_of_remedy(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);

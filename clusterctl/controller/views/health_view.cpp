@@ -90,7 +90,7 @@ Json looks_view(const health::Facts& facts) {
 }  // namespace
 
 Json health_view(const Assessment& now) {
-  const Remedies remedies(*now.state, now.views);
+  const Remedies remedies(*now.state, now.facts.catalog, now.views);
   const FailedRemedies failed(*now.state);
   Json checks = Json::array();
   for (const health::Row& row : now.report.rows)

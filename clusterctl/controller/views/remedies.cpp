@@ -11,6 +11,7 @@
 #include "job/hooks/power.h"
 #include "job/rolling/first_cause.h"
 #include "plan/context.h"
+#include "plan/drift/reloads.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
 
@@ -26,6 +27,7 @@ struct Case {
   bool indispensable;
   bool lacks_majority;  // It votes in a service that has no majority.
   const fleet::Snapshot& fleet;
+  const catalog::Catalog& catalog;
   bool is_cut;  // A removal has switched it off, so no remedy may switch it on.
 
   bool is(Lifecycle lifecycle) const { return node.status.lifecycle == lifecycle; }
@@ -55,7 +57,8 @@ Json verify(const Case& c) {
 Json update(const Case& c) {
   if (!plan::serves(c.node) || !c.may_change()) return {};
   Json out = c.request(plan::kind_name::kUpdate);
-  if (c.indispensable) out["allow_outage"] = true;
+  if (c.indispensable && !plan::needs_only_reloads(c.fleet, c.catalog, c.node, Json::object()))
+    out["allow_outage"] = true;
   return out;
 }
 
@@ -208,7 +211,9 @@ static_assert(kTable.size() == static_cast<size_t>(kVerify) + 1);
 }  // namespace remedy
 }  // namespace
 
-Remedies::Remedies(const State& state, const std::vector<fleet::View>& views) : state_(state) {
+Remedies::Remedies(const State& state, const catalog::Catalog& catalog,
+                   const std::vector<fleet::View>& views)
+    : state_(state), catalog_(catalog) {
   for (const fleet::View& view : views) {
     for (const fleet::SeenMember& member : view.members) {
       if (view.count().margin() < 0) without_majority_.insert(member.node);
@@ -275,6 +280,7 @@ Json Remedies::offer(const std::vector<fleet::Remedy>& candidates, const fleet::
                        indispensable_.contains(node.id),
                        without_majority_.contains(node.id),
                        *state_.fleet,
+                       catalog_,
                        removal_of(node) != nullptr};
   Json out = Json::array();
   for (const fleet::Remedy candidate : candidates) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "catalog/catalog.h"
 #include "controller/state/change.h"
 #include "fleet/conditions.h"
 #include "fleet/quorum.h"
@@ -18,8 +19,9 @@ namespace clusterctl::controller {
 
 class Remedies {
  public:
-  // `state` must outlive it.
-  Remedies(const State& state, const std::vector<fleet::View>& views);
+  // `state` and `catalog` must outlive it.
+  Remedies(const State& state, const catalog::Catalog& catalog,
+           const std::vector<fleet::View>& views);
 
   // Returns {label, request} or {label, action} for each candidate that fits, in their order.
   // `job_id` names the job that caused the problem, or is empty.
@@ -37,6 +39,7 @@ class Remedies {
   const job::Job* removal_of(const fleet::Node& node) const;
 
   const State& state_;
+  const catalog::Catalog& catalog_;
   std::set<std::string> indispensable_;  // ids of members whose service is too small to spare one
   std::set<std::string> without_majority_;  // ids of members whose service has lost its majority
   std::map<std::string_view, const job::Job*> cut_by_;  // by node id: the last removal that cut it

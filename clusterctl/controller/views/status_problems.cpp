@@ -134,7 +134,7 @@ Json status_problems(const State& state, const catalog::Catalog& catalog,
   if (const auto waiting = waiting_for_acceptance(fleet); !waiting.empty())
     out.push_back(acceptance_problem(waiting));
   const fleet::MemberReports members(fleet);
-  const Remedies remedies(state, views);
+  const Remedies remedies(state, catalog, views);
   const FailedRemedies failed(state);
   for (const fleet::Node* node : fleet.sorted()) {
     for (const NodeProblem& p : problems_of_node(*node, fleet.cluster, members, now)) {

@@ -71,14 +71,6 @@ void advise_on_missing_services(const catalog::Catalog& catalog, Adoption& adopt
   }
 }
 
-// Any update of one or two managers asks for that consent.
-std::string_view consent_for_update(const Adoption& adoption) {
-  const auto managers =
-      std::ranges::count(adoption.members, fleet::Role::kManager,
-                         [](const MemberOutcome& one) { return one.member->role; });
-  return managers < 3 ? " --allow-outage" : "";
-}
-
 // The variable makes these accounts as mighty as root on every node, so it is only offered.
 void advise_on_docker_users(Adoption& adoption) {
   if (adoption.after.globals.contains("docker_users")) return;
@@ -97,8 +89,8 @@ void advise_on_docker_users(Adoption& adoption) {
                    "also on new ones, and `docker-context` reads it",
                    brief_names(*common)),
        fmt::format("`clusterctl global set docker_users={}`, then `clusterctl node update "
-                   "--service docker_users{}`",
-                   join(*common, ","), consent_for_update(adoption)),
+                   "--service docker_users`",
+                   join(*common, ",")),
        ""});
 }
 
@@ -121,8 +113,8 @@ void advise_on_unattended_upgrades(const catalog::Catalog& catalog, Adoption& ad
       {"unattended_upgrades",
        "nothing keeps unattended upgrades from restarting Docker or containerd on " +
            brief_names(names),
-       fmt::format("`clusterctl node update {} --service base{}`, which restarts nothing",
-                   names_for_shell(names), consent_for_update(adoption)),
+       fmt::format("`clusterctl node update {} --service base`, which restarts nothing",
+                   names_for_shell(names)),
        ""});
 }
 

@@ -58,26 +58,35 @@ bool is_reloaded(const fleet::Snapshot& snapshot, const catalog::Catalog& catalo
                                                  : value_digest(snapshot, Json::object()));
 }
 
-bool only_reloads(const Context& context, const Node& node) {
-  const Request& request = context.request();
-  if (!kind_of(request.kind).compares || request.always || request.drain == "always" ||
-      !is_intact(&node) || !node.status.applied)
-    return false;
-  if (request.compared) {
-    const auto found = request.compared->find(node.id);
-    return found != request.compared->end() && found->second.differing.empty() &&
-           !found->second.reloaded.empty();
-  }
-  const fleet::Snapshot& snapshot = context.snapshot();
-  const catalog::Catalog& catalog = context.catalog();
+bool needs_only_reloads(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                        const fleet::Node& node, const Json& request_vars) {
+  if (!is_intact(&node) || !node.status.applied) return false;
   auto changed = variables_changed_on(snapshot, catalog, node);
   if (drift_of(snapshot, catalog, node).size() > changed.size()) return false;
-  for (const auto& [name, value] : request.vars.items()) changed.insert(name);
+  for (const auto& [name, value] : request_vars.items()) changed.insert(name);
   const Json vars =
-      effective_vars(snapshot, catalog, node, node.status.applied->host_group, request.vars);
+      effective_vars(snapshot, catalog, node, node.status.applied->host_group, request_vars);
   return !changed.empty() && std::ranges::all_of(changed, [&](const std::string& name) {
     return is_reloaded(snapshot, catalog, node, name, vars);
   });
+}
+
+bool restarts_nothing(const Context& context, const Node& node) {
+  const Request& request = context.request();
+  if (!kind_of(request.kind).compares || reassigns(request) || request.always ||
+      request.drain == "always" || !is_intact(&node))
+    return false;
+  const auto is_harmless = [&](const std::string& name) {
+    const catalog::Service* service = context.catalog().service(name);
+    return service && service->disrupts == "nothing" && !service->quorum_members;
+  };
+  if (request.compared) {
+    const auto found = request.compared->find(node.id);
+    return found != request.compared->end() &&
+           std::ranges::all_of(found->second.differing, is_harmless);
+  }
+  return (!request.services.empty() && std::ranges::all_of(request.services, is_harmless)) ||
+         needs_only_reloads(context.snapshot(), context.catalog(), node, request.vars);
 }
 
 }  // namespace clusterctl::plan

@@ -18,7 +18,13 @@ std::map<std::string, std::string> restart_settings_of(const fleet::Snapshot& sn
 bool is_reloaded(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
                  const fleet::Node& node, const std::string& variable, const Json& vars);
 
-// Returns true if the update only reloads services on the node, which so stays in its quorums.
-bool only_reloads(const Context& context, const Node& node);
+// Returns true if the node is intact and differs from what was applied, but only by variables that
+// a reload brings. `request_vars` are those of the update.
+bool needs_only_reloads(const fleet::Snapshot& snapshot, const catalog::Catalog& catalog,
+                        const fleet::Node& node, const Json& request_vars);
+
+// Returns true if the work is an update that causes no outage on the node. Before its check, that
+// is known only for reloads, and for named services that disrupt nothing.
+bool restarts_nothing(const Context& context, const Node& node);
 
 }  // namespace clusterctl::plan

@@ -89,7 +89,7 @@ class QuorumSimulation {
     c.step = step;
     c.count = count_;
     c.force = request_.force;
-    c.allow_outage = request_.allow_outage;
+    c.allow_outage = request_.allow_outage || restarts_nothing(context_, node);
     c.others_stay = others_stay_;
     c.missing = missing_;
     c.slow = slow_members_;
@@ -321,7 +321,6 @@ std::vector<Problem> check_updating(const Context& context, const NodeList& mana
       const bool repair = needs_repair(context, *node);
       if (!member || !member->reachable || (repair && !repair_may_stop(context, *node, view)))
         continue;
-      if (only_reloads(context, *node)) continue;
       QuorumSimulation walk(context, view, problems);
       if (!repair) walk.repair_first(repaired);
       walk.come_back(managers);

@@ -3,7 +3,6 @@
 
 #include "base/strings.h"
 #include "plan/context.h"
-#include "plan/drift/reloads.h"
 #include "plan/kinds.h"
 #include "plan/rules/majority.h"
 #include "plan/rules/repair.h"
@@ -89,9 +88,7 @@ std::vector<Problem> recheck_moves(const Context& context, const Plan& plan) {
 // A repair is checked by itself. The job observes again before it turns to the next manager.
 std::vector<Problem> recheck_rolling(const Context& context, const Plan& plan) {
   NodeList targets = known_targets(context, plan);
-  std::erase_if(targets, [&](const Node* node) {
-    return !context.is_member(*node) || only_reloads(context, *node);
-  });
+  std::erase_if(targets, [&](const Node* node) { return !context.is_member(*node); });
   const auto is_repaired = [&](const Node* node) { return needs_repair(context, *node); };
   std::map<std::string, QuorumView> views;
   NodeList stopping;

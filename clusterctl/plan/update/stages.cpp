@@ -9,7 +9,6 @@
 #include "plan/drift/added_services.h"
 #include "plan/drift/drift.h"
 #include "plan/drift/labels.h"
-#include "plan/drift/reloads.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/drain_again.h"
 #include "plan/maintenance/no_drain.h"
@@ -133,6 +132,12 @@ bool UpdateStages::restarts_a_service(const Node& node) const {
   });
 }
 
+// Such a node stays in its quorums.
+bool UpdateStages::only_reloads(const Node& node) const {
+  const Compared* found = comparison_of(node);
+  return found && found->differing.empty() && !should_drain(node) && !due_services({&node}).empty();
+}
+
 Stage UpdateStages::stage(const std::string& name, const NodeList& nodes) const {
   const NodeList managers = context_.managers();
   const Json vars = managers.empty() ? request_.vars : services_.vars(*managers[0]);
@@ -246,7 +251,7 @@ void UpdateStages::add_batch_of_tool(const NodeList& batch) {
 
 void UpdateStages::add_batch(const NodeList& batch, bool observe_first) {
   const int number = next_batch();
-  const auto is_reloaded = [&](const Node* node) { return only_reloads(context_, *node); };
+  const auto is_reloaded = [&](const Node* node) { return only_reloads(*node); };
   if (observe_first && !std::ranges::all_of(batch, is_reloaded))
     add(stage(stage_name::kObserve, context_.managers()), number);
   const WayOut way = way_out(batch);

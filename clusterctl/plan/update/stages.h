@@ -35,6 +35,7 @@ class UpdateStages {
   std::vector<std::string> due_services(const NodeList& batch) const;
   bool stops_tasks(const Node& node) const;
   bool should_drain(const Node& node) const;
+  bool only_reloads(const Node& node) const;
   bool restarts_a_service(const Node& node) const;
   bool keeps_address(const Node& node) const;
   NodeList to_drain(const NodeList& batch);

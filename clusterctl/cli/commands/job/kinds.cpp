@@ -84,6 +84,10 @@ std::string after_upgrade(Session&, const Json&, const Nodes&) {
   return "clusterctl service ls shows the versions";
 }
 
+std::string after_update(Session&, const Json&, const Nodes&) {
+  return "clusterctl health shows what is still to do";
+}
+
 std::string after_rebalance(Session&, const Json&, const Nodes&) {
   return "clusterctl workload ps shows where the tasks run";
 }
@@ -127,7 +131,7 @@ constexpr std::array kJobKinds{
     JobKind{.name = "drain", .make = make_node_drain, .next = after_unscheduling},
     JobKind{.name = "pause", .make = make_node_pause, .next = after_unscheduling},
     JobKind{.name = "activate", .make = make_node_activate},
-    JobKind{.name = "update", .make = make_node_update},
+    JobKind{.name = "update", .make = make_node_update, .next = after_update},
     JobKind{.name = "promote", .make = make_node_promote, .next = after_role_change},
     JobKind{.name = "demote", .make = make_node_demote, .next = after_role_change},
     JobKind{.name = "replace", .make = make_node_replace, .next = after_replace},

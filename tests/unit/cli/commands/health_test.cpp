@@ -154,6 +154,17 @@ TEST(HealthView, TheRemovalOfASilentNodeIsASecondChoiceAndNotTheFix) {
   EXPECT_THAT(shown, Not(HasSubstr("fix:")));
 }
 
+TEST(HealthView, ARemedyForOtherNodesIsAFixToo) {
+  Json row = health_row("Drifted", "it has drifted", {"m1", "w1"});
+  row["remedies"] = Json::parse(R"([
+      {"command":"clusterctl node update m1 --allow-outage","nodes":["m1"]},
+      {"command":"clusterctl node update w1","nodes":["w1"]},
+      {"command":"clusterctl node reboot w1","nodes":["w1"]}])");
+  const std::string shown = health_text(status_with({row})["health"], 0, false);
+  EXPECT_THAT(shown, HasSubstr("fix:    clusterctl node update w1"));
+  EXPECT_THAT(shown, HasSubstr("or:     clusterctl node reboot w1"));
+}
+
 TEST(StatusView, ACommandThatIsTooLongIsLeftOutRatherThanCut) {
   const Json row = health_row("Drifted", "it has drifted", scattered_workers(500, 2));
   const std::string shown = status_text(status_with({row}), {80, 23}, false);

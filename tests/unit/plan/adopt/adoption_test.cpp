@@ -81,7 +81,7 @@ TEST_F(AdoptionTest, UnattendedUpgradesAreLaterWorkUnlessAVariableAllowsThem) {
   allowing["vars"] = {{"base_block_unattended_upgrades", false}};
   const Adoption adoption = propose();
   EXPECT_EQ(adoption.later.at(0).hint,
-            "`clusterctl node update a --service base --allow-outage`, which restarts nothing");
+            "`clusterctl node update a --service base`, which restarts nothing");
   for (const Problem& warning : adoption.warnings) EXPECT_NE(warning.code, "unattended_upgrades");
 }
 
