@@ -20,6 +20,7 @@ from typing import NamedTuple
 import yaml
 
 from onlookers import Onlooker
+from pinned_services import owners_spec
 from slow_services import busybox_with
 from stack_clients import PAGES
 
@@ -234,15 +235,14 @@ class Stacks:
         }
 
     def definitions(self):
-        """Returns the definition of each service, and of each node with its labels."""
-        services = json.loads(self.lab.sh("node1", "docker service inspect $(docker service ls -q)"))
-        for one in (one for one in services if one["Spec"]["Name"] == "chores_shaky"):
-            del one["Spec"]["TaskTemplate"]["ForceUpdate"]  # A forced update starts it again after a power cut.
-        nodes = json.loads(self.lab.sh("node1", "docker node inspect $(docker node ls -q)"))
-        return {
-            **{one["Spec"]["Name"]: one["Spec"] for one in services},
-            **{one["Description"]["Hostname"]: one["Spec"] for one in nodes},
-        }
+        """Returns the definition of each service, and of each node with its labels, without what pins have added."""
+        names = self.lab.sh("node1", "docker service ls --format {{.Name}}").split()
+        found = {name: owners_spec(self.lab, name) for name in names}
+        del found["chores_shaky"]["TaskTemplate"]["ForceUpdate"]  # A forced update starts it again after a power cut.
+        for node in json.loads(self.lab.sh("node1", "docker node inspect $(docker node ls -q)")):
+            labels = {key: value for key, value in node["Spec"]["Labels"].items() if "clusterctl.pin." not in key}
+            found[node["Description"]["Hostname"]] = dict(node["Spec"], Labels=labels)
+        return found
 
 
 def deployed_stacks(lab):
