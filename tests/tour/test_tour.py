@@ -210,8 +210,7 @@ def test_a_recovery_from_one_manager_keeps_the_application(lab, cluster, app):
     both_say(lab, "node1", ["node1"])
     assert app.definition() == definition
     app.wait_until_it_serves()
-    # The daemon does not update haproxy by itself on a sole manager, so haproxy still lists the dead ones.
-    cluster.wait_until_healthy(NotCleaned=OTHER_MANAGERS, Drifted=["node1"])
+    cluster.wait_until_healthy(NotCleaned=OTHER_MANAGERS)
 
 
 @pytest.mark.usefixtures("site")  # The last step expects the archive to survive.
