@@ -56,6 +56,13 @@ def assert_own_data(lab, c, on, nodes):
     assert labels(lab, on) == [
         f"{node} map[disk:{node}{' hand:set' if node in MANAGERS else ''}]" for node in sorted(nodes)
     ]
+    print(
+        lab.sh(
+            on,
+            "docker service ps --no-trunc $(docker service ls -q); docker config inspect clusterctl-volumes",
+            check=False,
+        )
+    )
     for node in nodes:
         c.until(lambda node=node: lab.sh(node, f"docker ps -q -f name=db-{node}"), 120, f"the service of {node} runs")
         assert set(lab.sh(node, "cat /var/lib/docker/volumes/data/_data/users").split()) == {node, "db-" + node}

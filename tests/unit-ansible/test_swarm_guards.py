@@ -407,3 +407,40 @@ def test_services_that_share_only_the_name_of_a_volume_get_no_common_home_when_a
     swarm.switch("c", "down")
     swarm.keep_guards()
     assert "data" not in read_map(swarm).volumes and swarm.places("db-b") == "b"
+
+
+def restored_before_any_survey(swarm, state, data_returns=True):
+    """db-b and db-d are tied to b and d by labels, and share a volume's name. d has joined anew, and is drained."""
+    swarm.join("d", "old")
+    for node, name in (("b", "b"), ("old", "d")):
+        swarm.nodes[node]["Spec"]["Labels"] = {"disk": name}
+        swarm.add("db-" + name, node, Placement={"Constraints": ["node.labels.disk == " + name]})
+    swarm.clock.now += 100
+    (task,) = swarm.wanted("db-d")
+    swarm.join("d", "new")
+    swarm.nodes["new"]["Spec"].update(Availability="drain", Labels={"disk": "d"})
+    swarm.volumes["new"] = swarm.volumes["old"] if data_returns else {}
+    del swarm.nodes["old"]
+    swarm.settle()
+    swarm.end(task, state)
+
+
+@pytest.mark.parametrize("state", ["orphaned", "shutdown"])
+@pytest.mark.parametrize("other", ["active", "drain"])
+def test_a_survey_before_a_restored_node_takes_tasks_keeps_no_service_from_its_data(swarm, state, other):
+    restored_before_any_survey(swarm, state)
+    swarm.nodes["b"]["Spec"]["Availability"] = other
+    swarm.settle()
+    swarm.keep_guards()
+    for node in ("b", "new"):
+        swarm.nodes[node]["Spec"]["Availability"] = "active"
+    for _look in range(3):
+        swarm.settle()
+        swarm.keep_guards()
+    assert (swarm.places("db-b"), swarm.places("db-d"), swarm.risks()) == ("b", "new", {})
+
+
+def test_a_removed_member_stays_the_home_if_its_label_goes_to_a_node_without_the_data(swarm):
+    restored_before_any_survey(swarm, "orphaned", data_returns=False)
+    swarm.keep_guards()
+    assert list(read_map(swarm).services["db-d"].homes) == ["old"]

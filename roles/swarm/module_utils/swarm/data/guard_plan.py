@@ -181,6 +181,7 @@ class Planner:
         if not nodes and uses:
             filled = {node for node, seen in copies.items() if not seen["empty"]}
             last = [node for node in last_nodes(uses) if node in filled or node not in self.seen]
+            last = [node for node in last if not all(self.rule.is_past(use.service, node) for use in uses)]
             nodes = set(last[:1]) or filled
         if not nodes:
             is_unknown = uses and (

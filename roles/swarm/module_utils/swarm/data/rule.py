@@ -28,7 +28,7 @@ from ansible.module_utils.swarm.base.service import (
 )
 from ansible.module_utils.swarm.base.storage import STACK_LABEL, SYSTEM_PATH, is_network_type, is_within, share_at
 from ansible.module_utils.swarm.base.templates import real_source
-from ansible.module_utils.swarm.data.volume_map import Homes, Volume, VolumeMap
+from ansible.module_utils.swarm.data.volume_map import Homes, Volume, VolumeMap, facts_of
 
 STARTED = ("starting", "running", "complete", "shutdown", "failed", "orphaned")
 # A node that joins later does not meet such a constraint by itself.
@@ -421,6 +421,21 @@ class DataRule:
             return True
         may_meet = at(service.spec, "UpdateConfig.Order") == "start-first" and not has_data_per_slot(service)
         return may_meet or (has_own_pin(service.spec) and self.can_be_guarded(service))
+
+    def is_past(self, service: Service, node_id: str) -> bool:
+        """Returns True for a removed member, if the owner's constraints lead the service to its data without it.
+
+        Nothing tells that member's host name, so it could not be matched with the machine when that joins anew.
+        """
+        pins = list(filter(PIN.match, constraints_of(service)))
+        if node_id in self.nodes or not pins:
+            return False
+        chosen = [key for key, node in self.nodes.items() if all(satisfies(node, one) for one in pins)]
+        return len(chosen) < 2 and all(
+            any(facts_of(self.seen(node, one.kind, one.source)).filled for one in self.places(service, node, 1))
+            for node in chosen
+            if node in self.storage
+        )
 
     def companions(self, waiting: List[Service]) -> List[Service]:
         """Returns the unguarded services of the same stack that have data, and may fail while these wait.

@@ -112,7 +112,7 @@ class ServiceHomes:
         slots = {
             slot: node
             for slot, node in rule.homes_before(service, members.down - former).items()
-            if node in started or service.wait
+            if service.wait or (node in started and not rule.is_past(service, node))
         }
         marked = [key for key, node in rule.nodes.items() if DATA_LABEL + service.name in labels_of(node)]
         slots = dict.fromkeys(slots, marked[0]) if len(marked) == len(slots) == 1 else slots
