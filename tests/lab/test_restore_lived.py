@@ -142,4 +142,6 @@ def test_a_manager_that_a_recovery_removes_returns_with_its_labels_and_its_volum
     assert len(lab.sh("node1", "docker ps -q -f name=loose").split()) == 1
     c.do("commission", ["node2"], keep_existing=True)
     assert_own_data(lab, c, "node1", NODES)
-    assert lab.sh("node2", "docker ps -q -f name=loose") and "clusterctl" not in json.dumps(owners_spec(lab, "loose"))
+    # Its volume there was empty, so the replica counts as a new one, and may meet a guard first.
+    c.until(lambda: lab.sh("node2", "docker ps -q -f name=loose"), 120, "node2 has its replica again")
+    assert "clusterctl" not in json.dumps(owners_spec(lab, "loose"))
