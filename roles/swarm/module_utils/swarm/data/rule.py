@@ -427,10 +427,9 @@ class DataRule:
 
         Nothing tells that member's host name, so it could not be matched with the machine when that joins anew.
         """
-        pins = list(filter(PIN.match, constraints_of(service)))
-        if node_id in self.nodes or not pins:
+        if node_id in self.nodes or not any(map(PIN.match, constraints_of(service))):
             return False
-        chosen = [key for key, node in self.nodes.items() if all(satisfies(node, one) for one in pins)]
+        chosen = self.allowed(service)
         return len(chosen) < 2 and all(
             any(facts_of(self.seen(node, one.kind, one.source)).filled for one in self.places(service, node, 1))
             for node in chosen
