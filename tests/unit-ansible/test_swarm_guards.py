@@ -444,3 +444,33 @@ def test_a_removed_member_stays_the_home_if_its_label_goes_to_a_node_without_the
     restored_before_any_survey(swarm, "orphaned", data_returns=False)
     swarm.keep_guards()
     assert list(read_map(swarm).services["db-d"].homes) == ["old"]
+
+
+def restored_before_the_label_returns(swarm, data_returns):
+    """db is tied by a label to a member that is gone. Its machine joins anew after the first survey."""
+    swarm.join("d", "old")
+    swarm.nodes["old"]["Spec"]["Labels"] = {"disk": "d"}
+    swarm.add("db", "old", Placement={"Constraints": ["node.labels.disk == d"]})
+    swarm.clock.now += 100
+    (task,) = swarm.wanted("db")
+    del swarm.nodes["old"]
+    swarm.settle()
+    swarm.end(task, "shutdown")
+    swarm.keep_guards()
+    if data_returns:
+        swarm.join("d", "new")
+        swarm.volumes["new"] = swarm.volumes["old"]
+    swarm.nodes["new" if data_returns else "b"]["Spec"]["Labels"] = {"disk": "d"}
+    for _look in range(3):
+        swarm.settle()
+        swarm.keep_guards()
+
+
+def test_a_label_that_goes_to_an_empty_node_after_a_restore_starts_no_service_empty(swarm):
+    restored_before_the_label_returns(swarm, data_returns=False)
+    assert swarm.places("db") == "" and swarm.look()["services"][0]["waits_for"] == ["old"]
+
+
+def test_a_machine_that_joins_anew_with_the_label_and_the_data_becomes_the_home(swarm):
+    restored_before_the_label_returns(swarm, data_returns=True)
+    assert (swarm.places("db"), swarm.risks(), list(read_map(swarm).volumes["data"].homes)) == ("new", {}, ["new"])

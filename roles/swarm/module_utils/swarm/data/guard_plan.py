@@ -11,7 +11,7 @@ from ansible.module_utils.swarm.base.pin import pin_labels
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.service import LEAVE_LABEL, JsonObject, Service, hit_guard
 from ansible.module_utils.swarm.data.members import Members
-from ansible.module_utils.swarm.data.rule import DataRule, Use, is_allowed_on, tasks_at_once
+from ansible.module_utils.swarm.data.rule import DataRule, Use, constraints_of, is_allowed_on, tasks_at_once
 from ansible.module_utils.swarm.data.service_homes import ServiceHomes
 from ansible.module_utils.swarm.data.volume_map import ALL, Facts, Home, Volume, VolumeMap, facts_of, is_intact
 
@@ -181,7 +181,7 @@ class Planner:
         if not nodes and uses:
             filled = {node for node, seen in copies.items() if not seen["empty"]}
             last = [node for node in last_nodes(uses) if node in filled or node not in self.seen]
-            last = [node for node in last if not all(self.rule.is_past(use.service, node) for use in uses)]
+            last = [node for node in last if not self.is_past(node, [use.service for use in uses])]
             nodes = set(last[:1]) or filled
         if not nodes:
             is_unknown = uses and (
@@ -196,6 +196,12 @@ class Planner:
             former=[node for node in volume.former if node not in nodes],
         )
         return found._replace(users=users) if self.can_guard(found, uses) else None
+
+    def is_past(self, node: str, services: List[Service]) -> bool:
+        """A removed member is no home if it has an heir, or if its services may share only the volume's name."""
+        if node in self.rule.nodes or not all(map(self.rule.is_tied, services)):
+            return False
+        return len({frozenset(constraints_of(one)) for one in services}) > 1 or bool(self.rule.heir(services[0], node))
 
     def with_replicas(self, name: str, volume: Volume, uses: List[Use]) -> Volume:
         """Replicas of which each node has one share the volume's name, so their homes follow a change of their
@@ -217,7 +223,7 @@ class Planner:
         """Compares each home with what its node has now. While the node is in service, its owner may start over."""
         homes = {}
         for before, home in (self.homes_since_backup(name, volume) or volume.homes).items():
-            node = self.members.successor(before, home)
+            node = self.members.successor(before, home, [use.service for use in self.uses[name]])
             seen, now = self.copies[name].get(node, {"guard": "none"}), self.home(name, node)
             if node not in self.seen:
                 homes[node] = home

@@ -1,10 +1,10 @@
 """What a survey says about the members of the swarm, compared with the last map. It asks no engine."""
 
-from typing import Set
+from typing import List, Set
 
 from ansible.module_utils.swarm.base.nodes import is_ready, labels_of
 from ansible.module_utils.swarm.base.placement import at
-from ansible.module_utils.swarm.base.service import UNGUARDED_LABEL, JsonObject, seconds_of
+from ansible.module_utils.swarm.base.service import UNGUARDED_LABEL, JsonObject, Service, seconds_of
 from ansible.module_utils.swarm.data.rule import DataRule
 from ansible.module_utils.swarm.data.volume_map import Absence, Home, VolumeMap
 
@@ -32,10 +32,16 @@ class Members:
             node in self.old.absent or node in self.old.unchecked or self.old.up_since.get(node, up_since) != up_since
         )
 
-    def successor(self, node: str, home: Home) -> str:
-        """A machine that joins anew under its host name takes the place of its former entry."""
+    def successor(self, node: str, home: Home, services: List[Service]) -> str:
+        """A machine that joins anew under its host name takes the place of its former entry.
+
+        If the map never had that name, the constraints of the `services` with this home decide.
+        """
         if is_ready(self.rule.nodes.get(node)):
             return node
+        heirs = {self.rule.heir(one, node) for one in services if home.name == node}
+        if len(heirs) == 1 and all(heirs):
+            return heirs.pop()
         named = (key for key in self.seen if key != node and self.rule.name_of(key) == home.name)
         return next((key for key in named if key not in self.old.nodes or node not in self.rule.nodes), node)
 

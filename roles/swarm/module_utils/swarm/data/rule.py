@@ -422,19 +422,19 @@ class DataRule:
         may_meet = at(service.spec, "UpdateConfig.Order") == "start-first" and not has_data_per_slot(service)
         return may_meet or (has_own_pin(service.spec) and self.can_be_guarded(service))
 
-    def is_past(self, service: Service, node_id: str) -> bool:
-        """Returns True for a removed member, if the owner's constraints lead the service to its data without it.
+    def is_tied(self, service: Service) -> bool:
+        """Returns True if the owner's constraints leave the service one node at most."""
+        return any(map(PIN.match, constraints_of(service))) and len(self.allowed(service)) < 2
 
-        Nothing tells that member's host name, so it could not be matched with the machine when that joins anew.
+    def heir(self, service: Service, node_id: str) -> str:
+        """Returns the node that takes the place of a removed member: the service is tied to it, and it has data. Or "".
+
+        Nothing tells that member's host name, so it cannot be matched by name with the machine that joins anew.
         """
-        if node_id in self.nodes or not any(map(PIN.match, constraints_of(service))):
-            return False
-        chosen = self.allowed(service)
-        return len(chosen) < 2 and all(
-            any(facts_of(self.seen(node, one.kind, one.source)).filled for one in self.places(service, node, 1))
-            for node in chosen
-            if node in self.storage
-        )
+        for node in self.allowed(service) if node_id not in self.nodes and self.is_tied(service) else ():
+            if any(facts_of(self.seen(node, one.kind, one.source)).filled for one in self.places(service, node, 1)):
+                return node
+        return ""
 
     def companions(self, waiting: List[Service]) -> List[Service]:
         """Returns the unguarded services of the same stack that have data, and may fail while these wait.

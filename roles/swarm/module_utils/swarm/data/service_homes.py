@@ -68,7 +68,7 @@ class ServiceHomes:
             return old
         homes = {}
         for before, home in (old.homes and self.homes_since_backup(service, old) or old.homes).items():
-            node = self.members.successor(before, home)
+            node = self.members.successor(before, home, [service] if service else [])
             if node not in self.members.seen:
                 homes[node] = home
             elif self.is_replaced_by_guard(service, node):
@@ -112,7 +112,7 @@ class ServiceHomes:
         slots = {
             slot: node
             for slot, node in rule.homes_before(service, members.down - former).items()
-            if service.wait or (node in started and not rule.is_past(service, node))
+            if service.wait or (node in started and not rule.heir(service, node))
         }
         marked = [key for key, node in rule.nodes.items() if DATA_LABEL + service.name in labels_of(node)]
         slots = dict.fromkeys(slots, marked[0]) if len(marked) == len(slots) == 1 else slots
