@@ -19,7 +19,8 @@ from ansible.module_utils.swarm.data.guard_plan import JOB, ON, Plan, Planner
 from ansible.module_utils.swarm.data.leading import due_leads
 from ansible.module_utils.swarm.data.members import to_be_paused
 from ansible.module_utils.swarm.data.move_record import moving_services
-from ansible.module_utils.swarm.data.pin_rule import met_guard_in_deploy, reason_to_pin, wanted_labels
+from ansible.module_utils.swarm.data.pin_nodes import wanted_labels
+from ansible.module_utils.swarm.data.pin_rule import met_guard_in_deploy, reason_to_pin
 from ansible.module_utils.swarm.data.pin_writer import finish_pins, is_halfway
 from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.data.revival import given_up_in_outage, revive

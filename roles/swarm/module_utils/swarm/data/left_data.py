@@ -8,7 +8,7 @@ from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.pin import has_own_pin
 from ansible.module_utils.swarm.base.placement import at, listing, satisfies
 from ansible.module_utils.swarm.base.service import CHANGE_LABEL, UNGUARDED_LABEL, JsonObject, Service
-from ansible.module_utils.swarm.data.pin_rule import wanted_labels
+from ansible.module_utils.swarm.data.pin_nodes import wanted_labels
 from ansible.module_utils.swarm.data.pin_writer import Order
 from ansible.module_utils.swarm.data.pins import Pins
 from ansible.module_utils.swarm.data.rule import PIN, DataRule, consent_for, constraints_of, is_allowed_on

@@ -23,7 +23,8 @@ from ansible.module_utils.swarm.base.placement import (
 from ansible.module_utils.swarm.base.service import JsonObject, Service, is_job
 from ansible.module_utils.swarm.data.leading import lead
 from ansible.module_utils.swarm.data.move_record import moving_services
-from ansible.module_utils.swarm.data.pin_rule import homes_to_keep, pinned_by, runs_when_changed, sharers
+from ansible.module_utils.swarm.data.pin_nodes import homes_to_keep
+from ansible.module_utils.swarm.data.pin_rule import pinned_by, runs_when_changed, sharers
 from ansible.module_utils.swarm.data.pin_writer import Order, finish_pins
 from ansible.module_utils.swarm.data.pins import Pins, stack_file_hint
 from ansible.module_utils.swarm.data.rule import DataRule, Use, constraints_of

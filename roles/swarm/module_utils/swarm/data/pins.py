@@ -1,6 +1,6 @@
 """Writes pins, and keeps their labels on the nodes that have the data. It runs on a manager.
 
-pin_rule.py decides. All state lies in the swarm, so any later run finishes what an earlier one has begun.
+pin_rule.py and pin_nodes.py decide. All state lies in the swarm, so a later run finishes what an earlier one has begun.
 """
 
 import collections
@@ -30,6 +30,7 @@ from ansible.module_utils.swarm.base.temporary_changes import Changes
 from ansible.module_utils.swarm.data.leading import lead
 from ansible.module_utils.swarm.data.members import to_be_paused
 from ansible.module_utils.swarm.data.move_record import moving_services
+from ansible.module_utils.swarm.data.pin_nodes import homes_to_keep, wanted_labels
 from ansible.module_utils.swarm.data.pin_rule import (
     RUNNING,
     costs_rollback,
@@ -40,7 +41,6 @@ from ansible.module_utils.swarm.data.pin_rule import (
     has_released_wait,
     has_start_first,
     has_tight_limit,
-    homes_to_keep,
     is_harmless,
     is_loose,
     may_join,
@@ -48,7 +48,6 @@ from ansible.module_utils.swarm.data.pin_rule import (
     met_guard_in_deploy,
     reason_to_pin,
     refusal,
-    wanted_labels,
     why_no_pin,
     why_not_kept,
 )

@@ -11,15 +11,8 @@ from ansible.module_utils.swarm.base.placement import at, driver_of, lasting_mou
 from ansible.module_utils.swarm.base.service import LEAVE_LABEL, WRITERS_LABEL, JsonObject, Service, seconds_of
 from ansible.module_utils.swarm.base.storage import STACK_LABEL
 from ansible.module_utils.swarm.data.move_record import UNDONE
-from ansible.module_utils.swarm.data.pin_rule import (
-    copies_elsewhere,
-    has_start_first,
-    homes_to_keep,
-    nodes_to_label,
-    pinned_by,
-    sharers,
-    why_no_pin,
-)
+from ansible.module_utils.swarm.data.pin_nodes import copies_elsewhere, homes_to_keep, nodes_to_label
+from ansible.module_utils.swarm.data.pin_rule import has_start_first, pinned_by, sharers, why_no_pin
 from ansible.module_utils.swarm.data.pins import stack_file_hint, stack_file_lines
 from ansible.module_utils.swarm.data.rule import DataRule, constraints_of, is_allowed_on
 from ansible.module_utils.swarm.data.strays import (

@@ -10,7 +10,7 @@ from ansible.module_utils.swarm.base.downtime import downtime, running_since
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
 from ansible.module_utils.swarm.base.records import Watched
 from ansible.module_utils.swarm.base.service import JsonObject, Service, changed_at, hit_guard
-from ansible.module_utils.swarm.data.pin_rule import homes_to_keep
+from ansible.module_utils.swarm.data.pin_nodes import homes_to_keep
 from ansible.module_utils.swarm.drain.stepper import PAUSE, Mover, lines_about_missing
 
 SCHEDULER_PATIENCE = 15  # seconds within which the scheduler has to use a node that is active again
