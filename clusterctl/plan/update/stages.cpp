@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "fleet/warnings.h"
 #include "plan/drift/added_services.h"
 #include "plan/drift/drift.h"
 #include "plan/drift/labels.h"
@@ -88,17 +89,16 @@ std::vector<std::string> UpdateStages::due_services(const NodeList& batch) const
 }
 
 // Before the comparison, this is assumed if an updated service may disrupt the whole node, and the
-// node has a condition or a pending change that may concern the engine.
+// node has a condition, or a pending change or a seen difference that may concern the engine.
 bool UpdateStages::stops_tasks(const Node& node) const {
   if (!context_.is_scheduled(node) || skips_drain(context_, node)) return false;
   if (request_.disrupted.count(node.id)) return true;
-  if (const Compared* found = comparison_of(node)) {
-    const auto concerns_tasks = [&](const std::string& name) {
-      const catalog::Service* service = context_.catalog().service(name);
-      return service && (service->disrupts == "node" || service->schedules);
-    };
-    if (std::ranges::none_of(found->differing, concerns_tasks)) return false;
-  }
+  const auto concerns_tasks = [&](const std::string& name) {
+    const catalog::Service* service = context_.catalog().service(name);
+    return service && (service->disrupts == "node" || service->schedules);
+  };
+  const Compared* found = comparison_of(node);
+  if (found && std::ranges::none_of(found->differing, concerns_tasks)) return false;
   const auto services = services_.after(node);
   const bool disrupts = services_.disrupts(node, "node");
   // The comparison asks for a drain if another service changes the engine after all.
@@ -113,7 +113,12 @@ bool UpdateStages::stops_tasks(const Node& node) const {
   const bool differs = !request_.vars.empty() || marked || applied.versions != node.spec.versions ||
                        applied.services != services || applied.vars_fingerprint.empty() ||
                        drift_of(context_.snapshot(), context_.catalog(), node).size() > harmless;
-  return disrupts && differs;
+  const auto is_engines_drift = [&](const fleet::Warning& warning) {
+    return warning.code == fleet::kDriftedWarning && concerns_tasks(warning.service);
+  };
+  const bool seen =
+      !request_.compared && std::ranges::any_of(node.status.warnings, is_engines_drift);
+  return disrupts && (differs || seen);
 }
 
 bool UpdateStages::should_drain(const Node& node) const {
