@@ -81,6 +81,17 @@ def holders(lab, nodes):
     return [node for node in nodes if lab.vip in lab.sh(node, "ip -4 -o addr")]
 
 
+def answers_the_mesh_of(lab, node, entry):
+    """Returns True if the tasks on `node` can answer the requests that come in at the published ports of `entry`.
+
+    The lab's kernel may lack IPVS, and a test packet could pass by a cached address. So this reads the engine's table.
+    """
+    read = "docker network inspect ingress --format '{{%s}}'"
+    address = lab.sh(entry, read % '(index .Containers "ingress-sbox").IPv4Address').split("/")[0]
+    tunnel = "/var/run/docker/netns/1-" + lab.sh(node, read % ".Id")[:10]
+    return address in lab.sh(node, "nsenter --net=%s ip neigh" % tunnel).split()
+
+
 def carries_no_manager_part(lab, node):
     units = lab.sh(node, "systemctl list-units --plain --no-legend 'etcd*' 'clusterctl-ucarp*' --state=active", check=False)
     data = lab.sh(node, "find /var/lib/etcd -mindepth 1 2>/dev/null | head -3", check=False)

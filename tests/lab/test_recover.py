@@ -9,7 +9,7 @@ import pytest
 
 import product
 import repetitions
-from real_cluster import both_say, give_image, holders, leader
+from real_cluster import answers_the_mesh_of, both_say, give_image, holders, leader
 
 pytestmark = pytest.mark.full
 
@@ -163,6 +163,7 @@ def check_recovered(lab, c, survivor, before):
         120,
         "the overlay network works",
     )
+    c.until(lambda: all(answers_the_mesh_of(lab, node, survivor) for node in WORKERS), 120, "the routing mesh works")
     assert not any("clusterctl-recover" in lab.sh(node, "iptables -t nat -S OUTPUT") for node in WORKERS)
 
 
@@ -202,6 +203,10 @@ def play(lab, c, name, *options):
         c.cli("global", "set", "swarm_unlock_key=" + lab.sh(chief, "docker swarm unlock-key -q"))
         c.until(lambda: "ENCRYPTED" in lab.sh(survivor, "head -1 /var/lib/docker/swarm/certificates/swarm-node.key"))
     lab.sh(survivor, ETCDCTL + f"put /round/{name} {time.time()}")
+    lab.sh(
+        survivor,
+        "docker rm -f plain; docker run --detach --name plain --stop-timeout 1 --expose 80 --network net" + SLEEP,
+    )
     before = contents(lab, survivor)
     for node in set(MANAGERS) - {survivor}:
         lab.run("kill", node)
@@ -211,6 +216,7 @@ def play(lab, c, name, *options):
         recover(c, survivor, plan, *options)
         print(f"{name}: the swarm schedules again {seconds.result():.0f} s after the command")
     check_recovered(lab, c, survivor, before)
+    assert "docker" in plan.state or lab.sh(survivor, "docker ps -q --filter name=plain"), "it has no restart policy"
     if plan.autolock:
         c.until(lambda: "ENCRYPTED" in lab.sh(survivor, "head -1 /var/lib/docker/swarm/certificates/swarm-node.key"))
     return survivor

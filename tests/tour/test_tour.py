@@ -11,7 +11,7 @@ import package_build
 import product
 from application import PORT
 from packaged_cluster import FOUNDERS, MACHINES, MANAGERS, NODES, REPLACED, SPARE, SUCCESSOR, WORKER, wait_for
-from real_cluster import both_say, holders, swarm
+from real_cluster import answers_the_mesh_of, both_say, holders, swarm
 from site_server import Site
 
 OTHER_MANAGERS = MANAGERS[1:]
@@ -210,6 +210,7 @@ def test_a_recovery_from_one_manager_keeps_the_application(lab, cluster, app):
     both_say(lab, "node1", ["node1"])
     assert app.definition() == definition
     app.wait_until_it_serves()
+    wait_for(lambda: answers_the_mesh_of(lab, WORKER, "node1"), True)
     cluster.wait_until_healthy(NotCleaned=OTHER_MANAGERS)
 
 

@@ -99,23 +99,30 @@ class Machine:
         self.forced = "keep-the-settings" in self.answers[0]
         raise EngineError(self.answers.pop(0), 500)
 
-    def force(self):
-        params = {"address": "192.0.2.9", "port": 2377, "unlock_key": UNLOCK_KEY, "wait": 0}
+    def force(self, unlock_key=UNLOCK_KEY):
+        params = {"address": "192.0.2.9", "port": 2377, "unlock_key": unlock_key, "wait": 0}
         survivor.Survivor(self, self, self.folder, params).force()
 
 
-def test_an_engine_that_times_out_is_restarted_outside_its_swarm(tmp_path, keys):
-    machine = Machine(tmp_path, keys[1], ["context deadline exceeded", 'invalid protocol: "keep-the-settings"'])
+def test_the_engine_is_restarted_once_and_outside_its_swarm(tmp_path, keys):
+    machine = Machine(tmp_path, keys[1], ['invalid protocol: "keep-the-settings"'])
     machine.force()
     machine.force()
     assert machine.starts == [False] and not machine.answers and (machine.root / "docker-state.json").exists()
 
 
 def test_a_failure_locks_the_key_again(tmp_path, keys):
-    machine = Machine(tmp_path, keys[1], ["no", "still no"])
-    with pytest.raises(Problem, match="still no"):
+    machine = Machine(tmp_path, keys[1], ["no space left"])
+    with pytest.raises(Problem, match="no space left"):
         machine.force()
     assert (machine.root / "certificates/swarm-node.key").read_text() == keys[1]
+
+
+def test_without_the_unlock_key_nothing_is_restarted(tmp_path, keys):
+    machine = Machine(tmp_path, keys[1], [])
+    with pytest.raises(Problem, match="not set"):
+        machine.force(unlock_key="")
+    assert not machine.starts
 
 
 def test_a_leader_whose_followers_are_dead_has_no_majority():

@@ -209,7 +209,7 @@ class RecoveryPlanner {
   void add_remarks() {
     plan_.notes.push_back(
         fmt::format("Services, secrets, keys and the workers' containers stay. "
-                    "The tasks on {} may restart, and its engine does if it is locked or hangs.",
+                    "If the swarm has lost its majority, Docker restarts on {}.",
                     survivor_->name));
     if (request_.skip_backup) plan_.notes.emplace_back("The survivor's data is not saved first.");
     if (!lost_.empty()) {

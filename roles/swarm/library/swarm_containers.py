@@ -14,7 +14,7 @@ description:
   - C(resume) starts those of O(containers) that a restart has stopped, if that is safe, and names the others that do
     not run.
   - C(compare) waits until those that worked before work again.
-  - C(note) and C(resume_noted) do the same across a shutdown, and keep the list on the node.
+  - C(note) and C(resume_noted) do the same across a shutdown or a recovery, and keep the list on the node.
 options:
   op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, compare, note,
     resume_noted]}
@@ -162,6 +162,8 @@ def compare(module: Any, engine: Engine) -> JsonObject:
 
 def note(module: Any, engine: Engine) -> JsonObject:
     """A second shutdown before the start keeps the containers of the first."""
+    if show(module, "docker.service")[0].get("ActiveState") != "active":  # A request would start it.
+        return {}
     both = read_note(CONTAINERS_NOTE).get("containers", []) + list_containers(module, engine)["containers"]
     write_note(CONTAINERS_NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
     return {}

@@ -8,6 +8,9 @@
   ansible.builtin.set_fact:
     clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_reconnected.notices }}"
 
+- name: Start the containers that the restart of the engine has stopped
+  ansible.builtin.import_tasks: drain/resume_noted.yml
+
 - name: Give the data of the tasks back
   ansible.builtin.import_tasks: recovery/settle_task_data.yml
   vars:

@@ -2,6 +2,12 @@
 - name: Keep the data of the tasks
   ansible.builtin.import_tasks: recovery/keep_task_data.yml
 
+- name: Note the containers that belong to no service
+  swarm_containers:
+    op: note
+  failed_when: false
+  when: "'swarm' not in clusterctl_intact | default([])"
+
 - name: Make this manager the only one
   swarm_recovery:
     op: force

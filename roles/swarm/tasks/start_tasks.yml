@@ -24,13 +24,5 @@
   when: clusterctl_availability != 'drain' and swarm_local.storage.holders | default(false)
 
 - name: Start the containers that could not start on a drained node
-  swarm_containers:
-    op: resume_noted
-  register: swarm_resumed
-  failed_when: false
+  ansible.builtin.import_tasks: drain/resume_noted.yml
   when: clusterctl_availability == 'active'
-
-- name: Report the containers that do not run
-  ansible.builtin.set_fact:
-    clusterctl_warnings: "{{ clusterctl_warnings | default([]) + swarm_resumed.findings | map('combine', {'service': 'swarm', 'once': true}) | list }}"
-  when: swarm_resumed.findings | default([]) | length > 0

@@ -5,7 +5,7 @@ import json
 import os
 import time
 
-from typing import Any, Dict, Iterator, List, Set, Tuple
+from typing import Any, Dict, Iterator, List, Tuple
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_machine import read_text
@@ -26,7 +26,6 @@ FORCE_SECONDS = (
     60  # The engine waits up to 20 s for other requests, 15 s for its manager to stop, and 20 s for the election.
 )
 STOP_SECONDS = 25
-GOSSIP_PORT, GOSSIP_SECONDS = 7946, 30
 KEY_HINT = "set the variable swarm_unlock_key to the swarm's unlock key"
 # After it has forced the cluster, the engine merges the request's settings into the swarm's. Empty ones would switch
 # autolock off and could rotate the swarm's authority, whereas these cannot be merged, so all settings stay as they are.
@@ -42,24 +41,6 @@ def force_with_same_settings(engine: Any, addresses: Dict[str, str], seconds: in
     except EngineError as error:
         if KEEP_SETTINGS not in str(error):
             raise
-
-
-def gossip_sockets() -> Set[str]:
-    """Returns the inodes of the sockets that listen for the other nodes of the overlay networks."""
-    rows = [line.split() for name in ("tcp", "tcp6") for line in read_text("/proc/net/" + name).splitlines()[1:]]
-    return {row[9] for row in rows if row[1].endswith(":%04X" % GOSSIP_PORT) and row[3] == "0A"}
-
-
-def has_lost_its_networks(before: Set[str]) -> bool:
-    """A busy engine may end the networking of its old swarm after the new one has begun.
-
-    It then starts no task on an overlay until a restart.
-    """
-    return bool(
-        before
-        and still_wrong(lambda: "" if gossip_sockets() - before else "closed", GOSSIP_SECONDS, 0.2)
-        and not gossip_sockets()
-    )
 
 
 class Survivor:
@@ -131,9 +112,9 @@ class Survivor:
     def force(self) -> Dict[str, Any]:
         """Does nothing if the manager has a majority."""
         self.folder.show_start_file()
-        state, listed = self.ask()
+        _state, listed = self.ask()
         if not self.has_majority(listed, self.running([voter["addr"] for voter in listed])):
-            self.force_new_cluster(self.addresses(), restart=state != "running" or self.would_drop_a_change())
+            self.force_new_cluster(self.addresses())
         if still_wrong(lambda: "expired" if self.has_expired() else "", self.params["wait"]):
             raise Problem("the manager has not renewed its expired certificate: see `journalctl -u docker`")
         return {}
@@ -146,42 +127,25 @@ class Survivor:
         except (Problem, ValueError):
             return False
 
-    def would_drop_a_change(self) -> bool:
-        """A manager that has lost power no longer knows that its last entry was committed.
-
-        It has been pending ever since its start.
-        """
-        if not self.has_uncommitted_entries():
-            return False
-        try:
-            return bool(self.engine.get("/info", timeout=STOP_SECONDS)["Swarm"]["LocalNodeState"] != "active")
-        except EngineError:
-            return True
-
-    def force_new_cluster(self, addresses: Dict[str, str], restart: bool) -> None:
+    def force_new_cluster(self, addresses: Dict[str, str]) -> None:
         """Makes a swarm with one manager from the folder.
 
-        Without `restart`, the engine is only restarted if it does not get there otherwise.
+        Without the restart, the engine would keep its endpoint in the network ingress but not announce it to the other
+        nodes, so its published ports would no longer reach their tasks.
         """
         if not position(self.folder.log_folder)["has_data"]:
             raise Problem(
                 "%s holds no data of a manager: recover from another manager, or from a backup" % self.folder.path
             )
+        self.usable_key()  # Without the unlock key, nothing is restarted.
+        self.restart_outside_swarm()
+        if self.has_uncommitted_entries():  # A manager records a commit only with its next entry.
+            commit_all(self.folder.newest_segment())
+            self.changes.append("committed the last entries of the log")
         with self.unlocked_key():
-            listening = gossip_sockets()
-            if not restart and not self.initialise(addresses) and not has_lost_its_networks(listening):
-                return
-            self.restart_outside_swarm()
-            if self.has_uncommitted_entries():
-                commit_all(self.folder.newest_segment())
-                self.changes.append("committed the last entries of the log")
-            with self.unlocked_key():  # The engine has locked it again if the first attempt got as far as a leader.
-                wrong = self.initialise(addresses)
-                if wrong:
-                    raise Problem(
-                        "the engine does not make a new swarm, even after a restart (%s): see `journalctl -u docker`"
-                        % wrong
-                    )
+            wrong = self.initialise(addresses)
+            if wrong:
+                raise Problem("the engine does not make a new swarm (%s): see `journalctl -u docker`" % wrong)
 
     @contextlib.contextmanager
     def unlocked_key(self) -> Iterator[None]:
