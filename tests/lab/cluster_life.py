@@ -24,6 +24,7 @@ SERVICE = (
     " sh -c 'echo {name} $(/busybox cat /data/content) >>/data/reads; exec /busybox sleep 100000'"
 )
 VOLUMES = "/var/lib/docker/volumes"
+PIN = "clusterctl.pin."
 
 
 @dataclasses.dataclass
@@ -222,7 +223,7 @@ class Life:
             found[node["Description"]["Hostname"]] = (
                 node["Status"]["State"],
                 node["Spec"]["Availability"],
-                node["Spec"].get("Labels") or {},
+                {key: value for key, value in (node["Spec"].get("Labels") or {}).items() if not key.startswith(PIN)},
             )
         wanted = {
             node: (
@@ -232,7 +233,14 @@ class Life:
             )
             for node in self.members
         }
-        assert found == {self.on: ("ready", "active", {}), **wanted}
+        assert found == {self.on: ("ready", "active", {}), **wanted}, found
+        for name, home in [("books", self.books)] + [("db-" + node, node) for node in self.members]:
+            labelled = f"docker node ls -f node.label={PIN}{name} --format {{{{.Hostname}}}}"
+            self.c.until(
+                lambda labelled=labelled, home=home: self.sh(labelled) in ("", home),
+                120,
+                f"no node but {home} has the pin's label of {name}",
+            )
 
     def assert_applications(self):
         self.await_services()
