@@ -163,9 +163,9 @@ def test_a_recovery_names_the_anonymous_volume_of_a_task_that_it_ends(new_swarm,
 
     swarm.manager.delete("/services/ends")  # So does a swarm whose backup is older than the task.
     until(lambda: len(node.engine.get("/containers/json", {"all": "true"})) == 3, "its container is gone")
-    wanted = task_data.surviving(swarm.manager, [one["task"] for one in task_data.keepers(node.engine).values()])
+    wanted = task_data.surviving(swarm.manager, task_data.kept_tasks(node.engine))
     (notice,) = task_data.settle(node.engine, wanted)
     (name,) = (one for one in node.volumes() if not storage.ANONYMOUS.match(one))
     assert name in notice["hint"] and generation(node, name, "ends") == 2
-    assert len(node.volumes()) == 2 and not task_data.keepers(node.engine)
+    assert len(node.volumes()) == 2 and not task_data.kept_tasks(node.engine)
     assert read_storage(node.engine)["anonymous"] == {"stays": ["/data"]}

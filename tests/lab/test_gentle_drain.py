@@ -9,6 +9,7 @@ import time
 import pytest
 
 import shared_cluster
+from removed_container import take_kept_volume, write_in_removed_container
 from slow_services import IMAGE, Stack, Tasks, give_image
 
 pytestmark = pytest.mark.full
@@ -167,6 +168,17 @@ def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab
     assert "interrupted: app_pinned had no running task for about" in "\n".join(warnings_of(job))
     lab.sh("node2", "docker rm -f stays")
     c.until(lambda: lab.sh("node1", "docker network rm plain", check=False), 60, "the network is free")
+
+
+@pytest.mark.usefixtures("heaped")
+@pytest.mark.parametrize(
+    "kind, fields", [("reboot", {}), ("update", {"drain": "never", "vars": {"docker_log_max_size": "31m"}})]
+)
+def test_a_restart_keeps_the_data_of_a_container_that_docker_removes(lab, c, kind, fields):
+    write_in_removed_container(lab, "node2", IMAGE)
+    job = c.do(kind, ["node2"], state="failed", **fields)
+    assert "it was started with --rm" in job["error"]
+    assert take_kept_volume(lab, "node2") in "\n".join(one.get("hint", "") for one in job["warnings"])
 
 
 def test_the_summary_has_what_was_down_with_and_without_a_drain(lab, c, heaped):

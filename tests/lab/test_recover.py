@@ -10,6 +10,7 @@ import pytest
 import product
 import repetitions
 from real_cluster import answers_the_mesh_of, both_say, give_image, holders, leader
+from removed_container import take_kept_volume, write_in_removed_container
 
 pytestmark = pytest.mark.full
 
@@ -207,6 +208,8 @@ def play(lab, c, name, *options):
         survivor,
         "docker rm -f plain; docker run --detach --name plain --stop-timeout 1 --expose 80 --network net" + SLEEP,
     )
+    if "docker" not in plan.state:
+        write_in_removed_container(lab, survivor, "box:1")
     before = contents(lab, survivor)
     for node in set(MANAGERS) - {survivor}:
         lab.run("kill", node)
@@ -216,7 +219,9 @@ def play(lab, c, name, *options):
         recover(c, survivor, plan, *options)
         print(f"{name}: the swarm schedules again {seconds.result():.0f} s after the command")
     check_recovered(lab, c, survivor, before)
-    assert "docker" in plan.state or lab.sh(survivor, "docker ps -q --filter name=plain"), "it has no restart policy"
+    if "docker" not in plan.state:
+        assert lab.sh(survivor, "docker ps -q --filter name=plain"), "it has no restart policy"
+        take_kept_volume(lab, survivor)
     if plan.autolock:
         c.until(lambda: "ENCRYPTED" in lab.sh(survivor, "head -1 /var/lib/docker/swarm/certificates/swarm-node.key"))
     return survivor

@@ -10,9 +10,10 @@ description:
   - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends
     there.
   - C(tune_ipvs) lets the clients that enter at this node reach another task after such a stop on any node.
-  - C(list) returns the running containers that belong to no service.
+  - C(list) returns the running containers that belong to no service, and keeps the anonymous volumes of those that
+    were started with --rm.
   - C(resume) starts those of O(containers) that a restart has stopped, if that is safe, and names the others that do
-    not run.
+    not run. It gives a name to each kept volume whose container is gone.
   - C(compare) waits until those that worked before work again.
   - C(note) and C(resume_noted) do the same across a shutdown or a recovery, and keep the list on the node.
 options:
@@ -56,6 +57,7 @@ from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.storage import CONTAINERS_NOTE
 from ansible.module_utils.swarm.looks.ipvs import sandboxes_of, tune
+from ansible.module_utils.swarm.returning.container_data import keep_container_data, settle_container_data
 from ansible.module_utils.swarm.returning.plain_containers import await_plain, list_plain, resume_plain
 
 JsonObject = Dict[str, Any]
@@ -148,11 +150,13 @@ def tune_ipvs(module: Any, _engine: Engine) -> JsonObject:
 
 
 def list_containers(_module: Any, engine: Engine) -> JsonObject:
+    keep_container_data(engine)
     return {"containers": list_plain(engine)}
 
 
 def resume(module: Any, engine: Engine) -> JsonObject:
-    return dict(resume_plain(engine, module.params["containers"], module.params["attended"], module.params["awaited"]))
+    result = resume_plain(engine, module.params["containers"], module.params["attended"], module.params["awaited"])
+    return dict(result, findings=result["findings"] + settle_container_data(engine))
 
 
 def compare(module: Any, engine: Engine) -> JsonObject:

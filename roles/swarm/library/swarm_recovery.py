@@ -124,7 +124,7 @@ def keep_task_data(survivor: Any) -> Dict[str, Any]:
 
 
 def kept_tasks(survivor: Any) -> Dict[str, Any]:
-    return {"tasks": [one["task"] for one in task_data.keepers(running_engine(survivor)).values()]}
+    return {"tasks": task_data.kept_tasks(running_engine(survivor))}
 
 
 def surviving(survivor: Any) -> Dict[str, Any]:

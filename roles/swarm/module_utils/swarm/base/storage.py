@@ -275,6 +275,7 @@ def plain_container(engine: Any, container: JsonObject) -> JsonObject:
         "name": container["Names"][0].lstrip("/"),
         "restarts": policy_of(whole) in ("always", "unless-stopped"),
         **({"stops_job": True} if runs_by_itself(whole) and not may_be_started(whole) else {}),
+        **({"fleeting": True} if whole["HostConfig"].get("AutoRemove") else {}),
         "writes": sorted(
             mount.get("Name") or mount["Source"]
             for mount in container.get("Mounts") or []
@@ -307,7 +308,7 @@ def read_storage(engine: Any) -> JsonObject:
     twice:          {service: [container]} that run although a later task of their slot writes to the same data
     checked:        the services whose containers have a health check
     containers:     [{name, restarts, writes}] of the running containers that belong to no service; `stops_job` marks
-                    one that nothing starts again
+                    one that nothing starts again, and `fleeting` one that was started with --rm
     """
     systems, containers = file_systems(), engine.get("/containers/json", {"all": "true"})
     volumes = (engine.get("/volumes") or {}).get("Volumes") or []

@@ -499,6 +499,13 @@ def of_container(container: JsonObject, group: Group, drained: bool = False) -> 
         return Verdict(LOSES_DATA, "it belongs to no service, so it leaves with its node", "move it by hand first")
     if group.absence == OPEN and not drained:
         return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
+    if container.get("fleeting"):
+        return Verdict(
+            WAITS,
+            "it was started with --rm, so Docker removes it, and its written anonymous volumes get names"
+            + ("; the job stops there" if container.get("stops_job") else ""),
+            "let it finish first; or run it with --restart unless-stopped in place of --rm",
+        )
     if container.get("stops_job"):
         return Verdict(
             WAITS,

@@ -1,0 +1,77 @@
+"""Keeps the anonymous volumes that the engine would remove with their container, and gives them names afterwards.
+
+The engine leaves a volume that another container mounts, even if that one never starts.
+"""
+
+import json
+import os
+import re
+import time
+
+from typing import Any, Dict, List
+
+from ansible.module_utils.clusterctl_engine import PROBE_LABEL, remove_container
+from ansible.module_utils.clusterctl_notes import sync_paths
+from ansible.module_utils.swarm.base.storage import JsonObject, anonymous_data
+from ansible.module_utils.swarm.base.volumes import OLD_COPY_LABEL, create_volume, find_volume, remove_volume
+
+KEEPER = "keeper"  # a value of PROBE_LABEL
+KEPT_LABEL = (
+    "clusterctl.kept"  # It has a `task` with its `service`, or a `container`, and the `volumes` by their paths.
+)
+
+
+def keepers(engine: Any, kind: str) -> Dict[str, JsonObject]:
+    """Returns the records of the kind "task" or "container", by the ids of the containers that keep their volumes."""
+    wanted = json.dumps({"label": ["%s=%s" % (PROBE_LABEL, KEEPER)]})
+    listed = engine.get("/containers/json", {"all": "true", "filters": wanted})
+    records = {one["Id"]: json.loads(one["Labels"][KEPT_LABEL]) for one in listed}
+    return {keeper: record for keeper, record in records.items() if kind in record}
+
+
+def written_volumes(container: JsonObject, folders: Dict[str, str]) -> Dict[str, str]:
+    """Returns the names of the anonymous volumes with data, by their paths in the container."""
+    written = anonymous_data(container, folders)
+    return {one["Destination"]: one["Name"] for one in container["Mounts"] if one["Destination"] in written}
+
+
+def create_keeper(engine: Any, image: str, record: JsonObject) -> None:
+    mounts = [
+        {"Type": "volume", "Source": name, "Target": path, "VolumeOptions": {"NoCopy": True}}
+        for path, name in record["volumes"].items()
+    ]
+    body = {
+        "Image": image,
+        "Entrypoint": ["/never-started"],
+        "Labels": {PROBE_LABEL: KEEPER, KEPT_LABEL: json.dumps(record)},
+        "HostConfig": {"Mounts": mounts, "NetworkMode": "none"},
+    }
+    engine.post("/containers/create", body, {"name": "clusterctl-keeps-data-" + os.urandom(3).hex()})
+
+
+def give_name(engine: Any, owner: str, path: str, volume: str) -> str:
+    """Returns the name of the volume that has the files now, or "" if an earlier attempt has moved them."""
+    source = find_volume(engine, volume).get("Mountpoint", "")
+    if not os.path.isdir(source) or not os.listdir(source):
+        return ""
+    stem = "%s%s_%s" % (owner, re.sub(r"[^A-Za-z0-9]", "_", path), volume[:6])
+    name = stem + time.strftime(".old-%Y%m%d-%H%M%S", time.gmtime())
+    target = create_volume(engine, name, {OLD_COPY_LABEL: volume}, {})
+    os.rename(source, target)
+    os.mkdir(source)
+    sync_paths(os.path.dirname(source), os.path.dirname(target))
+    return name
+
+
+def end_keeper(engine: Any, keeper: str, owner: str, orphans: Dict[str, str], message: str) -> List[JsonObject]:
+    """Names the `orphans`, and returns a warning for each. `message` has places for the owner and the path."""
+    names = {path: give_name(engine, owner, path, volume) for path, volume in sorted(orphans.items())}
+    remove_container(engine, keeper)
+    for volume in orphans.values():
+        remove_volume(engine, volume)
+    hint = "its files are in the volume %s on this node; mount that one there, or remove it"
+    return [
+        {"code": "volume_kept", "message": message % (owner, path), "hint": hint % name}
+        for path, name in names.items()
+        if name
+    ]

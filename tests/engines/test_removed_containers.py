@@ -1,0 +1,84 @@
+"""A restart of the engine removes the containers that were started with --rm, and must not take their data along."""
+
+import pathlib
+
+import pytest
+
+from ansible.module_utils.swarm.base.storage import read_storage
+from ansible.module_utils.swarm.drain import outlook
+
+from real_swarm import IMAGE, Node, until
+from role_modules import run
+
+ASKED_FOR = "a" * 64
+
+
+@pytest.fixture
+def node(new_swarm):
+    return new_swarm(1).nodes["node1"]
+
+
+def start(node, name, **settings):
+    """The container writes its name to /data, and nothing to /unused. Returns the name of the first volume."""
+    body = {
+        "Image": IMAGE,
+        "Cmd": ["/busybox", "sh", "-c", f"echo {name} > /data/rows; exec /busybox sleep 600"],
+        "StopSignal": "SIGKILL",
+        "Volumes": {"/data": {}, "/unused": {}},
+        "HostConfig": {"AutoRemove": True, "NetworkMode": "none", **settings},
+    }
+    node.engine.post("/containers/create", body, {"name": name})
+    node.engine.post(f"/containers/{name}/start")
+    mounts = node.engine.get(f"/containers/{name}/json")["Mounts"]
+    (volume,) = (one["Name"] for one in mounts if one["Destination"] == "/data")
+    until(lambda: rows(node).get(volume), f"{name} has written")
+    return volume
+
+
+def rows(node):
+    files = {name: pathlib.Path(one["Mountpoint"], "rows") for name, one in node.volumes().items()}
+    return {name: file.read_text().strip() for name, file in files.items() if file.exists()}
+
+
+def containers(node):
+    return [one["Names"][0] for one in node.engine.get("/containers/json", {"all": "true"})]
+
+
+def kept_warnings(node, listed):
+    findings = run("swarm_containers", node, "resume", containers=listed["containers"])["findings"]
+    return [one for one in findings if one["code"] == "volume_kept"]
+
+
+def power_cycle(node):
+    node.cut_power()
+    node.power_on()
+    node.await_engine()
+
+
+@pytest.mark.parametrize("restart", [Node.restart_engine, power_cycle])
+def test_the_written_anonymous_volume_gets_a_name_and_one_that_was_asked_for_keeps_its_own(node, restart):
+    start(node, "db")
+    start(node, "cache", Binds=[ASKED_FOR + ":/data"])
+    run("swarm_containers", node, "list")
+    listed = run("swarm_containers", node, "list")
+    assert len(containers(node)) == 3 and len(listed["containers"]) == 2
+
+    restart(node)
+    (warning,) = kept_warnings(node, listed)
+    (name,) = rows(node).keys() - {ASKED_FOR}
+    assert rows(node) == {name: "db", ASKED_FOR: "cache"} and name.startswith("db_data_") and name in warning["hint"]
+    assert not containers(node) and not kept_warnings(node, listed)
+
+
+def test_a_container_that_has_run_through_the_work_keeps_its_files(node):
+    volume = start(node, "db")
+    listed = run("swarm_containers", node, "list")
+    assert not kept_warnings(node, listed)
+    assert rows(node) == {volume: "db"} and containers(node) == ["/db"]
+
+
+def test_the_plan_does_not_advise_a_restart_policy_which_docker_refuses_for_such_a_container(node):
+    start(node, "db")
+    (container,) = read_storage(node.engine)["containers"]
+    verdict = outlook.of_container(container, outlook.Group({"node1"}))
+    assert "--rm" in verdict.why and "docker update" not in verdict.cure
