@@ -110,11 +110,7 @@
   when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and swarm_returns
 
 - name: Start the containers that the start of the cluster has missed
-  swarm_containers:
-    op: resume_noted
-  register: swarm_resumed_late
-  failed_when: false
-  ignore_unreachable: true
+  ansible.builtin.include_tasks: drain/resume_noted.yml
   when: clusterctl_availability == 'active' and swarm_local.storage.containers_note | default(false)
 
 - name: End the hold on the volumes
@@ -128,7 +124,7 @@
       availability: "{{ swarm_set.availability }}"
       warnings: >-
         {{ swarm_foreseen.findings | default([]) + swarm_account.warnings | default([]) + swarm_set.notices | default([])
-        + swarm_notices + swarm_resumed_late.findings | default([]) + swarm_guard_notices | default([]) }}
+        + swarm_notices + swarm_guard_notices | default([]) }}
       downtimes: "{{ swarm_account.downtimes | default([]) + swarm_awaited.downtimes | default([]) }}"
     clusterctl_report:
       v: 1
