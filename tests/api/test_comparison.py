@@ -101,8 +101,13 @@ def test_the_plan_drains_only_for_settings_that_the_engine_cannot_reload(cluster
     assert is_drained({"labels": ["a=1"]})
 
 
+@pytest.mark.parametrize("changed", [{}, {"docker_daemon_options": {"labels": ["a=1"]}}])
 @pytest.mark.parametrize("service, planned", [("docker", True), ("base", False)])
-def test_the_plan_drains_for_a_difference_of_the_engine_that_only_the_node_has_shown(cluster, service, planned):
+def test_the_plan_drains_for_a_difference_of_the_engine_that_only_the_node_has_shown(
+    cluster, service, planned, changed
+):
+    if changed:
+        cluster.send("PATCH", "/v1/globals", {"vars": changed}).ok()
     cluster.double.orders(verify=f"warning:w1:{service}:drifted:an update would restart it")
     cluster.wait(cluster.submit("verify", nodes=["w1"])["id"], "succeeded")
     plan = cluster.send("POST", "/v1/jobs", {"kind": "update", "nodes": ["w1"], "dry_run": True}).ok()["plan"]

@@ -101,6 +101,11 @@ bool UpdateStages::stops_tasks(const Node& node) const {
   if (found && std::ranges::none_of(found->differing, concerns_tasks)) return false;
   const auto services = services_.after(node);
   const bool disrupts = services_.disrupts(node, "node");
+  const auto is_engines_drift = [&](const fleet::Warning& warning) {
+    return warning.code == fleet::kDriftedWarning && concerns_tasks(warning.service);
+  };
+  if (disrupts && !request_.compared && std::ranges::any_of(node.status.warnings, is_engines_drift))
+    return true;
   // The comparison asks for a drain if another service changes the engine after all.
   const bool compares = kind_of(request_.kind).compares && !request_.always;
   if (compares && is_intact(&node) &&
@@ -113,12 +118,7 @@ bool UpdateStages::stops_tasks(const Node& node) const {
   const bool differs = !request_.vars.empty() || marked || applied.versions != node.spec.versions ||
                        applied.services != services || applied.vars_fingerprint.empty() ||
                        drift_of(context_.snapshot(), context_.catalog(), node).size() > harmless;
-  const auto is_engines_drift = [&](const fleet::Warning& warning) {
-    return warning.code == fleet::kDriftedWarning && concerns_tasks(warning.service);
-  };
-  const bool seen =
-      !request_.compared && std::ranges::any_of(node.status.warnings, is_engines_drift);
-  return disrupts && (differs || seen);
+  return disrupts && differs;
 }
 
 bool UpdateStages::should_drain(const Node& node) const {
