@@ -129,6 +129,20 @@ def test_pause_cancel_and_resume(page, cluster):
 
 
 @pytest.mark.full
+def test_the_end_of_the_open_job_does_not_wait_for_the_next_reload(page, cluster):
+    cluster.double.orders(site="gate:installed")
+    page.open(cluster, "/nodes/spare").act("Commission")
+    cluster.double.wait_gate("installed")
+    page.run(
+        "const later = setTimeout;"
+        "window.setTimeout = (work, ms) => (ms === 1000 ? (window.rests = true) : later(work, ms))"
+    )
+    page.until(lambda: page.run("return window.rests"), "the last reload")
+    cluster.double.open_gate("installed")
+    page.job_is("succeeded")
+
+
+@pytest.mark.full
 def test_the_cure_of_a_refused_drain_resumes_the_patch_with_its_downtime(page, cluster):
     cluster.double.orders(**{"*": "updates:w1:linux-image"}, availability="pinned:w1:db.1")
     patch = cluster.wait(cluster.submit("patch", nodes=["w1"])["id"], "failed")["id"]

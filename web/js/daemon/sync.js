@@ -49,6 +49,7 @@ function receive({ type, data }) {
     patience = Math.min(patience, data.job ? size * STEP_MS_PER_NODE : 0);
     if (data.node && data.type !== "node.renamed") stale.nodes.add(data.node);
     else if (!isStep && !data.type.startsWith("health.")) stale.all = true;
+    if (data.type === "job.ended" && data.job === state.view.job?.id) refreshNow();
   }
 }
 
