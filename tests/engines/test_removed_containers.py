@@ -6,6 +6,7 @@ import pytest
 
 from ansible.module_utils.swarm.base.storage import read_storage
 from ansible.module_utils.swarm.drain import outlook
+from ansible.module_utils.swarm.returning.container_data import keep_container_data
 
 from real_swarm import IMAGE, Node, until
 from role_modules import run
@@ -44,8 +45,8 @@ def containers(node):
     return [one["Names"][0] for one in node.engine.get("/containers/json", {"all": "true"})]
 
 
-def kept_warnings(node, listed):
-    findings = run("swarm_containers", node, "resume", containers=listed["containers"])["findings"]
+def kept_warnings(node):
+    findings = run("swarm_containers", node, "resume")["findings"]
     return [one for one in findings if one["code"] == "volume_kept"]
 
 
@@ -59,21 +60,21 @@ def power_cycle(node):
 def test_the_written_anonymous_volume_gets_a_name_and_one_that_was_asked_for_keeps_its_own(node, restart):
     start(node, "db")
     start(node, "cache", Binds=[ASKED_FOR + ":/data"])
-    run("swarm_containers", node, "list")
-    listed = run("swarm_containers", node, "list")
-    assert len(containers(node)) == 3 and len(listed["containers"]) == 2
+    keep_container_data(node.engine)
+    keep_container_data(node.engine)
+    assert len(containers(node)) == 3
 
     restart(node)
-    (warning,) = kept_warnings(node, listed)
+    (warning,) = kept_warnings(node)
     (name,) = rows(node).keys() - {ASKED_FOR}
     assert rows(node) == {name: "db", ASKED_FOR: "cache"} and name.startswith("db_data_") and name in warning["hint"]
-    assert not containers(node) and not kept_warnings(node, listed)
+    assert not containers(node) and not kept_warnings(node)
 
 
 def test_a_container_that_has_run_through_the_work_keeps_its_files(node):
     volume = start(node, "db")
-    listed = run("swarm_containers", node, "list")
-    assert not kept_warnings(node, listed)
+    keep_container_data(node.engine)
+    assert not kept_warnings(node)
     assert rows(node) == {volume: "db"} and containers(node) == ["/db"]
 
 

@@ -181,6 +181,15 @@ def test_a_restart_keeps_the_data_of_a_container_that_docker_removes(lab, c, kin
     assert take_kept_volume(lab, "node2") in "\n".join(one.get("hint", "") for one in job["warnings"])
 
 
+@pytest.mark.usefixtures("heaped")
+def test_so_does_a_reboot_in_maintenance_for_a_container_that_came_after_the_drain(lab, c):
+    c.cli("node", "maintenance", "enter", "node2", "--yes")
+    write_in_removed_container(lab, "node2", IMAGE)
+    c.do("reboot", ["node2"])
+    said = c.cli("node", "maintenance", "exit", "node2", "--yes")
+    assert take_kept_volume(lab, "node2") in said.stdout + said.stderr
+
+
 def test_the_summary_has_what_was_down_with_and_without_a_drain(lab, c, heaped):
     heaped(pinned=PINNED, pair=PAIR)
     lab.sh("node2", f"docker run -d --name vpn --restart always --stop-timeout 1 {IMAGE} /busybox sleep 9999")

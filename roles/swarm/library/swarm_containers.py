@@ -10,12 +10,12 @@ description:
   - C(stop) stops the containers of O(tasks) at the same time, without refusing a connection that swarm still sends
     there.
   - C(tune_ipvs) lets the clients that enter at this node reach another task after such a stop on any node.
-  - C(list) returns the running containers that belong to no service, and keeps the anonymous volumes of those that
-    were started with --rm.
+  - C(list) returns the running containers that belong to no service.
   - C(resume) starts those of O(containers) that a restart has stopped, if that is safe, and names the others that do
     not run. It gives a name to each kept volume whose container is gone.
   - C(compare) waits until those that worked before work again.
   - C(note) and C(resume_noted) do the same across a shutdown or a recovery, and keep the list on the node.
+    C(note) also keeps the anonymous volumes of the containers that were started with --rm.
 options:
   op: {description: The step., type: str, required: true, choices: [stop, tune_ipvs, list, resume, compare, note,
     resume_noted]}
@@ -150,7 +150,6 @@ def tune_ipvs(module: Any, _engine: Engine) -> JsonObject:
 
 
 def list_containers(_module: Any, engine: Engine) -> JsonObject:
-    keep_container_data(engine)
     return {"containers": list_plain(engine)}
 
 
@@ -170,6 +169,7 @@ def note(module: Any, engine: Engine) -> JsonObject:
         return {}
     both = read_note(CONTAINERS_NOTE).get("containers", []) + list_containers(module, engine)["containers"]
     write_note(CONTAINERS_NOTE, {"containers": list({one["name"]: one for one in both}.values())}, durable=True)
+    keep_container_data(engine)
     return {}
 
 

@@ -12,8 +12,8 @@ description:
 options:
   op: {description: The step., type: str, required: true, choices: [read, survey, before_drain, remember, check]}
   leave_data: {description: The services that may start without their data., type: list, elements: str, default: []}
-  hold: {description: Containers keep the volumes and rare images of the node's tasks in use., type: bool, default:
-    false}
+  hold: {description: "Containers keep the volumes and rare images of the node's tasks in use, and the anonymous volumes
+    of containers that were started with --rm.", type: bool, default: false}
   needs: {description: What the tasks of other nodes need., type: list, elements: str, default: []}
 author: [clusterctl]
 """
@@ -36,8 +36,10 @@ from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.storage import CONTAINERS_NOTE, survey
 from ansible.module_utils.swarm.data.holders import hold, restore_tags
+from ansible.module_utils.swarm.data.kept_volumes import keepers
 from ansible.module_utils.swarm.data.mount_points import missing_mounts, remember
 from ansible.module_utils.swarm.drain.needs import lacking, read_needs
+from ansible.module_utils.swarm.returning.container_data import keep_container_data
 
 HOST_NOTE = "/var/lib/clusterctl-node/host.json"  # The module base_host leaves it until the host's services are back.
 
@@ -51,8 +53,8 @@ def read(module: Any, step: str) -> Dict[str, Any]:
         storage["needs"] = read_needs(engine)
     if step in ("check", "read") and os.path.exists(HOST_NOTE):
         storage["host_note"] = True
-    if step == "check" and os.path.exists(CONTAINERS_NOTE):
-        storage["containers_note"] = True
+    if step == "check" and (os.path.exists(CONTAINERS_NOTE) or keepers(engine, "container")):
+        storage["containers_due"] = True
     if step == "check" and storage.get("holders"):
         restore_tags(engine)
     if module.params["needs"]:
@@ -60,6 +62,7 @@ def read(module: Any, step: str) -> Dict[str, Any]:
     if step in ("before_drain", "remember"):
         remember(storage["mount_points"])
     if module.params["hold"]:
+        keep_container_data(engine)
         hold(engine, storage)
     return {} if step == "remember" else {"storage": storage, "node_id": at(engine.info(), "Swarm.NodeID") or ""}
 

@@ -109,9 +109,9 @@
   ansible.builtin.include_tasks: return.yml
   when: clusterctl_coming_back is not defined and clusterctl_availability != 'drain' and swarm_returns
 
-- name: Start the containers that the start of the cluster has missed
+- name: Look after the containers that earlier work has left
   ansible.builtin.include_tasks: drain/resume_noted.yml
-  when: clusterctl_availability == 'active' and swarm_local.storage.containers_note | default(false)
+  when: clusterctl_availability == 'active' and swarm_local.storage.containers_due | default(false)
 
 - name: End the hold on the volumes
   ansible.builtin.include_tasks: data/release_holders.yml

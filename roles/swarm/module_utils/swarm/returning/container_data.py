@@ -2,38 +2,36 @@
 
 import contextlib
 
-from typing import Any, List, Set
+from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.swarm.base.storage import JsonObject, is_plain, plain_folders
-from ansible.module_utils.swarm.base.volumes import container_name, users
+from ansible.module_utils.swarm.base.volumes import container_name, find_volume, users
 from ansible.module_utils.swarm.data.kept_volumes import create_keeper, end_keeper, keepers, written_volumes
 
 REMOVED = "the container %s was started with --rm and is gone; a new one starts without its anonymous volume at %s"
 
 
+def removed_volumes(engine: Any, container: JsonObject) -> Dict[str, str]:
+    """Returns the written volumes that would go with the container. One that it has asked for by name stays."""
+    settings = engine.get("/containers/%s/json" % container["Id"])["HostConfig"]
+    if not settings.get("AutoRemove"):
+        return {}
+    asked_for = {one.partition(":")[0] for one in settings.get("Binds") or []}
+    asked_for |= {one.get("Source") for one in settings.get("Mounts") or []}
+    names = {one["Name"] for one in container["Mounts"] if one.get("Name")} - asked_for
+    return dict(written_volumes(container, plain_folders([find_volume(engine, name) for name in names])))
+
+
 def keep_container_data(engine: Any) -> None:
-    """The engine does not remove a volume that the container has asked for by its name, so that one stays as it is."""
-    containers = [one for one in engine.get("/containers/json") if is_plain(one) and one.get("Mounts")]
-    if not containers:
-        return
-    folders = plain_folders((engine.get("/volumes") or {}).get("Volumes") or [])
     kept = {name for one in keepers(engine, "container").values() for name in one["volumes"].values()}
-    for container in containers:
+    for container in (one for one in engine.get("/containers/json") if is_plain(one) and one.get("Mounts")):
         with contextlib.suppress(EngineError):  # It may have just ended.
-            settings = engine.get("/containers/%s/json" % container["Id"])["HostConfig"]
-            written = written_volumes(container, folders) if settings.get("AutoRemove") else {}
-            volumes = {path: name for path, name in written.items() if name not in kept | asked_for(settings)}
+            volumes = {path: name for path, name in removed_volumes(engine, container).items() if name not in kept}
             if volumes:
-                create_keeper(
-                    engine, container["ImageID"], {"container": container_name(container), "volumes": volumes}
-                )
+                record = {"container": container_name(container), "volumes": volumes}
+                create_keeper(engine, container["ImageID"], record)
                 kept.update(volumes.values())
-
-
-def asked_for(settings: JsonObject) -> Set[str]:
-    binds = {one.partition(":")[0] for one in settings.get("Binds") or []}
-    return binds | {one.get("Source", "") for one in settings.get("Mounts") or []}
 
 
 def is_orphan(engine: Any, volume: str) -> bool:
