@@ -19,17 +19,21 @@ def node(new_swarm):
     return new_swarm(1).nodes["node1"]
 
 
-def start(node, name, **settings):
-    """The container writes its name to /data, and nothing to /unused. Returns the name of the first volume."""
+def create(node, name, script, stop_signal="SIGKILL", **settings):
     body = {
         "Image": IMAGE,
-        "Cmd": ["/busybox", "sh", "-c", f"echo {name} > /data/rows; exec /busybox sleep 600"],
-        "StopSignal": "SIGKILL",
+        "Cmd": ["/busybox", "sh", "-c", script],
+        "StopSignal": stop_signal,
         "Volumes": {"/data": {}, "/unused": {}},
         "HostConfig": {"AutoRemove": True, "NetworkMode": "none", **settings},
     }
     node.engine.post("/containers/create", body, {"name": name})
     node.engine.post(f"/containers/{name}/start")
+
+
+def start(node, name, **settings):
+    """The container writes its name to /data, and nothing to /unused. Returns the name of the first volume."""
+    create(node, name, f"echo {name} > /data/rows; exec /busybox sleep 600", **settings)
     mounts = node.engine.get(f"/containers/{name}/json")["Mounts"]
     (volume,) = (one["Name"] for one in mounts if one["Destination"] == "/data")
     until(lambda: rows(node).get(volume), f"{name} has written")
@@ -62,13 +66,24 @@ def test_the_written_anonymous_volume_gets_a_name_and_one_that_was_asked_for_kee
     start(node, "cache", Binds=[ASKED_FOR + ":/data"])
     keep_container_data(node.engine)
     keep_container_data(node.engine)
-    assert len(containers(node)) == 3
+    assert len(containers(node)) == 4
 
     restart(node)
     (warning,) = kept_warnings(node)
     (name,) = rows(node).keys() - {ASKED_FOR}
     assert rows(node) == {name: "db", ASKED_FOR: "cache"} and name.startswith("db_data_") and name in warning["hint"]
     assert not containers(node) and not kept_warnings(node)
+
+
+def test_so_does_a_volume_that_is_first_written_at_the_stop(node):
+    script = "trap 'echo saved > /data/rows; exit' TERM; echo > /ready; while :; do /busybox sleep 0.1; done"
+    create(node, "db", script, "SIGTERM")
+    until(lambda: "/ready" in str(node.engine.get("/containers/db/changes")), "it waits for the signal")
+    keep_container_data(node.engine)
+    node.restart_engine()
+    (warning,) = kept_warnings(node)
+    (name,) = node.volumes()
+    assert rows(node) == {name: "saved"} and name in warning["hint"]
 
 
 def test_a_container_that_has_run_through_the_work_keeps_its_files(node):
@@ -78,8 +93,8 @@ def test_a_container_that_has_run_through_the_work_keeps_its_files(node):
     assert rows(node) == {volume: "db"} and containers(node) == ["/db"]
 
 
-def test_the_plan_does_not_advise_a_restart_policy_which_docker_refuses_for_such_a_container(node):
+def test_the_plan_names_the_loss_and_advises_no_restart_policy_which_docker_would_refuse(node):
     start(node, "db")
     (container,) = read_storage(node.engine)["containers"]
     verdict = outlook.of_container(container, outlook.Group({"node1"}))
-    assert "--rm" in verdict.why and "docker update" not in verdict.cure
+    assert verdict.outcome == outlook.LOSES_DATA and "--rm" in verdict.why and "docker update" not in verdict.cure

@@ -209,7 +209,8 @@ class RecoveryPlanner {
   void add_remarks() {
     plan_.notes.push_back(
         fmt::format("Services, secrets, keys and the workers' containers stay. "
-                    "If the swarm has lost its majority, Docker restarts on {}.",
+                    "If the swarm has lost its majority, Docker restarts on {}, and removes the "
+                    "containers that were started there with --rm.",
                     survivor_->name));
     if (request_.skip_backup) plan_.notes.emplace_back("The survivor's data is not saved first.");
     if (!lost_.empty()) {

@@ -124,7 +124,8 @@ void add_stop_of_tasks(const Context& context, const WholeCluster& cluster, cons
   }
   plan.notes.emplace_back(
       "All tasks stop where they run, with their stop signal and grace period. "
-      "Then the workers are switched off, and then the managers.");
+      "Then the workers are switched off, and then the managers. "
+      "Docker removes the containers that were started with --rm.");
 }
 
 void add_halts(const Context& context, const WholeCluster& cluster, const NodeList& targets,

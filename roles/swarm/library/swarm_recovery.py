@@ -22,7 +22,7 @@ description:
   - On the survivor, C(force) makes it the only manager unless it has a majority. C(reconnect) waits until the other
     nodes have found it.
   - On another node, C(redirect) sends connections for dead managers to the survivor, and C(end_redirect) ends that.
-  - On any node, C(keep_task_data) keeps the written anonymous volumes in use, and C(kept_tasks) lists their tasks.
+  - On any node, C(keep_task_data) keeps the anonymous volumes in use, and C(kept_tasks) lists their tasks.
     C(surviving) returns those of O(tasks) that a manager still wants. With them, C(settle_task_data) gives names to
     the volumes of the others.
 options:

@@ -222,20 +222,27 @@ def plain_folders(volumes: List[JsonObject]) -> Dict[str, str]:
     }
 
 
+def anonymous_volumes(container: JsonObject, folders: Dict[str, str]) -> Dict[str, str]:
+    """Returns their names by their paths in the container. `folders` comes from plain_folders."""
+    task = container["Labels"].get("com.docker.swarm.task.id") or "/"
+    return {
+        mount["Destination"]: mount["Name"]
+        for mount in container.get("Mounts") or []
+        if mount.get("Name") in folders and (ANONYMOUS.match(mount["Name"]) or task in mount["Name"])
+    }
+
+
 def anonymous_data(container: JsonObject, folders: Dict[str, str]) -> List[str]:
-    """`folders` comes from plain_folders."""
-    task, mounts = container["Labels"].get("com.docker.swarm.task.id") or "/", container.get("Mounts") or []
-
-    def points_in(outer: JsonObject) -> List[str]:
-        inner = [one["Destination"] for one in mounts if is_within(one.get("Destination", ""), outer["Destination"])]
-        return [folders[outer["Name"]] + path[len(outer["Destination"]) :] for path in inner]
-
+    """Returns the paths of the anonymous volumes that the container has written."""
+    paths = [one.get("Destination", "") for one in container.get("Mounts") or []]
     return [
-        mount["Destination"]
-        for mount in mounts
-        if mount.get("Name") in folders
-        and (ANONYMOUS.match(mount["Name"]) or task in mount["Name"])
-        and was_written(folders[mount["Name"]], container.get("Created", 0), points_in(mount))
+        path
+        for path, name in anonymous_volumes(container, folders).items()
+        if was_written(
+            folders[name],
+            container.get("Created", 0),
+            [folders[name] + inner[len(path) :] for inner in paths if is_within(inner, path)],
+        )
     ]
 
 

@@ -12,13 +12,12 @@ from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import PROBE_LABEL, remove_container
 from ansible.module_utils.clusterctl_notes import sync_paths
-from ansible.module_utils.swarm.base.storage import JsonObject, anonymous_data
+from ansible.module_utils.swarm.base.storage import JsonObject, was_written
 from ansible.module_utils.swarm.base.volumes import OLD_COPY_LABEL, create_volume, find_volume, remove_volume
 
 KEEPER = "keeper"  # a value of PROBE_LABEL
-KEPT_LABEL = (
-    "clusterctl.kept"  # It has a `task` with its `service`, or a `container`, and the `volumes` by their paths.
-)
+# It has a `task` with its `service`, or a `container`; when that was `created`; and the `volumes` by their paths.
+KEPT_LABEL = "clusterctl.kept"
 
 
 def keepers(engine: Any, kind: str) -> Dict[str, JsonObject]:
@@ -29,19 +28,15 @@ def keepers(engine: Any, kind: str) -> Dict[str, JsonObject]:
     return {keeper: record for keeper, record in records.items() if kind in record}
 
 
-def written_volumes(container: JsonObject, folders: Dict[str, str]) -> Dict[str, str]:
-    """Returns the names of the anonymous volumes with data, by their paths in the container."""
-    written = anonymous_data(container, folders)
-    return {one["Destination"]: one["Name"] for one in container["Mounts"] if one["Destination"] in written}
-
-
-def create_keeper(engine: Any, image: str, record: JsonObject) -> None:
+def create_keeper(engine: Any, container: JsonObject, volumes: Dict[str, str], owner: JsonObject) -> None:
+    """A volume that is still empty is kept too, because a program may only save its data when it stops."""
     mounts = [
         {"Type": "volume", "Source": name, "Target": path, "VolumeOptions": {"NoCopy": True}}
-        for path, name in record["volumes"].items()
+        for path, name in volumes.items()
     ]
+    record = dict(owner, volumes=volumes, created=container["Created"])
     body = {
-        "Image": image,
+        "Image": container["ImageID"],
         "Entrypoint": ["/never-started"],
         "Labels": {PROBE_LABEL: KEEPER, KEPT_LABEL: json.dumps(record)},
         "HostConfig": {"Mounts": mounts, "NetworkMode": "none"},
@@ -49,10 +44,10 @@ def create_keeper(engine: Any, image: str, record: JsonObject) -> None:
     engine.post("/containers/create", body, {"name": "clusterctl-keeps-data-" + os.urandom(3).hex()})
 
 
-def give_name(engine: Any, owner: str, path: str, volume: str) -> str:
-    """Returns the name of the volume that has the files now, or "" if an earlier attempt has moved them."""
+def give_name(engine: Any, owner: str, path: str, volume: str, created: int) -> str:
+    """Returns the name of the volume that has the files now, or "" if none were written or they have moved already."""
     source = find_volume(engine, volume).get("Mountpoint", "")
-    if not os.path.isdir(source) or not os.listdir(source):
+    if not os.path.isdir(source) or not was_written(source, created):
         return ""
     stem = "%s%s_%s" % (owner, re.sub(r"[^A-Za-z0-9]", "_", path), volume[:6])
     name = stem + time.strftime(".old-%Y%m%d-%H%M%S", time.gmtime())
@@ -63,12 +58,15 @@ def give_name(engine: Any, owner: str, path: str, volume: str) -> str:
     return name
 
 
-def end_keeper(engine: Any, keeper: str, owner: str, orphans: Dict[str, str], message: str) -> List[JsonObject]:
+def end_keeper(engine: Any, keeper: str, kept: JsonObject, orphans: Dict[str, str], message: str) -> List[JsonObject]:
     """Names the `orphans`, and returns a warning for each. `message` has places for the owner and the path."""
-    names = {path: give_name(engine, owner, path, volume) for path, volume in sorted(orphans.items())}
+    owner = kept.get("service") or kept["container"]
+    names = {path: give_name(engine, owner, path, volume, kept["created"]) for path, volume in sorted(orphans.items())}
     remove_container(engine, keeper)
-    for volume in orphans.values():
-        remove_volume(engine, volume)
+    for volume in orphans.values():  # Files that only look like the image's stay until a prune.
+        folder = find_volume(engine, volume).get("Mountpoint", "")
+        if os.path.isdir(folder) and not os.listdir(folder):
+            remove_volume(engine, volume)
     hint = "its files are in the volume %s on this node; mount that one there, or remove it"
     return [
         {"code": "volume_kept", "message": message % (owner, path), "hint": hint % name}

@@ -468,6 +468,8 @@ class Outlook:
             )
         ranked = sorted(found.items(), key=lambda row: (row[1][0].rank()[1:3], not row[1][1], row[0][1:]))
         deaths = {("service", service.name): effect_of_death(self.today, service) for service in self.today.services}
+        containers = (one for storage in self.rule.storage.values() for one in storage.get("containers") or [])
+        deaths.update({("container", one["name"]): "" for one in containers if one.get("fleeting")})
         return [
             dict(
                 verdict._asdict(),
@@ -501,10 +503,11 @@ def of_container(container: JsonObject, group: Group, drained: bool = False) -> 
         return Verdict(STAYS_UP, "a drain leaves it running, but a restart of its node stops it")
     if container.get("fleeting"):
         return Verdict(
-            WAITS,
-            "it was started with --rm, so Docker removes it, and its written anonymous volumes get names"
-            + ("; the job stops there" if container.get("stops_job") else ""),
-            "let it finish first; or run it with --restart unless-stopped in place of --rm",
+            LOSES_DATA,
+            "it was started with --rm, so Docker removes it with the files outside its volumes; an anonymous volume"
+            " with data gets a name" + (", and the job stops there" if container.get("stops_job") else ""),
+            "save its files with docker cp, and only then replace it by one without --rm: your own docker stop would"
+            " delete its anonymous volumes",
         )
     if container.get("stops_job"):
         return Verdict(

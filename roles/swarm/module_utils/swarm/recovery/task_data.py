@@ -1,7 +1,7 @@
 """Takes what a node knows about the data of its tasks through a recovery or a restore of the swarm, which may end them.
 
 Neither job can be refused for an anonymous volume, because only a working swarm can give that a name. So the volume is
-kept, and gets a name afterwards if its task has ended.
+kept, and gets a name afterwards if it was written and its task has ended.
 """
 
 import json
@@ -12,8 +12,8 @@ from typing import Any, Collection, List
 from ansible.module_utils.clusterctl_notes import write_note
 from ansible.module_utils.clusterctl_tasks import WANTED
 from ansible.module_utils.swarm.base import storage
-from ansible.module_utils.swarm.base.storage import SERVICE_LABEL, JsonObject, plain_folders
-from ansible.module_utils.swarm.data.kept_volumes import create_keeper, end_keeper, keepers, written_volumes
+from ansible.module_utils.swarm.base.storage import SERVICE_LABEL, JsonObject, anonymous_volumes, plain_folders
+from ansible.module_utils.swarm.data.kept_volumes import create_keeper, end_keeper, keepers
 
 TASK_LABEL = "com.docker.swarm.task.id"
 ENDED = "the task of %s has ended, and its next one starts without its anonymous volume at %s"
@@ -29,10 +29,9 @@ def keep(engine: Any) -> List[str]:
     folders = plain_folders((engine.get("/volumes") or {}).get("Volumes") or [])
     kept, changes = kept_tasks(engine), []
     for container in (one for one in tasks if one["Labels"].get(TASK_LABEL) not in kept):
-        service, volumes = container["Labels"][SERVICE_LABEL], written_volumes(container, folders)
+        service, volumes = container["Labels"][SERVICE_LABEL], anonymous_volumes(container, folders)
         if volumes and not service.startswith("ucp-"):
-            record = {"task": container["Labels"][TASK_LABEL], "service": service, "volumes": volumes}
-            create_keeper(engine, container["ImageID"], record)
+            create_keeper(engine, container, volumes, {"task": container["Labels"][TASK_LABEL], "service": service})
             changes.append("kept the anonymous volumes of " + service)
     ran = {one["Labels"][SERVICE_LABEL] for one in tasks}
     write_note(storage.RAN_NOTE, {"v": 1, "at": int(time.time()), "services": sorted(ran)})
@@ -51,5 +50,5 @@ def settle(engine: Any, wanted: Collection[str]) -> List[JsonObject]:
     notices = []
     for keeper, kept in keepers(engine, "task").items():
         orphans = {} if kept["task"] in wanted and kept["task"] in running else kept["volumes"]
-        notices += end_keeper(engine, keeper, kept["service"], orphans, ENDED)
+        notices += end_keeper(engine, keeper, kept, orphans, ENDED)
     return [dict(notice, service="swarm", once=True) for notice in notices]

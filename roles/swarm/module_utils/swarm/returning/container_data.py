@@ -5,22 +5,22 @@ import contextlib
 from typing import Any, Dict, List
 
 from ansible.module_utils.clusterctl_engine import EngineError
-from ansible.module_utils.swarm.base.storage import JsonObject, is_plain, plain_folders
+from ansible.module_utils.swarm.base.storage import JsonObject, anonymous_volumes, is_plain, plain_folders
 from ansible.module_utils.swarm.base.volumes import container_name, find_volume, users
-from ansible.module_utils.swarm.data.kept_volumes import create_keeper, end_keeper, keepers, written_volumes
+from ansible.module_utils.swarm.data.kept_volumes import create_keeper, end_keeper, keepers
 
 REMOVED = "the container %s was started with --rm and is gone; a new one starts without its anonymous volume at %s"
 
 
 def removed_volumes(engine: Any, container: JsonObject) -> Dict[str, str]:
-    """Returns the written volumes that would go with the container. One that it has asked for by name stays."""
+    """Returns the volumes that would go with the container. One that it has asked for by name stays."""
     settings = engine.get("/containers/%s/json" % container["Id"])["HostConfig"]
     if not settings.get("AutoRemove"):
         return {}
     asked_for = {one.partition(":")[0] for one in settings.get("Binds") or []}
     asked_for |= {one.get("Source") for one in settings.get("Mounts") or []}
     names = {one["Name"] for one in container["Mounts"] if one.get("Name")} - asked_for
-    return dict(written_volumes(container, plain_folders([find_volume(engine, name) for name in names])))
+    return dict(anonymous_volumes(container, plain_folders([find_volume(engine, name) for name in names])))
 
 
 def keep_container_data(engine: Any) -> None:
@@ -29,8 +29,7 @@ def keep_container_data(engine: Any) -> None:
         with contextlib.suppress(EngineError):  # It may have just ended.
             volumes = {path: name for path, name in removed_volumes(engine, container).items() if name not in kept}
             if volumes:
-                record = {"container": container_name(container), "volumes": volumes}
-                create_keeper(engine, container["ImageID"], record)
+                create_keeper(engine, container, volumes, {"container": container_name(container)})
                 kept.update(volumes.values())
 
 
@@ -43,5 +42,5 @@ def settle_container_data(engine: Any) -> List[JsonObject]:
     warnings = []
     for keeper, kept in keepers(engine, "container").items():
         orphans = {path: name for path, name in kept["volumes"].items() if is_orphan(engine, name)}
-        warnings += end_keeper(engine, keeper, kept["container"], orphans, REMOVED)
+        warnings += end_keeper(engine, keeper, kept, orphans, REMOVED)
     return warnings

@@ -113,7 +113,7 @@ def resume_plain(engine: Any, containers: List[JsonObject], attended: bool, awai
     finding = {
         "code": "containers_stopped",
         "message": "containers that ran before the work do not run: " + listing(stopped),
-        "hint": "start those that you need with docker start on the node",
+        "hint": "start those that you need on the node, with docker start, or with docker run if they were removed",
     }
     return {"changed": bool(changes), "changes": changes, "findings": [finding] if stopped else []}
 
@@ -174,7 +174,9 @@ def await_plain(engine: Any, containers: List[JsonObject], host: str, wait: int,
             {
                 "code": "not_back",
                 "message": "the container %s has not come back on %s: %s" % (one["name"], host, trouble.why),
-                "hint": "run it again if you need it" if one["fleeting"] else hint.format(host, one["name"]),
+                "hint": "if you need it, make a new one with docker run"
+                if one["fleeting"]
+                else hint.format(host, one["name"]),
             }
             for one, trouble in found
         ],
