@@ -193,6 +193,7 @@ def replace_dead(lab, c, survivor):
     )
     both_say(lab, survivor, MANAGERS)
     lab.sh(survivor, "docker service scale --detach roaming=0 && docker service scale --detach roaming=3")
+    c.until(lambda: sum(len(containers(lab, node, "roaming")) for node in MANAGERS) == 3, 120, "their tasks run")
 
 
 def play(lab, c, name, *options):
@@ -204,10 +205,8 @@ def play(lab, c, name, *options):
         c.cli("global", "set", "swarm_unlock_key=" + lab.sh(chief, "docker swarm unlock-key -q"))
         c.until(lambda: "ENCRYPTED" in lab.sh(survivor, "head -1 /var/lib/docker/swarm/certificates/swarm-node.key"))
     lab.sh(survivor, ETCDCTL + f"put /round/{name} {time.time()}")
-    lab.sh(
-        survivor,
-        "docker rm -f plain; docker run --detach --name plain --stop-timeout 1 --expose 80 --network net" + SLEEP,
-    )
+    plain = "docker run --detach --name plain --stop-timeout 1 --expose 80 --network net" + SLEEP
+    lab.sh(survivor, f"docker rm -f plain; {plain} || ! journalctl -u docker -n 60 --no-pager")
     if "docker" not in plan.state:
         write_in_removed_container(lab, survivor, "box:1")
     before = contents(lab, survivor)
