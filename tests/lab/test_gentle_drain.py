@@ -172,7 +172,7 @@ def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab
 
 @pytest.mark.usefixtures("heaped")
 @pytest.mark.parametrize(
-    "kind, fields", [("reboot", {}), ("update", {"drain": "never", "vars": {"docker_log_max_size": "31m"}})]
+    "kind, fields", [("reboot", {}), ("update", {"drain": "never", "vars": {"docker_log_max_size": "30m"}})]
 )
 def test_a_restart_keeps_the_data_of_a_container_that_docker_removes(lab, c, kind, fields):
     write_in_removed_container(lab, "node2", IMAGE)
