@@ -130,10 +130,13 @@ def test_the_saved_manager_returns_with_its_labels_and_its_volume(lab, c):
 
 
 def test_a_manager_that_a_recovery_removes_returns_with_its_labels_and_its_volume(lab, c):
-    c.until(lambda: lab.sh("node2", "docker ps -q -f name=loose"), 120, "node2 has a task that is not pinned")
+    # The container is there before the managers have stored that, and they store nothing once node2 is dead.
+    states = "docker service ps loose -f desired-state=running --format '{{.Node}} {{.CurrentState}}'"
+    c.until(lambda: "node2 Running" in lab.sh("node1", states), 120, "node2 has a task that is not pinned")
     lab.run("kill", "node2")
     c.cli("manager", "ls", "--refresh", code=None)
     c.cli("cluster", "recover", "--from", "node1", "--i-have-powered-it-off", "--yes")
+    print(lab.sh("node1", "docker service ps --no-trunc loose; docker config inspect clusterctl-volumes", check=False))
     assert (
         left_data(c.rest("GET", "/v1/jobs/" + c.rest("GET", "/v1/jobs?kind=recover&limit=1")["jobs"][0]["id"]))
         == "loose (volume loose on node2)"

@@ -2,7 +2,7 @@
 
 import pytest
 from data_world import NFS, DataSwarm, bind, volume
-from guard_world import PLAIN
+from guard_world import PLAIN, GuardSwarm
 from swarm_jobs import members, scheduler, take_out
 
 from ansible.module_utils.clusterctl_problem import Problem
@@ -145,3 +145,17 @@ def test_a_label_or_role_that_would_send_a_database_elsewhere_is_refused(swarm):
     with pytest.raises(Problem, match="db would start without its data"):
         before_change(Pins(swarm, []), "a", {"Role": "manager"})
     before_change(Pins(swarm, [], leave_data=["db"]), "a", {"Role": "manager"})
+
+
+@pytest.mark.parametrize("mapped", [True, False])
+def test_a_task_that_had_not_reported_its_start_counts_only_if_the_map_has_its_data(monkeypatch, mapped):
+    swarm = GuardSwarm("a", "b")
+    swarm.clock.install(monkeypatch)
+    swarm.add("db", "a", volume(), Placement={"Constraints": ["node.hostname!=b"]})
+    if mapped:
+        swarm.renew()
+    swarm.switch("a", "down")
+    for task in (one for one in swarm.tasks if one.get("NodeID") == "a"):
+        task["Status"]["State"] = "preparing"
+    said = [one["message"].partition(": ")[2] for one in before_removal(Pins(swarm, []), {"a": "a"}, True)]
+    assert said == ["db (volume data on a)"] * mapped
