@@ -44,7 +44,7 @@ const std::vector<Check> kOutages{
    .fallback = {"Demote", "clusterctl node demote {nodes}", "demote"}, .outage = true},
   {.code = kOldMajority, .level = kCritical, .title = "the old majority is back",
    .meaning = "Enough of the managers that cluster recover removed as dead are running again to form a second cluster with old data, to which workers and clients may connect.",
-   .advice = "switch them off now; then install them anew, or start and commission one at a time, which wipes it first",
+   .advice = "switch them off now; then install them anew, or start one at a time and commission it with --keep-existing, which keeps its volumes",
    .remedies = {kCommissionAgain}, .fallback = kInspect, .find = find_old_majority, .outage = true},
   {.code = kAddressLost, .level = kCritical, .title = "nobody holds the virtual address",
    .meaning = "No node holds service_vip or registry_vip, so clients that use it reach nothing.",

@@ -16,7 +16,8 @@ def test_the_survivor_is_found_and_the_dead_are_removed(cluster):
     for words in (
         "m3 has the newest data",
         "save",
-        "must be wiped",
+        "one at a time",
+        "--keep-existing",
         "clusterctl cluster recover --from m3 --i-have-powered-it-off",
     ):
         assert words in shown

@@ -216,10 +216,12 @@ class RecoveryPlanner {
     if (!lost_.empty()) {
       plan_.warnings.push_back(
           {"wipe_first",
-           fmt::format("{} must be wiped before being switched on again: dead managers that "
+           fmt::format("{} may only be switched on again one at a time: dead managers that "
                        "return together are the old majority",
                        some_names(lost_)),
-           "erase or reinstall them without a connection to the network", ""});
+           "run `clusterctl node commission NAME --keep-existing` for each before you start the "
+           "next; that keeps its volumes",
+           ""});
     }
     if (context_.others_take_work(ids_of(lost_))) return;
     plan_.warnings.push_back(

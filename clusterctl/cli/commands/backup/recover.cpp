@@ -63,8 +63,8 @@ class ClusterRecover final : public JobCommand {
         "the controller has lost that backup, it fetches the copy from its destination.\n\n"
         "With --keep-existing, an only manager that has lost its data may be named.\n\n"
         "With only a registry's machines as names, it brings back just that registry.\n\n"
-        "Both ask for confirmation unless you pass --yes. Wipe the dead managers before you\n"
-        "switch them on again, because together they are still the old majority.\n\n"
+        "Both ask for confirmation unless you pass --yes. Start and commission dead managers\n"
+        "only one at a time, because together they are still the old majority.\n\n"
         "Examples:\n"
         "  clusterctl cluster recover --from m3 --i-have-powered-it-off\n"
         "  clusterctl cluster recover --from-backup ID m4 --i-have-powered-it-off");
@@ -75,7 +75,7 @@ class ClusterRecover final : public JobCommand {
     value(o, "from", "--from", "NODE", "the surviving manager whose data is kept");
     value(o, "from_backup", "--from-backup", "ID", "the backup to restore if no manager is left");
     o.flag("--i-have-powered-it-off", powered_off_,
-           "confirm that the dead managers are off, and stay off until they are wiped");
+           "confirm that the dead managers are off, and will only return one at a time");
     o.flag("--cut-power", cut_power_,
            "with --from: instead of that, let their BMCs switch them off and prove it");
     flag(o, "skip_backup", "--skip-backup", "do not save the surviving manager's data first");
