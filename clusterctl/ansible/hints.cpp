@@ -30,7 +30,7 @@ constexpr std::string_view kDecidingCodes[] = {"account_expired",   "autolock",
                                                "python_missing",    "python_too_old",
                                                "ssh_auth_refused",  "ssh_no_common_algorithm",
                                                "ssh_too_many_keys", "swarm_no_leader",
-                                               "task_rejected"};
+                                               "task_rejected",     "volume_not_kept"};
 
 bool decides(std::string_view code) {
   return std::ranges::count(kDecidingCodes, code) > 0;

@@ -255,6 +255,14 @@ def test_a_hold_that_fails_in_a_healthy_cluster_restarts_nothing(cluster):
     assert "site" not in stages_run(do(cluster, "update", "w1", state="failed", **UNDRAINED))
 
 
+def test_not_even_a_repair_restarts_docker_if_it_would_remove_a_volume(cluster):
+    cluster.double.orders(verify="unhealthy:w1:docker")
+    do(cluster, "verify", "w1", state="failed")
+    cluster.double.orders(keep_data="not-kept:w1")
+    job = do(cluster, "update", "w1", state="failed", **UNDRAINED)
+    assert "site" not in stages_run(job) and job["causes"][0]["code"] == "volume_not_kept"
+
+
 def test_a_hold_that_fails_does_not_block_the_repair_of_a_node(cluster):
     cluster.double.orders(verify="unhealthy:w1:docker")
     do(cluster, "verify", "w1", state="failed")

@@ -29,6 +29,8 @@ def refuse_left_data(playbook: Any, hosts: List[str]) -> None:
     playbook.events.task("Look for data", service="swarm", action="clusterctl_swarm")
     for host in hosts:
         refusals = left_data(playbook, host)
+        if [host] in playbook.orders.all("not-kept"):
+            refusals = [{"message": "the anonymous volumes of scratch cannot be kept through a restart: no space left"}]
         if refusals:
             playbook.events.result(host, "failed", msg=refusals[0]["message"])
             playbook.failed.add(host)

@@ -1,5 +1,7 @@
 """A plain container that a restart of Docker removes, with data in its anonymous volume."""
 
+import contextlib
+
 
 def write_in_removed_container(lab, node, image):
     lab.sh(
@@ -9,6 +11,19 @@ def write_in_removed_container(lab, node, image):
             " && docker exec scratch /busybox sh -c 'echo precious > /data/rows'"
         ),
     )
+
+
+@contextlib.contextmanager
+def refusing_containers(lab, node):
+    """Docker cannot create a container meanwhile, as on a full disk, and must not be restarted."""
+    engine = "systemctl show docker --property InvocationID"
+    before = lab.sh(node, engine)
+    lab.sh(node, "mount -o bind,ro /var/lib/docker/containers /var/lib/docker/containers")
+    try:
+        yield
+        assert lab.sh(node, engine) == before
+    finally:
+        lab.sh(node, "umount --lazy /var/lib/docker/containers", check=False)
 
 
 def take_kept_volume(lab, node):

@@ -9,7 +9,7 @@ import time
 import pytest
 
 import shared_cluster
-from removed_container import take_kept_volume, write_in_removed_container
+from removed_container import refusing_containers, take_kept_volume, write_in_removed_container
 from slow_services import IMAGE, Stack, Tasks, give_image
 
 pytestmark = pytest.mark.full
@@ -176,6 +176,10 @@ def test_a_reboot_names_the_pinned_service_and_brings_back_a_plain_container(lab
 )
 def test_a_restart_keeps_the_data_of_a_container_that_docker_removes(lab, c, kind, fields):
     write_in_removed_container(lab, "node2", IMAGE)
+    with refusing_containers(lab, "node2"):
+        refused = c.do(kind, ["node2"], state="failed", **fields)
+    assert refused["causes"][0]["code"] == "volume_not_kept" and "scratch" in refused["error"]
+
     job = c.do(kind, ["node2"], state="failed", **fields)
     assert "it was started with --rm" in job["error"]
     assert take_kept_volume(lab, "node2") in "\n".join(one.get("hint", "") for one in job["warnings"])

@@ -10,7 +10,7 @@ import pytest
 import product
 import repetitions
 from real_cluster import answers_the_mesh_of, both_say, give_image, holders, leader
-from removed_container import take_kept_volume, write_in_removed_container
+from removed_container import refusing_containers, take_kept_volume, write_in_removed_container
 
 pytestmark = pytest.mark.full
 
@@ -213,6 +213,12 @@ def play(lab, c, name, *options):
     for node in set(MANAGERS) - {survivor}:
         lab.run("kill", node)
     lab.sh(survivor, plan.state or "true")
+    if name in CUT:
+        with refusing_containers(lab, survivor):
+            said = c.cli(
+                "cluster", "recover", "--from", survivor, "--i-have-powered-it-off", "--yes", "--skip-backup", code=1
+            )
+        assert "volumes of scratch cannot be kept" in said.stdout + said.stderr
     with concurrent.futures.ThreadPoolExecutor() as pool:
         seconds = pool.submit(seconds_until_it_schedules, lab, survivor, time.monotonic())
         recover(c, survivor, plan, *options)

@@ -76,7 +76,9 @@ const Failure* failure_that_leaves_data(const StageStatus& stage, const StageOut
   const plan::StageType& type = type_of(stage.def);
   if (!type.moves_data && !type.ties_services && !(stage.def.optional && type.vital))
     return nullptr;
-  const auto found = std::ranges::find(outcome.failures, plan::kLeavesData, &Failure::code);
+  const auto found = std::ranges::find_if(outcome.failures, [](const Failure& failure) {
+    return failure.code == plan::kLeavesData || failure.code == "volume_not_kept";
+  });
   return found == outcome.failures.end() ? nullptr : &*found;
 }
 

@@ -52,7 +52,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
 from ansible.module_utils.clusterctl_machine import read_text
 from ansible.module_utils.clusterctl_notes import read_note, write_note
-from ansible.module_utils.clusterctl_problem import in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.storage import CONTAINERS_NOTE
@@ -205,8 +205,8 @@ def main() -> None:
     )
     try:
         module.exit_json(**{"changed": False, **steps[module.params["op"]](module, Engine(module.params["socket"]))})
-    except (EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error))
+    except (Problem, EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error), **code_of(error))
 
 
 if __name__ == "__main__":

@@ -31,7 +31,7 @@ from typing import Any, Dict
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.clusterctl_engine import Engine, EngineError
-from ansible.module_utils.clusterctl_problem import in_words
+from ansible.module_utils.clusterctl_problem import Problem, code_of, in_words
 from ansible.module_utils.clusterctl_systemd import show
 from ansible.module_utils.swarm.base.placement import at
 from ansible.module_utils.swarm.base.storage import CONTAINERS_NOTE, survey
@@ -90,8 +90,8 @@ def main() -> None:
     )
     try:
         module.exit_json(changed=False, **answer(module, module.params["op"]))
-    except (EngineError, OSError) as error:
-        module.fail_json(msg=in_words(error))
+    except (Problem, EngineError, OSError) as error:
+        module.fail_json(msg=in_words(error), **code_of(error))
 
 
 if __name__ == "__main__":

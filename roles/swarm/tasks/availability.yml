@@ -10,7 +10,7 @@
     leave_data: "{{ swarm_leave_data }}"
     hold: "{{ clusterctl_availability == 'drain' and swarm_absence != 'removed' }}"
   register: swarm_local
-  failed_when: swarm_local.problem | default('') != ''
+  failed_when: swarm_local.code is defined
   ignore_unreachable: true
   when: inventory_hostname in swarm_answering
 

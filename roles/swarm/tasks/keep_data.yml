@@ -8,7 +8,7 @@
     op: "{{ 'survey' if clusterctl_data_step == 'hold' else 'read' }}"
     hold: "{{ clusterctl_data_step == 'hold' }}"
   register: swarm_local
-  failed_when: false
+  failed_when: swarm_local.code is defined
   ignore_unreachable: true
   when: inventory_hostname in (clusterctl_coming_back | default([]) if clusterctl_data_step == 'hold' else swarm_answering)
 

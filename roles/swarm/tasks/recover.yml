@@ -1,11 +1,14 @@
 ---
 - name: Keep the data of the tasks
   ansible.builtin.import_tasks: recovery/keep_task_data.yml
+  vars:
+    swarm_restarts_docker: "{{ 'swarm' not in clusterctl_intact | default([]) }}"
 
 - name: Note the containers that belong to no service
   swarm_containers:
     op: note
-  failed_when: false
+  register: swarm_plain_noted
+  failed_when: swarm_plain_noted.code is defined
   when: "'swarm' not in clusterctl_intact | default([])"
 
 - name: Make this manager the only one

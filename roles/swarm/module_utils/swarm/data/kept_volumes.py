@@ -10,8 +10,9 @@ import time
 
 from typing import Any, Dict, List
 
-from ansible.module_utils.clusterctl_engine import PROBE_LABEL, remove_container
+from ansible.module_utils.clusterctl_engine import PROBE_LABEL, EngineError, remove_container
 from ansible.module_utils.clusterctl_notes import sync_paths
+from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.base.storage import JsonObject, was_written
 from ansible.module_utils.swarm.base.volumes import OLD_COPY_LABEL, create_volume, find_volume, remove_volume
 
@@ -28,6 +29,10 @@ def keepers(engine: Any, kind: str) -> Dict[str, JsonObject]:
     return {keeper: record for keeper, record in records.items() if kind in record}
 
 
+def name_of(owner: JsonObject) -> str:
+    return str(owner.get("service") or owner["container"])
+
+
 def create_keeper(engine: Any, container: JsonObject, volumes: Dict[str, str], owner: JsonObject) -> None:
     """A volume that is still empty is kept too, because a program may only save its data when it stops."""
     mounts = [
@@ -41,7 +46,11 @@ def create_keeper(engine: Any, container: JsonObject, volumes: Dict[str, str], o
         "Labels": {PROBE_LABEL: KEEPER, KEPT_LABEL: json.dumps(record)},
         "HostConfig": {"Mounts": mounts, "NetworkMode": "none"},
     }
-    engine.post("/containers/create", body, {"name": "clusterctl-keeps-data-" + os.urandom(3).hex()})
+    try:
+        engine.post("/containers/create", body, {"name": "clusterctl-keeps-data-" + os.urandom(3).hex()})
+    except EngineError as error:
+        message = "the anonymous volumes of %s cannot be kept through a restart: %s" % (name_of(owner), error)
+        raise Problem(message, "volume_not_kept") from error
 
 
 def give_name(engine: Any, owner: str, path: str, volume: str, created: int) -> str:
@@ -60,7 +69,7 @@ def give_name(engine: Any, owner: str, path: str, volume: str, created: int) -> 
 
 def end_keeper(engine: Any, keeper: str, kept: JsonObject, orphans: Dict[str, str], message: str) -> List[JsonObject]:
     """Names the `orphans`, and returns a warning for each. `message` has places for the owner and the path."""
-    owner = kept.get("service") or kept["container"]
+    owner = name_of(kept)
     names = {path: give_name(engine, owner, path, volume, kept["created"]) for path, volume in sorted(orphans.items())}
     remove_container(engine, keeper)
     for volume in orphans.values():  # Files that only look like the image's stay until a prune.

@@ -27,14 +27,14 @@ def keep(engine: Any) -> List[str]:
     """Also notes which services run here, because a restored swarm only knows where they ran at its backup."""
     tasks = engine.get("/containers/json", {"filters": json.dumps({"label": [SERVICE_LABEL]})})
     folders = plain_folders((engine.get("/volumes") or {}).get("Volumes") or [])
+    ran = {one["Labels"][SERVICE_LABEL] for one in tasks}
+    write_note(storage.RAN_NOTE, {"v": 1, "at": int(time.time()), "services": sorted(ran)})
     kept, changes = kept_tasks(engine), []
     for container in (one for one in tasks if one["Labels"].get(TASK_LABEL) not in kept):
         service, volumes = container["Labels"][SERVICE_LABEL], anonymous_volumes(container, folders)
         if volumes and not service.startswith("ucp-"):
             create_keeper(engine, container, volumes, {"task": container["Labels"][TASK_LABEL], "service": service})
             changes.append("kept the anonymous volumes of " + service)
-    ran = {one["Labels"][SERVICE_LABEL] for one in tasks}
-    write_note(storage.RAN_NOTE, {"v": 1, "at": int(time.time()), "services": sorted(ran)})
     return changes
 
 
