@@ -1,8 +1,8 @@
 // Names the parts of the daemon's responses that the page reads. Only tsc reads this file.
 // `npm run check` generates rest.d.ts from openapi.json.
 
-type Schemas = import("./rest").components["schemas"];
-type Operations = import("./rest").operations;
+type Schemas = import("./rest.js").components["schemas"];
+type Operations = import("./rest.js").operations;
 type BodyOf<T extends { responses: { 200: { content: { "application/json": unknown } } } }> =
   T["responses"][200]["content"]["application/json"];
 type ItemOf<List extends unknown[] | undefined> = NonNullable<List>[number];

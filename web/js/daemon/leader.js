@@ -13,8 +13,11 @@ const PROXY_ROUNDS = 8; // A balancer needs some seconds to find the new leader.
 
 let rounds = 0;
 
-/** The controllers that the page's policy lets it ask. They are fixed when the page loads. */
-let allowed = /** @type {string[] | null} */ (null);
+/**
+ * The controllers that the page's policy lets it ask. They are fixed when the page loads.
+ * @type {string[] | null}
+ */
+let allowed = null;
 
 export const otherControllers = () => controllers().filter(url => url !== location.origin);
 

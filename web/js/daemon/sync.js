@@ -12,6 +12,8 @@ import { followEvents } from "./stream.js";
 import { forgetToken, shareToken } from "./token.js";
 import { JOB_FIELDS, loadView, viewNeedsPolling } from "./views.js";
 
+/** @import { Message } from "./stream.js" */
+
 export const EVENTS_KEPT = 500;
 const RELOAD_MS = 60000; // Some values change without an event.
 const VERDICT_MS = 20000;
@@ -37,7 +39,7 @@ let clusterId = "";
 let connection = new AbortController();
 let wake = () => {};
 
-/** @param {import("./stream.js").Message} message */
+/** @param {Message} message */
 function receive({ type, data }) {
   if (type !== "event" || data.seq > lastSeq + 1) {
     stale.all = true;

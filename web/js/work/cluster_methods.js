@@ -57,12 +57,13 @@ export const fetchBackup = onBackup("is downloaded. It holds all secrets", async
 export function backupPresets() {
   /** @type {Values} */
   const policy = state.fleet?.backupPolicy ?? {};
-  const units = /** @type {[number, string][]} */ ([
+  /** @type {[number, string][]} */
+  const units = [
     [86400, "d"],
     [3600, "h"],
     [60, "m"],
     [1, "s"],
-  ]);
+  ];
   const [length, unit] = units.find(([seconds]) => policy.every % seconds === 0) ?? [1, "s"];
   const texts = {
     every: policy.every && policy.every / length + unit,
