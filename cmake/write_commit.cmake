@@ -1,5 +1,5 @@
 # Writes the C++ source OUTPUT with the commit of the tree TOP. The file is left alone if it says that already.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 set(commit "$Format:%H$")  # git archive puts the commit here; see .gitattributes.
 if(EXISTS ${TOP}/.git)

@@ -1,9 +1,9 @@
 #include "access/api_token.h"
 
-#include <fmt/format.h>
 #include <openssl/crypto.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/digest.h"
 #include "base/json_fields.h"
@@ -21,7 +21,7 @@ bool all_of(std::string_view text, std::string_view letters) {
 }  // namespace
 
 std::string api_token_text(std::string_view id, std::string_view secret) {
-  return fmt::format("{}{}-{}", kPrefix, id, secret);
+  return std::format("{}{}-{}", kPrefix, id, secret);
 }
 
 std::optional<std::string> api_token_id(std::string_view text) {

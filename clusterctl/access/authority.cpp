@@ -1,9 +1,9 @@
 #include "access/authority.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <format>
 
 #include "access/private_file.h"
 #include "base/log.h"
@@ -26,7 +26,7 @@ Error in_file(const fs::path& path, Error error, std::string hint) {
 }
 
 std::string new_authority_hint(const fs::path& dir) {
-  return fmt::format(
+  return std::format(
       "restore it from a backup, or remove {} to get a new authority; all clients then need the "
       "new fingerprint",
       dir.string());
@@ -39,7 +39,7 @@ std::optional<Error> time_trouble(const fs::path& file, const Certificate& c, Ti
   const auto trouble = [&](const char* reason, const std::string& what, const std::string& hint) {
     return Error{Code::kInvalid,
                  reason,
-                 fmt::format("{}: the certificate {}", file.string(), what),
+                 std::format("{}: the certificate {}", file.string(), what),
                  hint,
                  {}};
   };
@@ -62,8 +62,8 @@ Status check_folder(const fs::path& dir) {
   struct stat info{};
   if (stat(dir.c_str(), &info) == 0 && (info.st_mode & (S_IWGRP | S_IWOTH)) == 0) return {};
   return fail(Code::kInvalid, "bad_mode",
-              fmt::format("the folder {} can be written by others", dir.string()),
-              fmt::format("chmod 700 {}; then check whether its files were changed", dir.string()));
+              std::format("the folder {} can be written by others", dir.string()),
+              std::format("chmod 700 {}; then check whether its files were changed", dir.string()));
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ Status Authority::create(const fs::path& dir, Time now) {
   fs::rename(fresh, dir, ec);
   if (ec) {
     return fail(Code::kInternal, "io",
-                fmt::format("cannot create {}: {}", dir.string(), ec.message()));
+                std::format("cannot create {}: {}", dir.string(), ec.message()));
   }
   log::info("created the certificate authority of the API, SHA-256 {}", made->fingerprint);
   return sync_dir(dir.parent_path());
@@ -125,7 +125,7 @@ Result<Authority> Authority::open(const fs::path& dir, Time now) {
 
 std::optional<Error> Authority::trouble(Time now) const {
   return time_trouble(dir_ / "ca.pem", certificate_, now, kWarnBefore,
-                      fmt::format("stop the daemon, remove {} and start it: it creates a new "
+                      std::format("stop the daemon, remove {} and start it: it creates a new "
                                   "authority, and all clients need the new fingerprint",
                                   dir_.string()));
 }
@@ -157,7 +157,7 @@ Result<ServerIdentity> Authority::renew(const std::set<std::string>& names, Time
 Result<ServerIdentity> Authority::server(const std::set<std::string>& given, Time now) const {
   const std::set<std::string> names = canonical(given);
   const fs::path file = dir_ / "server.pem";
-  const std::string hint = fmt::format("remove {} to get a new one", file.string());
+  const std::string hint = std::format("remove {} to get a new one", file.string());
   auto pem = read_private_file(file);
   if (!pem) {
     if (pem.error().code == Code::kNotFound) return renew(names, now, make_key());

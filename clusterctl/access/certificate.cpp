@@ -1,7 +1,6 @@
 #include "access/certificate.h"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <openssl/ec.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -11,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <format>
 
 #include "access/openssl_objects.h"
 #include "base/base64.h"
@@ -23,8 +23,8 @@ namespace {
 constexpr int kSerialBytes = 16;
 constexpr size_t kMaxName = 253;
 
-tl::unexpected<Error> failed(std::string_view what) {
-  return fail(Code::kInternal, "openssl", fmt::format("{}: {}", what, openssl_reason()));
+std::unexpected<Error> failed(std::string_view what) {
+  return fail(Code::kInternal, "openssl", std::format("{}: {}", what, openssl_reason()));
 }
 
 // A daemon cannot prompt for a passphrase.
@@ -266,7 +266,7 @@ Result<Certificate> make_authority(std::string_view key_pem, Validity validity) 
   // The random tag tells authorities apart when several are in one file.
   auto x =
       blank(key->get(),
-            fmt::format("clusterctl CA {:02x}{:02x}{:02x}{:02x}", tag[0], tag[1], tag[2], tag[3]),
+            std::format("clusterctl CA {:02x}{:02x}{:02x}{:02x}", tag[0], tag[1], tag[2], tag[3]),
             validity);
   if (!x) return fail(x.error());
   X509* ca = x->get();

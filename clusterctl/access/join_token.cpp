@@ -1,8 +1,7 @@
 #include "access/join_token.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/digest.h"
 #include "base/strings.h"
@@ -27,12 +26,12 @@ std::string no_authority() {
 }
 
 std::string format(const JoinTokenText& token) {
-  return fmt::format("{}-{}-{}-{}-{}", kMark, kFormat, token.ca, token.id, token.secret);
+  return std::format("{}-{}-{}-{}-{}", kMark, kFormat, token.ca, token.id, token.secret);
 }
 
 Result<JoinTokenText> parse_join_token(std::string_view text) {
   const auto bad = [](std::string_view why) {
-    return fail(Code::kInvalid, "bad_join_token", fmt::format("this is not a join token: {}", why),
+    return fail(Code::kInvalid, "bad_join_token", std::format("this is not a join token: {}", why),
                 "create one on the controller: clusterctl cluster token create --join");
   };
   const auto parts = split(trim(text), '-');

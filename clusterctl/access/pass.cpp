@@ -1,11 +1,11 @@
 #include "access/pass.h"
 
-#include <fmt/format.h>
 #include <openssl/crypto.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <format>
 #include <optional>
 
 #include "base/digest.h"
@@ -24,7 +24,7 @@ constexpr std::string_view kWithRoles = "-with-roles";
 // Hexadecimal digits survive a header and a URL, and mask_tokens() hides them all.
 std::string pass_digits(std::string_view bytes) {
   std::string out;
-  for (const char c : bytes) out += fmt::format("{:02x}", static_cast<unsigned char>(c));
+  for (const char c : bytes) out += std::format("{:02x}", static_cast<unsigned char>(c));
   return out;
 }
 
@@ -103,7 +103,7 @@ Result<Pass> read_pass(std::string_view text, std::string_view secret, Time now)
   }
   if (now >= pass->expires + kPassClockDifference) {
     return fail(Code::kUnauthenticated, "pass_expired",
-                fmt::format("the pass from {} expired on {}, and the leader's clock shows {}",
+                std::format("the pass from {} expired on {}, and the leader's clock shows {}",
                             one_line(pass->issuer), format_time(pass->expires), format_time(now)),
                 "synchronise the clocks of the controllers");
   }

@@ -1,8 +1,9 @@
 #include "access/private_file.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include <format>
 
 namespace clusterctl::access {
 namespace {
@@ -18,8 +19,8 @@ Result<std::string> read_private_file(const fs::path& path) {
   if (!S_ISREG(info.st_mode) || (info.st_mode & 077) != 0 || !owned) {
     return fail(
         Code::kInvalid, "bad_mode",
-        fmt::format("{} holds a private key and can be read or changed by others", path.string()),
-        fmt::format("chown {0} {1}; chmod 600 {1}; then check whether the key was exposed",
+        std::format("{} holds a private key and can be read or changed by others", path.string()),
+        std::format("chown {0} {1}; chmod 600 {1}; then check whether the key was exposed",
                     geteuid(), path.string()));
   }
   return read_file(path, kMaxBytes);

@@ -1,6 +1,6 @@
 #include "access/rights.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 
@@ -15,9 +15,9 @@ std::string holders_of(const RightRule& rule, bool asks_with_scope) {
   if (rule.named_tokens == NamedTokens::kNone)
     return "only root and admins on the Unix socket have it, and the daemon's own token";
   const std::string others = join(rule.roles.words(), ", ");
-  return fmt::format("{} it{}",
+  return std::format("{} it{}",
                      others.empty() ? "only the role admin has"
-                                    : fmt::format("the roles {} and admin have", others),
+                                    : std::format("the roles {} and admin have", others),
                      asks_with_scope && rule.scoped == Scoped::kNo ? ", without a scope" : "");
 }
 
@@ -35,7 +35,7 @@ Status check_right(std::string_view who, const Grant& grant, Right right,
   const bool by_role = !roles_allow(grant.roles, rule);
   return fail(
       Code::kForbidden, "missing_right",
-      fmt::format("{} ({}{}) lacks the right {}, to {}{}{}", who, join(grant.roles.words(), ", "),
+      std::format("{} ({}{}) lacks the right {}, to {}{}{}", who, join(grant.roles.words(), ", "),
                   by_role ? "" : " of " + grant.scope.text(), rule.name, rule.allows,
                   because.empty() ? "" : ": ", because),
       holders_of(rule, !grant.scope.empty()));

@@ -1,8 +1,7 @@
 #include "access/role.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 
@@ -19,7 +18,7 @@ Result<Role> role_named(std::string_view word) {
   const auto found = std::ranges::find(words, word);
   if (found != words.end()) return static_cast<Role>(found - words.begin());
   return fail(Code::kInvalid, "unknown_role",
-              fmt::format("there is no role \"{}\"", truncate_utf8(one_line(word), 80)),
+              std::format("there is no role \"{}\"", truncate_utf8(one_line(word), 80)),
               "use one of: " + join(words, ", "));
 }
 

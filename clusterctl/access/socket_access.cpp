@@ -1,6 +1,5 @@
 #include "access/socket_access.h"
 
-#include <fmt/format.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <pwd.h>
@@ -8,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <format>
 
 #include "base/numbers.h"
 #include "base/strings.h"
@@ -46,7 +46,7 @@ Status admit_groups(const fs::path& socket, const std::set<gid_t>& groups) {
 }
 
 std::string login_of(pid_t pid, uid_t uid) {
-  const auto text = read_file(fmt::format("/proc/{}/loginuid", pid), 64);
+  const auto text = read_file(std::format("/proc/{}/loginuid", pid), 64);
   const int64_t login = parse_whole_number(trim(text.value_or(""))).value_or(kNoId);
   if (login >= 0 && login < kNoId) uid = static_cast<uid_t>(login);
   std::array<char, 16384> buffer;
@@ -54,7 +54,7 @@ std::string login_of(pid_t pid, uid_t uid) {
   passwd* found = nullptr;
   if (::getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found) == 0 && found)
     return one_line(found->pw_name);
-  return fmt::format("uid:{}", uid);
+  return std::format("uid:{}", uid);
 }
 
 }  // namespace clusterctl::access

@@ -1,8 +1,7 @@
 #include "ansible/events.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 
@@ -70,8 +69,8 @@ void read_evidence(const Json& object, Event& event) {
   if (event.output_lines.empty()) event.output_lines = read_lines(object, "stdout");
 }
 
-tl::unexpected<Error> bad(std::string_view why) {
-  return fail(Code::kInvalid, "bad_event", fmt::format("bad event: {}", why));
+std::unexpected<Error> bad(std::string_view why) {
+  return fail(Code::kInvalid, "bad_event", std::format("bad event: {}", why));
 }
 
 Status read_remaining(const Json& object, Event& event) {
@@ -122,7 +121,7 @@ Status check_kind(const Json& object, Event& event) {
 }  // namespace
 
 Result<Event> decode_event(std::string_view line) {
-  if (line.size() > kMaxLine) return bad(fmt::format("a line of {} bytes", line.size()));
+  if (line.size() > kMaxLine) return bad(std::format("a line of {} bytes", line.size()));
   auto object = parse_json_object(line, "event");
   if (!object) return fail(object.error());
   const auto version = get_int(*object, "v");

@@ -1,4 +1,4 @@
-#include <fmt/format.h>
+#include <format>
 
 #include "ansible/events.h"
 #include "base/strings.h"
@@ -26,10 +26,10 @@ Result<std::string> text(const Json& fact, const char* key, size_t limit = kMaxW
 
 Status check_version(const Json& fact, std::string_view what) {
   if (!fact.is_object())
-    return fail(Code::kInvalid, "bad_fact", fmt::format("{} is not an object", what));
+    return fail(Code::kInvalid, "bad_fact", std::format("{} is not an object", what));
   const auto version = get_int(fact, "v");
   if (!version || *version != 1)
-    return fail(Code::kInvalid, "bad_fact", fmt::format("{} is not of version 1", what));
+    return fail(Code::kInvalid, "bad_fact", std::format("{} is not of version 1", what));
   return {};
 }
 
@@ -65,7 +65,7 @@ Status decode_members(const Json& fact, std::vector<fleet::Member>& out) {
   if (members == fact.end() || members->is_null()) return {};
   if (!members->is_array()) return fail(Code::kInvalid, "bad_fact", "\"members\" is not a list");
   if (members->size() > kMaxMembers)
-    return fail(Code::kInvalid, "bad_fact", fmt::format("more than {} members", kMaxMembers));
+    return fail(Code::kInvalid, "bad_fact", std::format("more than {} members", kMaxMembers));
   for (const Json& value : *members) {
     auto member = decode_member(value);
     if (!member) return fail(member.error());

@@ -1,8 +1,7 @@
 #include "ansible/hints.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/yaml.h"
@@ -36,8 +35,8 @@ bool decides(std::string_view code) {
   return std::ranges::count(kDecidingCodes, code) > 0;
 }
 
-tl::unexpected<Error> bad(const std::string& where, std::string why) {
-  return fail(Code::kInvalid, "bad_hints", fmt::format("{}: {}", where, why),
+std::unexpected<Error> bad(const std::string& where, std::string why) {
+  return fail(Code::kInvalid, "bad_hints", std::format("{}: {}", where, why),
               "docs/troubleshooting.md, \"Known causes\", says what an entry holds");
 }
 
@@ -157,7 +156,7 @@ std::string error_location(std::string_view line) {
   std::string_view file = line.substr(kOrigin.size());
   const std::string_view last = take_number(file);
   const std::string_view first = take_number(file);
-  return last.empty() ? "" : fmt::format("'{}': line {}", file, first.empty() ? last : first);
+  return last.empty() ? "" : std::format("'{}': line {}", file, first.empty() ? last : first);
 }
 
 }  // namespace
@@ -187,7 +186,7 @@ Result<Hints::Entry> Hints::parse_entry(const Json& value, const std::string& wh
   });
   if (out.code.empty() || !word) return bad(where, "code must be a word of a-z, 0-9 and _");
   if (out.hint.empty() || out.hint.size() > kMaxHint || one_line(out.hint) != out.hint)
-    return bad(where, fmt::format("hint must be one line of at most {} bytes", kMaxHint));
+    return bad(where, std::format("hint must be one line of at most {} bytes", kMaxHint));
   for (const std::string& pattern : *text) {
     const auto pieces = split(lower(pattern), '*', true);
     if (pieces.empty()) return bad(where, "a text must not match everything");
@@ -218,8 +217,8 @@ Result<Hints> Hints::parse(std::string_view text, std::string_view file_name) {
   for (const Json& value : *causes) {
     const std::string name = value.is_object() ? get_string(value, "code").value_or("") : "";
     auto entry =
-        parse_entry(value, fmt::format("{}: cause {}{}", file, out.entries_.size() + 1,
-                                       name.empty() ? "" : fmt::format(" ({})", one_line(name))));
+        parse_entry(value, std::format("{}: cause {}{}", file, out.entries_.size() + 1,
+                                       name.empty() ? "" : std::format(" ({})", one_line(name))));
     if (!entry) return fail(entry.error());
     out.entries_.push_back(std::move(*entry));
   }
@@ -250,8 +249,7 @@ bool Hints::fits(const Entry& entry, const Evidence& evidence,
                  const std::vector<std::string>& lowered, size_t& line) {
   if (entry.unreachable && *entry.unreachable != evidence.unreachable) return false;
   if (entry.whole_run && *entry.whole_run != evidence.whole_run) return false;
-  if (!entry.rc.empty() &&
-      (!evidence.rc || std::find(entry.rc.begin(), entry.rc.end(), *evidence.rc) == entry.rc.end()))
+  if (!entry.rc.empty() && (!evidence.rc || !std::ranges::contains(entry.rc, *evidence.rc)))
     return false;
   line = lowered.size();
   if (entry.text.empty()) return true;
@@ -320,8 +318,8 @@ std::string plain_line(const Evidence& evidence) {
   if (!empty) return without_preamble(join(message, " "));
   if (!evidence.output.empty()) return evidence.output.back();
   if (!evidence.rc) return message.empty() ? "" : join(message, " ");
-  return *evidence.rc < 0 ? fmt::format("ended by signal {}", -*evidence.rc)
-                          : fmt::format("ended with return code {}", *evidence.rc);
+  return *evidence.rc < 0 ? std::format("ended by signal {}", -*evidence.rc)
+                          : std::format("ended with return code {}", *evidence.rc);
 }
 
 std::vector<std::string> evidence_lines(std::string_view text, size_t max_lines) {
@@ -383,7 +381,7 @@ Evidence output_evidence(std::string_view tail, int code, int signal) {
       why = *line + " " + *(line + 1);
     const std::string place = error_location(*line);
     if (place.empty()) continue;
-    why += fmt::format(" (in {})", place);
+    why += std::format(" (in {})", place);
     break;
   }
   if (!why.empty()) out.message.push_back(why);

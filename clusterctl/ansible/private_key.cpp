@@ -1,10 +1,10 @@
 #include "ansible/private_key.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <cctype>
+#include <format>
 
 #include "base/base64.h"
 #include "base/process.h"
@@ -16,7 +16,7 @@ namespace {
 // OpenSSH's own format names the cipher in the beginning of the body; the older ones say it in
 // plain text.
 bool has_passphrase(std::string_view text) {
-  if (text.find("ENCRYPTED") != std::string_view::npos) return true;
+  if (text.contains("ENCRYPTED")) return true;
   constexpr std::string_view kBegin = "-----BEGIN OPENSSH PRIVATE KEY-----";
   const size_t begin = text.find(kBegin);
   if (begin == std::string_view::npos) return false;
@@ -29,9 +29,9 @@ bool has_passphrase(std::string_view text) {
   return !bytes || !bytes->starts_with(kNoCipher);
 }
 
-tl::unexpected<Error> bad(const fs::path& path, std::string_view what, std::string hint) {
+std::unexpected<Error> bad(const fs::path& path, std::string_view what, std::string hint) {
   return fail(Code::kInvalid, "bad_private_key",
-              fmt::format("the ssh key {} {}", path.string(), what), std::move(hint));
+              std::format("the ssh key {} {}", path.string(), what), std::move(hint));
 }
 
 }  // namespace
@@ -41,9 +41,9 @@ Status check_private_key(const fs::path& path) {
   if (!text)
     return bad(path, "cannot be read: " + text.error().message,
                "set ssh.private_key to a file of the daemon's user");
-  if (text->find("PRIVATE KEY-----") == std::string::npos) {
+  if (!text->contains("PRIVATE KEY-----")) {
     const bool is_public = text->rfind("ssh-", 0) == 0 || text->rfind("ecdsa-", 0) == 0 ||
-                           text->find("PUBLIC KEY") != std::string::npos;
+                           text->contains("PUBLIC KEY");
     return is_public ? bad(path, "is a public key", "name the file without .pub")
                      : bad(path, "is not a private key", "make one with ssh-keygen -t ed25519");
   }

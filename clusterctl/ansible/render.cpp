@@ -1,7 +1,6 @@
 #include "ansible/render.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "ansible/ssh_args.h"
@@ -20,7 +19,7 @@ Json unsafe_text(std::string_view text) {
 Status check_name(std::string_view what, std::string_view name) {
   if (is_name(name)) return {};
   return fail(Code::kInvalid, "bad_name",
-              fmt::format("{} \"{}\" is not allowed in an inventory", what,
+              std::format("{} \"{}\" is not allowed in an inventory", what,
                           truncate_utf8(one_line(name), 80)),
               "lower-case letters, digits, dots and dashes, at most 63");
 }
@@ -29,7 +28,7 @@ Status check_words(std::string_view what, const std::vector<std::string>& words)
   for (const std::string& word : words) {
     if (!is_word(word)) {
       return fail(Code::kInvalid, "bad_name",
-                  fmt::format("the {} \"{}\" is not allowed in an inventory", what,
+                  std::format("the {} \"{}\" is not allowed in an inventory", what,
                               truncate_utf8(one_line(word), 80)));
     }
   }
@@ -39,7 +38,7 @@ Status check_words(std::string_view what, const std::vector<std::string>& words)
 Status check_host(const Host& host, const RunInput& input) {
   if (auto ok = check_name("the node name", host.name); !ok) return ok;
   if (!is_word(host.id))
-    return fail(Code::kInvalid, "bad_name", fmt::format("node {} has no usable id", host.name));
+    return fail(Code::kInvalid, "bad_name", std::format("node {} has no usable id", host.name));
   static const std::set<std::string> kReserved = {"all",
                                                   "ungrouped",
                                                   "clusterctl_targets",
@@ -48,7 +47,7 @@ Status check_host(const Host& host, const RunInput& input) {
                                                   "clusterctl_bmcs"};
   if (!host.host_group.empty() && (!is_word(host.host_group) || kReserved.count(host.host_group))) {
     return fail(Code::kInvalid, "bad_name",
-                fmt::format("{}: the host group \"{}\" cannot be used", host.name,
+                std::format("{}: the host group \"{}\" cannot be used", host.name,
                             one_line(host.host_group)));
   }
   if (auto ok = check_words("service", host.services); !ok) return ok;
@@ -62,7 +61,7 @@ Status check(const RunInput& input) {
   for (const Host& host : input.hosts) {
     if (auto ok = check_host(host, input); !ok) return ok;
     if (!names.insert(host.name).second)
-      return fail(Code::kInternal, "twice", fmt::format("{} appears twice in one run", host.name));
+      return fail(Code::kInternal, "twice", std::format("{} appears twice in one run", host.name));
   }
   for (const auto* list : {&input.vars.managers, &input.vars.leaving}) {
     for (const std::string& name : *list) {
@@ -74,7 +73,7 @@ Status check(const RunInput& input) {
     // delegate_to an unknown name would be an implicit host with inherited settings, and no error.
     if (!names.count(*name))
       return fail(Code::kInternal, "unknown_peer",
-                  fmt::format("{} is not a host of this run", one_line(*name)));
+                  std::format("{} is not a host of this run", one_line(*name)));
   }
   for (const auto& [what, words] : std::map<std::string, std::vector<std::string>>{
            {"run id", {input.run_id}},
@@ -88,7 +87,7 @@ Status check(const RunInput& input) {
   if (!input.vars.endpoint.empty() && !is_addr(input.vars.endpoint)) {
     return fail(
         Code::kInvalid, "bad_address",
-        fmt::format("the cluster's address \"{}\" is not valid", one_line(input.vars.endpoint)));
+        std::format("the cluster's address \"{}\" is not valid", one_line(input.vars.endpoint)));
   }
   return check_var_names(input.request_vars, "the request");
 }
@@ -200,7 +199,7 @@ std::string member_lines(const SharedMap<fleet::Node>& nodes) {
   for (const auto& [id, node] : nodes) {
     for (const auto& [service, status] : node.status.services) {
       if (!is_word(status.member_id)) continue;
-      out += fmt::format("{} {} {}\n", service, status.member_id, node.name);
+      out += std::format("{} {} {}\n", service, status.member_id, node.name);
     }
   }
   return out;
@@ -235,7 +234,7 @@ Result<RunFiles> render(const RunInput& input) {
     out.inventory = inventory_text(input);
   } catch (const nlohmann::json::exception& e) {
     return fail(Code::kInternal, "render",
-                fmt::format("the inventory of run {} cannot be written: {}", input.run_id,
+                std::format("the inventory of run {} cannot be written: {}", input.run_id,
                             one_line(e.what())));
   }
   for (const Host& host : input.hosts) {
@@ -244,7 +243,7 @@ Result<RunFiles> render(const RunInput& input) {
                        {host.id, input.private_key, "", &host.ssh, input.other_keys});
     if (host.ssh.host_key.empty()) continue;
     const auto fields = split(host.ssh.host_key, ' ', true);  // without the comment
-    out.known_hosts += fmt::format("{} {} {}\n", host.id, fields[0], fields[1]);
+    out.known_hosts += std::format("{} {} {}\n", host.id, fields[0], fields[1]);
   }
   return out;
 }

@@ -1,8 +1,7 @@
 #include "ansible/ssh_args.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/digest.h"
 #include "base/names.h"
@@ -43,10 +42,10 @@ std::string jump_command(const Login& jump, const Connection& connection) {
   return out + " -- " + percent_twice(shell_word(jump.host));
 }
 
-tl::unexpected<Error> refuse_connection(std::string_view who, std::string_view what,
-                                        std::string_view value, std::string_view hint) {
+std::unexpected<Error> refuse_connection(std::string_view who, std::string_view what,
+                                         std::string_view value, std::string_view hint) {
   return fail(Code::kInvalid, "bad_connection",
-              fmt::format("{}: {} \"{}\" cannot be used", one_line(who), what,
+              std::format("{}: {} \"{}\" cannot be used", one_line(who), what,
                           truncate_utf8(one_line(value), 80)),
               std::string(hint));
 }
@@ -54,7 +53,7 @@ tl::unexpected<Error> refuse_connection(std::string_view who, std::string_view w
 // ssh replaces %C by a digest of the address, the port and the user.
 std::string socket_pattern(const Connection& connection) {
   const std::string way = connection.ssh->jump + "\n" + join(connection.ssh->extra_args, "\n");
-  return fmt::format("{}.{}.%C", connection.id, sha256_hex(way).substr(0, 6));
+  return std::format("{}.{}.%C", connection.id, sha256_hex(way).substr(0, 6));
 }
 
 }  // namespace
@@ -116,14 +115,14 @@ std::string control_path(const Connection& connection) {
 }
 
 std::string control_path_in(std::string_view folder, const Connection& connection) {
-  return fmt::format("{}/{}", folder, socket_pattern(connection));
+  return std::format("{}/{}", folder, socket_pattern(connection));
 }
 
 std::string login_identity(std::string_view addr, std::string_view user,
                            const Connection& connection) {
   const fleet::Ssh& ssh = *connection.ssh;
   if (ssh.host_key.empty()) return "";
-  return sha256_hex(fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}\n{}", addr, user, ssh.port,
+  return sha256_hex(std::format("{}\n{}\n{}\n{}\n{}\n{}\n{}\n{}", addr, user, ssh.port,
                                 ssh.host_key, ssh.jump, join(ssh.extra_args, " "),
                                 connection.private_key, join(connection.other_keys, " ")));
 }

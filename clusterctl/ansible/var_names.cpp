@@ -1,7 +1,6 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "ansible/render.h"
 #include "base/names.h"
@@ -47,13 +46,13 @@ constexpr std::array kPythonWords = {"auto", "auto_legacy", "auto_silent", "auto
 
 template <typename List>
 bool listed(const List& list, std::string_view name) {
-  return std::find(list.begin(), list.end(), name) != list.end();
+  return std::ranges::contains(list, name);
 }
 
-tl::unexpected<Error> refuse_variable(std::string_view what, std::string_view name,
-                                      std::string_view why, std::string hint = "") {
+std::unexpected<Error> refuse_variable(std::string_view what, std::string_view name,
+                                       std::string_view why, std::string hint = "") {
   return fail(Code::kInvalid, "bad_variable",
-              fmt::format("{}: the variable \"{}\" {}", one_line(what),
+              std::format("{}: the variable \"{}\" {}", one_line(what),
                           truncate_utf8(one_line(name), 80), why),
               std::move(hint));
 }
@@ -63,15 +62,14 @@ tl::unexpected<Error> refuse_variable(std::string_view what, std::string_view na
 Status check_keys_within(const Json& value, std::string_view what, std::string_view variable) {
   if (value.is_object()) {
     for (const auto& [key, inner] : value.items()) {
-      const bool jinja = key.find("{{") != std::string::npos ||
-                         key.find("{%") != std::string::npos || key.find("{#") != std::string::npos;
+      const bool jinja = key.contains("{{") || key.contains("{%") || key.contains("{#");
       if (jinja)
         return refuse_variable(
             what, variable,
-            fmt::format("has a key with template text: \"{}\"", truncate_utf8(one_line(key), 80)));
+            std::format("has a key with template text: \"{}\"", truncate_utf8(one_line(key), 80)));
       if (key.rfind("__ansible_", 0) == 0)
         return refuse_variable(
-            what, variable, fmt::format("has a key that Ansible reserves: \"{}\"", one_line(key)));
+            what, variable, std::format("has a key that Ansible reserves: \"{}\"", one_line(key)));
       if (auto ok = check_keys_within(inner, what, variable); !ok) return ok;
     }
   } else if (value.is_array()) {
@@ -88,7 +86,7 @@ bool names_python(const Json& value) {
   const auto& text = value.get_ref<const std::string&>();
   const auto plain = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("/._+-").find(c) != std::string_view::npos;
+           std::string_view("/._+-").contains(c);
   };
   return listed(kPythonWords, text) ||
          (text.starts_with('/') && !text.ends_with('/') && text.size() <= 4096 &&
@@ -101,7 +99,7 @@ Status check_var_names(const Json& vars, std::string_view what) {
   if (vars.is_null()) return {};
   if (!vars.is_object())
     return fail(Code::kInvalid, "wrong_type",
-                fmt::format("{} must be an object of variables, not {}", what, vars.type_name()));
+                std::format("{} must be an object of variables, not {}", what, vars.type_name()));
   for (const auto& [name, value] : vars.items()) {
     if (!is_identifier(name) || listed(kKeywords, name))
       return refuse_variable(what, name, "is not a valid name",
@@ -124,12 +122,12 @@ Status check_job_vars(const Json& vars, const WorkingNames& working, std::string
   for (const auto& [name, value] : vars.items()) {
     if (const auto role = working.find(name); role != working.end()) {
       return refuse_variable(what, name,
-                             fmt::format("is an intermediate result of the role {}", role->second),
+                             std::format("is an intermediate result of the role {}", role->second),
                              "docs/variables.md has the variables that can be set");
     }
     if (name == "ansible_python_interpreter" && !names_python(value)) {
       return refuse_variable(what, name,
-                             fmt::format("is {}", truncate_utf8(one_line(plain_text(value)), 80)),
+                             std::format("is {}", truncate_utf8(one_line(plain_text(value)), 80)),
                              "an absolute path such as /usr/bin/python3, or " +
                                  join({kPythonWords.begin(), kPythonWords.end()}, ", "));
     }

@@ -1,8 +1,7 @@
 #include "ansible/version.h"
 
-#include <fmt/format.h>
-
 #include <charconv>
+#include <format>
 
 #include "base/strings.h"
 
@@ -27,7 +26,7 @@ std::optional<Release> read_release(std::string_view text) {
 std::optional<std::string> release_warning(std::string_view version) {
   const auto release = read_release(version);
   if (!release || (*release >= kOldestRelease && *release <= kNewestRelease)) return std::nullopt;
-  return fmt::format(
+  return std::format(
       "Ansible is {}, clusterctl works with ansible-core {}.{} to {}.{}: install one of "
       "these, or name another one as ansible.playbook_program",
       truncate_utf8(one_line(version), 80), kOldestRelease.major, kOldestRelease.minor,

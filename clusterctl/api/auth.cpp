@@ -1,6 +1,5 @@
 #include "api/auth.h"
 
-#include <fmt/format.h>
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 #include <sys/stat.h>
@@ -8,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "access/pass.h"
 #include "access/socket_access.h"
@@ -55,14 +55,14 @@ bool is_plain_probe(const Request& request) {
 }
 
 // The browser says that the page and the request have one origin, so Host was changed on the way.
-tl::unexpected<Error> host_changed_by_proxy(std::string_view origin, std::string_view host) {
+std::unexpected<Error> host_changed_by_proxy(std::string_view origin, std::string_view host) {
   return fail(Code::kForbidden, "cross_site",
-              fmt::format("the page is at {}, but a proxy has changed Host to \"{}\"",
+              std::format("the page is at {}, but a proxy has changed Host to \"{}\"",
                           truncate_utf8(one_line(origin), 80), truncate_utf8(one_line(host), 80)),
               "pass Host on with its port; in nginx: proxy_set_header Host $http_host");
 }
 
-tl::unexpected<Error> wrong_token() {
+std::unexpected<Error> wrong_token() {
   return fail(Code::kUnauthenticated, "wrong_token", "the token is wrong or was revoked",
               "use the daemon's token file, or a token that clusterctl cluster token ls lists");
 }
@@ -71,7 +71,7 @@ tl::unexpected<Error> wrong_token() {
 
 Auth::Auth(AuthOptions options) : options_(std::move(options)) {
   for (std::string& host : options_.hosts) {
-    if (host.find(':') != std::string::npos && host.front() != '[') host = "[" + host + "]";
+    if (host.contains(':') && host.front() != '[') host = "[" + host + "]";
     host = lower(host);
   }
   for (const char* name : {"localhost", "127.0.0.1", "[::1]"}) options_.hosts.emplace_back(name);
@@ -96,7 +96,7 @@ Result<http::Identity> Auth::check_unix(const http::Peer& peer) const {
   const auto is_in = [&peer](gid_t group) {
     return peer.gid == group || std::ranges::count(peer.groups, group) > 0;
   };
-  http::Identity out{fmt::format("uid:{}", peer.uid)};
+  http::Identity out{std::format("uid:{}", peer.uid)};
   const bool has_all =
       peer.uid == 0 || peer.uid == geteuid() || (options_.group && is_in(*options_.group));
   for (const auto& [group, role] : options_.group_roles) {
@@ -104,7 +104,7 @@ Result<http::Identity> Auth::check_unix(const http::Peer& peer) const {
   }
   if (peer.uid == static_cast<uid_t>(-1) || (!has_all && out.grant.roles.empty())) {
     return fail(Code::kForbidden, "not_allowed",
-                fmt::format("user {} may not use this daemon", static_cast<int64_t>(peer.uid)),
+                std::format("user {} may not use this daemon", static_cast<int64_t>(peer.uid)),
                 "run as root or as a member of the socket's group");
   }
   return out;
@@ -114,7 +114,7 @@ Status Auth::check_host(const Request& request) const {
   const auto host = request.headers.get("Host");
   if (host && known_host(*host, request.peer)) return {};
   return fail(Code::kForbidden, "unknown_host",
-              fmt::format("\"{}\" is not a name of this daemon",
+              std::format("\"{}\" is not a name of this daemon",
                           truncate_utf8(one_line(host.value_or("")), 80)),
               "list the name under auth.hosts in the daemon's configuration");
 }
@@ -228,13 +228,13 @@ Result<http::Identity> Auth::check_named_token(const std::string& id, std::strin
   if (has_expired(*token)) {
     return fail(
         Code::kUnauthenticated, "token_expired",
-        fmt::format("the token {} has expired on {}", token->name, format_time(*token->expires)),
+        std::format("the token {} has expired on {}", token->name, format_time(*token->expires)),
         "make a new one: clusterctl cluster token create");
   }
   if (token->held) {
     return fail(
         Code::kUnauthenticated, "token_held",
-        fmt::format("the token {} is held, because the controller was restored", token->name),
+        std::format("the token {} is held, because the controller was restored", token->name),
         "root confirms it there: clusterctl cluster token confirm " + token->name);
   }
   http::Identity out{"token:" + token->name, true, id, token->read_only, token->expires};
@@ -245,7 +245,7 @@ Result<http::Identity> Auth::check_named_token(const std::string& id, std::strin
 bool Auth::known_host(std::string_view authority, const http::Peer& peer) const {
   const std::string host = lower(host_of(authority));
   if (!peer.local.empty() && host == peer.local) return true;
-  return std::find(options_.hosts.begin(), options_.hosts.end(), host) != options_.hosts.end();
+  return std::ranges::contains(options_.hosts, host);
 }
 
 Result<std::string> load_or_create_token(const fs::path& path) {
@@ -259,7 +259,7 @@ Result<std::string> load_or_create_token(const fs::path& path) {
   const bool owned = info.st_uid == geteuid() || info.st_uid == 0;
   if (!S_ISREG(info.st_mode) || (info.st_mode & 077) != 0 || !owned) {
     return fail(Code::kInternal, "unsafe_token_file",
-                fmt::format("the token file {} can be read or changed by others", path.string()),
+                std::format("the token file {} can be read or changed by others", path.string()),
                 "chmod 600 and chown it to the daemon's user, or remove it to get a new token");
   }
   auto content = read_file(path, 4096);
@@ -270,7 +270,7 @@ Result<std::string> load_or_create_token(const fs::path& path) {
       std::all_of(token.begin(), token.end(), [](unsigned char c) { return c > 0x20 && c < 0x7f; });
   if (!usable) {
     return fail(Code::kInternal, "bad_token_file",
-                fmt::format("the token file {} has no token of at least {} printable characters",
+                std::format("the token file {} has no token of at least {} printable characters",
                             path.string(), kMinToken),
                 "remove it to get a new token");
   }

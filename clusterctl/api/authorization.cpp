@@ -1,6 +1,6 @@
 #include "api/authorization.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "access/rights.h"
 #include "http/body.h"
@@ -42,7 +42,7 @@ Status check_read_only(const Request& request, ReadOnly rule) {
   }
   const std::string& name = request.identity.name;
   return fail(Code::kForbidden, "read_only",
-              fmt::format("the token {} is for reading only", name.substr(name.find(':') + 1)),
+              std::format("the token {} is for reading only", name.substr(name.find(':') + 1)),
               std::move(hint));
 }
 
@@ -57,24 +57,24 @@ Status authorize(const Request& request, const http::Route* route) {
   const access::RightRule& rule = access::rule_of(route->right);
   if (caller.standby && !rule.standbys) {
     return fail(Code::kForbidden, "not_by_standby",
-                fmt::format("a standby cannot {}", rule.allows));
+                std::format("a standby cannot {}", rule.allows));
   }
   if (rule.standbys && !caller.standby) {
     return fail(Code::kForbidden, "only_by_standby",
-                fmt::format("only a standby may {}", rule.allows));
+                std::format("only a standby may {}", rule.allows));
   }
   if (caller.read_only) {
     if (auto ok = check_read_only(request, rule.read_only); !ok) return ok;
   }
   if (auto ok = access::check_right(caller.name, caller.grant, route->right); !ok) return ok;
   if (!caller.session.empty() && !rule.session_hint.empty()) {
-    return fail(Code::kForbidden, "not_by_session", fmt::format("a session cannot {}", rule.allows),
+    return fail(Code::kForbidden, "not_by_session", std::format("a session cannot {}", rule.allows),
                 std::string(rule.session_hint));
   }
   const bool by_role = rule.named_tokens == NamedTokens::kWithRole && !caller.grant.roles.empty();
   if (caller.named_token && rule.named_tokens != NamedTokens::kAll && !by_role) {
     return fail(Code::kForbidden, "not_by_token",
-                fmt::format("a named token cannot {}", rule.allows),
+                std::format("a named token cannot {}", rule.allows),
                 "use the Unix socket, or the token of the daemon's token file");
   }
   return {};

@@ -1,8 +1,7 @@
 #include "api/event_filter.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "api/node_search.h"
 #include "api/openapi.h"
@@ -21,7 +20,7 @@ Result<std::set<std::string>> chosen_event_types(const Request& request) {
     if (!contains(kTypes, type)) {
       const std::string near = nearest(type, kTypes);
       return fail(Code::kInvalid, "unknown_word",
-                  fmt::format("events have no type \"{}\"", truncate_utf8(one_line(type), 80)),
+                  std::format("events have no type \"{}\"", truncate_utf8(one_line(type), 80)),
                   near.empty() ? "known: " + join(kTypes, ", ") : "did you mean " + near + "?");
     }
     out.insert(type);

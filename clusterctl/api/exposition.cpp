@@ -1,20 +1,21 @@
 #include "api/exposition.h"
 
-#include <fmt/format.h>
-
+#include <array>
+#include <charconv>
 #include <cmath>
+#include <format>
 #include <iterator>
 
 namespace clusterctl::api {
 namespace {
 
-// Formats integers without a fraction, and other numbers with enough digits to round-trip.
+// Writes enough digits to round-trip, and no exponent, because a label such as le="0.0005" is text.
 std::string number_text(double value) {
   if (std::isnan(value)) return "NaN";
   if (std::isinf(value)) return value > 0 ? "+Inf" : "-Inf";
-  if (value == std::floor(value) && std::fabs(value) < 1e15)
-    return fmt::format("{}", static_cast<int64_t>(value));
-  return fmt::format("{}", value);
+  std::array<char, 400> text{};
+  return {text.data(),
+          std::to_chars(text.begin(), text.end(), value, std::chars_format::fixed).ptr};
 }
 
 void append_escaped(std::string& out, std::string_view text, bool quotes) {
@@ -35,9 +36,9 @@ void append_escaped(std::string& out, std::string_view text, bool quotes) {
 
 void Exposition::begin(std::string_view name, std::string_view help, std::string_view type) {
   name_ = name;
-  text_ += fmt::format("# HELP {} ", name);
+  text_ += std::format("# HELP {} ", name);
   append_escaped(text_, help, false);
-  text_ += fmt::format("\n# TYPE {} {}\n", name, type);
+  text_ += std::format("\n# TYPE {} {}\n", name, type);
 }
 
 void Exposition::sample(double value, const Labels& labels, std::string_view suffix) {

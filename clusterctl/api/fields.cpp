@@ -1,8 +1,7 @@
 #include "api/fields.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <span>
 
 #include "api/openapi.h"
@@ -37,7 +36,7 @@ bool keep_paths(Json& value, const PathRests& paths) {
   return true;
 }
 
-tl::unexpected<Error> bad_fields(const std::string& why, std::string hint) {
+std::unexpected<Error> bad_fields(const std::string& why, std::string hint) {
   return fail(Code::kInvalid, "bad_query", "\"fields\" " + why, std::move(hint));
 }
 
@@ -51,16 +50,16 @@ Result<FieldSelection> FieldSelection::read(const Request& request, const std::s
   for (const std::string& field : split(out.text_, ',')) {
     Path path = split(field, '.');
     const std::string shown = truncate_utf8(one_line(field), 80);
-    if (field.empty() || contains(path, "") || one_line(field).find(' ') != std::string::npos)
-      return bad_fields(fmt::format("has a malformed path: \"{}\"", shown),
+    if (field.empty() || contains(path, "") || one_line(field).contains(' '))
+      return bad_fields(std::format("has a malformed path: \"{}\"", shown),
                         "write it like name,status.lifecycle");
     if (path[0] != "*" && !contains(known, path[0]))
-      return bad_fields(fmt::format("names an unknown field: \"{}\"", shown),
+      return bad_fields(std::format("names an unknown field: \"{}\"", shown),
                         "known: " + join(known, ", "));
     out.paths_.push_back(std::move(path));
   }
   if (out.paths_.empty() || out.paths_.size() > kMaxFieldPaths)
-    return bad_fields(fmt::format("must have 1 to {} paths", kMaxFieldPaths),
+    return bad_fields(std::format("must have 1 to {} paths", kMaxFieldPaths),
                       "omit it to get all fields");
   return out;
 }

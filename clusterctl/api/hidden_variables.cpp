@@ -31,7 +31,7 @@ class HidingStream final : public http::StreamSource {
   // Each step holds whole documents.
   http::StreamStep next() override {
     http::StreamStep step = inner_->next();
-    if (step.shared && step.shared->find(kVarsOpening) != std::string::npos)
+    if (step.shared && step.shared->contains(kVarsOpening))
       step.text = *std::exchange(step.shared, nullptr);
     step.text = with_hidden_variables(step.text);
     return step;
@@ -66,7 +66,7 @@ void hide_variables(Response& response) {
     return;
   }
   const std::string& text = response.shared ? *response.shared : response.body;
-  if (text.find(kVarsOpening) == std::string::npos) return;
+  if (!text.contains(kVarsOpening)) return;
   response.body = with_hidden_variables(text);
   response.shared = nullptr;
   response.gzipped = nullptr;

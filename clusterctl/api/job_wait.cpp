@@ -1,6 +1,6 @@
 #include "api/job_wait.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "api/delayed_answer.h"
 #include "base/strings.h"
@@ -14,7 +14,7 @@ Result<JobWait> JobWait::read(const Request& request) {
   const std::string until = request.query_string("until", "ended");
   if (until != "ended" && until != "paused") {
     return fail(Code::kInvalid, "bad_query",
-                fmt::format("\"until\" cannot be \"{}\"", truncate_utf8(one_line(until), 80)),
+                std::format("\"until\" cannot be \"{}\"", truncate_utf8(one_line(until), 80)),
                 "give ended or paused");
   }
   if (request.query.contains("until") && !request.query.contains("wait"))

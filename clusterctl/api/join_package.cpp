@@ -1,9 +1,9 @@
 #include "api/join_package.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <map>
 #include <system_error>
 
@@ -67,7 +67,7 @@ Result<Response> install_script(const PackageOffer& offer, const Request& reques
                 "use the address of the join line");
   }
   // The call is the last line, so a script that arrives in part does nothing.
-  return Response::text(fmt::format("{}\n{{ install_and_join 'https://{}' '{}' \"$@\"; }}\n",
+  return Response::text(std::format("{}\n{{ install_and_join 'https://{}' '{}' \"$@\"; }}\n",
                                     kInstallScript, host, pin));
 }
 
@@ -77,7 +77,7 @@ Result<Response> package_file(const PackageOffer& offer, const Request& request)
   const auto found = packages.find(system);
   if (found == packages.end()) {
     return fail(Code::kNotFound, "no_package",
-                fmt::format("this controller has no package for \"{}\"",
+                std::format("this controller has no package for \"{}\"",
                             truncate_utf8(one_line(system), 40)),
                 "build one on such a machine with scripts/package, and put it into the folder "
                 "join.packages");

@@ -1,8 +1,7 @@
 #include "api/meters.h"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 
 namespace clusterctl::api {
 namespace {
@@ -21,7 +20,7 @@ std::string method_label(std::string_view method) {
 
 void RequestTimes::add(const Request& request, int status, std::chrono::duration<double> took) {
   Key key{method_label(request.method), request.route.empty() ? "none" : request.route,
-          fmt::format("{}xx", status / 100)};
+          std::format("{}xx", status / 100)};
   const MutexLock lock(mutex_);
   times_[std::move(key)].add(took.count());
 }

@@ -1,7 +1,6 @@
 #include "api/node_search.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "api/fields.h"
@@ -16,7 +15,7 @@ Result<Response> found_nodes_answer(const Request& request, const fleet::Snapsho
   for (const auto& [name, value] : request.query) {
     if (name == "find" || name == "fields") continue;
     return fail(Code::kInvalid, "bad_query",
-                fmt::format("\"find\" and \"{}\" cannot be used together", name),
+                std::format("\"find\" and \"{}\" cannot be used together", name),
                 "only \"fields\" goes with \"find\"");
   }
   const auto fields = FieldSelection::read(request, "nodes");
@@ -35,7 +34,7 @@ Result<Response> found_nodes_answer(const Request& request, const fleet::Snapsho
 Status check_filter_has_value(const Request& request, const std::string& name) {
   if (!request.query.contains(name) || !plan::is_blank_choice(request.query_string(name)))
     return {};
-  return fail(Code::kInvalid, "bad_query", fmt::format("the filter \"{}\" is empty", name),
+  return fail(Code::kInvalid, "bad_query", std::format("the filter \"{}\" is empty", name),
               "give it a value, or leave it out");
 }
 

@@ -1,8 +1,7 @@
 #include "api/page.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "api/page_files.h"
@@ -29,7 +28,7 @@ std::string page_policy(const std::vector<std::string>& controllers) {
   for (const std::string& url : controllers) {
     if (url.find_first_of("[; ") == std::string::npos) others += " " + url + "/healthz";
   }
-  return fmt::format(kPagePolicy, others);
+  return std::format(kPagePolicy, others);
 }
 
 std::string page_digest(std::string_view text) {
@@ -43,7 +42,7 @@ const std::map<std::string_view, PreparedFile>& prepared_files() {
     for (const PageFile& file : embedded_page_files()) {
       out[file.path] = {std::make_shared<const std::string>(file.content),
                         http::gzip(file.content, http::kBestCompression),
-                        fmt::format("\"{}\"", page_digest(file.content))};
+                        std::format("\"{}\"", page_digest(file.content))};
     }
     return out;
   }();
@@ -83,7 +82,7 @@ Response page_response(const Request& request, const std::vector<std::string>& c
                  {"Content-Security-Policy", page_policy(controllers)},
                  {"Referrer-Policy", "no-referrer"}};
   const std::string_view known = request.headers.get("If-None-Match").value_or("");
-  if (known == "*" || known.find(file.tag) != std::string_view::npos) {
+  if (known == "*" || known.contains(file.tag)) {
     out.status = 304;
     return out;
   }
@@ -96,7 +95,7 @@ Response page_response(const Request& request, const std::vector<std::string>& c
 const std::string& page_version() {
   static const std::string kVersion = [] {
     std::string all;
-    for (const auto& [path, file] : prepared_files()) all += fmt::format("{} {}\n", path, file.tag);
+    for (const auto& [path, file] : prepared_files()) all += std::format("{} {}\n", path, file.tag);
     return page_digest(all);
   }();
   return kVersion;

@@ -1,6 +1,6 @@
 #include "api/refusal_guard.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "access/api_token.h"
 #include "api/auth.h"
@@ -36,7 +36,7 @@ void add_targets(const Request& request, controller::AuditEntry& entry) {
 controller::AuditEntry entry_of_refusal(const Request& request, const std::string& why) {
   const std::string& name = request.identity.name;
   controller::AuditEntry out = controller::audit_entry_of(
-      caller_of(request), fmt::format("{} {}: {}", truncate_utf8(request.method, 16),
+      caller_of(request), std::format("{} {}: {}", truncate_utf8(request.method, 16),
                                       http::loggable_path(request), why));
   if (name.empty() || name == "anonymous") {
     out.who.clear();
@@ -59,7 +59,7 @@ void RefusalGuard::see(const Request& request, Response& response) {
   if (code == "no_token" && (request.method == "GET" || request.method == "HEAD")) return;
   if (count_)
     count_(entry_of_refusal(
-        request, fmt::format("{} ({})", get_string(problem, "detail").value_or(""), code)));
+        request, std::format("{} ({})", get_string(problem, "detail").value_or(""), code)));
   if (const auto delay = limit_.reserve(http::network_of(request.peer), kLongestDelay)) {
     response.delay = *delay;
     return;

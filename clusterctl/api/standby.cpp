@@ -1,6 +1,6 @@
 #include "api/standby.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "access/pass.h"
 #include "base/group_mark.h"
@@ -15,32 +15,32 @@ bool another_leads(const StandbyFacts& facts) {
          !facts.leader_url.empty();
 }
 
-tl::unexpected<Error> standby_refusal(const StandbyFacts& facts) {
+std::unexpected<Error> standby_refusal(const StandbyFacts& facts) {
   if (!facts.majority && !facts.etcd_trouble.empty()) {
     return fail(Code::kUnavailable, "no_majority",
-                fmt::format("{} cannot run its etcd: {}", facts.self, facts.etcd_trouble),
+                std::format("{} cannot run its etcd: {}", facts.self, facts.etcd_trouble),
                 facts.etcd_hint);
   }
   if (!facts.majority) {
     return fail(Code::kUnavailable, "no_majority",
-                fmt::format("{} cannot reach a majority of the controllers", facts.self),
+                std::format("{} cannot reach a majority of the controllers", facts.self),
                 "bring the others back; if they are lost for good, run "
                 "clusterctl controller disable --force");
   }
   if (!another_leads(facts)) {
     return fail(Code::kUnavailable, "not_leader",
-                fmt::format("{} stands by, and no controller leads yet", facts.self),
+                std::format("{} stands by, and no controller leads yet", facts.self),
                 "a takeover takes up to 25 s; clusterctl controller ls shows the controllers");
   }
   return fail(Code::kUnavailable, "not_leader",
-              fmt::format("{} stands by, and {} leads", facts.self, facts.leader),
+              std::format("{} stands by, and {} leads", facts.self, facts.leader),
               "send the request to " + facts.leader_url);
 }
 
 Response standby_response(const Request& request, const Auth& auth, const StandbyFacts& facts) {
   const auto caller = auth.check(request);
   if (!caller) return http::problem_response(caller.error());
-  const Error error = standby_refusal(facts).value();
+  const Error error = standby_refusal(facts).error();
   Response out = http::problem_response(error);
   // A token has fewer rights than the socket, so its holder must not get a pass.
   if (!another_leads(facts) || request.peer.transport != http::Transport::kUnix) return out;

@@ -1,6 +1,6 @@
 #include "api/time_filter.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/duration.h"
 #include "base/strings.h"
@@ -19,7 +19,7 @@ Result<std::optional<Time>> read_moment(const Request& request, const std::strin
   if (const auto ago = parse_duration_within(text, {.most = std::chrono::days(36500)}))
     return std::optional<Time>(now - *ago);
   return fail(Code::kInvalid, "bad_time",
-              fmt::format("\"{}\" cannot be \"{}\"", key, truncate_utf8(one_line(text), 80)),
+              std::format("\"{}\" cannot be \"{}\"", key, truncate_utf8(one_line(text), 80)),
               "give an age such as 12h or 30d, a day such as 2027-01-31, or a time in UTC");
 }
 

@@ -1,8 +1,7 @@
 #include "api/trusted_proxies.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -13,7 +12,7 @@ namespace {
 
 std::optional<fleet::Subnet> subnet_of_proxy(const std::string& entry) {
   if (!is_ip(entry)) return fleet::Subnet::parse(entry);
-  return fleet::Subnet::parse(entry + (entry.find(':') == std::string::npos ? "/32" : "/128"));
+  return fleet::Subnet::parse(entry + (!entry.contains(':') ? "/32" : "/128"));
 }
 
 // Returns the IP address in "ADDRESS" or "ADDRESS:PORT", or "". A mapped IPv4 address is unmapped.
@@ -22,7 +21,7 @@ std::string ip_of_hop(const std::string& hop) {
   const std::string host = is_ip(hop) ? hop : read_login(hop).value_or(Login{}).host;
   if (!is_ip(host)) return "";
   const std::string ip = canonical_addr(host);
-  const bool mapped = ip.starts_with(kMapped) && ip.find('.') != std::string::npos;
+  const bool mapped = ip.starts_with(kMapped) && ip.contains('.');
   return mapped ? ip.substr(kMapped.size()) : ip;
 }
 
@@ -45,8 +44,7 @@ void take_forwarded_client(http::Request& request, const std::vector<fleet::Subn
   for (; !hops.empty() && std::ranges::any_of(proxies, has_client); hops.pop_back()) {
     client = ip_of_hop(hops.back());
     if (client.empty()) return;
-    request.peer.address =
-        client.find(':') == std::string::npos ? client + ":0" : fmt::format("[{}]:0", client);
+    request.peer.address = !client.contains(':') ? client + ":0" : std::format("[{}]:0", client);
   }
 }
 
@@ -56,7 +54,7 @@ Status check_trusted_proxies(const std::vector<std::string>& proxies) {
   for (const std::string& entry : proxies) {
     if (subnet_of_proxy(entry)) continue;
     return fail(Code::kInvalid, "bad_value",
-                fmt::format("auth.trusted_proxies must list IP addresses or subnets, not \"{}\"",
+                std::format("auth.trusted_proxies must list IP addresses or subnets, not \"{}\"",
                             truncate_utf8(one_line(entry), 80)),
                 "write [10.0.0.9, 10.0.1.0/28]");
   }

@@ -1,12 +1,12 @@
 #include "backup/age.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 
 #include "backup/age_crypto.h"
 #include "backup/age_header.h"
@@ -32,7 +32,7 @@ Result<AgeInput> open_age_input(const fs::path& file) {
   if (!fd.valid() || ::fstat(fd.get(), &status) != 0) return fail(errno_error("open", file));
   if (!S_ISREG(status.st_mode)) {
     return fail(Code::kInvalid, "no_file",
-                fmt::format("{} is not a regular file", one_line(file.string())), "name a file");
+                std::format("{} is not a regular file", one_line(file.string())), "name a file");
   }
   return AgeInput{std::move(fd), static_cast<uint64_t>(status.st_size)};
 }
@@ -53,7 +53,7 @@ Result<std::string> read_age_bytes(const Fd& fd, const fs::path& file, uint64_t 
 }
 
 Status write_age_bytes(int fd, const fs::path& file, std::string_view bytes) {
-  return write_all(fd, bytes).map_error([&file](Error error) {
+  return write_all(fd, bytes).transform_error([&file](Error error) {
     const std::string cause = error.message.substr(error.message.rfind(": "));
     error.message = "cannot write " + file.string() + cause;
     return error;
@@ -162,7 +162,7 @@ Status AgeReader::read_chunk() {
     return age::damaged_file(file_.string(), "it is cut off, or its end was changed");
   if (!clear) {
     return age::damaged_file(file_.string(),
-                             fmt::format("its content was changed after byte {}", offset_));
+                             std::format("its content was changed after byte {}", offset_));
   }
   chunk_ = std::move(*clear);
   taken_ = 0;
@@ -184,7 +184,7 @@ bool is_age_file(const fs::path& file) {
 Result<bool> age_needs_passphrase(const fs::path& file) {
   const auto in = open_age_input(file);
   if (!in) return fail(in.error());
-  return read_age_header(*in, file).map(age::has_passphrase);
+  return read_age_header(*in, file).transform(age::has_passphrase);
 }
 
 }  // namespace clusterctl::backup

@@ -1,8 +1,7 @@
 #include "backup/age_header.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/base64.h"
 #include "base/strings.h"
@@ -24,7 +23,7 @@ bool is_armored(std::string_view start) {
 Status check_version(std::string_view start, std::string_view name) {
   if (start.starts_with(kVersionLine)) return {};
   const auto foreign = [name](std::string_view what, const char* hint) {
-    return fail(Code::kRefused, "foreign_file", fmt::format("{} {}", one_line(name), what), hint);
+    return fail(Code::kRefused, "foreign_file", std::format("{} {}", one_line(name), what), hint);
   };
   if (is_armored(start)) {
     return foreign("is in age's armored text form, which clusterctl does not read",
@@ -104,13 +103,13 @@ Result<Header> parse_header(std::string_view start, std::string_view name) {
   }
   if (!lines.ran_out) return damaged_file(name, "its header cannot be read");
   if (start.size() < kMaxHeaderBytes) return damaged_file(name, "it is cut off");
-  return damaged_file(name, fmt::format("its header is longer than {} KiB", kMaxHeaderBytes >> 10));
+  return damaged_file(name, std::format("its header is longer than {} KiB", kMaxHeaderBytes >> 10));
 }
 
 std::string header_before_mac(const std::vector<Stanza>& stanzas) {
   std::string out(kVersionLine);
   for (const Stanza& stanza : stanzas) {
-    out += fmt::format("{}{}\n", kStanzaMark, join(stanza.arguments, " "));
+    out += std::format("{}{}\n", kStanzaMark, join(stanza.arguments, " "));
     // A body ends with a short line, which is empty after a full one.
     const std::string body = base64_encode(stanza.body);
     for (size_t at = 0; at <= body.size(); at += kBodyColumns)
@@ -120,7 +119,7 @@ std::string header_before_mac(const std::vector<Stanza>& stanzas) {
 }
 
 std::string header_text(const std::vector<Stanza>& stanzas, std::string_view mac) {
-  return fmt::format("{} {}\n", header_before_mac(stanzas), base64_encode(mac));
+  return std::format("{} {}\n", header_before_mac(stanzas), base64_encode(mac));
 }
 
 std::optional<std::string> canonical_base64(std::string_view text) {
@@ -129,9 +128,9 @@ std::optional<std::string> canonical_base64(std::string_view text) {
   return bytes;
 }
 
-tl::unexpected<Error> damaged_file(std::string_view name, std::string_view why) {
+std::unexpected<Error> damaged_file(std::string_view name, std::string_view why) {
   return fail(Code::kRefused, "damaged",
-              fmt::format("the encrypted file {} is damaged: {}", one_line(name), why),
+              std::format("the encrypted file {} is damaged: {}", one_line(name), why),
               "copy it again, or use another backup");
 }
 

@@ -41,6 +41,6 @@ std::string header_text(const std::vector<Stanza>& stanzas, std::string_view mac
 // Decodes base64 that has no padding and no stray bits.
 std::optional<std::string> canonical_base64(std::string_view text);
 
-tl::unexpected<Error> damaged_file(std::string_view name, std::string_view why);
+std::unexpected<Error> damaged_file(std::string_view name, std::string_view why);
 
 }  // namespace clusterctl::backup::age

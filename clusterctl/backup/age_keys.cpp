@@ -1,10 +1,9 @@
 #include "backup/age_keys.h"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <cctype>
 #include <cstdint>
+#include <format>
 #include <optional>
 
 #include "backup/age_crypto.h"
@@ -122,7 +121,7 @@ Result<std::string> parse_identity(std::string_view text) {
 }
 
 Result<std::string> checked_recipient(std::string_view text) {
-  return parse_recipient(text).map([text](const std::string&) { return std::string(text); });
+  return parse_recipient(text).transform([text](const std::string&) { return std::string(text); });
 }
 
 // An identity file may also hold keys that only age itself can use.
@@ -149,13 +148,13 @@ Result<std::vector<std::string>> parse_key_lines(std::string_view bytes, std::st
       continue;
     }
     Error error = key.error();
-    error.message = fmt::format("{}:{}: {}", one_line(name), number, error.message);
+    error.message = std::format("{}:{}: {}", one_line(name), number, error.message);
     if (parse != parse_identity || !is_foreign_identity(text)) return fail(std::move(error));
     skipped = std::move(error);
   }
   if (!keys.empty()) return keys;
   if (skipped) return fail(std::move(*skipped));
-  return fail(Code::kInvalid, reason, fmt::format("{} holds no key", one_line(name)), kKeygenHint);
+  return fail(Code::kInvalid, reason, std::format("{} holds no key", one_line(name)), kKeygenHint);
 }
 
 }  // namespace
@@ -187,7 +186,7 @@ Result<std::vector<std::string>> parse_identity_file(std::string_view bytes,
                                                      std::string_view name) {
   if (looks_encrypted(bytes)) {
     return fail(Code::kInvalid, "bad_identity",
-                fmt::format("{} is encrypted itself", one_line(name)),
+                std::format("{} is encrypted itself", one_line(name)),
                 "give the key in clear, for example as <(age -d FILE)");
   }
   return parse_key_lines(bytes, name, "bad_identity", parse_identity);
@@ -195,7 +194,7 @@ Result<std::vector<std::string>> parse_identity_file(std::string_view bytes,
 
 Result<std::string> parse_passphrase_file(std::string_view bytes, std::string_view name) {
   const auto refuse = [name](std::string_view what) {
-    return fail(Code::kInvalid, "bad_passphrase", fmt::format("{} {}", one_line(name), what),
+    return fail(Code::kInvalid, "bad_passphrase", std::format("{} {}", one_line(name), what),
                 "save the passphrase as one line of UTF-8");
   };
   // A guessed encoding could give a passphrase that nobody can type.

@@ -1,9 +1,8 @@
 #include "backup/age_stanzas.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <set>
 
 #include "backup/age_crypto.h"
@@ -88,25 +87,25 @@ Result<std::string> unwrap_with_passphrase(const Header& header, const std::stri
     return damaged_file(name, "its header cannot be read");
   if (work_factor > kMaxWorkFactor) {
     return fail(Code::kRefused, "foreign_file",
-                fmt::format("{} has the scrypt work factor {}, and the limit is {}", name,
+                std::format("{} has the scrypt work factor {}, and the limit is {}", name,
                             work_factor, kMaxWorkFactor),
                 "decrypt it with age -d, and use the result");
   }
   if (passphrase.empty()) {
-    return fail(Code::kRefused, "needs_key", fmt::format("{} is encrypted with a passphrase", name),
+    return fail(Code::kRefused, "needs_key", std::format("{} is encrypted with a passphrase", name),
                 "give that passphrase");
   }
   const Bytes key = scrypt_wrap_key(passphrase, *salt, work_factor);
   if (!key) return crypto_failed();
   if (Bytes file_key = unseal(*key, {}, stanza.body)) return std::move(*file_key);
-  return fail(Code::kRefused, "wrong_key", fmt::format("the passphrase does not open {}", name),
+  return fail(Code::kRefused, "wrong_key", std::format("the passphrase does not open {}", name),
               "check the passphrase; spaces and case count");
 }
 
 Result<std::string> unwrap_with_identities(const Header& header, const std::string& identities,
                                            std::string_view name) {
   if (identities.empty()) {
-    return fail(Code::kRefused, "needs_key", fmt::format("{} is encrypted to a public key", name),
+    return fail(Code::kRefused, "needs_key", std::format("{} is encrypted to a public key", name),
                 "give the identity that holds its secret key");
   }
   const auto secrets = parse_identity_file(identities, "the identity");
@@ -123,7 +122,7 @@ Result<std::string> unwrap_with_identities(const Header& header, const std::stri
       if (Bytes file_key = unseal(*key, {}, stanza.body)) return std::move(*file_key);
     }
   }
-  return fail(Code::kRefused, "wrong_key", fmt::format("the identity does not open {}", name),
+  return fail(Code::kRefused, "wrong_key", std::format("the identity does not open {}", name),
               "give the identity of a recipient that the backup was made for");
 }
 
@@ -142,7 +141,7 @@ Result<std::string> wrap_file_key(std::string_view file_key, const AgeLock& lock
   std::string text = header_text(*stanzas, *mac);
   if (text.size() <= kMaxHeaderBytes) return text;
   return fail(Code::kInvalid, "bad_recipient",
-              fmt::format("{} recipients are too many for one file", stanzas->size()),
+              std::format("{} recipients are too many for one file", stanzas->size()),
               "give at most 600");
 }
 
@@ -164,7 +163,7 @@ Result<std::string> unwrap_file_key(const Header& header, const AgeKeys& keys,
   return file_key;
 }
 
-tl::unexpected<Error> crypto_failed() {
+std::unexpected<Error> crypto_failed() {
   return fail(Code::kInternal, "crypto_failed", "OpenSSL could not compute a key or a cipher",
               "check that memory is free, and that OpenSSL is not limited to FIPS algorithms");
 }

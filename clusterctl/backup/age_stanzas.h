@@ -18,6 +18,6 @@ bool has_passphrase(const Header& header);
 Result<std::string> unwrap_file_key(const Header& header, const AgeKeys& keys,
                                     std::string_view name);
 
-tl::unexpected<Error> crypto_failed();
+std::unexpected<Error> crypto_failed();
 
 }  // namespace clusterctl::backup::age

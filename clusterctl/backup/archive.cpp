@@ -1,12 +1,12 @@
 #include "backup/archive.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <format>
 
 #include "base/digest.h"
 #include "base/strings.h"
@@ -40,7 +40,7 @@ uint64_t checksum(std::string header) {
 std::string make_header(const std::string& name, uint64_t size, int64_t seconds) {
   std::string out(kBlock, '\0');
   const auto text = [&](Field f, std::string_view value) { value.copy(&out[f.at], f.size); };
-  const auto octal = [&](Field f, uint64_t n) { text(f, fmt::format("{:0{}o}", n, f.size - 1)); };
+  const auto octal = [&](Field f, uint64_t n) { text(f, std::format("{:0{}o}", n, f.size - 1)); };
   text(kName, name);
   octal(kMode, 0600);
   octal(kOwner, 0);
@@ -77,7 +77,7 @@ std::optional<uint64_t> octal_field(const std::string& header, Field field) {
 }
 
 std::string sum_line(const std::string& name, const std::string& digest) {
-  return fmt::format("{}  {}\n", digest, name);
+  return std::format("{}  {}\n", digest, name);
 }
 
 // Members clash if they have the same name, or if one would be the folder of the other.
@@ -91,15 +91,15 @@ bool clashes(const std::string& name, const std::set<std::string>& others) {
 
 Status check_name_length(const std::string& name) {
   if (name.size() <= kName.size) return {};
-  return fail(Code::kRefused, "bad_name", fmt::format("the name {} is too long for a backup", name),
+  return fail(Code::kRefused, "bad_name", std::format("the name {} is too long for a backup", name),
               "rename the file, or move it out of the state directory");
 }
 
 }  // namespace
 
-tl::unexpected<Error> damaged_archive(const fs::path& file, std::string_view why) {
+std::unexpected<Error> damaged_archive(const fs::path& file, std::string_view why) {
   return fail(Code::kRefused, "damaged",
-              fmt::format("the backup {} is damaged: {}", file.string(), one_line(why)),
+              std::format("the backup {} is damaged: {}", file.string(), one_line(why)),
               "copy it again, or use another backup");
 }
 
@@ -178,7 +178,7 @@ Result<ArchiveReader> ArchiveReader::open(const fs::path& file, const AgeKeys& k
   out.left_ = fs::file_size(file, ec);
   if (ec && ec != std::errc::permission_denied) {
     return fail(Code::kNotFound, "no_such_file",
-                fmt::format("cannot read the backup {}: {}", file.string(), ec.message()),
+                std::format("cannot read the backup {}: {}", file.string(), ec.message()),
                 "name a regular file that clusterctl backup wrote; `clusterctl workload restore` "
                 "restores a service");
   }
@@ -226,7 +226,7 @@ Result<bool> ArchiveReader::next(
   if (text_field(*header, kType) != "0")
     return damaged_archive(file_, name + " is not a regular file");
   if (clashes(name, names_))
-    return damaged_archive(file_, fmt::format("\"{}\" clashes with another of its files", name));
+    return damaged_archive(file_, std::format("\"{}\" clashes with another of its files", name));
   names_.insert(name);
   if (*size > left_) return damaged_archive(file_, "it is cut off");
   Sha256Stream digest;

@@ -67,6 +67,6 @@ class ArchiveReader {
 
 Status read_in_pieces(const fs::path& file, const std::function<Status(std::string_view)>& take);
 
-tl::unexpected<Error> damaged_archive(const fs::path& file, std::string_view why);
+std::unexpected<Error> damaged_archive(const fs::path& file, std::string_view why);
 
 }  // namespace clusterctl::backup

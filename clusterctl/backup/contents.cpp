@@ -1,8 +1,7 @@
 #include "backup/contents.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "backup/backup.h"
 #include "backup/destination.h"
@@ -19,7 +18,7 @@ std::vector<NamedFile> named_files(const Json& config) {
   const size_t receivers = config.value("notifications", Json()).size();
   for (size_t i = 0; i < receivers; ++i) {
     for (const char* key : {"secret_file", "url_file", "password_file", "ca_file"})
-      settings.push_back(fmt::format("notifications.{}.{}", i, key));
+      settings.push_back(std::format("notifications.{}.{}", i, key));
   }
   std::vector<NamedFile> out;
   for (const std::string& setting : settings) {

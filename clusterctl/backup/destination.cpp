@@ -15,7 +15,7 @@ constexpr const char* kDestinationForms =
     "give the absolute path of a folder, or https://HOST/BUCKET[/PREFIX], such as "
     "https://s3.eu-west-1.amazonaws.com/backups";
 
-tl::unexpected<Error> bad_destination(std::string message, std::string hint) {
+std::unexpected<Error> bad_destination(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_destination", std::move(message), std::move(hint));
 }
 
@@ -29,7 +29,7 @@ Result<S3Address> read_s3_address(const std::string& url) {
   const size_t start = url.find("://") + 3;
   if (!url.starts_with("https://") && !url.starts_with("http://"))
     return bad_destination("the URL of an S3 bucket begins with https or http", kDestinationForms);
-  if (url.find('@') != std::string::npos)
+  if (url.contains('@'))
     return bad_destination("the URL must not hold keys", "use --access-key and --secret-key-file");
   const std::vector<std::string> parts = split(url.substr(start), '/', true);
   if (parts.size() < 2) return bad_destination("the URL names no bucket", kDestinationForms);
@@ -54,9 +54,9 @@ Status check_s3_settings(const DestinationSettings& s) {
     return bad_destination("the secret key is not one short line", "give only the key itself");
   if (!s.region.empty() && (!is_made_of(s.region, "._-") || s.region.size() > 60))
     return bad_destination("the region is not one word", "give a name such as eu-west-1");
-  if (!s.ca.empty() && (s.ca.size() > kLargestAuthority ||
-                        s.ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
-                        s.ca.find("PRIVATE KEY") != std::string::npos)) {
+  if (!s.ca.empty() &&
+      (s.ca.size() > kLargestAuthority || !s.ca.contains("-----BEGIN CERTIFICATE-----") ||
+       s.ca.contains("PRIVATE KEY"))) {
     return bad_destination("the authority is not a certificate in PEM format",
                            "give only the certificate, without its key");
   }
@@ -76,7 +76,7 @@ bool is_plain_file_name(std::string_view name) {
   return is_made_of(name, "._-") && name[0] != '.';
 }
 
-tl::unexpected<Error> destination_failed(std::string message, std::string hint) {
+std::unexpected<Error> destination_failed(std::string message, std::string hint) {
   return fail(Code::kConflict, "destination_failed", std::move(message), std::move(hint));
 }
 

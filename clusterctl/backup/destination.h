@@ -78,6 +78,6 @@ bool is_plain_file_name(std::string_view name);
 // repeats a text that could be a secret.
 Result<std::unique_ptr<Destination>> open_destination(DestinationSettings settings);
 
-tl::unexpected<Error> destination_failed(std::string message, std::string hint);
+std::unexpected<Error> destination_failed(std::string message, std::string hint);
 
 }  // namespace clusterctl::backup

@@ -3,13 +3,13 @@
 #include "backup/folder_destination.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
 #include <cstdio>
+#include <format>
 #include <functional>
 #include <future>
 #include <thread>
@@ -34,7 +34,7 @@ struct FolderCall {
 };
 
 // Words the failure of the last system call.
-tl::unexpected<Error> folder_failed(std::string_view what, const fs::path& path) {
+std::unexpected<Error> folder_failed(std::string_view what, const fs::path& path) {
   const int cause = errno;
   std::string hint = "check that the folder is mounted and works";
   if (cause == ENOSPC || cause == EDQUOT) hint = "free some space there, or lower --keep-copies";
@@ -60,7 +60,7 @@ Status check_other_disk(const fs::path& top, const std::vector<fs::path>& own_di
   for (const fs::path& path : own_disks) {
     if (::stat(path.c_str(), &own) != 0 || own.st_dev != there.st_dev) continue;
     return destination_failed(
-        fmt::format("{} is on the controller's own disk or in its memory", top.string()),
+        std::format("{} is on the controller's own disk or in its memory", top.string()),
         "mount the share there; if another program takes the files away, add --allow-same-disk");
   }
   return {};
@@ -85,7 +85,7 @@ Status copy_to_new_file(const fs::path& from, const fs::path& to, FolderCall& ca
 }
 
 Status put_into_folder(const fs::path& from, const fs::path& to, FolderCall& call) {
-  const fs::path partial = fmt::format("{}{}{}", to.string(), kPartialMark, random_base32(6));
+  const fs::path partial = std::format("{}{}{}", to.string(), kPartialMark, random_base32(6));
   Status done = copy_to_new_file(from, partial, call);
   if (done && ::rename(partial.c_str(), to.c_str()) != 0) done = folder_failed("write", to);
   if (!done) ::unlink(partial.c_str());
@@ -173,8 +173,8 @@ class FolderDestination final : public Destination {
   }
 
  private:
-  tl::unexpected<Error> hangs() const {
-    return destination_failed(fmt::format("{} has not answered for {}", top_.string(),
+  std::unexpected<Error> hangs() const {
+    return destination_failed(std::format("{} has not answered for {}", top_.string(),
                                           format_duration(settings_.patience)),
                               "check the server of that share");
   }

@@ -1,11 +1,11 @@
 // Restores a backup. It is unpacked and checked in a scratch folder before anything is moved to its
 // place. The scratch folder lies inside the state directory, which may be a mount point.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 #include <set>
 
 #include "backup/archive.h"
@@ -33,19 +33,19 @@ fs::path daemon_lock(const fs::path& state_dir) {
   return state_dir / (std::string(kStoreFile) + ".lock");
 }
 
-tl::unexpected<Error> too_new(const fs::path& archive) {
+std::unexpected<Error> too_new(const fs::path& archive) {
   const std::string unpack = is_age_file(archive) ? "age -d " + archive.string() + " | tar -xO"
                                                   : "tar -xOf " + archive.string();
   return fail(Code::kRefused, "newer_format",
-              fmt::format("the backup {} was written by a newer clusterctl", archive.string()),
-              fmt::format("install the version that this shows: {} {}", unpack, kManifest));
+              std::format("the backup {} was written by a newer clusterctl", archive.string()),
+              std::format("install the version that this shows: {} {}", unpack, kManifest));
 }
 
 Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
   const auto first = in.next();
   if (!first || !*first || (*first)->name != kManifest) {
     return fail(Code::kRefused, "foreign_file",
-                fmt::format("{} is not a backup of clusterctl", archive.string()),
+                std::format("{} is not a backup of clusterctl", archive.string()),
                 "name a file that clusterctl backup wrote; decompress or decrypt it first");
   }
   const auto json = parse_json_object((*first)->content, kManifest);
@@ -70,7 +70,7 @@ Result<Manifest> read_manifest(ArchiveReader& in, const fs::path& archive) {
 Status check_no_daemon(const fs::path& state_dir) {
   if (!FileLock::held(daemon_lock(state_dir))) return {};
   return fail(Code::kConflict, "second_daemon",
-              fmt::format("a daemon is running on {}", state_dir.string()),
+              std::format("a daemon is running on {}", state_dir.string()),
               "stop it first, or inspect the backup with --trial and a new folder");
 }
 
@@ -79,7 +79,7 @@ Status check_empty(const fs::path& state_dir) {
   for (fs::directory_iterator it(state_dir, ec), end; !ec && it != end; it.increment(ec)) {
     if (it->path().filename() == "lost+found") continue;
     return fail(Code::kConflict, "exists",
-                fmt::format("the state directory {} is not empty", state_dir.string()),
+                std::format("the state directory {} is not empty", state_dir.string()),
                 "move it away first: a restore replaces nothing");
   }
   errno = ec.value();
@@ -133,7 +133,7 @@ class Restorer {
       if (!*member) break;
       const auto& [name, content] = **member;
       if (!is_member_name(name))
-        return damaged_archive(to_.archive, fmt::format("\"{}\" does not belong in it", name));
+        return damaged_archive(to_.archive, std::format("\"{}\" does not belong in it", name));
       fs::path folder = scratch_;
       for (const fs::path& part : fs::path(name).parent_path()) {
         folders.insert(folder /= part);
@@ -174,7 +174,7 @@ class Restorer {
     return check_records_of(
                scratch_ / "state" / kStoreFile, ring_, to_.check_records, scratch_,
                "restore an older backup, or add --allow-damaged and correct the record")
-        .map([](const AgeLock&) {});
+        .transform([](const AgeLock&) {});
   }
 
   Status fetch_cluster_archives() {
@@ -308,7 +308,7 @@ class Restorer {
     Status ok = created_.file(file, content, mode);
     if (ok || ok.error().reason != "exists") return ok;
     return fail(Code::kConflict, "exists",
-                fmt::format("{} exists and differs from the backup", one_line(file.string())),
+                std::format("{} exists and differs from the backup", one_line(file.string())),
                 "move it away first: a restore replaces nothing");
   }
 

@@ -5,13 +5,13 @@
 
 #include <curl/curl.h>
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <format>
 #include <functional>
 #include <optional>
 
@@ -46,7 +46,7 @@ constexpr std::pair<std::string_view, const char*> kS3Hints[] = {
 
 // Returns the content of the next element of this name, and moves `xml` behind it.
 std::optional<std::string_view> take_element(std::string_view& xml, std::string_view name) {
-  const std::string open = fmt::format("<{}>", name), close = fmt::format("</{}>", name);
+  const std::string open = std::format("<{}>", name), close = std::format("</{}>", name);
   const size_t start = xml.find(open);
   const size_t end = start == xml.npos ? start : xml.find(close, start);
   if (end == xml.npos) return std::nullopt;
@@ -64,7 +64,7 @@ std::string escape_for_s3(std::string_view text) {
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
     const bool plain = std::isalnum(byte) != 0 || c == '-' || c == '.' || c == '_' || c == '~';
-    out += plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
+    out += plain ? std::string(1, c) : std::format("%{:02X}", byte);
   }
   return out;
 }
@@ -125,7 +125,7 @@ class S3Destination final : public Destination {
     for (int page = 0; page < kMostS3Pages; ++page) {
       S3Request request{
           "GET", "list",
-          fmt::format("{}?{}delimiter=%2F&list-type=2{}", address_.bucket,
+          std::format("{}?{}delimiter=%2F&list-type=2{}", address_.bucket,
                       token.empty() ? "" : "continuation-token=" + escape_for_s3(token) + "&",
                       prefix.empty() ? "" : "&prefix=" + escape_for_s3(prefix))};
       if (auto ok = send(request); !ok) return fail(ok.error());
@@ -150,7 +150,7 @@ class S3Destination final : public Destination {
   Status get(const std::string& name, const fs::path& file) override {
     const Fd out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!out.valid()) return destination_failed(errno_error("create", file).message, "");
-    S3Request request{"GET", fmt::format("read {} from", name), url_of(name)};
+    S3Request request{"GET", std::format("read {} from", name), url_of(name)};
     request.download = [&](std::string_view piece) { return write_all(out.get(), piece); };
     if (auto ok = send(request); !ok || ::fsync(out.get()) == 0) return ok;
     return destination_failed(errno_error("write", file).message, "");
@@ -159,7 +159,7 @@ class S3Destination final : public Destination {
   Result<FileContent> read(const std::string& name) override {
     FileContent out;
     Sha256Stream digest;
-    S3Request request{"GET", fmt::format("read {} from", name), url_of(name)};
+    S3Request request{"GET", std::format("read {} from", name), url_of(name)};
     request.download = [&](std::string_view piece) {
       digest.add(piece);
       out.head += piece.substr(0, kHeadBytes - out.head.size());
@@ -181,9 +181,9 @@ class S3Destination final : public Destination {
     return address_.bucket + "/" + address_.prefix + name;
   }
 
-  tl::unexpected<Error> failed(const S3Request& request, std::string_view why,
-                               std::string hint) const {
-    return destination_failed(fmt::format("cannot {} {}: {}", request.what, settings_.url,
+  std::unexpected<Error> failed(const S3Request& request, std::string_view why,
+                                std::string hint) const {
+    return destination_failed(std::format("cannot {} {}: {}", request.what, settings_.url,
                                           truncate_utf8(one_line(why), 200)),
                               std::move(hint));
   }
@@ -191,7 +191,7 @@ class S3Destination final : public Destination {
   void set_connection(CURL* h) {
     const long seconds = std::chrono::ceil<std::chrono::seconds>(settings_.patience).count();
     const std::string signing =
-        fmt::format("aws:amz:{}:s3", settings_.region.empty() ? kDefaultRegion : settings_.region);
+        std::format("aws:amz:{}:s3", settings_.region.empty() ? kDefaultRegion : settings_.region);
     curl_easy_setopt(h, CURLOPT_AWS_SIGV4, signing.c_str());
     curl_easy_setopt(h, CURLOPT_USERNAME, settings_.access_key.c_str());
     curl_easy_setopt(h, CURLOPT_PASSWORD, settings_.secret_key.c_str());
@@ -260,16 +260,16 @@ class S3Destination final : public Destination {
   }
 
   // The rest of the answer is not shown, since it may quote the request.
-  tl::unexpected<Error> refused(const S3Request& request) const {
+  std::unexpected<Error> refused(const S3Request& request) const {
     const std::string_view word = element_of(request.answer, "Code");
     const auto* const row =
         std::ranges::find(kS3Hints, word, [](const auto& r) { return r.first; });
-    std::string why = trim(fmt::format("the server answers {} {}", request.status, word));
+    std::string why = trim(std::format("the server answers {} {}", request.status, word));
     if (row != std::end(kS3Hints)) return failed(request, why, row->second);
     // A redirection is not followed, because the key was given for this server only.
     const bool redirects = request.status < 400;
     const std::string_view more = element_of(request.answer, redirects ? "Endpoint" : "Message");
-    if (!more.empty()) why += fmt::format("{} {}", redirects ? " to" : ":", more);
+    if (!more.empty()) why += std::format("{} {}", redirects ? " to" : ":", more);
     return failed(request, why,
                   redirects ? "name the server of the bucket's region in the URL, and give --region"
                             : "see the log of that server");

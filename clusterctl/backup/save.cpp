@@ -1,11 +1,11 @@
 // Writes a backup. The store is copied first: keys and logs exist before a record relies on them,
 // so the files that are read afterwards hold all that the copy needs.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <optional>
 
 #include "backup/archive.h"
@@ -56,7 +56,7 @@ Status add_if_there(ArchiveWriter& out, const std::string& name, const fs::path&
   if (status.type() == fs::file_type::not_found) return {};
   if (fs::is_other(status) || !is_member_name(name)) {
     return fail(Code::kRefused, "not_a_file",
-                fmt::format("{} is not a regular file with a plain name", one_line(file.string())),
+                std::format("{} is not a regular file with a plain name", one_line(file.string())),
                 "move it away");
   }
   const auto content = read_file(file, kMaxMemberBytes);
@@ -136,7 +136,7 @@ Status add_keys(ArchiveWriter& out, const Json& config, const StoreCopy& copy) {
     // The daemon makes its token only when it listens on TCP.
     if (file.setting != "auth.token_file" && ::access(file.path.c_str(), R_OK) != 0) {
       Error error = errno_error("read", file.path);
-      error.hint = fmt::format("put the file back, or correct {}", file.setting);
+      error.hint = std::format("put the file back, or correct {}", file.setting);
       return fail(std::move(error));
     }
     const std::string name = "keys/" + file.setting;
@@ -165,11 +165,11 @@ Status check_save(const fs::path& archive, const fs::path& state_dir) {
   const bool in_group = fs::exists(lead::group_dir(state_dir), ec);
   if (!in_group && !fs::exists(state_dir / kStoreFile, ec) && !ec) {
     return fail(Code::kNotFound, "no_state",
-                fmt::format("{} holds no state of a controller", state_dir.string()),
+                std::format("{} holds no state of a controller", state_dir.string()),
                 "run this on the controller, with the --config and --state-dir of its daemon");
   }
   if (fs::exists(fs::symlink_status(archive, ec))) {
-    return fail(Code::kConflict, "exists", fmt::format("{} already exists", archive.string()),
+    return fail(Code::kConflict, "exists", std::format("{} already exists", archive.string()),
                 "name a new file");
   }
   return {};
@@ -204,7 +204,7 @@ Result<AgeLock> choose_lock(const SaveRequest& request, const AgeLock& of_policy
   if (!request.lock.empty() || request.unencrypted) return request.lock;
   if (!of_policy.empty() || request.archive.extension() != ".age") return of_policy;
   return fail(Code::kRefused, "needs_key",
-              fmt::format("{} is named like an encrypted file, but there is no key for it",
+              std::format("{} is named like an encrypted file, but there is no key for it",
                           one_line(request.archive.string())),
               "add --recipient or --encrypt, or name a .tar file");
 }
@@ -227,7 +227,7 @@ Result<bool> write_archive(const SaveRequest& request, const SaveSource& source,
                                                   "standard output", request.now, *lock)
                           : ArchiveWriter::create(file, request.now, *lock);
   if (!out) return fail(out.error());
-  return write_members(*out, request, source, *copy).map([&] { return !lock->empty(); });
+  return write_members(*out, request, source, *copy).transform([&] { return !lock->empty(); });
 }
 
 Result<bool> save_to_file(const SaveRequest& request, const SaveSource& source) {

@@ -1,6 +1,5 @@
 #include "backup/save_process.h"
 
-#include <fmt/format.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -8,6 +7,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/pause.h"
@@ -22,7 +22,7 @@ constexpr int kRequestDescriptor = 3;
 constexpr std::chrono::minutes kLongestSave{10};
 
 fs::path path_of_descriptor(int fd) {
-  return fmt::format("/proc/self/fd/{}", fd);
+  return std::format("/proc/self/fd/{}", fd);
 }
 
 Json save_request_json(const SaveRequest& r) {

@@ -1,8 +1,7 @@
 #include "backup/store_copy.h"
 
-#include <fmt/format.h>
-
 #include <cerrno>
+#include <format>
 
 #include "backup/contents.h"
 #include "backup/places.h"
@@ -98,7 +97,7 @@ Result<StoreCopy> copy_store(const fs::path& config, const fs::path& state_dir,
   for (int i = 1;; ++i) {
     // A rotation adds its key before it seals, and drops the old one last. So the rings from before
     // and after hold all that the copy needs, unless two rotations have run in between.
-    StoreCopy out{scratch / fmt::format("{}.db", i), {}, {}};
+    StoreCopy out{scratch / std::format("{}.db", i), {}, {}};
     store::Ring ring;
     Status done = gather_keys(config, state_dir, place, ring);
     if (done) done = copy_records(state_dir, out.file);

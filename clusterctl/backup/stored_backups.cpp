@@ -1,8 +1,7 @@
 #include "backup/stored_backups.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "backup/set_index.h"
 #include "base/ids.h"
@@ -14,7 +13,7 @@ namespace {
 
 std::string describe_newest_set(Destination& there, const StoredBackups& stored) {
   const std::string& id = stored.ids.front();
-  return fmt::format("newest: {}Z; cluster's data: {}",
+  return std::format("newest: {}Z; cluster's data: {}",
                      format_time(ulid_time(id).value_or(Time{})).substr(0, 16),
                      stored_data_of(there, stored, id).state);
 }
@@ -52,7 +51,7 @@ Result<StoredBackups> find_stored_backups(Destination& there, const std::string&
     std::vector<std::string> ids = ids_in(*listing, kControllerEnding);
     if (ids.empty()) continue;
     out = {folder + "/", std::move(ids), *listing};
-    places.push_back(fmt::format("{}{}{} ({})", url, url.ends_with('/') ? "" : "/", folder,
+    places.push_back(std::format("{}{}{} ({})", url, url.ends_with('/') ? "" : "/", folder,
                                  describe_newest_set(there, out)));
   }
   if (places.size() == 1) return out;
@@ -61,7 +60,7 @@ Result<StoredBackups> find_stored_backups(Destination& there, const std::string&
                 "name the place that `cluster backup-policy --to` had, and mount a folder first");
   }
   return fail(Code::kInvalid, "ambiguous",
-              fmt::format("{} holds the backups of {} clusters", url, places.size()),
+              std::format("{} holds the backups of {} clusters", url, places.size()),
               "name one of them: " + join(places, ", "));
 }
 
@@ -74,7 +73,7 @@ Result<std::string> choose_stored_backup(const StoredBackups& stored, const std:
   if (matches.size() == 1) return matches.front();
   return fail(matches.empty() ? Code::kNotFound : Code::kInvalid,
               matches.empty() ? "no_such_backup" : "ambiguous",
-              fmt::format("\"{}\" matches {} backups of the controller",
+              std::format("\"{}\" matches {} backups of the controller",
                           truncate_utf8(one_line(ref), 80), matches.size()),
               "--list shows them");
 }

@@ -1,10 +1,9 @@
 // Writes a number of bytes for people. Pure; any thread.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <array>
 #include <cstdint>
+#include <format>
 #include <string>
 
 namespace clusterctl {
@@ -15,7 +14,7 @@ inline std::string format_bytes(int64_t bytes) {
   double size = static_cast<double>(bytes) / 1024;
   size_t unit = 0;
   for (; size >= 1000 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
-  return fmt::format("{:.{}f} {}", size, size < 10 ? 1 : 0, kUnits[unit]);
+  return std::format("{:.{}f} {}", size, size < 10 ? 1 : 0, kUnits[unit]);
 }
 
 }  // namespace clusterctl

@@ -1,10 +1,9 @@
 #include "base/duration.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <format>
 #include <limits>
 #include <optional>
 
@@ -97,7 +96,7 @@ const TimeUnit& unit_for(std::chrono::milliseconds length) {
 std::string spelled_length(std::chrono::milliseconds length) {
   if (length.count() == 0) return "0";
   const TimeUnit& unit = unit_for(length);
-  return fmt::format("{} {}{}", length / unit.length, unit.word, length == unit.length ? "" : "s");
+  return std::format("{} {}{}", length / unit.length, unit.word, length == unit.length ? "" : "s");
 }
 
 std::string duration_examples(const DurationLimits& limits) {
@@ -108,7 +107,7 @@ std::string duration_examples(const DurationLimits& limits) {
   }
   std::string list = join(examples, ", ");
   if (const size_t last = list.rfind(','); last != std::string::npos) list.replace(last, 1, " or");
-  return fmt::format("write it like {}, in whole {}s", list, unit_for(limits.step).word);
+  return std::format("write it like {}, in whole {}s", list, unit_for(limits.step).word);
 }
 
 }  // namespace
@@ -120,7 +119,7 @@ Result<std::chrono::milliseconds> parse_duration_within(std::string_view text,
     return std::chrono::milliseconds(std::llround(*milliseconds));
   return fail(
       Code::kInvalid, "bad_duration",
-      fmt::format("\"{}\" is not a duration between {} and {}", one_line(truncate_utf8(text, 64)),
+      std::format("\"{}\" is not a duration between {} and {}", one_line(truncate_utf8(text, 64)),
                   spelled_length(limits.least), spelled_length(limits.most)),
       duration_examples(limits));
 }

@@ -46,13 +46,13 @@ std::string Error::line() const {
   return one_line(out);
 }
 
-tl::unexpected<Error> fail(Code code, std::string reason, std::string message, std::string hint) {
-  return tl::unexpected<Error>(
+std::unexpected<Error> fail(Code code, std::string reason, std::string message, std::string hint) {
+  return std::unexpected<Error>(
       Error{code, std::move(reason), std::move(message), std::move(hint), {}});
 }
 
-tl::unexpected<Error> fail(Error error) {
-  return tl::unexpected<Error>(std::move(error));
+std::unexpected<Error> fail(Error error) {
+  return std::unexpected<Error>(std::move(error));
 }
 
 std::string_view code_name(Code code) {

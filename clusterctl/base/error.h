@@ -6,9 +6,9 @@
 // released.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace clusterctl {
@@ -57,12 +57,12 @@ struct [[nodiscard]] Error {
 };
 
 template <typename T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 using Status = Result<void>;
 
-tl::unexpected<Error> fail(Code code, std::string reason, std::string message,
-                           std::string hint = "");
-tl::unexpected<Error> fail(Error error);
+std::unexpected<Error> fail(Code code, std::string reason, std::string message,
+                            std::string hint = "");
+std::unexpected<Error> fail(Error error);
 
 // Returns the name of the code, which is used when an Error has no reason of its own.
 std::string_view code_name(Code code);

@@ -1,13 +1,13 @@
 #include "base/files.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 namespace clusterctl {
 
@@ -43,7 +43,7 @@ Error errno_error(std::string_view what, const fs::path& path) {
       break;
   }
   return Error{
-      code, reason, fmt::format("cannot {} {}: {}", what, path.string(), std::strerror(e)), "", {}};
+      code, reason, std::format("cannot {} {}: {}", what, path.string(), std::strerror(e)), "", {}};
 }
 
 Result<std::string> read_file(const fs::path& path, size_t limit) {
@@ -59,7 +59,7 @@ Result<std::string> read_file(const fs::path& path, size_t limit) {
     out.append(buffer, static_cast<size_t>(n));
     if (out.size() > limit) {
       return fail(Code::kTooLarge, "file_too_large",
-                  fmt::format("{} is larger than {} bytes", path.string(), limit));
+                  std::format("{} is larger than {} bytes", path.string(), limit));
     }
   }
 }
@@ -79,7 +79,7 @@ Status write_fd(int fd, std::string_view content, const fs::path& name) {
 }  // namespace
 
 Status write_all(int fd, std::string_view content) {
-  return write_fd(fd, content, fmt::format("descriptor {}", fd));
+  return write_fd(fd, content, std::format("descriptor {}", fd));
 }
 
 Status sync_dir(const fs::path& path) {
@@ -108,7 +108,7 @@ Status create_file(const fs::path& path, std::string_view content, mode_t mode) 
   Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
   if (!fd.valid()) {
     if (errno == EEXIST)
-      return fail(Code::kConflict, "exists", fmt::format("{} already exists", path.string()));
+      return fail(Code::kConflict, "exists", std::format("{} already exists", path.string()));
     return fail(errno_error("create", path));
   }
   // Remove a partly written file, or the next attempt would fail because it exists.
@@ -129,7 +129,7 @@ Status make_dirs(const fs::path& path, mode_t mode) {
   if (auto parent = make_dirs(path.parent_path(), 0755); !parent) return parent;
   if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST) return fail(errno_error("create", path));
   if (!fs::is_directory(path, ec))
-    return fail(Code::kInvalid, "not_a_folder", fmt::format("{} is not a folder", path.string()));
+    return fail(Code::kInvalid, "not_a_folder", std::format("{} is not a folder", path.string()));
   return {};
 }
 
@@ -142,7 +142,7 @@ Result<FileLock> FileLock::acquire(const fs::path& path) {
     if (errno != EWOULDBLOCK && errno != EINTR) return fail(errno_error("lock", path));
     if (i == kTries)
       return fail(Code::kConflict, "locked",
-                  fmt::format("{} is locked by another process", path.string()));
+                  std::format("{} is locked by another process", path.string()));
     ::usleep(5000);
   }
   return FileLock(std::move(fd));

@@ -1,6 +1,6 @@
 #include "base/host_name.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -14,7 +14,7 @@ std::string normal_host_name(std::string_view text) {
 }
 
 bool is_short_for(std::string_view name, std::string_view full) {
-  return !name.empty() && name.find('.') == std::string_view::npos && full.size() > name.size() &&
+  return !name.empty() && !name.contains('.') && full.size() > name.size() &&
          full.starts_with(name) && full[name.size()] == '.' && !is_ip(full);
 }
 
@@ -25,9 +25,9 @@ Status check_explicitly_named(std::string_view text, std::string_view name, std:
   if (given.size() >= kEnoughOfId || !id.starts_with(given)) return {};
   return fail(
       Code::kNotFound, "no_such_node",
-      fmt::format("there is no node \"{}\"; it is only a prefix of the id of {}",
+      std::format("there is no node \"{}\"; it is only a prefix of the id of {}",
                   truncate_utf8(one_line(text), 80), name),
-      fmt::format("if you mean that node, give its name or at least {} characters of its id",
+      std::format("if you mean that node, give its name or at least {} characters of its id",
                   kEnoughOfId));
 }
 

@@ -1,7 +1,6 @@
 #include "base/json.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "base/numbers.h"
@@ -25,7 +24,7 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
     // An integer arrives here only when it does not fit into 64 bits: it would silently lose
     // digits.
     if (s.find_first_of(".eE") == string_t::npos)
-      return stop(fmt::format("the integer {} is too large; write it as text", s));
+      return stop(std::format("the integer {} is too large; write it as text", s));
     return dom_.number_float(v, s);
   }
   bool string(string_t& v) override { return dom_.string(v); }
@@ -36,7 +35,7 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
   }
   bool key(string_t& k) override {
     if (!keys_.back().insert(k).second)
-      return stop(fmt::format("the key \"{}\" appears twice in one object", k));
+      return stop(std::format("the key \"{}\" appears twice in one object", k));
     return dom_.key(k);
   }
   bool end_object() override {
@@ -56,7 +55,7 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
     // The library quotes what it has read last, which may be a password.
     text.resize(std::min(text.find("; last read:"), text.size()));
     const size_t cut = text.find("] ");
-    return stop(fmt::format("{} (byte {})", cut == std::string::npos ? text : text.substr(cut + 2),
+    return stop(std::format("{} (byte {})", cut == std::string::npos ? text : text.substr(cut + 2),
                             position));
   }
 
@@ -65,7 +64,7 @@ class StrictBuilder : public nlohmann::json_sax<Json> {
  private:
   bool deeper() {
     return ++depth_ <= max_depth_ ||
-           stop(fmt::format("more than {} levels of nesting", max_depth_));
+           stop(std::format("more than {} levels of nesting", max_depth_));
   }
   bool stop(std::string why) {
     problem_ = std::move(why);
@@ -84,17 +83,17 @@ std::string shown_key(std::string_view key) {
   return truncate_utf8(one_line(key), kMaxQuoted);
 }
 
-tl::unexpected<Error> wrong_type(std::string_view key, std::string_view want, const Json& got) {
+std::unexpected<Error> wrong_type(std::string_view key, std::string_view want, const Json& got) {
   return fail(Code::kInvalid, "wrong_type",
-              fmt::format("\"{}\" must be {}, not {}", shown_key(key), want, got.type_name()));
+              std::format("\"{}\" must be {}, not {}", shown_key(key), want, got.type_name()));
 }
 
-tl::unexpected<Error> wrong_value(std::string_view key, std::string_view want, const Json& got,
-                                  const char* hint) {
+std::unexpected<Error> wrong_value(std::string_view key, std::string_view want, const Json& got,
+                                   const char* hint) {
   const std::string quoted =
       got.is_structured() ? got.type_name() : truncate_utf8(one_line(dump_json(got)), 40);
   return fail(Code::kInvalid, "wrong_type",
-              fmt::format("\"{}\" must be {}, not {}", shown_key(key), want, quoted), hint);
+              std::format("\"{}\" must be {}, not {}", shown_key(key), want, quoted), hint);
 }
 
 // Returns the control character with which the text begins, or 0.
@@ -124,10 +123,10 @@ Result<Json> parse_json(std::string_view text, std::string_view what, int max_de
   const auto bad = [&](std::string_view why) {
     return fail(
         Code::kInvalid, "bad_json",
-        fmt::format("{} is not valid JSON: {}", what, truncate_utf8(one_line(why), kMaxQuoted)));
+        std::format("{} is not valid JSON: {}", what, truncate_utf8(one_line(why), kMaxQuoted)));
   };
   // The library takes a NUL for the end of the text and would accept whatever follows it.
-  if (text.find('\0') != std::string_view::npos) return bad("it contains a NUL byte");
+  if (text.contains('\0')) return bad("it contains a NUL byte");
   Json root;
   StrictBuilder builder(root, max_depth);
   if (!Json::sax_parse(text, &builder)) {
@@ -142,7 +141,7 @@ Result<Json> parse_json_object(std::string_view text, std::string_view what, boo
   auto value = parse_json(text, what);
   if (value && !value->is_object()) {
     return fail(Code::kInvalid, "not_an_object",
-                fmt::format("{} must be a JSON object, not {}", what, value->type_name()));
+                std::format("{} must be a JSON object, not {}", what, value->type_name()));
   }
   return value;
 }
@@ -158,7 +157,7 @@ std::string escape_controls(std::string_view text) {
     if (static_cast<unsigned char>(text[i]) < 0xc2) continue;
     const unsigned control = leading_control(text.substr(i));
     if (control == 0) continue;
-    out += fmt::format("{}\\u{:04x}", text.substr(copied, i - copied), control);
+    out += std::format("{}\\u{:04x}", text.substr(copied, i - copied), control);
     copied = i + (control < 0x800 ? 2 : 3);
   }
   out += text.substr(copied);
@@ -186,7 +185,7 @@ Result<int64_t> get_int(const Json& object, std::string_view key, int64_t fallba
   if (const auto number = whole_number_of(*v)) return *number;
   if (v->is_number_unsigned()) {
     return fail(Code::kInvalid, "wrong_type",
-                fmt::format("\"{}\" is too large: {}", shown_key(key), v->get<uint64_t>()));
+                std::format("\"{}\" is too large: {}", shown_key(key), v->get<uint64_t>()));
   }
   return wrong_value(key, "a whole number", *v, kWholeNumberHint);
 }
@@ -217,13 +216,13 @@ std::string plain_text(const Json& value) {
 Status check_keys(const Json& object, const std::vector<std::string>& known,
                   std::string_view what) {
   for (const auto& [key, value] : object.items()) {
-    if (std::find(known.begin(), known.end(), key) != known.end()) continue;
+    if (std::ranges::contains(known, key)) continue;
     const std::string near = nearest(key, known);
     return fail(Code::kInvalid, "unknown_key",
-                fmt::format("{} does not know \"{}\"", what, shown_key(key)),
+                std::format("{} does not know \"{}\"", what, shown_key(key)),
                 known.empty()  ? "it takes none; leave it out"
                 : near.empty() ? "known: " + join(known, ", ")
-                               : fmt::format("did you mean \"{}\"?", near));
+                               : std::format("did you mean \"{}\"?", near));
   }
   return {};
 }

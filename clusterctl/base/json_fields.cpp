@@ -1,8 +1,7 @@
 #include "base/json_fields.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -42,7 +41,7 @@ Status read_record(const Json& record, const FieldList& list) {
   top.field("v", version).at_least(1);
   if (version > kRecordVersion) {
     return fail(Code::kInternal, "newer_schema",
-                fmt::format("it was written by a newer clusterctl (v{})", version),
+                std::format("it was written by a newer clusterctl (v{})", version),
                 "run that version, or restore the copy from before its first start");
   }
   list(top);
@@ -62,17 +61,17 @@ Status parse_record(std::string_view text, const FieldList& list) {
   return record ? read_record(*record, list) : fail(record.error());
 }
 
-tl::unexpected<Error> damaged_record(std::string_view key, std::string_view why) {
+std::unexpected<Error> damaged_record(std::string_view key, std::string_view why) {
   return fail(Code::kInternal, "damaged",
-              fmt::format("the record {} is damaged: {}", shown_in_fault(key), why),
+              std::format("the record {} is damaged: {}", shown_in_fault(key), why),
               "restore a backup, or correct the record; docs/troubleshooting.md, "
               "\"A damaged record\", has the steps");
 }
 
-tl::unexpected<Error> damaged_record(std::string_view key, const Error& why) {
+std::unexpected<Error> damaged_record(std::string_view key, const Error& why) {
   if (why.reason != "newer_schema") return damaged_record(key, why.message);
   return fail(why.code, why.reason,
-              fmt::format("the record {} cannot be read: {}", shown_in_fault(key), why.message),
+              std::format("the record {} cannot be read: {}", shown_in_fault(key), why.message),
               why.hint);
 }
 
@@ -104,17 +103,17 @@ JsonFields JsonFields::item(size_t index) {
 std::string JsonFields::path() const {
   if (!parent_) return "";
   const std::string before = parent_->path();
-  if (index_) return fmt::format("{}[{}]", before, *index_);
+  if (index_) return std::format("{}[{}]", before, *index_);
   return before + (before.empty() ? "" : ".") + shown_in_fault(key_);
 }
 
 void JsonFields::note(std::string_view fault) {
   if (!pass_->fault.empty()) return;
-  pass_->fault = fmt::format("{} {}", parent_ ? '"' + path() + '"' : "it", fault);
+  pass_->fault = std::format("{} {}", parent_ ? '"' + path() + '"' : "it", fault);
 }
 
 bool JsonFields::must_be(bool fits, std::string_view what) {
-  if (in_ && !fits) note(fmt::format("must be {}", what));
+  if (in_ && !fits) note(std::format("must be {}", what));
   return fits;
 }
 
@@ -133,7 +132,7 @@ void JsonFields::is_object() {
 
 void JsonFields::at_least(int64_t least) {
   if (!in_ || !in_->is_number_integer() || in_->get<double>() >= static_cast<double>(least)) return;
-  note(fmt::format("must be at least {}", least));
+  note(std::format("must be at least {}", least));
 }
 
 size_t JsonFields::index_among(const std::vector<std::string_view>& words) {
@@ -142,7 +141,7 @@ size_t JsonFields::index_among(const std::vector<std::string_view>& words) {
       in_->is_string() ? std::ranges::find(words, in_->get_ref<const std::string&>()) : words.end();
   if (found != words.end()) return static_cast<size_t>(found - words.begin());
   std::vector<std::string> quoted;
-  for (const std::string_view known : words) quoted.push_back(fmt::format("\"{}\"", known));
+  for (const std::string_view known : words) quoted.push_back(std::format("\"{}\"", known));
   note("must be one of " + join(quoted, ", "));
   return 0;
 }

@@ -44,8 +44,8 @@ Status parse_record(std::string_view text, const FieldList& list);
 Result<Json> parse_record(std::string_view text);
 
 // These turn a fault into the line that an operator reads, with the store's key and the remedy.
-tl::unexpected<Error> damaged_record(std::string_view key, std::string_view why);
-tl::unexpected<Error> damaged_record(std::string_view key, const Error& why);
+std::unexpected<Error> damaged_record(std::string_view key, std::string_view why);
+std::unexpected<Error> damaged_record(std::string_view key, const Error& why);
 
 // One place in the JSON that is read or written. It must not outlive the place that it came from.
 class JsonFields {

@@ -1,8 +1,8 @@
 #include "base/key_lines.h"
 
-#include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
 
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -20,7 +20,7 @@ void collect_key_lines(const YAML::Node& node, const std::string& path, LinesByK
   size_t index = 0;
   for (const auto& entry : node) {
     if (node.IsSequence()) {
-      const std::string name = fmt::format("{}[{}]", path, index++);
+      const std::string name = std::format("{}[{}]", path, index++);
       out[name] = {name, entry.Mark().line + 1};
       collect_key_lines(entry, name, out);
     } else {

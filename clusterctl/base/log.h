@@ -2,8 +2,7 @@
 // Line breaks in a message are replaced, bidirectional controls are escaped, and tokens are masked.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string_view>
 
 #include "base/error.h"
@@ -16,20 +15,20 @@ void set_level(Level level);
 void write(Level level, std::string_view text);
 
 template <typename... Args>
-void debug(fmt::format_string<Args...> format, Args&&... args) {
-  write(Level::kDebug, fmt::format(format, std::forward<Args>(args)...));
+void debug(std::format_string<Args...> format, Args&&... args) {
+  write(Level::kDebug, std::format(format, std::forward<Args>(args)...));
 }
 template <typename... Args>
-void info(fmt::format_string<Args...> format, Args&&... args) {
-  write(Level::kInfo, fmt::format(format, std::forward<Args>(args)...));
+void info(std::format_string<Args...> format, Args&&... args) {
+  write(Level::kInfo, std::format(format, std::forward<Args>(args)...));
 }
 template <typename... Args>
-void warn(fmt::format_string<Args...> format, Args&&... args) {
-  write(Level::kWarn, fmt::format(format, std::forward<Args>(args)...));
+void warn(std::format_string<Args...> format, Args&&... args) {
+  write(Level::kWarn, std::format(format, std::forward<Args>(args)...));
 }
 template <typename... Args>
-void error(fmt::format_string<Args...> format, Args&&... args) {
-  write(Level::kError, fmt::format(format, std::forward<Args>(args)...));
+void error(std::format_string<Args...> format, Args&&... args) {
+  write(Level::kError, std::format(format, std::forward<Args>(args)...));
 }
 
 }  // namespace clusterctl::log

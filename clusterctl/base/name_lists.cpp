@@ -1,8 +1,7 @@
 #include "base/name_lists.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
@@ -46,12 +45,12 @@ std::string name_ranges_text(std::vector<std::string> names, size_t width) {
   sort_without_repeats(names);
   std::string all = join(name_ranges(names), ", ");
   if (width == 0 || all.size() <= width) return all;
-  const size_t tail = fmt::format("] and {} more", names.size()).size();
+  const size_t tail = std::format("] and {} more", names.size()).size();
   size_t comma = all.rfind(',', width - std::min(width, tail));
   if (comma == std::string::npos) comma = all.find(',');
   if (comma == std::string::npos) return all;
   const std::string head = ranges_before(all, comma);
-  return fmt::format("{} and {} more", head, names.size() - number_of_names_in(head));
+  return std::format("{} and {} more", head, names.size() - number_of_names_in(head));
 }
 
 std::string brief_names(std::vector<std::string> names, size_t width) {
@@ -63,7 +62,7 @@ std::string brief_names(std::vector<std::string> names, size_t width) {
 std::string brief_names_with_count(const std::vector<std::string>& names, size_t width) {
   std::string brief = brief_names(names, width);
   if (names.size() <= kMostPlainNames || brief.ends_with(" more")) return brief;
-  return fmt::format("{} ({} nodes)", brief, names.size());
+  return std::format("{} ({} nodes)", brief, names.size());
 }
 
 std::string name_arguments(std::vector<std::string> names) {
@@ -71,7 +70,7 @@ std::string name_arguments(std::vector<std::string> names) {
   if (names.size() <= kMostPlainNames) return join(names, " ");
   std::vector<std::string> words = name_ranges(names);
   for (std::string& word : words) {
-    if (word.find('[') != std::string::npos) word = fmt::format("'{}'", word);
+    if (word.contains('[')) word = std::format("'{}'", word);
   }
   return join(words, " ");
 }

@@ -1,9 +1,8 @@
 #include "base/name_ranges.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <map>
 #include <optional>
 #include <set>
@@ -45,22 +44,22 @@ std::string runs_of(const Numbers& numbers) {
     std::string last;
     size_t next = first;
     for (++it; it != numbers.end(); ++it) {
-      if (it->second != fmt::format("{:0{}}", ++next, written.size())) break;
+      if (it->second != std::format("{:0{}}", ++next, written.size())) break;
       last = it->second;
     }
-    runs.push_back(last.empty() ? written : fmt::format("{}-{}", written, last));
+    runs.push_back(last.empty() ? written : std::format("{}-{}", written, last));
   }
   return join(runs, ",");
 }
 
-tl::unexpected<Error> bad_range(std::string_view range, std::string_view why) {
+std::unexpected<Error> bad_range(std::string_view range, std::string_view why) {
   return fail(Code::kInvalid, "bad_range",
-              fmt::format("the range {} {}", truncate_utf8(one_line(range), 80), why),
+              std::format("the range {} {}", truncate_utf8(one_line(range), 80), why),
               "write it like worker[1-3,7] or worker[1:3]");
 }
 
-tl::unexpected<Error> too_wide_range(std::string_view range) {
-  return bad_range(range, fmt::format("gives more than {} names", kMaxRangeNames));
+std::unexpected<Error> too_wide_range(std::string_view range) {
+  return bad_range(range, std::format("gives more than {} names", kMaxRangeNames));
 }
 
 // One item between brackets: "7", "01-10", "1:9:2" or "a:c".
@@ -70,7 +69,7 @@ struct RangeRun {
 };
 
 std::optional<RangeRun> read_range_run(const std::string& text) {
-  const bool colons = text.find(':') != std::string::npos;
+  const bool colons = text.contains(':');
   std::vector<std::string> parts = split(text, colons ? ':' : '-');
   for (std::string& part : parts) part = lower(trim(part));
   if (colons && parts[0].empty()) parts[0] = "0";  // Ansible counts from 0 then.
@@ -99,7 +98,7 @@ Result<std::vector<std::string>> bracket_values(std::string_view range, std::str
       return too_wide_range(range);
     for (size_t n = run->first; n <= run->last; n += run->step) {
       out.push_back(run->width == 0 ? std::string(1, static_cast<char>(n))
-                                    : fmt::format("{:0{}}", n, run->width));
+                                    : std::format("{:0{}}", n, run->width));
     }
   }
   return out;
@@ -128,8 +127,7 @@ bool natural_less(std::string_view a, std::string_view b) {
   for (std::string_view x = a, y = b; !x.empty() || !y.empty();) {
     if (x.empty() || y.empty()) return x.empty();
     std::string_view p = take_piece(x), q = take_piece(y);
-    if (kRangeDigits.find(p[0]) != std::string_view::npos &&
-        kRangeDigits.find(q[0]) != std::string_view::npos) {
+    if (kRangeDigits.contains(p[0]) && kRangeDigits.contains(q[0])) {
       p.remove_prefix(std::min(p.find_first_not_of('0'), p.size()));
       q.remove_prefix(std::min(q.find_first_not_of('0'), q.size()));
       if (p.size() != q.size()) return p.size() < q.size();
@@ -156,8 +154,8 @@ std::vector<std::string> name_ranges(const std::vector<std::string>& names) {
   }
   std::vector<std::string> out(plain.begin(), plain.end());
   for (const auto& [around, numbers] : groups) {
-    out.push_back(fmt::format(fmt::runtime(numbers.size() == 1 ? "{}{}{}" : "{}[{}]{}"),
-                              around.first, runs_of(numbers), around.second));
+    const std::string runs = runs_of(numbers);
+    out.push_back(around.first + (numbers.size() == 1 ? runs : "[" + runs + "]") + around.second);
   }
   std::ranges::sort(out, natural_less);
   return out;
@@ -187,7 +185,7 @@ Result<std::vector<std::string>> names_in_range(std::string_view range) {
     std::vector<std::string> longer;
     for (const std::string& name : names) {
       for (const std::string& value : *values)
-        longer.push_back(fmt::format("{}{}{}{}", name, before, value, after));
+        longer.push_back(std::format("{}{}{}{}", name, before, value, after));
     }
     names = std::move(longer);
   }

@@ -29,7 +29,7 @@ bool shaped(std::string_view text, size_t max, std::string_view inner, bool uppe
   const auto edge = [&](char c) { return upper ? is_alnum(c) : is_lower(c) || is_digit(c); };
   return edge(text.front()) && edge(text.back()) &&
          std::all_of(text.begin(), text.end(),
-                     [&](char c) { return edge(c) || inner.find(c) != std::string_view::npos; });
+                     [&](char c) { return edge(c) || inner.contains(c); });
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ bool is_label_key(std::string_view text) {
 bool is_ip(std::string_view text) {
   if (text.size() > 45) return false;
   const std::string copy(text);
-  if (copy.find('\0') != std::string::npos) return false;
+  if (copy.contains('\0')) return false;
   std::array<unsigned char, 16> bytes;
   return inet_pton(AF_INET, copy.c_str(), bytes.data()) == 1 ||
          inet_pton(AF_INET6, copy.c_str(), bytes.data()) == 1;
@@ -133,9 +133,8 @@ bool is_identifier(std::string_view text) {
 
 bool is_version(std::string_view text) {
   return !text.empty() && text.size() <= 64 && is_alnum(text[0]) &&
-         std::all_of(text.begin(), text.end(), [](char c) {
-           return is_alnum(c) || std::string_view(".+:~_-").find(c) != std::string_view::npos;
-         });
+         std::all_of(text.begin(), text.end(),
+                     [](char c) { return is_alnum(c) || std::string_view(".+:~_-").contains(c); });
 }
 
 std::optional<int> port_number(std::string_view text) {

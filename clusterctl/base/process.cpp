@@ -1,7 +1,6 @@
 #include "base/process.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -12,6 +11,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "base/strings.h"
 
@@ -21,7 +21,7 @@ namespace {
 // The absolute path of a program, because the child may start in another folder. Empty: not found.
 std::string find_program(const std::string& name, const std::map<std::string, std::string>& env) {
   std::error_code ec;
-  if (name.find('/') != std::string::npos) return fs::absolute(name, ec).string();
+  if (name.contains('/')) return fs::absolute(name, ec).string();
   const auto path = env.find("PATH");
   for (const std::string& dir :
        split(path == env.end() ? "/usr/bin:/bin" : path->second, ':', true)) {
@@ -65,7 +65,7 @@ Status map_descriptors(const ProcessSpec& spec, posix_spawn_file_actions_t& acti
   for (auto& [target, source] : from) {
     moved.emplace_back(::fcntl(source, F_DUPFD_CLOEXEC, std::max(100, end)));
     if (!moved.back().valid())
-      return fail(errno_error("pass", fmt::format("descriptor {}", source)));
+      return fail(errno_error("pass", std::format("descriptor {}", source)));
     posix_spawn_file_actions_adddup2(&actions, moved.back().get(), target);
   }
   if (!from.contains(2)) posix_spawn_file_actions_adddup2(&actions, 1, 2);
@@ -94,7 +94,7 @@ Result<pid_t> spawn(const ProcessSpec& spec) {
   const std::string program = spec.argv.empty() ? "" : find_program(spec.argv[0], spec.env);
   if (program.empty()) {
     return fail(Code::kNotFound, "no_such_program",
-                fmt::format("the program {} was not found", spec.argv.empty() ? "" : spec.argv[0]));
+                std::format("the program {} was not found", spec.argv.empty() ? "" : spec.argv[0]));
   }
   Actions a;
   std::vector<Fd> moved;
@@ -125,7 +125,7 @@ Result<ExitStatus> wait_process(pid_t pid) {
   while (::waitpid(pid, &status, 0) < 0) {
     if (errno != EINTR)
       return fail(Code::kNotFound, "no_child",
-                  fmt::format("process {} cannot be waited for: {}", pid, std::strerror(errno)));
+                  std::format("process {} cannot be waited for: {}", pid, std::strerror(errno)));
   }
   ExitStatus out;
   if (WIFSIGNALED(status)) out.signal = WTERMSIG(status);
@@ -197,7 +197,7 @@ std::string boot_id() {
 }
 
 std::optional<uint64_t> process_start_time(pid_t pid) {
-  auto text = read_file(fmt::format("/proc/{}/stat", pid), 4096);
+  auto text = read_file(std::format("/proc/{}/stat", pid), 4096);
   if (!text) return std::nullopt;
   const size_t name_end = text->rfind(')');  // the command name may hold blanks and brackets
   if (name_end == std::string::npos) return std::nullopt;

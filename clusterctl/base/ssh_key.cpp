@@ -31,8 +31,7 @@ std::string bytes_of_hex(std::string_view hex) {
 std::optional<std::string> plain_ssh_key(std::string_view line) {
   const auto parts = split(trim(line), ' ', true);
   if (parts.size() < 2 || parts[1].size() < 16) return std::nullopt;
-  if (std::find(kKeyTypes.begin(), kKeyTypes.end(), parts[0]) == kKeyTypes.end())
-    return std::nullopt;
+  if (!std::ranges::contains(kKeyTypes, parts[0])) return std::nullopt;
   const auto bytes = base64_decode(parts[1]);
   const std::string begin =
       std::string("\0\0\0", 3) + static_cast<char>(parts[0].size()) + parts[0];

@@ -3,6 +3,7 @@
 #include <utf8proc.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/controls.h"
 #include "base/edit_distance.h"
@@ -26,6 +27,23 @@ std::vector<std::string> split(std::string_view text, char separator, bool skip_
     start = end + 1;
   }
   return out;
+}
+
+std::string fill_in(std::string_view pattern,
+                    const std::map<std::string_view, std::string_view>& values) {
+  std::string out;
+  for (size_t close = 0; (close = pattern.find('}')) != pattern.npos;
+       pattern.remove_prefix(close + 1)) {
+    const size_t open = pattern.rfind('{', close);
+    const auto value = open == pattern.npos
+                           ? values.end()
+                           : values.find(pattern.substr(open + 1, close - open - 1));
+    if (value == values.end())
+      out.append(pattern, 0, close + 1);
+    else
+      out.append(pattern, 0, open).append(value->second);
+  }
+  return out.append(pattern);
 }
 
 std::string trim(std::string_view text) {
@@ -89,7 +107,7 @@ std::string one_line(std::string_view text) {
 }
 
 bool contains(const std::vector<std::string>& list, std::string_view text) {
-  return std::find(list.begin(), list.end(), text) != list.end();
+  return std::ranges::contains(list, text);
 }
 
 bool valid_utf8(std::string_view text) {
@@ -108,3 +126,10 @@ std::string truncate_utf8(std::string_view text, size_t max) {
 }
 
 }  // namespace clusterctl
+
+// precompiled.h leaves this out of all other units. libstdc++ does the same, but only for C++20.
+#if _GLIBCXX_RELEASE == 16
+namespace std::__format {  // NOLINT(bugprone-reserved-identifier)
+template _Sink_iter<char> __do_vformat_to<char, 1>(_Sink_iter<char>, string_view, format_context&);
+}
+#endif

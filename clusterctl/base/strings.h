@@ -1,6 +1,7 @@
 // Small string helpers. Pure; any thread.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,9 @@ namespace clusterctl {
 std::string join(const std::vector<std::string>& parts, std::string_view separator);
 // Splits at every separator; empty pieces are kept unless `skip_empty`.
 std::vector<std::string> split(std::string_view text, char separator, bool skip_empty = false);
+// Replaces each {name} that has a value. Braces within the values stay as they are.
+std::string fill_in(std::string_view pattern,
+                    const std::map<std::string_view, std::string_view>& values);
 std::string trim(std::string_view text);
 std::string lower(std::string_view text);
 bool contains(const std::vector<std::string>& list, std::string_view text);

@@ -1,9 +1,9 @@
 #include "base/text_file.h"
 
-#include <fmt/format.h>
 #include <iconv.h>
 
 #include <cstdint>
+#include <format>
 #include <optional>
 
 #include "base/strings.h"
@@ -55,9 +55,9 @@ Result<DecodedText> decode_text(std::string_view bytes, std::string_view file_na
   const char* encoding = encoding_of(bytes);
   if (bytes.starts_with(kUtf8Mark)) bytes.remove_prefix(kUtf8Mark.size());
   const auto text = to_utf8(std::string(bytes), encoding);
-  if (!text || text->find('\0') != std::string::npos || !valid_utf8(*text)) {
+  if (!text || text->contains('\0') || !valid_utf8(*text)) {
     return fail(Code::kInvalid, "not_text",
-                fmt::format("{} is not a text file", one_line(file_name)),
+                std::format("{} is not a text file", one_line(file_name)),
                 "save it as plain text or CSV, in UTF-8");
   }
   return DecodedText{with_line_feeds(*text), encoding};
@@ -65,18 +65,20 @@ Result<DecodedText> decode_text(std::string_view bytes, std::string_view file_na
 
 Result<std::string> decode_settings(std::string_view bytes, std::string_view file_name) {
   const char* encoding = encoding_of(bytes);
-  const auto has = [bytes](char c) { return bytes.find(c) != std::string_view::npos; };
+  const auto has = [bytes](char c) { return bytes.contains(c); };
   if (encoding == "UTF-8"sv && !bytes.starts_with(kUtf8Mark) && !has('\r') && !has('\0'))
     return std::string(bytes);
   if (encoding != "Windows-1252"sv || has('\0'))
-    return decode_text(bytes, file_name).map([](DecodedText&& got) { return std::move(got.text); });
+    return decode_text(bytes, file_name).transform([](DecodedText&& got) {
+      return std::move(got.text);
+    });
   std::vector<std::string> lines = split(with_line_feeds(bytes), '\n');
   for (size_t i = 0; i < lines.size(); ++i) {
     if (valid_utf8(lines[i])) continue;
     const size_t begin = lines[i].find_first_not_of(" \t");
     if (lines[i][begin] != '#' && lines[i][begin] != ';') {
       return fail(Code::kInvalid, "not_utf8",
-                  fmt::format("{}:{}: the line is not in UTF-8", one_line(file_name), i + 1),
+                  std::format("{}:{}: the line is not in UTF-8", one_line(file_name), i + 1),
                   "save the file as UTF-8; it seems to be in Latin-1");
     }
     lines[i] = to_utf8(lines[i], encoding).value_or("#");

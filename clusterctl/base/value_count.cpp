@@ -1,8 +1,7 @@
 #include "base/value_count.h"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 
 namespace clusterctl {
 namespace {
@@ -14,9 +13,9 @@ bool precedes_item(char c) {
   return c == ',' || c == '[' || c == '{';
 }
 
-tl::unexpected<Error> too_many_values(std::string_view what, size_t limit, std::string_view unit) {
+std::unexpected<Error> too_many_values(std::string_view what, size_t limit, std::string_view unit) {
   return fail(Code::kTooLarge, "too_many_values",
-              fmt::format("{} has more than {} {}", what, limit, unit),
+              std::format("{} has more than {} {}", what, limit, unit),
               "split it into smaller parts");
 }
 

@@ -31,7 +31,7 @@ void mark_unsafe(Json& value) {
   }
   if (!value.is_string()) return;
   const auto has = [&value](const char* opening) {
-    return value.get_ref<const std::string&>().find(opening) != std::string::npos;
+    return value.get_ref<const std::string&>().contains(opening);
   };
   if (has("{{") || has("{%") || has("{#")) value = Json{{kUnsafeMark, value}};
 }
@@ -42,8 +42,7 @@ bool name_has_secret_word(std::string_view name) {
                               "api_key",    "apikey",     "accountkey", "private_key",
                               "unlock_key", "unlock-key", "unlockkey",  "authorization"};
   const std::string low = lower(name);
-  return std::ranges::any_of(
-      kWords, [&low](const char* word) { return low.find(word) != std::string::npos; });
+  return std::ranges::any_of(kWords, [&low](const char* word) { return low.contains(word); });
 }
 
 bool name_suggests_secret(std::string_view name) {

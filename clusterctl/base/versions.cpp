@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/strings.h"
+
 namespace clusterctl {
 
 std::vector<int> version_numbers(std::string_view text) {
@@ -21,6 +23,12 @@ std::vector<int> version_numbers(std::string_view text) {
     at = next + 1;
   }
   return out;
+}
+
+std::string plain_version(std::string_view text) {
+  std::vector<std::string> parts;
+  for (const int number : version_numbers(text)) parts.push_back(std::to_string(number));
+  return join(parts, ".");
 }
 
 bool is_older(std::string_view version, std::string_view other) {

@@ -1,11 +1,11 @@
 #include "base/yaml.h"
 
-#include <fmt/format.h>
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <map>
 #include <optional>
 #include <sstream>
@@ -163,8 +163,8 @@ class Builder final : public YAML::EventHandler {
   void problem(const YAML::Mark& mark, std::string_view why, std::string hint = "",
                const char* reason = "bad_yaml") {
     if (error_) return;
-    const std::string place = fmt::format("{}:{}:{}", file_, mark.line + 1, mark.column + 1);
-    error_ = Error{Code::kInvalid, reason, fmt::format("{}: {}", place, why), std::move(hint), {}};
+    const std::string place = std::format("{}:{}:{}", file_, mark.line + 1, mark.column + 1);
+    error_ = Error{Code::kInvalid, reason, std::format("{}: {}", place, why), std::move(hint), {}};
   }
 
   void unsupported(const YAML::Mark& mark, std::string_view why, std::string hint = "") {
@@ -187,10 +187,10 @@ class Builder final : public YAML::EventHandler {
     if (error_) return false;
     bytes_ += bytes;
     if (static_cast<int>(frames_.size()) + height > kMaxDepth)
-      problem(mark, fmt::format("more than {} levels of nesting", kMaxDepth));
+      problem(mark, std::format("more than {} levels of nesting", kMaxDepth));
     const auto too_much = [&](size_t limit, std::string_view unit) {
       const char* subject = anchors_.empty() ? "the file holds" : "the aliases expand to";
-      problem(mark, fmt::format("{} more than {} {}", subject, limit, unit));
+      problem(mark, std::format("{} more than {} {}", subject, limit, unit));
     };
     if (++nodes_ > dialect_.max_nodes) too_much(dialect_.max_nodes, "values");
     if (bytes_ > dialect_.max_text) too_much(dialect_.max_text, "bytes of text");
@@ -230,7 +230,7 @@ class Builder final : public YAML::EventHandler {
     if (type == "bool" && value.is_boolean()) return value;
     if (type == "null" && value.is_null()) return value;
     const bool known = type == "int" || type == "float" || type == "bool" || type == "null";
-    known ? unsupported(mark, fmt::format("\"{}\" is not a !!{}", shown(text), type))
+    known ? unsupported(mark, std::format("\"{}\" is not a !!{}", shown(text), type))
           : bad_tag(mark, tag);
     return Json();
   }
@@ -238,7 +238,7 @@ class Builder final : public YAML::EventHandler {
   Json resolved(const YAML::Mark& mark, const std::string& text) {
     if (dialect_.for_ansible && !has_number_note_ && is_huge_yaml_integer(text)) {
       has_number_note_ = true;
-      document_.notes.push_back(fmt::format(
+      document_.notes.push_back(std::format(
           "{}:{}: a number beyond 64 bits is kept as text; quote it", file_, mark.line + 1));
     }
     auto value = dialect_.resolve(text);
@@ -255,7 +255,7 @@ class Builder final : public YAML::EventHandler {
     if (expects_key())
       return problem(mark, "a key must be plain text", "quote a value that begins with {{");
     if (!untagged(tag) && tag != "!" && tag != kUnsafe &&
-        tag != fmt::format("{}{}", kCoreTag, type))
+        tag != std::format("{}{}", kCoreTag, type))
       return bad_tag(mark, tag);
     frames_.push_back({{std::move(empty), anchor, nodes_ - 1, bytes_, 0}, tag == kUnsafe});
   }
@@ -295,7 +295,7 @@ class Builder final : public YAML::EventHandler {
 
   void bad_tag(const YAML::Mark& mark, const std::string& tag) {
     unsupported(
-        mark, fmt::format("the tag {} is not supported", shown(tag)),
+        mark, std::format("the tag {} is not supported", shown(tag)),
         tag == "!vault" ? "give the value as a secret variable instead of an encrypted text" : "");
   }
 
@@ -314,7 +314,7 @@ Result<YamlDocument> parse(std::string_view bytes, std::string_view file_name,
                            const YamlDialect& dialect) {
   if (bytes.size() > dialect.max_bytes) {
     return fail(Code::kTooLarge, "file_too_large",
-                fmt::format("{} is larger than {} bytes", file_name, dialect.max_bytes));
+                std::format("{} is larger than {} bytes", file_name, dialect.max_bytes));
   }
   const auto text = decode_settings(bytes, file_name);
   if (!text) return fail(text.error());
@@ -340,11 +340,11 @@ Json value_of_document(YamlDocument&& document) {
 }  // namespace
 
 Result<Json> parse_yaml(std::string_view text, std::string_view file_name) {
-  return parse(text, file_name, {resolve}).map(value_of_document);
+  return parse(text, file_name, {resolve}).transform(value_of_document);
 }
 
 Result<Json> parse_yaml_1_1(std::string_view text, std::string_view file_name) {
-  return parse(text, file_name, {resolve_yaml_1_1}).map(value_of_document);
+  return parse(text, file_name, {resolve_yaml_1_1}).transform(value_of_document);
 }
 
 // The limits grow with the text, so that a few lines of aliases are refused at once.

@@ -1,10 +1,10 @@
 #include "base/yaml_mistakes.h"
 
-#include <fmt/format.h>
 #include <yaml-cpp/eventhandler.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <sstream>
 #include <string>
@@ -36,8 +36,7 @@ int line_of_open_quote(std::string_view text) {
   for (const char quote : {'"', '\''}) {
     const size_t at = text.rfind(quote);
     if (at == std::string_view::npos) continue;
-    if (at == 0 || std::string_view(" \n[{,").find(text[at - 1]) != std::string_view::npos)
-      open = std::min(open, at);
+    if (at == 0 || std::string_view(" \n[{,").contains(text[at - 1])) open = std::min(open, at);
   }
   return static_cast<int>(std::ranges::count(text.substr(0, open), '\n')) + 1;
 }
@@ -64,7 +63,7 @@ class MistakeFinder final : public YAML::EventHandler {
     if (aliased_ > kMaxAliasedValues) {
       note(found_.content, mark,
            {"too_many_values",
-            fmt::format("the aliases expand to more than {} values", kMaxAliasedValues),
+            std::format("the aliases expand to more than {} values", kMaxAliasedValues),
             "use fewer aliases inside anchors", ""});
     }
     finish(YAML::NullAnchor, size);
@@ -108,7 +107,7 @@ class MistakeFinder final : public YAML::EventHandler {
   void note(std::optional<Problem>& first, const YAML::Mark& mark, Problem problem) const {
     if (first) return;
     problem.message =
-        fmt::format("{}:{}:{}: {}", file_, mark.line + 1, mark.column + 1, problem.message);
+        std::format("{}:{}:{}: {}", file_, mark.line + 1, mark.column + 1, problem.message);
     first = std::move(problem);
   }
 
@@ -178,7 +177,7 @@ YamlMistakes find_yaml_mistakes(std::string_view text, std::string_view file_nam
 std::string yaml_key_note(std::string_view file_name, int line, std::string_view key) {
   const auto value = resolve_yaml_1_1(key);
   if (!value || value->is_string()) return "";
-  return fmt::format("{}:{}: the key {} is kept as text, but Ansible reads it as {}; quote it",
+  return std::format("{}:{}: the key {} is kept as text, but Ansible reads it as {}; quote it",
                      file_name, line, key, value->is_number() ? "a number" : dump_json(*value));
 }
 
@@ -199,7 +198,7 @@ std::string guarded_yaml(std::string_view text) {
 Problem explain_yaml_error(std::string_view text, std::string_view file_name, int line, int column,
                            std::string_view parser_message) {
   const auto placed = [file_name](int number, Problem problem) {
-    problem.message = fmt::format("{}:{}: {}", file_name, number, problem.message);
+    problem.message = std::format("{}:{}: {}", file_name, number, problem.message);
     return problem;
   };
   if (parser_message == YAML::ErrorMsg::EOF_IN_SCALAR)
@@ -215,18 +214,18 @@ Problem explain_yaml_error(std::string_view text, std::string_view file_name, in
   if (parser_message == YAML::ErrorMsg::UNKNOWN_TOKEN) hint = "quote the value at this column";
   if (line == static_cast<int>(lines.size()) && lines.back().empty()) column = 1;
   return {"bad_yaml",
-          fmt::format("{}:{}:{}: {}", file_name, line, column,
+          std::format("{}:{}:{}: {}", file_name, line, column,
                       truncate_utf8(one_line(parser_message), 80)),
           std::move(hint), ""};
 }
 
 Problem repeated_yaml_key(std::string_view key, int first_line, int second_line) {
   const std::string lines = first_line == second_line
-                                ? fmt::format("line {}", first_line)
-                                : fmt::format("lines {} and {}", first_line, second_line);
+                                ? std::format("line {}", first_line)
+                                : std::format("lines {} and {}", first_line, second_line);
   return {
       "repeated_key",
-      fmt::format("the key \"{}\" appears twice, on {}", truncate_utf8(one_line(key), 80), lines),
+      std::format("the key \"{}\" appears twice, on {}", truncate_utf8(one_line(key), 80), lines),
       "merge the two entries into one", ""};
 }
 

@@ -26,8 +26,8 @@ std::string without_underscores(std::string_view t) {
   return out;
 }
 
-tl::unexpected<Error> no_value(std::string_view text, std::string_view why,
-                               const char* reason = "bad_scalar") {
+std::unexpected<Error> no_value(std::string_view text, std::string_view why,
+                                const char* reason = "bad_scalar") {
   return fail(Code::kInvalid, reason,
               "\"" + truncate_utf8(one_line(text), 80) + "\" " + std::string(why), "quote it");
 }
@@ -112,8 +112,7 @@ std::optional<Result<Json>> fraction(std::string_view text, std::string_view sig
                        without_underscores(rest) + "0" + std::string(exponent);
   double value = 0;
   const auto [end, ec] = std::from_chars(number.data(), number.data() + number.size(), value);
-  if (ec == std::errc::result_out_of_range && number.find("e-") == std::string::npos &&
-      number.find("E-") == std::string::npos)
+  if (ec == std::errc::result_out_of_range && !number.contains("e-") && !number.contains("E-"))
     return Result<Json>(no_value(text, "is too large"));
   if (ec == std::errc::result_out_of_range) value = 0;
   return Result<Json>(Json(sign == "-" ? -value : value));

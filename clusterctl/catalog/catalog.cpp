@@ -34,9 +34,8 @@ bool holds(const std::string& variable, const std::optional<std::string>& wanted
 }
 
 bool any_of(const std::vector<std::string>& wanted, const std::vector<std::string>& have) {
-  return std::any_of(wanted.begin(), wanted.end(), [&](const std::string& w) {
-    return std::find(have.begin(), have.end(), w) != have.end();
-  });
+  return std::any_of(wanted.begin(), wanted.end(),
+                     [&](const std::string& w) { return std::ranges::contains(have, w); });
 }
 
 }  // namespace

@@ -1,9 +1,7 @@
 #include "catalog/engine_faults.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 #include <limits>
 
 #include "base/versions.h"
@@ -66,7 +64,7 @@ bool EngineFault::affects(std::string_view version) const {
 }
 
 std::string EngineFault::describe(std::string_view version) const {
-  return fmt::format("Docker {} {} ({})", fmt::join(version_numbers(version), "."), effect, source);
+  return std::format("Docker {} {} ({})", plain_version(version), effect, source);
 }
 
 Result<std::vector<EngineFault>> read_engine_faults(const Json& table) {

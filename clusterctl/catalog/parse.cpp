@@ -1,7 +1,6 @@
 // Reads the catalog. Every problem names the file and the entry.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/digest.h"
@@ -61,7 +60,7 @@ Status read_capability(const std::string& name, const Json& entry,
   if (*part == "forbidden") registry.forbidden.push_back(name);
   if (*part != "controller" && *part != "replica") return {};
   std::string& known = *part == "controller" ? registry.controller : registry.replica;
-  if (!known.empty()) return bad(fmt::format("{} is already the registry's {}", known, *part));
+  if (!known.empty()) return bad(std::format("{} is already the registry's {}", known, *part));
   known = name;
   return {};
 }
@@ -90,8 +89,8 @@ std::vector<std::string> derive_order(const std::map<std::string, Service>& serv
   return out;
 }
 
-tl::unexpected<Error> in(std::string_view what, std::string_view where, const Error& error) {
-  return fail(Code::kInvalid, "bad_catalog", fmt::format("{}: {}: {}", what, where, error.message),
+std::unexpected<Error> in(std::string_view what, std::string_view where, const Error& error) {
+  return fail(Code::kInvalid, "bad_catalog", std::format("{}: {}: {}", what, where, error.message),
               error.hint);
 }
 
@@ -105,14 +104,14 @@ Status check_references(const std::map<std::string, Service>& services,
     for (const std::string& need : s.needs) {
       if (before.count(need)) continue;
       return bad(services.count(need)
-                     ? fmt::format("service {} needs {}, which is not listed before it", name, need)
-                     : fmt::format("service {} needs {}, which is not a service", name,
+                     ? std::format("service {} needs {}, which is not listed before it", name, need)
+                     : std::format("service {} needs {}, which is not a service", name,
                                    fleet::shown(need)));
     }
     for (const auto& [variable, cases] : s.needs_when) {
       for (const auto& [value, need] : cases) {
         if (!before.count(need))
-          return bad(fmt::format("service {} may need {}, which is not listed before it", name,
+          return bad(std::format("service {} may need {}, which is not listed before it", name,
                                  fleet::shown(need)));
       }
     }
@@ -120,7 +119,7 @@ Status check_references(const std::map<std::string, Service>& services,
          {std::pair{"least", &s.least}, std::pair{"limits", &s.limits}}) {
       for (const auto& [other, versions] : *table) {
         if (!services.count(other))
-          return bad(fmt::format("service {}: `{}` names {}, which is not a service", name, key,
+          return bad(std::format("service {}: `{}` names {}, which is not a service", name, key,
                                  fleet::shown(other)));
       }
     }
@@ -136,11 +135,11 @@ class Reader {
   explicit Reader(std::string_view what) : what_(what) {}
 
   Result<Catalog> read(const Json& document, std::vector<std::string> order) {
-    if (!document.is_object()) return bad(fmt::format("{} must be a mapping", what_));
+    if (!document.is_object()) return bad(std::format("{} must be a mapping", what_));
     if (auto known = check_keys(document, kTopKeys, what_); !known) return fail(known.error());
     for (const char* key : {"host_groups", "services"}) {
       if (!document.contains(key) || !document[key].is_object() || document[key].empty()) {
-        return bad(fmt::format("{} has no {}", what_, key));
+        return bad(std::format("{} has no {}", what_, key));
       }
     }
     Catalog out;
@@ -202,7 +201,7 @@ class Reader {
     for (const std::string& name : *names) {
       if (!out.service(name))
         return in(what_, "leaders",
-                  bad(fmt::format("{} is no service", fleet::shown(name))).value());
+                  bad(std::format("{} is no service", fleet::shown(name))).error());
     }
     out.leaders_ = std::move(*names);
     if (document.contains("leaders")) return {};
@@ -219,7 +218,7 @@ class Reader {
       auto words = get_strings(*choices, variable);
       if (!words) return in(what_, "choices", words.error());
       if (words->empty())
-        return in(what_, "choices", bad(fmt::format("{} has no values", variable)).value());
+        return in(what_, "choices", bad(std::format("{} has no values", variable)).error());
       out.choices_[variable] = std::move(*words);
     }
     return {};

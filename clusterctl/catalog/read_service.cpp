@@ -1,9 +1,8 @@
 #include "catalog/read_service.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -28,7 +27,7 @@ Result<int64_t> read_amount(const Json& value) {
     if (ec == std::errc() && unit && number > 0 && number < (1 << 24))
       return *p == 'G' ? number * 1024 : number;
   }
-  return bad(fmt::format("memory {} is not an amount of memory", dump_json(value)),
+  return bad(std::format("memory {} is not an amount of memory", dump_json(value)),
              "e.g. 256M, 8G or {manager: 8G, worker: 4G}");
 }
 
@@ -59,7 +58,7 @@ Result<Conditions> read_conditions(const Json& value) {
     return bad("`when` must be a variable or {variable: value}");
   for (const auto& [name, wanted] : value.items()) {
     if (wanted.is_structured())
-      return bad(fmt::format("`when: {{{}: …}}` needs a plain value", name));
+      return bad(std::format("`when: {{{}: …}}` needs a plain value", name));
     out[name] = wanted.is_null() ? std::nullopt : std::optional(plain_text(wanted));
   }
   return out;
@@ -68,7 +67,7 @@ Result<Conditions> read_conditions(const Json& value) {
 Status read_selector(const std::string& kind, const Json& value, Place& out) {
   auto names = one_or_many(value, kind);
   if (!names) return fail(names.error());
-  if (names->empty()) return bad(fmt::format("`on: {{{}: …}}` names nothing", kind));
+  if (names->empty()) return bad(std::format("`on: {{{}: …}}` names nothing", kind));
   if (kind == "role") {
     out.role = names->size() == 1 ? fleet::from_word<fleet::Role>((*names)[0]) : std::nullopt;
     if (!out.role) return bad("`on: {role: …}` must be manager or worker");
@@ -77,7 +76,7 @@ Status read_selector(const std::string& kind, const Json& value, Place& out) {
   } else if (kind == "capability") {
     out.capabilities = std::move(*names);
   } else {
-    return bad(fmt::format("`on: {{{}: …}}` is not known", kind), "role, host_group or capability");
+    return bad(std::format("`on: {{{}: …}}` is not known", kind), "role, host_group or capability");
   }
   return {};
 }
@@ -124,14 +123,14 @@ Status add_ports(const std::string& variable, const Json& entry, std::vector<Por
     role = fleet::from_word<fleet::Role>(get_string(entry, "role").value_or(""));
     if (!role || entry.size() != 2) {
       return bad(
-          fmt::format("port \"{}\" must be a number, or {{port: …, role: manager}}", variable));
+          std::format("port \"{}\" must be a number, or {{port: …, role: manager}}", variable));
     }
     ports = entry.value("port", Json());
   }
   const bool several = variable.empty() && ports.is_array();
   for (const Json& port : several ? ports : Json::array({ports})) {
     if (!port.is_number_integer() || port.get<int64_t>() < 1 || port.get<int64_t>() > 65535) {
-      return bad(fmt::format("port {} of \"{}\" is not a port", dump_json(port), variable),
+      return bad(std::format("port {} of \"{}\" is not a port", dump_json(port), variable),
                  "1 to 65535");
     }
     out.push_back({variable, static_cast<int>(port.get<int64_t>()), role});
@@ -160,7 +159,7 @@ Result<std::vector<std::string>> read_forbids(const Json& value) {
 // {a: {b: text}}
 using Table = std::map<std::string, std::map<std::string, std::string>>;
 Result<Table> read_table(const Json& value, std::string_view key, std::string_view form) {
-  const auto wrong = [&] { return bad(fmt::format("`{}` must be {}", key, form)); };
+  const auto wrong = [&] { return bad(std::format("`{}` must be {}", key, form)); };
   if (!value.is_object()) return wrong();
   Table out;
   for (const auto& [name, row] : value.items()) {
@@ -181,7 +180,7 @@ Result<Table> read_limits(const Json& value) {
   for (const auto& [service, row] : *table) {
     const size_t bounds = row.count("from") + row.count("below");
     if (bounds == 0 || !row.contains("because") || row.size() != bounds + 1)
-      return bad(fmt::format("`limits` must be {}", kForm));
+      return bad(std::format("`limits` must be {}", kForm));
   }
   return table;
 }
@@ -298,7 +297,7 @@ const std::vector<Field>& fields() {
 
 }  // namespace
 
-tl::unexpected<Error> bad(std::string message, std::string hint) {
+std::unexpected<Error> bad(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_catalog", std::move(message), std::move(hint));
 }
 
@@ -306,7 +305,7 @@ Result<std::string> get_choice(const Json& object, std::string_view key,
                                const std::vector<std::string>& choices) {
   auto text = get_string(object, key, choices.front());
   if (text && !contains(choices, *text)) {
-    return bad(fmt::format("{} {} is not known", key, fleet::shown(*text)),
+    return bad(std::format("{} {} is not known", key, fleet::shown(*text)),
                "one of: " + join(choices, ", "));
   }
   return text;

@@ -11,7 +11,7 @@
 
 namespace clusterctl::catalog {
 
-tl::unexpected<Error> bad(std::string message, std::string hint = "");
+std::unexpected<Error> bad(std::string message, std::string hint = "");
 // Reads a value that must be one of `choices`. The first is the default for a missing or null key.
 Result<std::string> get_choice(const Json& object, std::string_view key,
                                const std::vector<std::string>& choices);

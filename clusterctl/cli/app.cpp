@@ -1,8 +1,7 @@
 #include "cli/app.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 #include <utility>
 
@@ -121,7 +120,7 @@ class RetryBudget {
     if (wanted > left_) return false;
     left_ -= wanted;
     if (!quiet_)
-      d_.terminal.err(fmt::format(
+      d_.terminal.err(std::format(
           "the daemon has too many requests; waiting {} s before retrying\n", wanted.count()));
     const auto end = d_.timer.now() + wanted;
     while (d_.timer.now() < end) {
@@ -160,7 +159,7 @@ void explain_node(const Dependencies& d, const client::Settings& to, Error& erro
   if (!own || error.reason != "unreachable") return;
   const auto member = read_membership(d.root);
   if (!member || !*member) return;
-  error.hint = fmt::format(
+  error.hint = std::format(
       "this machine is node {0} of the controller at {1}: run the command there, or add --server "
       "{1}",
       (*member)->node, (*member)->server);
@@ -224,7 +223,7 @@ int run(const std::vector<std::string>& args, const Dependencies& d) {
   }
   Respelled typed = respell(tree, common_options, args);
   if (typed.wants_version) {
-    d.terminal.out(fmt::format("clusterctl {}\n", d.version));
+    d.terminal.out(std::format("clusterctl {}\n", d.version));
     return kExitOk;
   }
   const auto parsed = parse(tree, common_options, typed.args, d.terminal.table_width());
@@ -271,16 +270,16 @@ int run(int argc, char** argv, char** env, const std::string& version, const Bui
   for (size_t i = 0; i < args.size(); ++i) {
     if (valid_utf8(args[i])) continue;
     const auto refused =
-        fail(Code::kInvalid, "usage", fmt::format("argument {} is not UTF-8", i + 1),
+        fail(Code::kInvalid, "usage", std::format("argument {} is not UTF-8", i + 1),
              "names and values must be UTF-8 text");
-    print_error(*terminal, refused.value(), 0, false);
+    print_error(*terminal, refused.error(), 0, false);
     return kExitUsage;
   }
   hide_secret_arguments(argc, argv);
   const int code = run(args, d);
   const std::string problem = terminal->output_problem();
   if (problem.empty() || code != kExitOk) return code;
-  terminal->err(fmt::format("error: the output is not complete: {}\n", problem));
+  terminal->err(std::format("error: the output is not complete: {}\n", problem));
   return kExitOutput;
 }
 

@@ -1,7 +1,8 @@
 #include "cli/browser.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
+
+#include <format>
 
 #include "base/files.h"
 #include "base/ids.h"
@@ -72,8 +73,8 @@ Status Browser::start(const std::string& file) const {
 
 Status Browser::open(const std::string& link) const {
   const fs::path folder = variable("TMPDIR").starts_with('/') ? variable("TMPDIR") : "/tmp";
-  const fs::path file = folder / fmt::format("clusterctl-ui-{}.html", random_hex(8));
-  const std::string page = fmt::format(
+  const fs::path file = folder / std::format("clusterctl-ui-{}.html", random_hex(8));
+  const std::string page = std::format(
       "<!doctype html>\n<meta http-equiv=\"refresh\" content=\"0;url={0}\">\n"
       "<title>clusterctl</title>\n<a href=\"{0}\">Open clusterctl</a>\n",
       link);

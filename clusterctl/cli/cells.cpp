@@ -1,8 +1,7 @@
 #include "cli/cells.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/ids.h"
 #include "base/name_ranges.h"
@@ -25,10 +24,10 @@ std::string relative_time(const Json& time, Time now) {
   const int64_t age = std::chrono::duration_cast<std::chrono::seconds>(now - *then).count();
   const bool future = age < -kClocksMayDiffer;
   const int64_t seconds = future ? -age : std::max<int64_t>(0, age);
-  std::string span = fmt::format("{}s", seconds);
+  std::string span = std::format("{}s", seconds);
   for (const Unit& unit : kUnits) {
     if (seconds < unit.from) continue;
-    span = fmt::format("{}{}", (seconds + unit.seconds / 2) / unit.seconds, unit.letter);
+    span = std::format("{}{}", (seconds + unit.seconds / 2) / unit.seconds, unit.letter);
     break;
   }
   return future ? "in " + span : span + " ago";

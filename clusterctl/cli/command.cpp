@@ -1,8 +1,7 @@
 #include "cli/command.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/numbers.h"
 #include "base/strings.h"
@@ -15,8 +14,8 @@ namespace {
 
 // Empty values are rejected, so that an unset shell variable cannot select all nodes or another
 // daemon.
-tl::unexpected<Error> no_value(const std::string& option) {
-  return fail(Code::kInvalid, "usage", fmt::format("the value of {} is empty", option),
+std::unexpected<Error> no_value(const std::string& option) {
+  return fail(Code::kInvalid, "usage", std::format("the value of {} is empty", option),
               "give a value, or omit the option");
 }
 
@@ -63,7 +62,7 @@ void Options::number(std::string names, std::string placeholder, std::optional<i
          const int64_t value = parse_whole_number(t).value_or(-1);
          if (value < 0) {
            return fail(Code::kInvalid, "usage",
-                       fmt::format("{} needs a whole number, not \"{}\"", shown, one_line(t)),
+                       std::format("{} needs a whole number, not \"{}\"", shown, one_line(t)),
                        kWholeNumberHint);
          }
          target = value;

@@ -25,7 +25,7 @@ struct OptionSpec {
   bool many = false;
   std::function<Status(const std::vector<std::string>&)> set;  // receives the parsed values
   std::vector<std::string> suggestions{};  // offered by completion, but not enforced
-  bool positional() const { return names.find('-') == std::string::npos; }
+  bool positional() const { return !names.contains('-'); }
 };
 
 // Collects a command's options; the targets are members of the command.

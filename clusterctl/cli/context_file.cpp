@@ -1,10 +1,10 @@
 #include "cli/context_file.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/yaml.h"
@@ -21,8 +21,8 @@ std::string value_of(const Environment& env, const std::string& name) {
   return it == env.end() ? "" : it->second;
 }
 
-tl::unexpected<Error> broken(const fs::path& path, const std::string& why) {
-  return fail(Code::kInvalid, "bad_contexts", fmt::format("{}: {}", path.string(), why),
+std::unexpected<Error> broken(const fs::path& path, const std::string& why) {
+  return fail(Code::kInvalid, "bad_contexts", std::format("{}: {}", path.string(), why),
               "correct it, or name the daemon with --server");
 }
 
@@ -36,13 +36,13 @@ constexpr Key kKeys[] = {{"token_file", &Connection::token_file},
 
 std::string unknown(const std::string& key, const std::vector<std::string>& known) {
   const std::string near = nearest(key, known);
-  return fmt::format(
+  return std::format(
       "unknown key \"{}\"{}", one_line(key),
-      near.empty() ? "; known: " + join(known, ", ") : fmt::format("; did you mean {}?", near));
+      near.empty() ? "; known: " + join(known, ", ") : std::format("; did you mean {}?", near));
 }
 
 Result<Connection> parse_context(const fs::path& path, const std::string& name, const Json& value) {
-  const std::string where = fmt::format("context {}: ", one_line(name));
+  const std::string where = std::format("context {}: ", one_line(name));
   if (!value.is_object()) return broken(path, where + "expected keys and values");
   Connection out;
   for (const auto& [key, member] : value.items()) {
@@ -60,7 +60,7 @@ Result<Connection> parse_context(const fs::path& path, const std::string& name, 
       return broken(path,
                     where + unknown(key, {"servers", "token_file", "ca_file", "ca_fingerprint"}));
     }
-    if (!member.is_string()) return broken(path, fmt::format("{}{} must be a string", where, key));
+    if (!member.is_string()) return broken(path, std::format("{}{} must be a string", where, key));
     out.*(known->target) = member.get<std::string>();
   }
   if (auto ok = check_context(name, out); !ok) return broken(path, where + ok.error().message);
@@ -74,9 +74,9 @@ Status check_private(const fs::path& path) {
   if (stat(path.c_str(), &info) != 0) return fail(errno_error("cannot read", path));
   if ((info.st_mode & 077) == 0 && (info.st_uid == geteuid() || info.st_uid == 0)) return {};
   return fail(Code::kInvalid, "bad_contexts",
-              fmt::format("{} must be private to you, because it decides where tokens are sent",
+              std::format("{} must be private to you, because it decides where tokens are sent",
                           path.string()),
-              fmt::format("chown it to you and chmod 600 {}", path.string()));
+              std::format("chown it to you and chmod 600 {}", path.string()));
 }
 
 fs::path contexts_path(const Environment& env) {
@@ -98,7 +98,7 @@ Status check_context(const std::string& name, const Connection& connection) {
   if (name.empty() || name.size() > 64 || name[0] == '-' ||
       !std::all_of(name.begin(), name.end(), plain)) {
     return usage(
-        fmt::format("\"{}\" is not a valid context name: use 1 to 64 letters, digits, dots, dashes "
+        std::format("\"{}\" is not a valid context name: use 1 to 64 letters, digits, dots, dashes "
                     "or underscores",
                     one_line(truncate_utf8(name, 80))));
   }
@@ -108,7 +108,7 @@ Status check_context(const std::string& name, const Connection& connection) {
   }
   for (const std::string& path : {connection.token_file, connection.ca_file}) {
     if (!path.empty() && path[0] != '/')
-      return usage(fmt::format("{} must be an absolute path", one_line(path)));
+      return usage(std::format("{} must be an absolute path", one_line(path)));
   }
   const std::string& pin = connection.ca_fingerprint;
   const auto hex = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); };
@@ -143,7 +143,7 @@ Result<ContextFile> read_contexts(const fs::path& path) {
     }
   }
   if (!out.current.empty() && out.contexts.count(out.current) == 0)
-    return broken(path, fmt::format("current is \"{}\", but this file has no such context",
+    return broken(path, std::format("current is \"{}\", but this file has no such context",
                                     one_line(out.current)));
   return out;
 }
@@ -172,8 +172,8 @@ Result<Connection> find_context(const ContextFile& file, const std::string& name
   const std::string near = nearest(name, names);
   return fail(
       Code::kNotFound, "no_such_context",
-      fmt::format("there is no context \"{}\"", one_line(truncate_utf8(name, 80))),
-      near.empty() ? "clusterctl context ls lists them" : fmt::format("did you mean {}?", near));
+      std::format("there is no context \"{}\"", one_line(truncate_utf8(name, 80))),
+      near.empty() ? "clusterctl context ls lists them" : std::format("did you mean {}?", near));
 }
 
 Result<Connection> choose_connection(const Environment& env, const Connection& flags,

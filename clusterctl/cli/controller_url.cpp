@@ -1,8 +1,7 @@
 #include "cli/controller_url.h"
 
-#include <fmt/format.h>
-
 #include <cstdlib>
+#include <format>
 
 #include "cli/machine/facts.h"
 #include "client/endpoint.h"
@@ -45,7 +44,7 @@ std::string listener_url(const ControllerSetup& setup, const std::string& addr) 
   const size_t colon = setup.listen.rfind(':');
   std::string host = setup.listen.substr(0, colon);
   if (is_wildcard_address(host)) host = addr.empty() ? "HOST" : host_in_url(addr);
-  return fmt::format("{}://{}{}", setup.tls ? "https" : "http", host, setup.listen.substr(colon));
+  return std::format("{}://{}{}", setup.tls ? "https" : "http", host, setup.listen.substr(colon));
 }
 
 std::string url_for_machines(const std::string& server, const fs::path& config) {

@@ -1,6 +1,6 @@
 #include "cli/node_ranges.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
@@ -20,7 +20,7 @@ Result<std::vector<std::string>> expand_node_ranges(const std::string& noun,
   if (!is_kind_of_node(kind) || filters) return given;
   std::vector<std::string> out;
   for (const std::string& word : given) {
-    if (kind == NameKind::kNodesOrLabels && word.find('=') != std::string::npos) {
+    if (kind == NameKind::kNodesOrLabels && word.contains('=')) {
       out.push_back(word);
       continue;
     }
@@ -28,8 +28,8 @@ Result<std::vector<std::string>> expand_node_ranges(const std::string& noun,
     if (!names) return names;
     if (!spec.many && names->size() > 1) {
       return fail(Code::kInvalid, "usage",
-                  fmt::format("{} takes one node, but the {} {} has {}", option,
-                              word.find('[') == std::string::npos ? "list" : "range",
+                  std::format("{} takes one node, but the {} {} has {}", option,
+                              !word.contains('[') ? "list" : "range",
                               truncate_utf8(one_line(word), 80), names->size()),
                   "run the command once for each node");
     }

@@ -1,8 +1,7 @@
 #include "cli/other_commands.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 
@@ -57,12 +56,12 @@ constexpr WrongGuess kWrongGuesses[] = {
 std::vector<std::string> commands_named(const Tree& tree, const std::string& word) {
   std::vector<std::string> out;
   for (const CommandPtr& command : tree.commands) {
-    if (command->name == word) return {fmt::format("`clusterctl {}`", word)};
+    if (command->name == word) return {std::format("`clusterctl {}`", word)};
   }
   for (const Noun& noun : tree.nouns) {
-    if (noun.name == word) return {fmt::format("`clusterctl {}`", word)};
+    if (noun.name == word) return {std::format("`clusterctl {}`", word)};
     for (const CommandPtr& command : noun.commands) {
-      if (command->name == word) out.push_back(fmt::format("`clusterctl {} {}`", noun.name, word));
+      if (command->name == word) out.push_back(std::format("`clusterctl {} {}`", noun.name, word));
     }
   }
   return out;
@@ -79,7 +78,7 @@ std::string hint_for_unknown(const Tree& tree, const Respelled& typed) {
   // A verb of several nouns, such as rm, tells nothing if the user has named yet another noun.
   if (found.empty() || (found.size() > 1 && !typed.noun.empty())) return "";
   if (found.size() > kMostOffered) found.resize(kMostOffered);
-  return fmt::format("did you mean {}?", join(found, " or "));
+  return std::format("did you mean {}?", join(found, " or "));
 }
 
 }  // namespace
@@ -93,7 +92,7 @@ Error with_other_command(const Tree& tree, const Respelled& typed, Error error) 
   }
   std::string hint = typed.unknown.empty() ? "" : hint_for_unknown(tree, typed);
   if (hint.empty()) return error;
-  error.message = fmt::format("{} does not know \"{}\"", trim("clusterctl " + typed.noun),
+  error.message = std::format("{} does not know \"{}\"", trim("clusterctl " + typed.noun),
                               one_line(typed.unknown));
   error.hint = std::move(hint);
   return error;

@@ -1,9 +1,8 @@
 #include "cli/parser.h"
 
-#include <fmt/format.h>
-
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_ranges.h"
@@ -140,14 +139,12 @@ class Parser {
 
   static Status check(const OptionSpec& spec, const std::vector<std::string>& given) {
     for (const std::string& g : given) {
-      if (spec.choices.empty() ||
-          std::find(spec.choices.begin(), spec.choices.end(), g) != spec.choices.end())
-        continue;
+      if (spec.choices.empty() || std::ranges::contains(spec.choices, g)) continue;
       const std::string near = nearest(g, spec.choices);
       return fail(Code::kInvalid, "usage",
-                  fmt::format("{}: \"{}\" is not one of {}", long_name(spec), one_line(g),
+                  std::format("{}: \"{}\" is not one of {}", long_name(spec), one_line(g),
                               join(spec.choices, ", ")),
-                  near.empty() ? "" : fmt::format("did you mean {}?", near));
+                  near.empty() ? "" : std::format("did you mean {}?", near));
     }
     return given.empty() ? Status() : spec.set(given);
   }
@@ -167,7 +164,7 @@ class Parser {
       if (arg == "--") break;
       if (arg.size() > 3 && arg.starts_with("--") && arg.find('=') == arg.size() - 1) {
         return fail(Code::kInvalid, "usage",
-                    fmt::format("{} needs a value", one_line(arg.substr(0, arg.size() - 1))));
+                    std::format("{} needs a value", one_line(arg.substr(0, arg.size() - 1))));
       }
     }
     return {};
@@ -183,7 +180,7 @@ class Parser {
       if (!option_named(value.substr(0, value.find('=')))) continue;
       const std::string name = option->get_name();
       return fail(Code::kInvalid, "usage",
-                  fmt::format("{} needs a value, but the option {} follows", name, one_line(value)),
+                  std::format("{} needs a value, but the option {} follows", name, one_line(value)),
                   "is a shell variable unset? If that is the value, join both with \"=\"");
     }
     return {};
@@ -208,7 +205,7 @@ class Parser {
   Error explain(const CLI::ParseError& e) const {
     const CLI::App* app = deepest();
     const std::string where = app == &app_ ? "clusterctl" : path_of(app);
-    Error error{Code::kInvalid, "usage", one_line(e.what()), fmt::format("{} --help", where), {}};
+    Error error{Code::kInvalid, "usage", one_line(e.what()), std::format("{} --help", where), {}};
     std::vector<std::string> known;
     // An unknown command also causes a "missing command" error; reporting the word is more useful.
     std::string word;
@@ -219,7 +216,7 @@ class Parser {
     const bool no_command = missing && app->get_require_subcommand_min() > 0 && !needs_option(*app);
     if (no_command && word.empty()) {
       collect(*app, false, known);
-      error.message = fmt::format("{} needs a command: {}", where, join(known, ", "));
+      error.message = std::format("{} needs a command: {}", where, join(known, ", "));
       return error;
     }
     if (missing && !no_command) return error;
@@ -227,11 +224,11 @@ class Parser {
       const bool option = word.starts_with("-");
       for (const CLI::App* a = app; a; a = option ? a->get_parent() : nullptr)
         collect(*a, option, known);
-      error.message = fmt::format("{} does not know \"{}\"", where, one_line(word));
+      error.message = std::format("{} does not know \"{}\"", where, one_line(word));
     }
     if (word.size() > 1 && word[0] == '-') word = word.substr(0, word.find('='));
     const std::string near = word.empty() ? "" : nearest(word, known);
-    if (!near.empty()) error.hint = fmt::format("did you mean {}? See {} --help", near, where);
+    if (!near.empty()) error.hint = std::format("did you mean {}? See {} --help", near, where);
     return error;
   }
 

@@ -1,6 +1,6 @@
 #include "cli/pinned_controller.h"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace clusterctl::cli {
 
@@ -11,7 +11,7 @@ Result<std::unique_ptr<client::RestClient>> connect_pinned(
     const bool tls = endpoint.url.starts_with("https://");
     if (!tls && !endpoint.local) {
       return fail(Code::kInvalid, "usage",
-                  fmt::format("{} would send the token in the clear", endpoint.name),
+                  std::format("{} would send the token in the clear", endpoint.name),
                   "use the https:// address that `clusterctl cluster init` printed");
     }
     if (tls) settings.ca_pin = ca;

@@ -1,8 +1,7 @@
 // Prints an error. A problem that many nodes share becomes one entry, and each hint stands once.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <map>
 #include <set>
 #include <tuple>
@@ -101,10 +100,10 @@ RefusalEntry entry_of_many(const std::vector<const Problem*>& same, bool in_term
       in_terminal ? ranges_up_to(names, kRangeRoom) : join(name_ranges(names), ", ");
   std::string text = with_name_marked(shown_error_text(first.message), names[0]);
   if (text.starts_with(std::string{kNameMark, ':', ' '})) text.erase(0, 3);
-  if (first.node.empty() || text.find(std::string{'"', kNameMark, '"'}) != std::string::npos) {
+  if (first.node.empty() || text.contains(std::string{'"', kNameMark, '"'})) {
     text = with_marks_filled(text, names, range);
   } else {
-    text = fmt::format("{}{}: {}", range,
+    text = std::format("{}{}: {}", range,
                        names.size() > 3 ? " (" + count(names.size(), "node") + ")" : "",
                        with_marks_filled(text, names, "each"));
   }
@@ -161,11 +160,11 @@ class RefusalPage {
     }
     if (nodes.size() > 1 || (nodes.size() == 1 && requested_nodes > 1)) {
       tally_ = requested_nodes >= nodes.size()
-                   ? fmt::format("{} of {} refused\n", nodes.size(), count(requested_nodes, "node"))
+                   ? std::format("{} of {} refused\n", nodes.size(), count(requested_nodes, "node"))
                    : count(nodes.size(), "node") + " refused\n";
     }
     const auto is_in_headline = [&](const Problem& p) {
-      return !p.message.empty() && error.message.find(p.message) != std::string::npos;
+      return !p.message.empty() && error.message.contains(p.message);
     };
     if (error.problems.size() == 1 && is_in_headline(error.problems[0])) {
       if (hint_.empty()) hint_ = clean(error.problems[0].hint);

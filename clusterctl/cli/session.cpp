@@ -1,8 +1,7 @@
 #include "cli/session.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/mask.h"
 #include "base/strings.h"
@@ -41,7 +40,7 @@ Result<Json> checked_list(Result<Json> answer, const std::string& path, const st
   const bool good = rows.is_array() && std::all_of(rows.begin(), rows.end(),
                                                    [](const Json& row) { return row.is_object(); });
   if (good) return answer;
-  return fail(client::foreign_answer(server, fmt::format("\"{}\" is not a list", list->second)));
+  return fail(client::foreign_answer(server, std::format("\"{}\" is not a list", list->second)));
 }
 
 // Says what a fitted table leaves out, or returns "".
@@ -51,7 +50,7 @@ std::string left_out_of_table(const TerminalTable& table) {
   if (parts.empty()) return "";
   const std::string last = parts.back();
   parts.pop_back();
-  return fmt::format("(-o wide also shows {}{}{})\n", join(parts, ", "),
+  return std::format("(-o wide also shows {}{}{})\n", join(parts, ", "),
                      parts.empty() ? "" : " and ", last);
 }
 
@@ -68,7 +67,7 @@ Result<std::string> Session::required_text(const Json& answer, std::string_view 
   const Json& value = field(answer, key);
   if (value.is_string() && !value.get_ref<const std::string&>().empty())
     return cli::text(answer, key);
-  return fail(client::foreign_answer(rest.server(), fmt::format("\"{}\" is not a string", key)));
+  return fail(client::foreign_answer(rest.server(), std::format("\"{}\" is not a string", key)));
 }
 
 Result<Json> Session::call(const std::string& method, const std::string& path, Json body,
@@ -169,7 +168,7 @@ void Session::warnings(const Json& answer) {
   for (const Json& w : field(answer, "warnings")) {
     const std::string node = cli::text(w, "node");
     const std::string hint = cli::text(w, "hint");
-    note(fmt::format("warning: {}{}{}", node.empty() ? "" : node + ": ", cli::text(w, "message"),
+    note(std::format("warning: {}{}{}", node.empty() ? "" : node + ": ", cli::text(w, "message"),
                      hint.empty() ? "" : "; " + hint));
   }
 }

@@ -1,8 +1,7 @@
 #include "cli/table.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
@@ -186,7 +185,7 @@ class TableWriter {
     const Lines lines = wrap_with_whole_ages(text, c.width);
     const auto sticks_out = [&](const std::string& line) { return display_width(line) > c.width; };
     if (lines.size() > kMostLinesInColumn || std::ranges::any_of(lines, sticks_out) ||
-        text.find("clusterctl ") != std::string::npos)
+        text.contains("clusterctl "))
       return append_lines(below, lines_below(cell, c));
     for (const std::string& line : lines) put(line, start, cell.tone);
   }
@@ -223,7 +222,7 @@ TableRows pointers_to_rows(const std::vector<TableRow>& rows) {
 StateTone tone_of_state(std::string_view state) {
   const std::string word = " " + lower(state.substr(0, state.find_first_of(" :,"))) + " ";
   for (const TonedWords& row : kTonedWords) {
-    if (row.words.find(word) != std::string_view::npos) return row.tone;
+    if (row.words.contains(word)) return row.tone;
   }
   return StateTone::kPlain;
 }
@@ -231,7 +230,7 @@ StateTone tone_of_state(std::string_view state) {
 std::string in_state_tone(StateTone tone, const std::string& text, bool color) {
   constexpr int kAnsiCodes[] = {0, 32, 36, 33, 31};
   if (!color || tone == StateTone::kPlain) return text;
-  return fmt::format("\x1b[{}m{}\x1b[0m", kAnsiCodes[static_cast<size_t>(tone)], text);
+  return std::format("\x1b[{}m{}\x1b[0m", kAnsiCodes[static_cast<size_t>(tone)], text);
 }
 
 void Table::add(std::vector<std::string> cells) {

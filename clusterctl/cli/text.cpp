@@ -1,9 +1,9 @@
 #include "cli/text.h"
 
-#include <fmt/format.h>
 #include <utf8proc.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -81,7 +81,7 @@ std::string fit(std::string_view text, int width) {
     out += before.substr(0, before.size() - text.size());
   }
   if (width <= 0) return "";
-  return out + (out.find('\x1b') == std::string::npos ? "…" : "…\x1b[0m");
+  return out + (!out.contains('\x1b') ? "…" : "…\x1b[0m");
 }
 
 std::string clean(std::string_view text) {
@@ -139,11 +139,11 @@ std::string ago(const Json& time, Time now) {
   const auto then = parse_time(text(time));
   if (!then) return "";
   const auto age = now - *then;
-  return (age < 2 * kDay ? format_duration(age) : fmt::format("{}d", age / kDay)) + " ago";
+  return (age < 2 * kDay ? format_duration(age) : std::format("{}d", age / kDay)) + " ago";
 }
 
 std::string count(size_t n, std::string_view noun) {
-  return fmt::format("{} {}{}", n, noun, n == 1 ? "" : "s");
+  return std::format("{} {}{}", n, noun, n == 1 ? "" : "s");
 }
 
 }  // namespace clusterctl::cli

@@ -1,6 +1,6 @@
 #include "cli/version_check.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/session.h"
@@ -28,7 +28,7 @@ Json client_version(const Session& session) {
 std::string version_with_build(const Json& program) {
   std::vector<std::string> parts;
   for (const char* key : {"package", "commit"}) {
-    if (!text(program, key).empty()) parts.push_back(fmt::format("{} {}", key, text(program, key)));
+    if (!text(program, key).empty()) parts.push_back(std::format("{} {}", key, text(program, key)));
   }
   return text(program, "version") + (parts.empty() ? "" : " (" + join(parts, ", ") + ")");
 }
@@ -43,12 +43,12 @@ void explain_version(client::RestClient& rest, const std::string& version, Error
     more = rest.server() + " is not a clusterctl daemon";
   } else if (!answer) {
     if (answer.error().code != Code::kUnavailable)
-      more = fmt::format("is {} a clusterctl daemon?", rest.server());
+      more = std::format("is {} a clusterctl daemon?", rest.server());
   } else if (theirs != version || number(field(answer->json, "api")) != kApi) {
-    more = fmt::format("this program is {} (API {}), the daemon {} (API {}): use the same version",
+    more = std::format("this program is {} (API {}), the daemon {} (API {}): use the same version",
                        version, kApi, theirs, text(answer->json, "api"));
   }
-  if (more.empty() || error.hint.find(more) != std::string::npos) return;
+  if (more.empty() || error.hint.contains(more)) return;
   error.hint += (error.hint.empty() ? "" : "; ") + more;
 }
 

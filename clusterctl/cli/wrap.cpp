@@ -232,7 +232,7 @@ Lines wrap_command(const std::string& lead, const std::string& command, const Ma
   const int room = margins.width - 2;  // The rest is for the backslash.
   const int indent = static_cast<int>(margins.indent);
   // With an escaped quote, it is no longer plain where the words end.
-  if (room <= indent || command.find('\\') != std::string::npos) return {};
+  if (room <= indent || command.contains('\\')) return {};
   Lines out;
   for (const std::string& word : shell_words_of(command, static_cast<size_t>(room - indent))) {
     if (out.empty()) {

@@ -1,12 +1,12 @@
 #include "client/curl_client.h"
 
 #include <curl/curl.h>
-#include <fmt/format.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <format>
 
 #include "base/curl_handles.h"
 #include "base/strings.h"
@@ -40,7 +40,7 @@ bool is_from_proxy(int status, const std::string& body) {
 Error proxy_error(const std::string& server, int status) {
   return {Code::kUnavailable,
           status == http_status(Code::kUnavailable) ? "unreachable" : "connection_lost",
-          fmt::format("the proxy at {} gets no answer from the daemon ({})", server, status),
+          std::format("the proxy at {} gets no answer from the daemon ({})", server, status),
           "check the proxy's log, and that the daemon runs: systemctl status clusterctl",
           {}};
 }
@@ -68,7 +68,7 @@ class CurlClient final : public RestClient {
     response.status = static_cast<int>(status);
     response.etag = t.etag;
     if (status < 200 || status >= 300) return fail(answer_error(response.status, t.body));
-    if (t.content_type.find("json") != std::string::npos) {
+    if (t.content_type.contains("json")) {
       auto json = parse_json(t.body, "the daemon's answer", 128);
       if (!json) return fail(foreign_answer(server(), json.error().message));
       response.json = std::move(*json);
@@ -132,7 +132,7 @@ class CurlClient final : public RestClient {
     const bool clear = endpoint.socket.empty() && endpoint.url.starts_with("http://");
     if (clear && !endpoint.local && !settings_.token.empty()) {
       return fail(Code::kInvalid, "plain_token",
-                  fmt::format("the token is not sent to {} without TLS", endpoint.name),
+                  std::format("the token is not sent to {} without TLS", endpoint.name),
                   "use https://");
     }
     if (!easy_) easy_.reset(curl_easy_init());
@@ -240,9 +240,9 @@ class CurlClient final : public RestClient {
     const bool broke = code == CURLE_COULDNT_CONNECT || failed_in_tls(code);
     if (broke && t.sent && request.method != "GET") return fail(t.lost(CURLE_GOT_NOTHING, {}));
     if (t.too_large)
-      return fail(foreign_answer(endpoint.name, fmt::format("more than {} bytes", t.limit)));
+      return fail(foreign_answer(endpoint.name, std::format("more than {} bytes", t.limit)));
     if (t.foreign)
-      return fail(foreign_answer(endpoint.name, fmt::format("\"{}\"", one_line(t.content_type))));
+      return fail(foreign_answer(endpoint.name, std::format("\"{}\"", one_line(t.content_type))));
     if (failed_in_tls(code)) {
       const std::string_view text(error_text_.data());
       return fail(trust_.explain(endpoint.name, host_of(endpoint.url),
@@ -257,13 +257,13 @@ class CurlClient final : public RestClient {
       return fail(t.lost(code, t.receive ? settings_.silence : settings_.request_timeout));
     if (os == EACCES || os == EPERM) {
       return fail(Code::kForbidden, "no_permission",
-                  fmt::format("not allowed to use {}", endpoint.name),
+                  std::format("not allowed to use {}", endpoint.name),
                   "run it as root or as a member of the group clusterctl");
     }
     const std::string why =
         os != 0 ? std::strerror(static_cast<int>(os)) : curl_easy_strerror(code);
     return fail(Code::kUnavailable, "unreachable",
-                fmt::format("no daemon answers at {}: {}", endpoint.name, one_line(why)),
+                std::format("no daemon answers at {}: {}", endpoint.name, one_line(why)),
                 unreachable_hint(endpoint));
   }
 
@@ -278,7 +278,7 @@ class CurlClient final : public RestClient {
                        : "is it the token file of this daemon?";
     }
     if (status >= 300 && status < 400)
-      return foreign_answer(server(), fmt::format("a redirect ({})", status));
+      return foreign_answer(server(), std::format("a redirect ({})", status));
     return error;
   }
 

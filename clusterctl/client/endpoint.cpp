@@ -1,8 +1,7 @@
 #include "client/endpoint.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -15,9 +14,9 @@ constexpr size_t kMaxSocketPath = 107;  // of sockaddr_un
 constexpr std::string_view kForms =
     "give unix:PATH, https://HOST:PORT, http://HOST:PORT, or several of them separated by commas";
 
-tl::unexpected<Error> bad(std::string_view text, std::string_view why) {
+std::unexpected<Error> bad(std::string_view text, std::string_view why) {
   return fail(Code::kInvalid, "bad_server",
-              fmt::format("\"{}\" is not a server address: {}", one_line(text), why),
+              std::format("\"{}\" is not a server address: {}", one_line(text), why),
               std::string(kForms));
 }
 
@@ -39,8 +38,8 @@ Status check_path_prefix(std::string_view text, std::string_view prefix) {
 
 Result<Endpoint> parse_socket(std::string_view text, std::string_view path) {
   if (path.empty() || path[0] != '/') return bad(text, "the path of a socket must begin with /");
-  if (path.size() > kMaxSocketPath || path.find('\0') != std::string_view::npos) {
-    return bad(text, fmt::format("a socket's path has at most {} bytes", kMaxSocketPath));
+  if (path.size() > kMaxSocketPath || path.contains('\0')) {
+    return bad(text, std::format("a socket's path has at most {} bytes", kMaxSocketPath));
   }
   return Endpoint{std::string(path), "http://localhost", true, "unix:" + std::string(path)};
 }
@@ -56,7 +55,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
   if (text.starts_with("https://")) scheme = "https://";
   if (text.starts_with(scheme)) {
     rest.remove_prefix(scheme.size());
-  } else if (text.find("://") != std::string_view::npos) {
+  } else if (text.contains("://")) {
     return bad(text, "only http, https and unix are supported");
   }
   if (rest.ends_with('/')) rest.remove_suffix(1);
@@ -76,7 +75,7 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
       return bad(text, "the port must be a number from 1 to 65535");
     }
   }
-  if (host.empty() || (host.find(':') != std::string_view::npos && host[0] != '[')) {
+  if (host.empty() || (host.contains(':') && host[0] != '[')) {
     return bad(text, "expected a host; put an IPv6 address in brackets");
   }
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
@@ -130,7 +129,7 @@ Result<std::string> read_token(const fs::path& path) {
       std::all_of(token.begin(), token.end(), [](char c) { return c > 0x20 && c < 0x7f; });
   if (token.empty() || !printable) {
     return fail(Code::kUnauthenticated, "bad_token",
-                fmt::format("{} does not hold a token: expected one word", path.string()));
+                std::format("{} does not hold a token: expected one word", path.string()));
   }
   return token;
 }
@@ -141,7 +140,7 @@ std::string exposed_token_file(const fs::path& path) {
   const bool open =
       (file.permissions() & (fs::perms::others_read | fs::perms::others_write)) != fs::perms::none;
   if (ec || !fs::is_regular_file(file) || !open) return "";
-  return fmt::format(
+  return std::format(
       "everybody on this machine can {} the token file {}; chmod 600 {}",
       (file.permissions() & fs::perms::others_read) != fs::perms::none ? "read" : "change",
       one_line(path.string()), one_line(path.string()));

@@ -1,7 +1,5 @@
 #include "client/leader_client.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <optional>
 

@@ -1,6 +1,6 @@
 #include "client/rest_client.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 
@@ -42,7 +42,7 @@ std::string escape(std::string_view text) {
     if (plain) {
       out += c;
     } else {
-      out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+      out += std::format("%{:02X}", static_cast<unsigned char>(c));
     }
   }
   // A proxy or server would resolve "." and ".." as relative segments.
@@ -63,7 +63,7 @@ std::string target(const Request& request) {
 Error foreign_answer(std::string_view server, std::string_view why) {
   return {Code::kInternal,
           "bad_answer",
-          fmt::format("unexpected answer from {}: {}", server, why),
+          std::format("unexpected answer from {}: {}", server, why),
           "is it a clusterctl daemon?",
           {}};
 }
@@ -89,7 +89,7 @@ Error error_from_answer(int status, std::string_view body) {
     }
   }
   if (error.reason.empty()) error.reason = code_name(error.code);
-  if (error.message.empty()) error.message = fmt::format("{} ({})", status_words(status), status);
+  if (error.message.empty()) error.message = std::format("{} ({})", status_words(status), status);
   return error;
 }
 

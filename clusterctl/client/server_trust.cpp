@@ -1,7 +1,6 @@
 #include "client/server_trust.h"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -9,6 +8,7 @@
 #include <time.h>
 
 #include <array>
+#include <format>
 #include <memory>
 #include <vector>
 
@@ -156,43 +156,42 @@ Error ServerTrust::explain(const std::string& server, const std::string& host,
     case Verdict::kOtherPin:
       return error(
           "untrusted",
-          fmt::format("{} does not match the pinned fingerprint: its authority is {}", server,
+          std::format("{} does not match the pinned fingerprint: its authority is {}", server,
                       shown_),
           "the connection is being intercepted, or the daemon has a new authority: compare with "
           "clusterctl cluster info on the controller");
     case Verdict::kUnknownAuthority:
       return error("untrusted",
-                   fmt::format("the authority of {} is not known here: {}", server, shown_),
+                   std::format("the authority of {} is not known here: {}", server, shown_),
                    "compare with clusterctl cluster info on the controller, then give it with "
                    "--ca-fingerprint or CLUSTERCTL_CA_FINGERPRINT");
     case Verdict::kExpired:
       return error("certificate_expired",
-                   fmt::format("the certificate of {} expired on {}", server, detail_),
+                   std::format("the certificate of {} expired on {}", server, detail_),
                    "check the clocks; the daemon renews only its own certificate, not one that you "
                    "supplied");
     case Verdict::kNotYet:
       return error("certificate_not_yet_valid",
-                   fmt::format("the certificate of {} is not valid before {}", server, detail_),
+                   std::format("the certificate of {} is not valid before {}", server, detail_),
                    "check the clocks of both machines");
     case Verdict::kBad:
       return error("untrusted",
-                   fmt::format("the certificate of {} is invalid: {}", server, detail_), "");
+                   std::format("the certificate of {} is invalid: {}", server, detail_), "");
     case Verdict::kGood:
       return error(
           "wrong_name",
-          fmt::format("the certificate of {} is not for {} but for {}", server, host, names_),
+          std::format("the certificate of {} is not for {} but for {}", server, host, names_),
           "use one of these names, or list this one under auth.hosts of the daemon");
     case Verdict::kNotAsked:
       break;
   }
-  const bool plain = reason.find("wrong version number") != std::string_view::npos ||
-                     reason.find("http request") != std::string_view::npos ||
-                     reason.find("packet length too long") != std::string_view::npos;
+  const bool plain = reason.contains("wrong version number") || reason.contains("http request") ||
+                     reason.contains("packet length too long");
   if (plain) {
-    return error("no_tls", fmt::format("{} does not speak TLS", server),
+    return error("no_tls", std::format("{} does not speak TLS", server),
                  "check the port; a daemon without TLS needs http://");
   }
-  return error("tls_failed", fmt::format("TLS with {} failed: {}", server, one_line(reason)), "");
+  return error("tls_failed", std::format("TLS with {} failed: {}", server, one_line(reason)), "");
 }
 
 Result<std::string> parse_fingerprint(std::string_view text) {
@@ -204,7 +203,7 @@ Result<std::string> parse_fingerprint(std::string_view text) {
       out.size() == 64 && out.find_first_not_of("0123456789abcdef") == std::string::npos;
   if (good) return out;
   return fail(Code::kInvalid, "bad_fingerprint",
-              fmt::format("\"{}\" is not the fingerprint of an authority",
+              std::format("\"{}\" is not the fingerprint of an authority",
                           truncate_utf8(one_line(text), 80)),
               "64 hexadecimal digits: clusterctl cluster info on the controller shows it");
 }
@@ -223,7 +222,7 @@ Status check_ca_file(const fs::path& file) {
   ERR_clear_error();
   if (good) return {};
   return fail(Code::kInvalid, "bad_ca_file",
-              fmt::format("there is no certificate in {}", file.string()),
+              std::format("there is no certificate in {}", file.string()),
               "it must be a PEM file, like <state_dir>/api-pki/ca.crt of the daemon");
 }
 

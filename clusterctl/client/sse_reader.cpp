@@ -53,7 +53,7 @@ bool SseParser::take_line(const OnMessage& on_message) {
 
 void SseParser::take_field(std::string_view name, std::string_view value) {
   if (name == "event") event_ = value;
-  if (name == "id" && value.find('\0') == std::string_view::npos) last_id_ = value;
+  if (name == "id" && !value.contains('\0')) last_id_ = value;
   if (name == "data") {
     has_data_ = true;
     if (data_.size() + value.size() >= kMaxData) {

@@ -1,9 +1,9 @@
 #include "client/transfer.h"
 
 #include <curl/curl.h>
-#include <fmt/format.h>
 
 #include <cstdlib>
+#include <format>
 
 #include "base/strings.h"
 
@@ -83,24 +83,24 @@ Error Transfer::lost(int curl_code, std::chrono::duration<double> waited) const 
   switch (code) {
     case CURLE_OPERATION_TIMEDOUT: {
       error.message =
-          got_bytes ? fmt::format("{} stopped {}", head.from.name, where)
-                    : fmt::format("{} accepted the request but does not answer", head.from.name);
-      error.message += fmt::format(" (waited {:g} s)", waited.count());
+          got_bytes ? std::format("{} stopped {}", head.from.name, where)
+                    : std::format("{} accepted the request but does not answer", head.from.name);
+      error.message += std::format(" (waited {:g} s)", waited.count());
       error.hint = "raise --request-timeout, or check the daemon's log";
       break;
     }
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
     case CURLE_RECV_ERROR:
-      error.message = fmt::format("{} closed the connection {}", head.from.name, where);
+      error.message = std::format("{} closed the connection {}", head.from.name, where);
       break;
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
-      error.message = fmt::format("{} does not speak HTTP", head.from.name);
+      error.message = std::format("{} does not speak HTTP", head.from.name);
       error.hint = "is it a clusterctl daemon?";
       break;
     default:
-      error.message = fmt::format("the connection to {} was lost: {}", head.from.name,
+      error.message = std::format("the connection to {} was lost: {}", head.from.name,
                                   one_line(curl_easy_strerror(code)));
   }
   return error;

@@ -31,9 +31,7 @@ class AuditFilter {
   // Rules most records out without parsing them. None of these values needs escaping in JSON.
   bool may_match(const std::string& text) const {
     constexpr size_t kFewNodes = 20;
-    const auto has = [&text](const std::string& part) {
-      return text.find(part) != std::string::npos;
-    };
+    const auto has = [&text](const std::string& part) { return text.contains(part); };
     return (nodes_.empty() || nodes_.size() > kFewNodes || std::ranges::any_of(nodes_, has)) &&
            has(query_.who) && has(query_.act) && has(query_.outcome) && has(query_.from) &&
            has(query_.job);
@@ -53,7 +51,7 @@ class AuditFilter {
     return (query_.node.empty() || lists("nodes") || lists("node_ids")) &&
            (is("who", who) || is("who", "token:" + who) || is("token", who) || is("login", who)) &&
            is("act", query_.act) && is("outcome", query_.outcome) && is("from", query_.from) &&
-           (query_.job.empty() || text("job").find(query_.job) != std::string::npos) &&
+           (query_.job.empty() || text("job").contains(query_.job)) &&
            time >= query_.since.value_or(time) && time <= query_.until.value_or(time);
   }
 

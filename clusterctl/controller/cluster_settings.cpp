@@ -1,8 +1,7 @@
 #include "controller/cluster_settings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <vector>
 
 #include "base/numbers.h"
@@ -20,13 +19,13 @@ void read_word(fleet::Problems& problems, const Json& patch, const char* key,
                const std::vector<std::string>& words, std::string& out) {
   if (!patch.contains(key)) return;
   const std::string value = problems.take(get_string(patch, key));
-  if (std::find(words.begin(), words.end(), value) != words.end()) {
+  if (std::ranges::contains(words, value)) {
     out = value;
     return;
   }
   problems.add(
       Code::kInvalid,
-      Problem{"unknown_word", fmt::format("{} is not a value of {}", fleet::shown(value), key),
+      Problem{"unknown_word", std::format("{} is not a value of {}", fleet::shown(value), key),
               "one of: " + join(words, ", "), ""});
 }
 
@@ -41,7 +40,7 @@ void read_budget(fleet::Problems& problems, const Json& patch, std::string& out)
   }
   problems.add(
       Code::kInvalid,
-      Problem{"bad_max_unavailable", fmt::format("\"max_unavailable\" is {}", fleet::shown(value)),
+      Problem{"bad_max_unavailable", std::format("\"max_unavailable\" is {}", fleet::shown(value)),
               "a number from 1, or \"10%\"", ""});
 }
 

@@ -1,6 +1,6 @@
 #include "controller/controller.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "controller/adopt/adoptions.h"
 #include "controller/apply/plans.h"
@@ -67,7 +67,7 @@ Status record_start(Edit& edit) {
     if (!token.grant.roles.empty()) edit.change.tokens[id] = token;
   }
   edit.change.add_event("daemon.started", "", "",
-                        fmt::format("{} nodes, {} jobs", edit.state()->fleet->nodes.size(),
+                        std::format("{} nodes, {} jobs", edit.state()->fleet->nodes.size(),
                                     edit.state()->jobs.size()));
   if (edit.core().settings().restored) {
     pause_restored_jobs(*edit.state(), edit.change);

@@ -1,8 +1,7 @@
 #include "controller/docker_access.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/files.h"
 #include "base/strings.h"
@@ -48,7 +47,7 @@ Result<DockerHosts> named_for_docker(const fleet::Snapshot& fleet, const std::st
   const auto node = fleet::NameIndex(fleet).find(name);
   if (!node) return fail(node.error());
   if (runs_services(**node)) return DockerHosts{*node};
-  return fail(Code::kConflict, "no_engine", fmt::format("{} is not commissioned", (*node)->name),
+  return fail(Code::kConflict, "no_engine", std::format("{} is not commissioned", (*node)->name),
               "name a node that is in service");
 }
 
@@ -170,7 +169,7 @@ void add_docker_hosts(const DockerHosts& hosts, DockerAccess& out) {
     if (ssh.port != hosts[0]->spec.ssh.port) {
       out.warnings.push_back(
           {"other_ssh_port",
-           fmt::format("its SSH port is {}, so the context fails while it holds the address",
+           std::format("its SSH port is {}, so the context fails while it holds the address",
                        ssh.port),
            "give all managers the same port", node->name});
     }

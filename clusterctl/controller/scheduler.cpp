@@ -1,8 +1,7 @@
 #include "controller/scheduler.h"
 
-#include <fmt/format.h>
-
 #include <chrono>
+#include <format>
 #include <vector>
 
 #include "base/log.h"
@@ -221,7 +220,7 @@ bool Scheduler::end_broken_chain(Edit& edit) {
       continue;
     job::Job job = *queued;
     job.reason = "step_failed";
-    job.error = fmt::format("not started: the previous step, job {} ({}), ended {}", before->first,
+    job.error = std::format("not started: the previous step, job {} ({}), ended {}", before->first,
                             before->second->kind, to_word(before->second->state));
     job.hint = "repair it, then plan and apply again: finished work is skipped";
     end_unstarted(edit, job, job::State::kCancelled);

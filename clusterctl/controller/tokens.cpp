@@ -1,8 +1,7 @@
 #include "controller/tokens.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <utility>
 
@@ -41,17 +40,17 @@ Result<std::optional<Time>> read_expiry(const Json& body, Time now) {
   auto end = parse_time(text);
   if (!end) return fail(end.error());
   if (*end <= now) {
-    return fail(Code::kInvalid, "bad_time", fmt::format("\"{}\" is in the past", text),
+    return fail(Code::kInvalid, "bad_time", std::format("\"{}\" is in the past", text),
                 "\"expires\" is a time in the future, or a duration: 12h, 30d");
   }
   return std::optional<Time>(*end);
 }
 
-tl::unexpected<Error> bad_scope(std::string message, std::string hint) {
+std::unexpected<Error> bad_scope(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_scope", std::move(message), std::move(hint));
 }
 
-tl::unexpected<Error> empty_scope() {
+std::unexpected<Error> empty_scope() {
   return bad_scope("the scope is empty", "give a selector or a host group");
 }
 
@@ -66,7 +65,7 @@ Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catal
   if (auto parsed = fleet::Selector::parse(*selector); !parsed) return fail(parsed.error());
   if (auto ok = check_host_group(catalog, group); !ok) return fail(ok.error());
   if (!group.empty() && catalog.host_group(group)->manager) {
-    return bad_scope(fmt::format("{} is a group of managers, and no scope covers those", *typed),
+    return bad_scope(std::format("{} is a group of managers, and no scope covers those", *typed),
                      "give a group of workers, or make the token without a scope");
   }
   access::Scope out{trim(*selector), group};
@@ -74,7 +73,7 @@ Result<access::Scope> read_scope(const Json& body, const catalog::Catalog& catal
   if (out.empty() && body.value("scope", Json()).is_object()) return empty_scope();
   for (const char* key : {"selector", "host_group"}) {
     if (plan::has_empty_field(*given, key))
-      return bad_scope(fmt::format("\"{}\" of the scope is empty", key),
+      return bad_scope(std::format("\"{}\" of the scope is empty", key),
                        "give it a value; is a variable unset?");
   }
   if (auto ok = plan::check_excluded_values(out.selector); !ok) return fail(ok.error());
@@ -105,7 +104,7 @@ Result<access::Grant> read_grant(const Json& body, const catalog::Catalog& catal
 
 std::string grant_in_words(const access::Grant& grant) {
   if (grant.roles.empty()) return "";
-  return fmt::format(" ({}{}{})", grant.roles.words().front(), grant.scope.empty() ? "" : " of ",
+  return std::format(" ({}{}{})", grant.roles.words().front(), grant.scope.empty() ? "" : " of ",
                      grant.scope.text());
 }
 
@@ -114,7 +113,7 @@ Result<access::ApiToken> token_named(const State& state, std::string_view ref) {
     if (id == ref || token.name == ref) return token;
   }
   return fail(Code::kNotFound, "no_such_token",
-              fmt::format("there is no token {}", fleet::shown(mask_tokens(ref))),
+              std::format("there is no token {}", fleet::shown(mask_tokens(ref))),
               "clusterctl cluster token ls lists them");
 }
 
@@ -143,18 +142,18 @@ Result<NewToken> Tokens::create(const Json& body, const Caller& caller) {
   });
   if (taken != now->tokens.end()) {
     return fail(Code::kConflict, "name_taken",
-                fmt::format("there is a token {} already", out.token.name),
-                fmt::format("revoke it first: clusterctl cluster token revoke {}", out.token.name));
+                std::format("there is a token {} already", out.token.name),
+                std::format("revoke it first: clusterctl cluster token revoke {}", out.token.name));
   }
   if (now->tokens.size() >= kMaxTokens) {
     return fail(Code::kConflict, "too_many_tokens",
-                fmt::format("there are {} tokens", now->tokens.size()), "revoke some first");
+                std::format("there are {} tokens", now->tokens.size()), "revoke some first");
   }
   edit.change.tokens[out.token.id] = out.token;
   const std::string told = out.token.name + grant_in_words(out.token.grant);
-  edit.change.add_event("token.created", "", "", fmt::format("{} by {}", told, caller.name()));
+  edit.change.add_event("token.created", "", "", std::format("{} by {}", told, caller.name()));
   edit.change.audit.push_back(audit_entry_of(
-      caller, fmt::format("make the {}token {} with the id {}",
+      caller, std::format("make the {}token {} with the id {}",
                           out.token.read_only ? "read-only " : "", told, out.token.id)));
   if (auto done = edit.commit(); !done) return fail(done.error());
   return out;
@@ -173,9 +172,9 @@ Status Tokens::revoke(std::string_view ref, const Caller& caller) {
     edit.change.join_tokens[id] = std::move(made);
   }
   edit.change.audit.push_back(audit_entry_of(
-      caller, fmt::format("revoke the token {} with the id {}", found->name, found->id)));
+      caller, std::format("revoke the token {} with the id {}", found->name, found->id)));
   edit.change.add_event("token.revoked", "", "",
-                        fmt::format("{} by {}", found->name, caller.name()));
+                        std::format("{} by {}", found->name, caller.name()));
   return edit.commit();
 }
 
@@ -186,9 +185,9 @@ Status Tokens::confirm(std::string_view ref, const Caller& caller) {
   if (!std::exchange(token->held, false)) return {};
   edit.change.tokens[token->id] = *token;
   edit.change.audit.push_back(audit_entry_of(
-      caller, fmt::format("confirm the token {} with the id {}", token->name, token->id)));
+      caller, std::format("confirm the token {} with the id {}", token->name, token->id)));
   edit.change.add_event("cluster.updated", "", "",
-                        fmt::format("token {} confirmed by {}", token->name, caller.name()));
+                        std::format("token {} confirmed by {}", token->name, caller.name()));
   return edit.commit();
 }
 

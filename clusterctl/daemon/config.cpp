@@ -1,11 +1,10 @@
 #include "daemon/config.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cctype>
 #include <charconv>
+#include <format>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -35,7 +34,7 @@ class Section {
     if (given.is_null()) return;
     if (!given.is_object()) {
       keep(fail(Code::kInvalid, "wrong_type",
-                fmt::format("section {} must hold keys and values, not {}", name_, quoted(given)),
+                std::format("section {} must hold keys and values, not {}", name_, quoted(given)),
                 "its keys are " + join(keys, ", ")));
       return;
     }
@@ -62,14 +61,14 @@ class Section {
   // The name of a program that is looked up in the PATH, or its absolute path.
   void program(std::string_view key, std::string& out) {
     text(key, out);
-    if (out.find('/') != std::string::npos) path(key, out);
+    if (out.contains('/')) path(key, out);
   }
   void number(std::string_view key, int& out, int min, int max) {
     const Json* value = find(key);
     if (!value) return;
     const auto number = whole_number_of(*value);
     if (!number || *number < min || *number > max) {
-      return refuse("out_of_range", key, fmt::format("a whole number from {} to {}", min, max),
+      return refuse("out_of_range", key, std::format("a whole number from {} to {}", min, max),
                     *value, number ? "" : kWholeNumberHint);
     }
     out = static_cast<int>(*number);
@@ -106,7 +105,7 @@ class Section {
     if (!value) return;
     const auto number = whole_number_of(*value);
     if (!number || *number < min) {
-      return refuse("out_of_range", key, fmt::format("at least {} bytes", min), *value,
+      return refuse("out_of_range", key, std::format("at least {} bytes", min), *value,
                     kWholeNumberHint);
     }
     out = *number;
@@ -120,7 +119,7 @@ class Section {
     const auto value = get_object(values_, key);
     if (!value) return refuse("wrong_type", key, "keys and values", *find(key), "write {A: b}");
     for (const auto& [name, item] : value->items())
-      read_text(fmt::format("{}.{}", key, name), item, out[name]);
+      read_text(std::format("{}.{}", key, name), item, out[name]);
   }
 
  private:
@@ -145,7 +144,7 @@ class Section {
   void refuse(std::string reason, std::string_view key, std::string_view wanted, const Json& value,
               std::string hint = "") {
     keep(fail(Code::kInvalid, std::move(reason),
-              fmt::format("{} must be {}, not {}", full(key), wanted, quoted(value)),
+              std::format("{} must be {}, not {}", full(key), wanted, quoted(value)),
               std::move(hint)));
   }
   void keep(Status status) {
@@ -165,7 +164,7 @@ Status read_tcp(const std::string& text, DaemonConfig& out) {
   const auto [p, ec] = std::from_chars(begin, end, out.tcp_port);
   if (begin == end || ec != std::errc() || p != end || out.tcp_port < 0 || out.tcp_port > 65535) {
     return fail(Code::kInvalid, "bad_listen",
-                fmt::format("listen.tcp must be ADDRESS:PORT, not \"{}\"", text),
+                std::format("listen.tcp must be ADDRESS:PORT, not \"{}\"", text),
                 "write it like 127.0.0.1:9007");
   }
   out.tcp_host = text.substr(0, colon);
@@ -173,7 +172,7 @@ Status read_tcp(const std::string& text, DaemonConfig& out) {
     out.tcp_host = out.tcp_host.substr(1, out.tcp_host.size() - 2);
   if (out.tcp_host.empty()) {
     return fail(Code::kInvalid, "bad_listen",
-                fmt::format("listen.tcp must be ADDRESS:PORT, not \"{}\"", text),
+                std::format("listen.tcp must be ADDRESS:PORT, not \"{}\"", text),
                 "0.0.0.0:PORT for all addresses of this machine");
   }
   return {};
@@ -190,7 +189,7 @@ Status read_tls(const Json& document, std::optional<bool> tls, DaemonConfig& out
   const bool remote = !out.tcp_host.empty() && !is_loopback(out.tcp_host);
   if (remote && tls == false) {
     return fail(Code::kInvalid, "not_loopback",
-                fmt::format("listen.tls must not be false with the address {}", out.tcp_host),
+                std::format("listen.tls must not be false with the address {}", out.tcp_host),
                 "enable TLS, or listen on a loopback address");
   }
   if (tls && out.tcp_host.empty())
@@ -235,15 +234,15 @@ Status check_environment(const std::map<std::string, std::string>& env) {
                                    [](unsigned char c) { return std::isalnum(c) || c == '_'; });
     if (!valid)
       return fail(Code::kInvalid, "bad_variable",
-                  fmt::format("ansible.env: {} is not a valid environment variable name",
+                  std::format("ansible.env: {} is not a valid environment variable name",
                               fleet::shown(name)),
                   "letters, digits and _");
-    if (value.find('\0') != std::string::npos)
+    if (value.contains('\0'))
       return fail(Code::kInvalid, "bad_variable",
-                  fmt::format("ansible.env.{} holds a NUL character", name));
-    if (std::find(kOwnVariables.begin(), kOwnVariables.end(), name) != kOwnVariables.end())
+                  std::format("ansible.env.{} holds a NUL character", name));
+    if (std::ranges::contains(kOwnVariables, name))
       return fail(Code::kInvalid, "own_variable",
-                  fmt::format("ansible.env.{} is set by clusterctl for each run", name),
+                  std::format("ansible.env.{} is set by clusterctl for each run", name),
                   name == "ANSIBLE_CONFIG" ? "set ansible.config instead" : "leave it out");
   }
   return {};
@@ -281,7 +280,7 @@ void read_unix_roles(Section& listen, DaemonConfig& out, Status& status) {
     auto role = access::role_named(word);
     if (role) out.unix_roles[group] = *role;
     if (role || !status) continue;
-    role.error().message.insert(0, fmt::format("listen.unix_roles.{}: ", one_line(group)));
+    role.error().message.insert(0, std::format("listen.unix_roles.{}: ", one_line(group)));
     status = fail(role.error());
   }
 }
@@ -348,7 +347,7 @@ Result<DaemonConfig> decode(const Json& document) {
       out.log_level != "error") {
     return fail(
         Code::kInvalid, "bad_log_level",
-        fmt::format("log_level must be debug, info, warn or error, not \"{}\"", out.log_level));
+        std::format("log_level must be debug, info, warn or error, not \"{}\"", out.log_level));
   }
   if (auto ok = read_tcp(tcp, out); !ok) return fail(ok.error());
   if (auto ok = read_tls(document, tls, out); !ok) return fail(ok.error());
@@ -379,7 +378,7 @@ Result<DaemonConfig> read_daemon_config(const fs::path& file, bool required) {
   if (!config) {
     Error error = config.error();
     const int line = find_named_setting(file, error.message, false).line;
-    error.message = fmt::format("{}{}: {}", file.string(), line > 0 ? fmt::format(":{}", line) : "",
+    error.message = std::format("{}{}: {}", file.string(), line > 0 ? std::format(":{}", line) : "",
                                 error.message);
     return fail(std::move(error));
   }
@@ -391,8 +390,8 @@ std::string with_place_of_setting(const fs::path& file, const std::string& messa
                                   const std::string& hint) {
   const SettingPlace place = find_named_setting(file, message + " " + hint, true);
   if (place.name.empty()) return message;
-  const bool named = message.find(place.name) != std::string::npos;
-  return fmt::format("{}:{}: {}{}", file.string(), place.line, named ? "" : place.name + ": ",
+  const bool named = message.contains(place.name);
+  return std::format("{}:{}: {}{}", file.string(), place.line, named ? "" : place.name + ": ",
                      message);
 }
 

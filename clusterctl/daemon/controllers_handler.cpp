@@ -1,7 +1,6 @@
 #include "daemon/controllers_handler.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <thread>
 
 #include "backup/contents.h"
@@ -130,7 +129,7 @@ Status ControllersHandler::step_down(const Caller& caller) {
     return fail(Code::kConflict, "no_standby", "no standby is ready to take over",
                 "clusterctl controller ls says why");
   }
-  note(caller, fmt::format("the controller {} was told to step down", roster.self));
+  note(caller, std::format("the controller {} was told to step down", roster.self));
   return orders_.place({Order::Kind::kStepDown});
 }
 
@@ -187,7 +186,7 @@ Result<Json> ControllersHandler::admit(const std::string& token, const Json& req
   if (!contact || !version) return fail(contact ? version.error() : contact.error());
   if (*version != CLUSTERCTL_VERSION) {
     return fail(Code::kConflict, "controllers_differ",
-                fmt::format("the leader has version {}, and this machine {}", CLUSTERCTL_VERSION,
+                std::format("the leader has version {}, and this machine {}", CLUSTERCTL_VERSION,
                             truncate_utf8(one_line(*version), 40)),
                 "install the leader's version of clusterctl first");
   }
@@ -202,14 +201,14 @@ Result<Json> ControllersHandler::admit(const std::string& token, const Json& req
   (*out)["group"] = std::move(*invitation);
   (*out)["sealing_keys"] = sealing_keys();
   note(Caller::person("a token for controllers", "", trace),
-       fmt::format("the controller {} at {} was admitted", contact->name, contact->address));
+       std::format("the controller {} at {} was admitted", contact->name, contact->address));
   return out;
 }
 
 Status ControllersHandler::remove(const std::string& name, const Caller& caller) {
   if (auto ok = check_group(); !ok) return ok;
   if (auto ok = lead::remove_controller(*group_, name); !ok) return ok;
-  note(caller, fmt::format("the controller {} was removed", name));
+  note(caller, std::format("the controller {} was removed", name));
   return {};
 }
 
@@ -253,7 +252,7 @@ Status await_key_on_standbys(lead::Group& group, const std::string& key_id) {
     if (without.empty() && silent.empty()) return {};
     if (!silent.empty() || std::chrono::steady_clock::now() > end) {
       return fail(Code::kConflict, "standby_missing",
-                  fmt::format("the new sealing key has not reached {}, so the old one stays in use",
+                  std::format("the new sealing key has not reached {}, so the old one stays in use",
                               join(silent.empty() ? without : silent, ", ")),
                   "clusterctl controller ls says why; repair or remove it, and rotate again");
     }

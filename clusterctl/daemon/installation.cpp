@@ -1,12 +1,12 @@
 #include "daemon/installation.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <map>
 
 #include "ansible/private_key.h"
@@ -64,7 +64,7 @@ Result<std::shared_ptr<run::PlaybookCopies>> playbook_copies(const DaemonConfig&
     return nullptr;
   if (!together) {
     return fail(Code::kInvalid, "bad_config",
-                fmt::format("ansible.copy_for_jobs needs ansible.config in {}", source.string()),
+                std::format("ansible.copy_for_jobs needs ansible.config in {}", source.string()),
                 "move the file there, or leave one of the two settings out");
   }
   return std::make_shared<run::PlaybookCopies>(run::PlaybookCopies::Settings{
@@ -104,10 +104,10 @@ Result<std::string> ansible_version(const DaemonConfig& config) {
   const std::string first = named != lines.end() ? *named : last == lines.rend() ? "" : *last;
   if (!answer->status.ok() || named == lines.end()) {
     std::string reason = one_line(first);
-    if (answer->timed_out) reason = fmt::format("no answer within {} s", kVersionWait.count());
-    if (reason.empty()) reason = fmt::format("exit code {} and no text", answer->status.code);
+    if (answer->timed_out) reason = std::format("no answer within {} s", kVersionWait.count());
+    if (reason.empty()) reason = std::format("exit code {} and no text", answer->status.code);
     return fail(Code::kUnavailable, "no_ansible",
-                fmt::format("{} --version failed: {}", config.ansible_playbook, reason),
+                std::format("{} --version failed: {}", config.ansible_playbook, reason),
                 "ansible.playbook_program must be the ansible-playbook of ansible-core");
   }
   const size_t open = first.find('['), close = first.find(']');
@@ -122,7 +122,7 @@ std::vector<std::string> ansible_warnings(const DaemonConfig& config,
   const auto release = version ? ansible::release_warning(*version) : version.error().line();
   if (release) out.push_back(*release);
   if (!config.ansible_config.empty() && ::access(config.ansible_config.c_str(), R_OK) != 0) {
-    out.push_back(fmt::format(
+    out.push_back(std::format(
         "ansible.config {}: {}; Ansible runs without it and may not find the roles (name the "
         "ansible.cfg that came with the playbooks, or leave the setting out)",
         config.ansible_config.string(), std::strerror(errno)));
@@ -184,8 +184,8 @@ Status check_state_dir(const fs::path& dir) {
     return {};
   return fail(
       Code::kInvalid, "bad_mode",
-      fmt::format("the state directory {} can be written by others", dir.string()),
-      fmt::format("chown {0} {1}; chmod 700 {1}; then check whether anyone changed its contents",
+      std::format("the state directory {} can be written by others", dir.string()),
+      std::format("chown {0} {1}; chmod 700 {1}; then check whether anyone changed its contents",
                   ::geteuid(), dir.string()));
 }
 
@@ -195,10 +195,10 @@ Status check_programs(const DaemonConfig& config) {
   }
   // A wrong configured path is fatal. A missing package is not: it only makes jobs fail, and the
   // API may still be needed.
-  if (config.ansible_playbook.find('/') != std::string::npos &&
+  if (config.ansible_playbook.contains('/') &&
       ::access(config.ansible_playbook.c_str(), X_OK) != 0) {
     return fail(Code::kInvalid, "no_ansible",
-                fmt::format("ansible.playbook_program {}: {}", config.ansible_playbook,
+                std::format("ansible.playbook_program {}: {}", config.ansible_playbook,
                             std::strerror(errno)),
                 "name the ansible-playbook program, or leave the setting out");
   }
@@ -217,7 +217,7 @@ Result<std::string> initial_accept_policy(const fs::path& state_dir) {
   const auto j = parse_json_object(*content, file.string());
   std::string policy = j ? get_string(*j, "accept_policy").value_or("") : "";
   if (policy == "always" || policy == "manual") return policy;
-  return fail(Code::kInvalid, "damaged", fmt::format("{} is damaged", file.string()),
+  return fail(Code::kInvalid, "damaged", std::format("{} is damaged", file.string()),
               "clusterctl cluster init recreates it");
 }
 

@@ -1,9 +1,9 @@
 #include "daemon/leader.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <random>
 
@@ -320,9 +320,9 @@ Status Leader::start_notifier(std::vector<notify::Receiver> receivers) {
 
 void Leader::add_compat_routes() {
   std::string address = config_.unix_socket.string();
-  if (!config_.tcp_host.empty()) address = fmt::format("{}:{}", config_.tcp_host, config_.tcp_port);
+  if (!config_.tcp_host.empty()) address = std::format("{}:{}", config_.tcp_host, config_.tcp_port);
   if (!config_.compat_host.empty())
-    address = fmt::format("{}:{}", api::compat::url_host(config_.compat_host), config_.compat_port);
+    address = std::format("{}:{}", api::compat::url_host(config_.compat_host), config_.compat_port);
   api::compat::add_routes(router_, *controller_,
                           {config_.ssh_user, address, config_.playbooks, config_.ssh_private_key});
 }

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::chrono::seconds kForEtcd{30};
 
-tl::unexpected<Error> etcd_is_silent(const lead::EtcdProcess& etcd) {
+std::unexpected<Error> etcd_is_silent(const lead::EtcdProcess& etcd) {
   const std::string words = etcd.last_words();
   return fail(Code::kUnavailable, "etcd_failed",
               "this controller's etcd has not started" + (words.empty() ? "" : ": " + words),
@@ -64,7 +64,7 @@ Status Daemon::move_to_etcd(lead::Group& group, const std::stop_token& stop) {
     auto silent = etcd_is_silent(lead::EtcdProcess(state_dir(), self_path()));
     // A detached etcd has its log in the group's folder, which is removed next.
     if (!lead::EtcdProcess(state_dir(), self_path()).last_words().empty())
-      silent.value().hint = "remove that cause, and repeat the command";
+      silent.error().hint = "remove that cause, and repeat the command";
     return silent;
   }
   if (auto ok = lead::enter_founder(group); !ok) return ok;

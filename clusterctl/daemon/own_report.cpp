@@ -1,12 +1,12 @@
 #include "daemon/own_report.h"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "api/compat/listen_address.h"
@@ -82,7 +82,7 @@ lead::MemberAddress default_contact(const DaemonConfig& config) {
 std::string api_url(const DaemonConfig& config, const lead::MemberAddress& contact, int port) {
   if (port == 0) return "";
   const bool by_address = is_any_address(config.tcp_host) && config.tls_certificate.empty();
-  return fmt::format("https://{}:{}",
+  return std::format("https://{}:{}",
                      api::compat::url_host(by_address ? contact.address : public_host(config)),
                      port);
 }

@@ -1,8 +1,7 @@
 #include "daemon/sealed_state.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "backup/age_crypto.h"
 #include "backup/encrypted_copy.h"
@@ -35,7 +34,7 @@ Status add_salt(store::Store& store) {
 // The key's line in its file is the passphrase, so that the program age opens the copy.
 void seal_migration_copies(const fs::path& file, const store::SealingKey& key) {
   std::string passphrase;
-  for (const char byte : key.bytes) passphrase += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+  for (const char byte : key.bytes) passphrase += std::format("{:02x}", static_cast<uint8_t>(byte));
   for (const fs::path& copy : store::clear_migration_copies(file)) {
     const fs::path sealed = copy.string() + ".age";
     std::error_code ec;
@@ -132,7 +131,7 @@ std::vector<Problem> SealedState::problems() const {
              "mend that, and run clusterctl cluster rotate sealing-key", ""}};
   }
   if (place.in_state_dir) {
-    return {{"secrets_in_clear", fmt::format("the sealing key {} lies beside the store", file),
+    return {{"secrets_in_clear", std::format("the sealing key {} lies beside the store", file),
              "move it and the configuration out of the state directory, and restart the daemon",
              ""}};
   }
@@ -142,7 +141,7 @@ std::vector<Problem> SealedState::problems() const {
   // A rotation may have dropped the key in the meantime.
   if (sealed_->key_id() != id) return {};
   return {{"sealing_key_gone",
-           fmt::format("{} has lost the sealing key, so the daemon could not start again", file),
+           std::format("{} has lost the sealing key, so the daemon could not start again", file),
            "move away what is there, and run clusterctl cluster rotate sealing-key", ""}};
 }
 

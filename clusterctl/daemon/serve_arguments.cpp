@@ -1,7 +1,6 @@
 #include "daemon/serve_arguments.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string>
 
 #include "base/strings.h"
@@ -38,7 +37,7 @@ Result<ServeArguments> read_serve_arguments(int argc, char** argv) {
       out.config_given = out.config_given || arg == "--config";
     } else {
       return fail(Code::kInvalid, "usage",
-                  fmt::format("serve has no argument \"{}\"", one_line(arg)),
+                  std::format("serve has no argument \"{}\"", one_line(arg)),
                   "clusterctl serve --help");
     }
   }

@@ -1,8 +1,8 @@
 #include "daemon/site_check.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <map>
 #include <memory>
 
@@ -69,8 +69,8 @@ class LoadedSteps {
     const std::string why = answer->status.ok() ? "" : load_error_in(answer->text);
     if (why.empty()) return std::nullopt;
     return Problem{"site_steps_invalid",
-                   fmt::format("Ansible cannot load the site's {}.yml: {}", stage, why),
-                   fmt::format("correct {}.yml or install the collection that it uses; until then, "
+                   std::format("Ansible cannot load the site's {}.yml: {}", stage, why),
+                   std::format("correct {}.yml or install the collection that it uses; until then, "
                                "these steps fail",
                                (site / name).string()),
                    ""};

@@ -1,9 +1,8 @@
 #include "daemon/standby.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdio>
+#include <format>
 
 #include "access/pass.h"
 #include "api/standby.h"
@@ -76,7 +75,7 @@ class LeaderSource final : public lead::Source {
   Result<lead::Offer> offer(bool all) override {
     const auto text = get("/v1/copies", {{"all", all ? "true" : "false"}});
     const auto json = text ? parse_json_object(*text, "the leader's answer") : fail(text.error());
-    return json.map(lead::offer_from);
+    return json.transform(lead::offer_from);
   }
 
   Result<std::string> piece(const std::string& name, uint64_t offset) override {
@@ -120,7 +119,7 @@ Status check_one_can_lead(const lead::Roster& roster) {
   if (!roster.majority || !own || !own->report || own->report->lead_trouble.empty()) return {};
   if (std::ranges::any_of(roster.entries, may_lead)) return {};
   return fail(Code::kUnavailable, "not_leader",
-              fmt::format("no controller can lead, and {} reports: {}", roster.self,
+              std::format("no controller can lead, and {} reports: {}", roster.self,
                           own->report->lead_trouble),
               "`journalctl -u clusterctl` on " + roster.self + " shows the remedy");
 }

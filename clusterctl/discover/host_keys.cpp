@@ -1,9 +1,8 @@
 #include "discover/host_keys.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 
 #include "base/ssh_key.h"
@@ -62,12 +61,12 @@ Result<std::string> fetch_host_key(const SshClient& client, const Destination& t
   for (const auto& [type, names] : kinds) algorithms.push_back(names);
   // ssh shows the server's key to this command when it looks the key up.
   std::vector<std::string> options{
-      fmt::format("KnownHostsCommand=/bin/sh -c 'echo {}$0 $1 >&2' %t %K", kMark),
+      std::format("KnownHostsCommand=/bin/sh -c 'echo {}$0 $1 >&2' %t %K", kMark),
       "HostKeyAlgorithms=" + join(algorithms, ","), "BatchMode=yes",
       "PreferredAuthentications=none"};
   // Through a jump host, that time would run while the user types a passphrase.
   if (to.proxy.empty())
-    options.push_back(fmt::format("ConnectTimeout={}", client.connect_timeout.count()));
+    options.push_back(std::format("ConnectTimeout={}", client.connect_timeout.count()));
   const auto limit = client.connect_timeout * (to.proxy.empty() ? 6 : 3);
   const auto ssh = start_ssh(client, to, "unknown-machine", options, limit);
   if (!ssh) return fail(ssh.error());

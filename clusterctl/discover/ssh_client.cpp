@@ -1,9 +1,8 @@
 #include "discover/ssh_client.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/strings.h"
 
@@ -69,7 +68,7 @@ void Remarks::add(const std::string& line) {
 
 std::string Remarks::with(std::string_view words) const {
   const auto line = std::find_if(lines_.rbegin(), lines_.rend(), [&](const std::string& one) {
-    return lower(one).find(lower(words)) != std::string::npos;
+    return lower(one).contains(lower(words));
   });
   return line == lines_.rend() ? "" : *line;
 }
@@ -83,7 +82,7 @@ std::string plain_line(std::string_view text) {
 Error unanswered_question(const std::string& question) {
   return {Code::kRefused,
           "unanswered_question",
-          fmt::format("ssh asks \"{}\"", plain_line(question.substr(0, question.find('\n')))),
+          std::format("ssh asks \"{}\"", plain_line(question.substr(0, question.find('\n')))),
           "only passphrases and the machines' own passwords can be typed here; a jump host has to "
           "be in your known_hosts and accept your key",
           {}};

@@ -1,11 +1,11 @@
 #include "discover/targets.h"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <format>
 #include <map>
 #include <optional>
 
@@ -49,13 +49,13 @@ std::string quoted_word(std::string_view word) {
   return "\"" + truncate_utf8(one_line(word), 80) + "\"";
 }
 
-tl::unexpected<Error> bad_target(std::string_view word, std::string_view why) {
-  return fail(Code::kInvalid, "bad_targets", fmt::format("{} {}", quoted_word(word), why),
+std::unexpected<Error> bad_target(std::string_view word, std::string_view why) {
+  return fail(Code::kInvalid, "bad_targets", std::format("{} {}", quoted_word(word), why),
               "write it like 10.0.0.11, 10.0.0.11-13, 10.0.0.0/24, node[1-3] or ops@node1:2222");
 }
 
-tl::unexpected<Error> too_many_targets(const std::string& what) {
-  return fail(Code::kInvalid, "too_many_targets", fmt::format("{} more than 1,024 addresses", what),
+std::unexpected<Error> too_many_targets(const std::string& what) {
+  return fail(Code::kInvalid, "too_many_targets", std::format("{} more than 1,024 addresses", what),
               "search a smaller part at a time, at most a /22");
 }
 
@@ -248,7 +248,7 @@ std::vector<std::string> address_ranges(const std::vector<std::string>& hosts) {
 std::string login_text(const std::string& user, const std::string& host, int port) {
   const std::string who = user.empty() ? "" : user + "@";
   if (port == 0 || port == 22) return who + host;
-  return fmt::format("{}{}:{}", who, host.find(':') == kNowhere ? host : "[" + host + "]", port);
+  return std::format("{}{}:{}", who, host.find(':') == kNowhere ? host : "[" + host + "]", port);
 }
 
 }  // namespace clusterctl::discover

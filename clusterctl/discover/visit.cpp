@@ -1,8 +1,7 @@
 #include "discover/visit.h"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 #include <optional>
 
 #include "base/ids.h"
@@ -72,7 +71,7 @@ class Visit {
         errand_(errand) {}
 
   Result<Report> run() {
-    shell_.send(fmt::format(kOpening, can_ask_ ? "-S -p 'clusterctl:sudo\n'" : "-n"));
+    shell_.send(std::format(kOpening, can_ask_ ? "-S -p 'clusterctl:sudo\n'" : "-n"));
     for (;;) {
       const Utterance said = shell_.next();
       if (said.kind == Utterance::Kind::kEnd || said.kind == Utterance::Kind::kTimeout)
@@ -84,15 +83,15 @@ class Visit {
   }
 
  private:
-  std::string own_password() const { return fmt::format("Password of {}: ", user_); }
+  std::string own_password() const { return std::format("Password of {}: ", user_); }
 
   Result<std::string> password(const std::string& question, std::string_view asker) {
     auto value = passwords_.answer(question);
     shell_.allow(kLoginLimit);
     if (value) return std::move(*value);
     if (passwords_.was_refused())
-      return fail(visit_error("password_refused", fmt::format("{} refuses the password", asker)));
-    return fail(visit_error("password_missing", fmt::format("{} asks for a password", asker)));
+      return fail(visit_error("password_refused", std::format("{} refuses the password", asker)));
+    return fail(visit_error("password_missing", std::format("{} asks for a password", asker)));
   }
 
   // ssh names the machine by its alias, which a jump host cannot know.
@@ -144,7 +143,7 @@ class Visit {
     is_root_ = true;
     passwords_.settle(Verdict::kAccepted);
     shell_.allow(errand_.limit);
-    shell_.send(fmt::format("clusterctl:script\n{}\n'{}' </dev/null\n", kFirstContactScript,
+    shell_.send(std::format("clusterctl:script\n{}\n'{}' </dev/null\n", kFirstContactScript,
                             join(errand_.words, "' '")));
     shell_.close_input();
   }
@@ -207,13 +206,13 @@ Result<Report> visit(const SshClient& client, const Destination& to, const std::
                      const std::string& host_key, const Errand& errand) {
   const std::string alias = "machine-" + random_hex(8);
   std::vector<std::string> options{
-      fmt::format("KnownHostsCommand=/bin/echo {} {}", alias, host_key),
+      std::format("KnownHostsCommand=/bin/echo {} {}", alias, host_key),
       "HostKeyAlgorithms=" + (host_key.starts_with("ssh-rsa ")
                                   ? "rsa-sha2-512,rsa-sha2-256"
                                   : host_key.substr(0, host_key.find(' '))),
       client.passwords ? "BatchMode=no" : "BatchMode=yes"};
   if (to.proxy.empty())
-    options.push_back(fmt::format("ConnectTimeout={}", 2 * client.connect_timeout.count()));
+    options.push_back(std::format("ConnectTimeout={}", 2 * client.connect_timeout.count()));
   const auto ssh = start_ssh(client, to, alias, options, kLoginLimit);
   if (!ssh) return fail(ssh.error());
   return Visit(**ssh, client.passwords, user, alias, errand).run();

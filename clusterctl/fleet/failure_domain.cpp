@@ -22,8 +22,7 @@ constexpr std::string_view kTemplateWords[] = {"asset", "chassis s", "default", 
 constexpr std::string_view kCountingSerials[] = {"0123456789abcdef", "01234567890123456789"};
 
 bool has_any_word(const std::string& text, std::span<const std::string_view> words) {
-  return std::ranges::any_of(
-      words, [&](std::string_view word) { return text.find(word) != std::string::npos; });
+  return std::ranges::any_of(words, [&](std::string_view word) { return text.contains(word); });
 }
 
 bool names_a_chassis(const std::string& serial) {

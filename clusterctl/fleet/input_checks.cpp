@@ -1,9 +1,8 @@
 #include "fleet/input_checks.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 
 #include "base/names.h"
 #include "base/ssh_key.h"
@@ -17,7 +16,7 @@ bool has_control(std::string_view text) {
                      [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
 }
 
-tl::unexpected<Error> bad(std::string reason, std::string message, std::string hint) {
+std::unexpected<Error> bad(std::string reason, std::string message, std::string hint) {
   return fail(Code::kInvalid, std::move(reason), std::move(message), std::move(hint));
 }
 
@@ -42,7 +41,7 @@ bool all_valid_utf8(const Json& value) {
 
 // Neither a file nor a command line can hold a NUL character.
 bool holds_nul(const Json& value) {
-  const auto has = [](const std::string& text) { return text.find('\0') != std::string::npos; };
+  const auto has = [](const std::string& text) { return text.contains('\0'); };
   if (value.is_string()) return has(value.get_ref<const std::string&>());
   if (value.is_object()) {
     for (const auto& [key, item] : value.items()) {
@@ -65,47 +64,47 @@ Status check_name(std::string_view name) {
   constexpr std::string_view kTaken[] = {"all", "ungrouped", "active", "last"};
   const bool taken = std::find(std::begin(kTaken), std::end(kTaken), name) != std::end(kTaken);
   if (taken || is_loopback(name)) {
-    return bad("reserved_name", fmt::format("{} is not a node name: it is reserved", shown(name)),
+    return bad("reserved_name", std::format("{} is not a node name: it is reserved", shown(name)),
                "choose another name");
   }
   if (is_name(name)) return {};
   const std::string small = lower(name);
   if (name.empty()) return bad("bad_name", "a node needs a name", "e.g. \"node1\"");
-  return bad("bad_name", fmt::format("{} is not a node name", shown(name)),
-             is_name(small) ? fmt::format("names are lower case: use \"{}\"", small)
+  return bad("bad_name", std::format("{} is not a node name", shown(name)),
+             is_name(small) ? std::format("names are lower case: use \"{}\"", small)
                             : "1 to 63 lower-case letters, digits, '.' and '-', beginning and "
                               "ending with a letter or digit");
 }
 
 Status check_word(std::string_view word, std::string_view what) {
   if (is_word(word)) return {};
-  return bad("bad_word", fmt::format("{} is not a {}", shown(word), what),
+  return bad("bad_word", std::format("{} is not a {}", shown(word), what),
              "1 to 63 lower-case letters, digits, '.', '_' and '-', beginning and ending with a "
              "letter or digit");
 }
 
 Status check_addr(std::string_view addr, std::string_view what) {
   if (const std::string_view kind = non_unicast_kind(addr); !kind.empty()) {
-    return bad("bad_addr", fmt::format("{} {} is {}", what, shown(addr), kind),
+    return bad("bad_addr", std::format("{} {} is {}", what, shown(addr), kind),
                "the address of one machine, e.g. \"10.0.0.11\" or \"fd00::11\"");
   }
   if (is_ip(addr) || is_host_name(addr)) return {};
   if (addr.empty()) {
-    return bad("bad_addr", fmt::format("{} is missing", what), "an IP address or a host name");
+    return bad("bad_addr", std::format("{} is missing", what), "an IP address or a host name");
   }
   return bad(
-      "bad_addr", fmt::format("{} {} is neither an IP address nor a host name", what, shown(addr)),
+      "bad_addr", std::format("{} {} is neither an IP address nor a host name", what, shown(addr)),
       "e.g. \"10.0.0.11\", \"fd00::11\" or \"node1.example.com\"; the port belongs to ssh.port");
 }
 
 Status check_label(std::string_view key, std::string_view value) {
   if (!is_label_key(key)) {
-    return bad("bad_label", fmt::format("{} is not a label key", shown(key)),
+    return bad("bad_label", std::format("{} is not a label key", shown(key)),
                "1 to 63 letters, digits, '.', '_', '-' and '/', beginning and ending with a letter "
                "or digit");
   }
   if (value.size() > 256 || has_control(value) || !valid_utf8(value)) {
-    return bad("bad_label", fmt::format("the value of label \"{}\" is invalid", key),
+    return bad("bad_label", std::format("the value of label \"{}\" is invalid", key),
                "at most 256 bytes of UTF-8 on one line");
   }
   return {};
@@ -115,35 +114,35 @@ Status check_version(std::string_view service, const Json& value) {
   if (auto ok = check_word(service, "service"); !ok) return ok;
   if (value.is_number()) {
     return bad("number_as_version",
-               fmt::format("the version of {} is the number {}, and numbers lose digits", service,
+               std::format("the version of {} is the number {}, and numbers lose digits", service,
                            dump_json(value)),
                "quote it, e.g. \"20.10\"");
   }
   if (!value.is_string()) {
-    return bad("wrong_type", fmt::format("the version of {} must be a string", service),
+    return bad("wrong_type", std::format("the version of {} must be a string", service),
                "e.g. \"20.10.24\"");
   }
   const std::string& text = value.get_ref<const std::string&>();
   if (is_version(text)) return {};
-  return bad("bad_version", fmt::format("{} is not a version of {}", shown(text), service),
+  return bad("bad_version", std::format("{} is not a version of {}", shown(text), service),
              "letters, digits and . + : ~ _ -");
 }
 
 Status check_ssh_user(std::string_view user) {
   if (user.empty() || is_user(user)) return {};
-  return bad("bad_ssh_user", fmt::format("ssh.user {} is not a user name", shown(user)),
+  return bad("bad_ssh_user", std::format("ssh.user {} is not a user name", shown(user)),
              "letters, digits, '_', '.' and '-', not beginning with '-' or '.'");
 }
 
 Status check_ssh_port(int64_t port) {
   if (port >= 1 && port <= 65535) return {};
-  return bad("bad_ssh_port", fmt::format("ssh.port {} is not a port", port),
+  return bad("bad_ssh_port", std::format("ssh.port {} is not a port", port),
              "1 to 65535, usually 22");
 }
 
 Status check_ssh_jump(std::string_view jump) {
   if (jump.empty() || read_login(jump)) return {};
-  return bad("bad_ssh_jump", fmt::format("ssh.jump {} is not a jump host", shown(jump)),
+  return bad("bad_ssh_jump", std::format("ssh.jump {} is not a jump host", shown(jump)),
              "[user@]host[:port], with an IPv6 address in brackets");
 }
 
@@ -188,19 +187,19 @@ bool harmless_ssh_option(const std::string& option) {
 Status check_ssh_extra_args(const std::vector<std::string>& args) {
   if (args.size() > kMaxListItems) {
     return bad("bad_ssh_args", "ssh.extra_args has too many entries",
-               fmt::format("at most {}", kMaxListItems));
+               std::format("at most {}", kMaxListItems));
   }
   for (size_t i = 0; i < args.size(); ++i) {
     const std::string& arg = args[i];
     if (arg.empty() || arg.size() > 1024 || has_control(arg) || !valid_utf8(arg)) {
-      return bad("bad_ssh_args", fmt::format("ssh.extra_args: {} is invalid", shown(arg)),
+      return bad("bad_ssh_args", std::format("ssh.extra_args: {} is invalid", shown(arg)),
                  "one argument of ssh per entry, 1 to 1024 bytes on one line");
     }
     if (arg == "-4" || arg == "-6" || arg == "-C") continue;
     const bool separate = arg == "-o" && i + 1 < args.size();
     const std::string option = separate ? args[++i] : arg.starts_with("-o") ? arg.substr(2) : "";
     if (harmless_ssh_option(option)) continue;
-    return bad("bad_ssh_args", fmt::format("ssh.extra_args: {} is not allowed", shown(arg)),
+    return bad("bad_ssh_args", std::format("ssh.extra_args: {} is not allowed", shown(arg)),
                "-4, -6, -C, or -o with one of: " + join(harmless_ssh_options(), ", ") +
                    "; for a jump host, use ssh.jump");
   }
@@ -212,37 +211,37 @@ Result<std::string> check_host_key(std::string_view key) {
   if (key.size() <= 8192 && !has_control(key)) {
     if (auto plain = plain_ssh_key(key)) return *plain;
   }
-  return bad("bad_host_key", fmt::format("ssh.host_key {} is not a public host key", shown(key)),
+  return bad("bad_host_key", std::format("ssh.host_key {} is not a public host key", shown(key)),
              "one line as in /etc/ssh/ssh_host_ed25519_key.pub: \"ssh-ed25519 AAAA…\"");
 }
 
 Status check_vars(const Json& vars, std::string_view what, size_t max_bytes) {
   if (!vars.is_object()) {
     return bad("not_an_object",
-               fmt::format("{} must be a JSON object, not {}", what, vars.type_name()),
+               std::format("{} must be a JSON object, not {}", what, vars.type_name()),
                "{\"name\": value, …}");
   }
   for (const auto& [name, value] : vars.items()) {
     if (!is_identifier(name)) {
-      return bad("bad_var_name", fmt::format("{}: {} is not a variable name", what, shown(name)),
+      return bad("bad_var_name", std::format("{}: {} is not a variable name", what, shown(name)),
                  "letters, digits and '_', not beginning with a digit");
     }
     if (depth_of(value, kMaxVarsDepth + 1) > kMaxVarsDepth) {
       return bad("too_deep",
-                 fmt::format("{}: {} has more than {} levels", what, name, kMaxVarsDepth),
+                 std::format("{}: {} has more than {} levels", what, name, kMaxVarsDepth),
                  "flatten it, or put it into a file on the nodes");
     }
     if (!all_valid_utf8(value)) {
-      return bad("bad_utf8", fmt::format("{}: {} is not valid UTF-8", what, name), "");
+      return bad("bad_utf8", std::format("{}: {} is not valid UTF-8", what, name), "");
     }
     if (holds_nul(value)) {
-      return bad("bad_value", fmt::format("{}: {} holds a NUL character", what, name),
+      return bad("bad_value", std::format("{}: {} holds a NUL character", what, name),
                  "remove it: it cannot be passed in a file or on a command line");
     }
   }
   if (dump_json(vars).size() > max_bytes) {
     return fail(Code::kTooLarge, "vars_too_large",
-                fmt::format("{} take more than {} KiB", what, max_bytes >> 10),
+                std::format("{} take more than {} KiB", what, max_bytes >> 10),
                 "put big values into files");
   }
   return {};

@@ -1,6 +1,6 @@
 #include "fleet/lifecycle.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/data_loss.h"
 #include "fleet/conditions.h"
@@ -15,13 +15,13 @@ using enum Lifecycle;
 std::string next_step_hint(const Node& node, Event event) {
   const std::string& n = node.name;
   if (event == Event::kDecommission && !is_commissioned(node)) {
-    return fmt::format(
+    return std::format(
         "there is nothing to take out of service: `clusterctl node rm {0}` removes its record, "
         "`clusterctl node commission {0}` puts it into service",
         n);
   }
   if (event == Event::kMaintain && node.status.lifecycle == kCancelled) {
-    return with_decommission_loss(fmt::format(
+    return with_decommission_loss(std::format(
         "`clusterctl node decommission {0}` finishes the removal; then run `clusterctl node "
         "commission {0}`",
         n));
@@ -29,20 +29,20 @@ std::string next_step_hint(const Node& node, Event event) {
   switch (node.status.lifecycle) {
     case kUnallocated:
     case kDecommissioned:
-      return fmt::format("`clusterctl node commission {}` puts it into service", n);
+      return std::format("`clusterctl node commission {}` puts it into service", n);
     case kProvisioning:
-      return fmt::format("`clusterctl node commission {}` finishes it", n);
+      return std::format("`clusterctl node commission {}` finishes it", n);
     case kAllocated:
-      return fmt::format(
+      return std::format(
           "`clusterctl node update {}` applies changed variables, and with --host-group it changes "
           "the node's group",
           n);
     case kMaintenance:
-      return fmt::format("`clusterctl node {} {}` puts it back into service",
+      return std::format("`clusterctl node {} {}` puts it back into service",
                          node.status.maintenance ? "maintenance exit" : "update", n);
     case kCancelled:
       return with_decommission_loss(
-          fmt::format("`clusterctl node decommission {0}` again; if it will never answer: "
+          std::format("`clusterctl node decommission {0}` again; if it will never answer: "
                       "`clusterctl node decommission {0} --force --i-have-powered-it-off`",
                       n));
   }
@@ -53,7 +53,7 @@ std::string next_step_hint(const Node& node, Event event) {
 std::string why_not(const Node& node, Event event) {
   const Lifecycle state = node.status.lifecycle;
   if (event != Event::kCommission && event != Event::kMaintain && event != Event::kDecommission)
-    return fmt::format("that does not allow the event \"{}\"", event_name(event));
+    return std::format("that does not allow the event \"{}\"", event_name(event));
   if (!is_commissioned(node)) return "it is not in the cluster";
   if (state == kProvisioning) return "its commission has not finished";
   return state == kCancelled ? "its decommission has not finished" : "it is already commissioned";
@@ -131,7 +131,7 @@ Result<Lifecycle> next(const Node& node, Event event) {
     return status.previous.value_or(t.to);
   }
   return fail(Code::kConflict, "transition",
-              fmt::format("{} is {}: {}", node.name, word(status.lifecycle), why_not(node, event)),
+              std::format("{} is {}: {}", node.name, word(status.lifecycle), why_not(node, event)),
               next_step_hint(node, event));
 }
 

@@ -1,8 +1,7 @@
 #include "fleet/name_index.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/name_lists.h"
@@ -54,9 +53,9 @@ Error several_nodes_match(std::string_view word, const std::vector<const Node*>&
   std::vector<std::string> names;
   for (const Node* node : nodes) names.push_back(node->name);
   return fail(Code::kInvalid, "ambiguous",
-              fmt::format("{} matches {} nodes", shown(word), nodes.size()),
+              std::format("{} matches {} nodes", shown(word), nodes.size()),
               "give the whole name: " + name_ranges_text(names))
-      .value();
+      .error();
 }
 
 }  // namespace
@@ -113,14 +112,14 @@ Error NameIndex::unknown(std::string_view word) const {
   if (near.empty() && suggestions_left_ > 0) {
     --suggestions_left_;
     std::vector<std::string> names;
-    const bool qualified = name.find('.') != std::string::npos;
+    const bool qualified = name.contains('.');
     for (const auto& [id, node] : snapshot_.nodes)
       names.push_back(qualified ? node.name : first_label(node.name));
     near = nearest(name, names);
   }
-  return fail(Code::kNotFound, "no_such_node", fmt::format("there is no node {}", shown(word)),
-              near.empty() ? kListNodesHint : fmt::format("did you mean \"{}\"?", near))
-      .value();
+  return fail(Code::kNotFound, "no_such_node", std::format("there is no node {}", shown(word)),
+              near.empty() ? kListNodesHint : std::format("did you mean \"{}\"?", near))
+      .error();
 }
 
 Result<const Node*> NameIndex::find(std::string_view word) const {
@@ -131,7 +130,7 @@ Result<const Node*> NameIndex::find(std::string_view word) const {
     if (names->size() > 1) {
       return fail(
           Code::kInvalid, "ambiguous",
-          fmt::format("{} names {} nodes where only one is taken", shown(word), names->size()),
+          std::format("{} names {} nodes where only one is taken", shown(word), names->size()),
           "name one node; GET /v1/nodes?find=… returns several");
     }
     nodes = matches(names->front());
@@ -168,11 +167,11 @@ void NameIndex::report_unknown(const std::vector<std::string>& words, Problems& 
   const std::vector<std::string> ranges = name_ranges(words);
   for (size_t i = 0; i < ranges.size(); ++i) {
     if (i == kMaxLookupProblems)
-      return add(fmt::format("{} names are unknown in all", words.size()));
-    if (ranges[i].find('[') == std::string::npos) {
+      return add(std::format("{} names are unknown in all", words.size()));
+    if (!ranges[i].contains('[')) {
       problems.add(unknown(ranges[i]));
     } else {
-      add(fmt::format("there are no nodes \"{}{}\"",
+      add(std::format("there are no nodes \"{}{}\"",
                       truncate_utf8(one_line(ranges[i]), kLongestRange),
                       ranges[i].size() > kLongestRange ? "…" : ""));
     }

@@ -1,8 +1,7 @@
 #include "fleet/operation.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/strings.h"
@@ -36,7 +35,7 @@ Status check_unique(const Snapshot& snapshot, std::string_view name, const std::
   if (const auto it = snapshot.nodes.find(std::string(name));
       it != snapshot.nodes.end() && it->first != except) {
     return fail(Code::kConflict, "name_taken",
-                fmt::format("{} is the id of node {}", name, it->second.name),
+                std::format("{} is the id of node {}", name, it->second.name),
                 "choose another name");
   }
   for (const auto& [id, other] : snapshot.nodes) {
@@ -45,15 +44,15 @@ Status check_unique(const Snapshot& snapshot, std::string_view name, const std::
       return fail(
           Code::kConflict, "name_taken",
           other.name == name
-              ? fmt::format("a node named {} exists ({})", name, id)
-              : fmt::format("{} is another spelling of node {} ({})", name, other.name, id),
-          fmt::format("choose another name; `clusterctl node get {}` shows that node", other.name));
+              ? std::format("a node named {} exists ({})", name, id)
+              : std::format("{} is another spelling of node {} ({})", name, other.name, id),
+          std::format("choose another name; `clusterctl node get {}` shows that node", other.name));
     }
   }
   if (const Node* other = snapshot.by_addr(addr, except)) {
     return fail(Code::kConflict, "addr_taken",
-                fmt::format("{} is the address of node {}", addr, other->name),
-                fmt::format("choose another address; if {0} has moved, run `clusterctl node move "
+                std::format("{} is the address of node {}", addr, other->name),
+                std::format("choose another address; if {0} has moved, run `clusterctl node move "
                             "{0} ADDRESS` first",
                             other->name));
   }
@@ -79,8 +78,8 @@ Status check_removable(const Node& node) {
   if (!is_commissioned(node)) return {};
   return fail(
       Code::kConflict, "commissioned",
-      fmt::format("{} is {} and cannot be removed", node.name, word(node.status.lifecycle)),
-      with_decommission_loss(fmt::format("`clusterctl node release {0}` leaves it running in the "
+      std::format("{} is {} and cannot be removed", node.name, word(node.status.lifecycle)),
+      with_decommission_loss(std::format("`clusterctl node release {0}` leaves it running in the "
                                          "swarm; or run `clusterctl node decommission {0}` first",
                                          node.name)));
 }
@@ -128,7 +127,7 @@ bool set_applied(Node& node, Applied applied) {
   // Drop the reports of services that the node no longer runs, as after a demotion.
   changed |= std::erase_if(node.status.services, [&](const auto& entry) {
                const auto& services = applied.services;
-               return std::find(services.begin(), services.end(), entry.first) == services.end();
+               return !std::ranges::contains(services, entry.first);
              }) > 0;
   changed |= std::erase_if(node.status.warnings, [&](const Warning& w) {
                return !contains(applied.services, w.service);
@@ -220,7 +219,7 @@ bool set_presence(Node& node, Presence presence, Time now) {
   if (serves && back && !has_condition(node.status, condition::kNeedsVerification)) {
     const auto seen = node.status.last_seen;
     set_condition(node, condition::kNeedsVerification,
-                  seen ? fmt::format("it was away; last seen before that {}", format_time(*seen))
+                  seen ? std::format("it was away; last seen before that {}", format_time(*seen))
                        : "it was away",
                   "", now);
   }
@@ -250,7 +249,7 @@ bool add_fence(Node& node, const std::string& run) {
 
 bool clear_fences(Node& node, const std::vector<std::string>& runs) {
   const size_t gone = std::erase_if(node.status.fence_runs, [&](const std::string& run) {
-    return std::find(runs.begin(), runs.end(), run) != runs.end();
+    return std::ranges::contains(runs, run);
   });
   return bump(node, gone > 0);
 }

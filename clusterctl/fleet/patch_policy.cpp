@@ -1,8 +1,7 @@
 #include "fleet/patch_policy.h"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 
 #include "base/json_fields.h"
 
@@ -29,7 +28,7 @@ std::string event_type_of(PatchResult result) {
 }
 
 std::string headline_of(const PatchReport& report) {
-  return fmt::format("the patch window {} {}", report.window.text,
+  return std::format("the patch window {} {}", report.window.text,
                      kPatchResultVerbs.at(static_cast<size_t>(report.result)));
 }
 

@@ -1,8 +1,7 @@
 #include "fleet/pins.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/byte_size.h"
@@ -22,9 +21,9 @@ std::string without_blanks(std::string text) {
 }
 
 std::string placement_of(const WorkloadData& data) {
-  return fmt::format("placement: {{constraints: [{}]{}}}", data.constraint,
+  return std::format("placement: {{constraints: [{}]{}}}", data.constraint,
                      data.max_replicas_per_node > 0
-                         ? fmt::format(", max_replicas_per_node: {}", data.max_replicas_per_node)
+                         ? std::format(", max_replicas_per_node: {}", data.max_replicas_per_node)
                          : "");
 }
 
@@ -45,8 +44,8 @@ void add_given_names(const Workload& service, int minor, std::string& out, std::
   out += "    volumes:\n";
   for (const auto& [path, volume] : service.data->given_names) {
     const std::string key = name_in_stack(service, volume);
-    out += fmt::format("      - {}\n", quoted_for_stack(key + ":" + path));
-    volumes += fmt::format("  {}: {{labels: {{clusterctl.given-name: \"true\"}}}}\n",
+    out += std::format("      - {}\n", quoted_for_stack(key + ":" + path));
+    volumes += std::format("  {}: {{labels: {{clusterctl.given-name: \"true\"}}}}\n",
                            quoted_for_stack(key));
   }
 }
@@ -85,15 +84,15 @@ std::optional<DataCopy> copy_on(const WorkloadData& data, const std::string& mem
   return sum;
 }
 
-tl::unexpected<Error> unknown_workload(const std::string& name) {
+std::unexpected<Error> unknown_workload(const std::string& name) {
   return fail(Code::kNotFound, "no_such_workload",
-              fmt::format("the daemon has not seen a service or a stack \"{}\"", name),
+              std::format("the daemon has not seen a service or a stack \"{}\"", name),
               "`clusterctl workload ls` lists the services");
 }
 
-tl::unexpected<Error> nothing_to_pin(const std::string& stack) {
+std::unexpected<Error> nothing_to_pin(const std::string& stack) {
   return fail(Code::kConflict, "no_data",
-              fmt::format("no service{} needs a pin", stack.empty() ? "" : " of " + stack),
+              std::format("no service{} needs a pin", stack.empty() ? "" : " of " + stack),
               "a pin is for a replicated service that has local data and no constraint of its own");
 }
 
@@ -129,7 +128,7 @@ bool lacks_pin_in_file(const Workload& service) {
 }
 
 std::string lines_of_pin(const WorkloadData& data) {
-  return fmt::format("{} and {}", kDowntimeLabel, placement_of(data));
+  return std::format("{} and {}", kDowntimeLabel, placement_of(data));
 }
 
 Result<std::vector<std::string>> services_to_pin(const Workloads* seen,
@@ -165,11 +164,11 @@ Result<std::string> override_file(const std::vector<const Workload*>& services,
   const auto minor = minor_version(version);
   if (!minor) {
     return fail(Code::kInvalid, "bad_version",
-                fmt::format("a stack file cannot have the version \"{}\"",
+                std::format("a stack file cannot have the version \"{}\"",
                             truncate_utf8(one_line(version), 20)),
                 "docker stack deploy takes 3 and 3.x");
   }
-  std::string out = fmt::format(
+  std::string out = std::format(
       "# docker stack deploy -c STACK_FILE -c THIS_FILE {}\n"
       "# Both files must have the same version.\n{}services:\n",
       one_line(services.at(0)->stack), version.empty() ? "" : "version: \"" + version + "\"\n");
@@ -177,11 +176,11 @@ Result<std::string> override_file(const std::vector<const Workload*>& services,
   for (const Workload* service : services) {
     if (service->data->max_replicas_per_node > 0 && *minor < kVersionWithMaxReplicas) {
       return fail(Code::kInvalid, "bad_version",
-                  fmt::format("the pin of {} needs max_replicas_per_node, which version {} lacks",
+                  std::format("the pin of {} needs max_replicas_per_node, which version {} lacks",
                               service->name, version),
                   "set the version of the stack file to 3.8");
     }
-    out += fmt::format("  {}:\n    deploy:\n      {}\n      {}\n",
+    out += std::format("  {}:\n    deploy:\n      {}\n      {}\n",
                        quoted_for_stack(name_in_stack(*service, service->name)), kDowntimeLabel,
                        placement_of(*service->data));
     add_given_names(*service, *minor, out, volumes);
@@ -197,7 +196,7 @@ std::vector<std::string> members_in_use(const Workloads& seen, const Workload& s
 
 std::string minute_in_utc(Time time) {
   const std::string text = format_time(time);
-  return fmt::format("{} {} UTC", text.substr(0, 10), text.substr(11, 5));
+  return std::format("{} {} UTC", text.substr(0, 10), text.substr(11, 5));
 }
 
 std::string size_and_age(const Workloads& seen, const Workload& service,
@@ -211,7 +210,7 @@ std::string size_and_age(const Workloads& seen, const Workload& service,
   } else if (copy && copy->written) {
     age = "last written " + minute_in_utc(*copy->written);
   }
-  return copy ? fmt::format("{}, {}", format_bytes(copy->bytes), age) : age;
+  return copy ? std::format("{}, {}", format_bytes(copy->bytes), age) : age;
 }
 
 std::vector<std::string> services_with_backups(const Snapshot& snapshot) {

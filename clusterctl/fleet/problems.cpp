@@ -1,8 +1,7 @@
 #include "fleet/problems.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 
@@ -52,8 +51,8 @@ std::string hint_for_all(const Problem& first, std::vector<std::string> others) 
   if (arguments.size() > kLongestArguments) return hint;
   for (const char* verb : {"accept", "activate", "allocate", "check", "commission",
                            "maintenance exit", "update", "verify"}) {
-    hint = with_word_replaced(hint, fmt::format("clusterctl node {} {}", verb, first.node),
-                              fmt::format("clusterctl node {} {}", verb, arguments));
+    hint = with_word_replaced(hint, std::format("clusterctl node {} {}", verb, first.node),
+                              std::format("clusterctl node {} {}", verb, arguments));
   }
   return hint;
 }
@@ -84,25 +83,25 @@ void Problems::add(const Error& error, const std::string& node) {
   }
 }
 
-tl::unexpected<Error> Problems::refuse(const std::string& what) const {
+std::unexpected<Error> Problems::refuse(const std::string& what) const {
   const auto worst = std::min_element(codes_.begin(), codes_.end(), [](Code a, Code b) {
     return severity_rank(a) < severity_rank(b);
   });
   const Problem& first = problems_[static_cast<size_t>(worst - codes_.begin())];
   Error error{*worst, first.code, first.message, first.hint, problems_};
-  if (!first.node.empty() && first.message.find(first.node) == std::string::npos) {
+  if (!first.node.empty() && !first.message.contains(first.node)) {
     error.message = first.node + ": " + error.message;
   }
   if (problems_.size() == 1) return fail(std::move(error));
   const std::vector<std::string> same =
       first.node.empty() ? std::vector<std::string>() : nodes_like(first, problems_);
   if (!same.empty()) {
-    error.message += fmt::format(" (the same for {})", brief_names(same));
+    error.message += std::format(" (the same for {})", brief_names(same));
     error.hint = hint_for_all(first, same);
   }
   error.message += "; " + what;
   if (problems_.size() > same.size() + 1)
-    error.message += fmt::format(" ({} problems in all)", problems_.size());
+    error.message += std::format(" ({} problems in all)", problems_.size());
   return fail(std::move(error));
 }
 

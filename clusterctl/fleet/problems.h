@@ -31,7 +31,7 @@ class Problems {
   // Combines the problems into one Error; there must be at least one. The first of the most severe
   // problems supplies code, reason and message. Severity falls from invalid form through unknown
   // names and fleet state to placement.
-  tl::unexpected<Error> refuse(const std::string& what) const;
+  std::unexpected<Error> refuse(const std::string& what) const;
 
  private:
   std::vector<Problem> problems_;

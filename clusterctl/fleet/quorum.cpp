@@ -1,8 +1,7 @@
 #include "fleet/quorum.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/name_lists.h"
@@ -19,8 +18,8 @@ std::string subject(const StepCase& c) {
 // Returns "manager", "managers", "member of etcd" or "members of etcd".
 std::string members(const StepCase& c, int n) {
   const std::string_view plural = n == 1 ? "" : "s";
-  return c.service.empty() ? fmt::format("manager{}", plural)
-                           : fmt::format("member{} of {}", plural, c.service);
+  return c.service.empty() ? std::format("manager{}", plural)
+                           : std::format("member{} of {}", plural, c.service);
 }
 
 // Splits the `missing` members into those that are down and those that are only `slow`.
@@ -37,14 +36,14 @@ std::string absent(const StepCase& c) {
   const auto add = [&](const std::vector<std::string>& names, std::string_view one,
                        std::string_view many) {
     if (!names.empty())
-      parts.push_back(fmt::format("{} {}", brief_names(names), names.size() == 1 ? one : many));
+      parts.push_back(std::format("{} {}", brief_names(names), names.size() == 1 ? one : many));
   };
   const auto [down, slow] = down_and_slow(c.missing, c.slow);
   add(down, "is down", "are down");
   add(slow, "is slow", "are slow");
   add(c.in_maintenance, "is in maintenance", "are in maintenance");
   add(c.along, "would be down too", "would be down too");
-  return parts.empty() ? "" : fmt::format(" ({})", join(parts, ", and "));
+  return parts.empty() ? "" : std::format(" ({})", join(parts, ", and "));
 }
 
 std::string lost_majority_hint(const StepCase& c) {
@@ -60,10 +59,10 @@ std::string repair(const StepCase& c) {
   for (const std::string& name : c.half_removed) {
     if (name != c.node && (contains(c.in_maintenance, name) || contains(c.stopped, name)))
       return with_decommission_loss(
-          fmt::format("finish the removal of {0} first: `clusterctl node decommission {0}`", name));
+          std::format("finish the removal of {0} first: `clusterctl node decommission {0}`", name));
   }
   if (!c.in_maintenance.empty())
-    return fmt::format("`clusterctl node maintenance exit {}` first",
+    return std::format("`clusterctl node maintenance exit {}` first",
                        name_arguments(c.in_maintenance));
   if (!c.along.empty()) return "take the nodes one after the other";
   std::string hint = majority_hint(c.missing, c.stopped, c.slow);
@@ -74,7 +73,7 @@ std::string repair(const StepCase& c) {
   if (dead == down.end()) dead = std::ranges::find_if(down, is_name);
   if (dead == down.end()) return hint;
   return with_forced_removal_loss(
-      fmt::format("{0}. If {1} is gone for good, run `clusterctl node decommission {1} --force "
+      std::format("{0}. If {1} is gone for good, run `clusterctl node decommission {1} --force "
                   "--i-have-powered-it-off`",
                   hint, *dead));
 }
@@ -87,7 +86,7 @@ Problem problem(const StepCase& c, const std::string& what, std::string hint,
 std::optional<Problem> lost_already(const StepCase& c, std::string_view verb) {
   if (c.count.reachable >= majority(c.count.total)) return std::nullopt;
   return problem(
-      c, fmt::format("{} cannot be {}, because {} has lost its majority", c.node, verb, subject(c)),
+      c, std::format("{} cannot be {}, because {} has lost its majority", c.node, verb, subject(c)),
       lost_majority_hint(c));
 }
 
@@ -95,7 +94,7 @@ std::optional<Problem> check_add(const StepCase& c) {
   if (auto p = lost_already(c, "added")) return p;
   if (c.sure() == c.count.total || c.force) return std::nullopt;
   return problem(
-      c, fmt::format("{} should not be added while a {} is unavailable", c.node, members(c, 1)),
+      c, std::format("{} should not be added while a {} is unavailable", c.node, members(c, 1)),
       repair(c) + ". --force adds it anyway", {"force"});
 }
 
@@ -104,14 +103,14 @@ std::optional<Problem> check_remove(const StepCase& c) {
   if (total <= 1) {
     if (!c.others_stay || c.force) return std::nullopt;
     return problem(
-        c, fmt::format("{} is the last {}, and other nodes still need it", c.node, members(c, 1)),
+        c, std::format("{} is the last {}, and other nodes still need it", c.node, members(c, 1)),
         "name all commissioned nodes in one request, or commission another member first",
         {"force"});
   }
   if (auto p = lost_already(c, "removed")) return p;
   if (reachable - 1 >= majority(total - 1)) return std::nullopt;
   return problem(c,
-                 fmt::format("without {} only {} of {} {} would answer, but a majority is {}",
+                 std::format("without {} only {} of {} {} would answer, but a majority is {}",
                              c.node, std::max(0, reachable - 1), total - 1, members(c, total - 1),
                              majority(total - 1)),
                  repair(c));
@@ -123,7 +122,7 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
     if (c.allow_outage || total == 0) return std::nullopt;
     return problem(
         c,
-        fmt::format("{} is {} {}, so {} while it is down", c.node,
+        std::format("{} is {} {}, so {} while it is down", c.node,
                     total == 1 ? "the only" : "one of only 2", members(c, total),
                     c.service.empty() ? "the cluster cannot be managed" : c.service + " stops"),
         "add --allow-outage to accept that", {"allow_outage"});
@@ -131,7 +130,7 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
   if (c.sure() - 1 >= majority(total)) return std::nullopt;
   return problem(
       c,
-      fmt::format("while {} is down only {} of {} {} would answer, but a majority is {}", c.node,
+      std::format("while {} is down only {} of {} {} would answer, but a majority is {}", c.node,
                   std::max(0, c.sure() - 1), total, members(c, total), majority(total)),
       repair(c));
 }
@@ -139,7 +138,7 @@ std::optional<Problem> check_disrupt(const StepCase& c) {
 }  // namespace
 
 std::string start_hint(const std::vector<std::string>& stopped) {
-  return fmt::format("`clusterctl node update {}` starts the stopped services there",
+  return std::format("`clusterctl node update {}` starts the stopped services there",
                      name_arguments(stopped));
 }
 
@@ -154,10 +153,10 @@ std::string majority_hint(std::vector<std::string> missing, const std::vector<st
   std::erase_if(missing, [](const std::string& name) { return !is_name(name); });
   const auto [down, late] = down_and_slow(missing, slow);
   if (down.empty() && !late.empty())
-    return fmt::format("wait until `clusterctl status` no longer calls {} slow", brief_names(late));
+    return std::format("wait until `clusterctl status` no longer calls {} slow", brief_names(late));
   if (down.empty())
     return "`clusterctl node verify` checks again, and `clusterctl status` shows the members";
-  return fmt::format("bring {} back and run `clusterctl node verify {}`", brief_names(down),
+  return std::format("bring {} back and run `clusterctl node verify {}`", brief_names(down),
                      name_arguments(down));
 }
 
@@ -165,7 +164,7 @@ std::optional<Problem> check_step(const StepCase& c) {
   switch (c.step) {
     case Step::kFirst:
       if (c.count.total == 0) return std::nullopt;
-      return problem(c, fmt::format("{} cannot found a cluster: one already exists", c.node),
+      return problem(c, std::format("{} cannot found a cluster: one already exists", c.node),
                      "add it as a further manager");
     case Step::kAdd:
       return check_add(c);
@@ -198,11 +197,11 @@ std::optional<Problem> check_election(const View& view, const std::string& node)
   if (without_data.empty() || (others_have_it && contains(without_data, node))) return std::nullopt;
   return Problem{
       "quorum",
-      fmt::format("{} must keep running: the data of {} is incomplete on {}, and would be lost "
+      std::format("{} must keep running: the data of {} is incomplete on {}, and would be lost "
                   "under such a leader",
                   node.empty() ? "the managers" : node, view.service, brief_names(without_data)),
       others_have_it
-          ? fmt::format("`clusterctl node demote {}` first", name_arguments(without_data))
+          ? std::format("`clusterctl node demote {}` first", name_arguments(without_data))
           : "`clusterctl health` says what to do",
       node};
 }

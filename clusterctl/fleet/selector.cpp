@@ -1,8 +1,7 @@
 #include "fleet/selector.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -35,7 +34,7 @@ Result<Selector> Selector::parse(std::string_view text) {
     }
     if (!check_label(t.key, t.value)) {
       return fail(Code::kInvalid, "bad_selector",
-                  fmt::format("{} is not a label condition", shown(term)),
+                  std::format("{} is not a label condition", shown(term)),
                   "key=value, key!=value, key or !key, separated by commas");
     }
     out.terms_.push_back(std::move(t));

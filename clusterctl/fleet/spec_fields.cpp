@@ -1,8 +1,7 @@
 #include "fleet/spec_fields.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -23,7 +22,7 @@ void read_word(Problems& problems, const Json& object, std::string_view key, E& 
     return;
   }
   problems.add(Code::kInvalid,
-               Problem{"unknown_word", fmt::format("{} is not a value of {}", shown(*text), key),
+               Problem{"unknown_word", std::format("{} is not a value of {}", shown(*text), key),
                        "one of: " + join(all_words<E>(), ", "), ""});
 }
 
@@ -54,7 +53,7 @@ void read_labels(Problems& problems, const Json& spec, NodeSpec& out) {
   for (const auto& [key, value] : labels.items()) {
     if (!value.is_string()) {
       problems.add(Code::kInvalid, Problem{"wrong_type",
-                                           fmt::format("label {} must be a string, not {}",
+                                           std::format("label {} must be a string, not {}",
                                                        shown(key), value.type_name()),
                                            "quote it", ""});
     } else if (auto fine = check_label(key, value.get_ref<const std::string&>()); !fine) {
@@ -65,7 +64,7 @@ void read_labels(Problems& problems, const Json& spec, NodeSpec& out) {
   }
   if (labels.size() > kMaxListItems) {
     problems.add(Code::kInvalid, Problem{"too_many_labels", "too many labels",
-                                         fmt::format("at most {}", kMaxListItems), ""});
+                                         std::format("at most {}", kMaxListItems), ""});
   }
 }
 
@@ -74,7 +73,7 @@ void read_versions(Problems& problems, const Json& spec, NodeSpec& out) {
   if (!versions.is_object()) return;
   if (versions.size() > kMaxListItems) {
     problems.add(Code::kInvalid, Problem{"too_many_versions", "too many versions",
-                                         fmt::format("at most {}", kMaxListItems), ""});
+                                         std::format("at most {}", kMaxListItems), ""});
     return;
   }
   for (const auto& [service, value] : versions.items()) {
@@ -90,7 +89,7 @@ void read_capabilities(Problems& problems, const Json& spec, NodeSpec& out) {
   for (const std::string& c : out.capabilities) problems.take(check_word(c, "capability"));
   if (out.capabilities.size() > kMaxListItems) {
     problems.add(Code::kInvalid, Problem{"too_many_capabilities", "too many capabilities",
-                                         fmt::format("at most {}", kMaxListItems), ""});
+                                         std::format("at most {}", kMaxListItems), ""});
   }
   std::sort(out.capabilities.begin(), out.capabilities.end());
   out.capabilities.erase(std::unique(out.capabilities.begin(), out.capabilities.end()),

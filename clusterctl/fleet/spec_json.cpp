@@ -1,7 +1,6 @@
 // Parses the bodies of POST and PATCH requests for nodes.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/host_name.h"
@@ -32,7 +31,7 @@ bool is_secret_reference(const Json& value) {
 Result<NodeSpec> parse_spec(const Json& spec) {
   if (!spec.is_object()) {
     return fail(Code::kInvalid, "wrong_type",
-                fmt::format("\"spec\" must be an object, not {}", spec.type_name()));
+                std::format("\"spec\" must be an object, not {}", spec.type_name()));
   }
   Problems problems;
   NodeSpec out = read_spec(problems, spec);
@@ -99,31 +98,31 @@ Status check_patch(const Node& node, const SpecPatch& patch) {
   if (patch.needs_job.empty()) return {};
   Error error{Code::kConflict, "needs_job", "", "", {}};
   for (const std::string& field : patch.needs_job) {
-    const std::string leave = fmt::format("run `clusterctl node decommission {}`", node.name);
+    const std::string leave = std::format("run `clusterctl node decommission {}`", node.name);
     std::string hint = with_decommission_loss(leave);
     if (field == "availability") {
-      hint = fmt::format("run `clusterctl node {} {}`",
+      hint = std::format("run `clusterctl node {} {}`",
                          patch.spec.availability == Availability::kActive
                              ? "activate"
                              : word(patch.spec.availability),
                          node.name);
     } else if (field == "host_group") {
-      hint = fmt::format("run `clusterctl node update {} --host-group={}`", node.name,
+      hint = std::format("run `clusterctl node update {} --host-group={}`", node.name,
                          plain_name(NameOf::kHostGroup, patch.spec.host_group));
     } else if (field == "capabilities") {
-      hint = fmt::format("run `clusterctl node update {} --capabilities={}`", node.name,
+      hint = std::format("run `clusterctl node update {} --capabilities={}`", node.name,
                          join(plain_capabilities(patch.spec.capabilities), ","));
     } else if (field != "acceptance" && field != "allocation") {
       hint = with_decommission_loss(
-          fmt::format("{}, change it, then `clusterctl node commission {}`", leave, node.name));
+          std::format("{}, change it, then `clusterctl node commission {}`", leave, node.name));
     }
     error.problems.push_back(
         {"needs_job",
-         fmt::format("{} of {} cannot be changed while it is {}: the change needs a job", field,
+         std::format("{} of {} cannot be changed while it is {}: the change needs a job", field,
                      node.name, word(node.status.lifecycle)),
          std::move(hint), node.name});
   }
-  error.message = fmt::format("{} of {} cannot be changed while it is {}: the change needs a job",
+  error.message = std::format("{} of {} cannot be changed while it is {}: the change needs a job",
                               join(patch.needs_job, ", "), node.name, word(node.status.lifecycle));
   error.hint = error.problems[0].hint;
   return fail(std::move(error));

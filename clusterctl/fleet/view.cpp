@@ -258,7 +258,7 @@ View observe(const Snapshot& snapshot, const std::string& service,
     for (const auto& [id, node] : snapshot.nodes) {
       if (!node.status.applied || !is_commissioned(node) || !is_manager(node)) continue;
       const auto& services = node.status.applied->services;
-      if (std::find(services.begin(), services.end(), service) == services.end()) continue;
+      if (!std::ranges::contains(services, service)) continue;
       const ServiceStatus* own = report(node, service);
       view.members.push_back(
           {id, node.name, own ? own->member_id : "",

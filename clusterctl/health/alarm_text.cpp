@@ -1,6 +1,6 @@
 #include "health/alarm_text.h"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace clusterctl::health {
 namespace {
@@ -27,7 +27,7 @@ std::vector<std::string> alarm_text(const std::vector<const Row*>& rows) {
     out.emplace_back();
   }
   if (rows.size() > kToldRows)
-    out.insert(out.end(), {fmt::format("The incident has {} more.", rows.size() - kToldRows), ""});
+    out.insert(out.end(), {std::format("The incident has {} more.", rows.size() - kToldRows), ""});
   return out;
 }
 

@@ -1,7 +1,6 @@
 // This file finds the backups and copies that are late, damaged or have a former key.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -28,7 +27,7 @@ void find_clear_backups(const Facts& facts, Findings& out) {
     if (!newest || newest->encrypted) continue;
     out.push_back(
         {code::kBackupTooOld, nullptr,
-         fmt::format("the newest backup of {} is not encrypted, so it is not copied", service), "",
+         std::format("the newest backup of {} is not encrypted, so it is not copied", service), "",
          service});
     out.back().advice = "make a new one";
   }
@@ -37,7 +36,7 @@ void find_clear_backups(const Facts& facts, Findings& out) {
 void find_former_keys(const Facts& facts, Findings& out) {
   for (const std::string& service : plan::services_with_former_key(facts.fleet, facts.catalog)) {
     out.push_back({code::kBackupTooOld, nullptr,
-                   fmt::format("the newest backup of {} has a former key", service), "", service});
+                   std::format("the newest backup of {} has a former key", service), "", service});
     out.back().advice = "make a new one, and keep that key until then";
   }
 }
@@ -65,7 +64,7 @@ void find_failed_copy(const Facts& facts, Findings& out) {
   const Time last = std::max(leaves ? copy.copied.value_or(Time{}) : copy.made, copy.since);
   if (!policy.every || facts.now - last <= fleet::allowed_backup_age(policy)) return;
   out.push_back({code::kBackupNotCopied, nullptr,
-                 fmt::format("{} since {}",
+                 std::format("{} since {}",
                              leaves ? "no new backup has reached " + policy.to.url
                                     : "the controller has not been backed up",
                              minute_of_backup(last))});
@@ -96,7 +95,7 @@ void find_unsaved_volumes(const Facts& facts, Findings& out) {
   }
   for (const fleet::VolumeRow& row : rows) {
     const std::string lack = row.lack.empty() && row.time
-                                 ? fmt::format("the last good backup of {} is from {}", row.service,
+                                 ? std::format("the last good backup of {} is from {}", row.service,
                                                minute_of_backup(*row.time))
                                  : row.lack;
     out.push_back({.code = code::kVolumesNotBackedUp,
@@ -115,7 +114,7 @@ void find_lost_volumes(const Facts& facts, Findings& out) {
     if (row.missing > 0) {
       out.push_back(
           {.code = code::kBackupsMissing,
-           .message = fmt::format("{} has lost {} of its {} backups", row.service, row.missing,
+           .message = std::format("{} has lost {} of its {} backups", row.service, row.missing,
                                   row.missing + row.backups),
            .item = row.service,
            .by_hand = true,
@@ -127,7 +126,7 @@ void find_lost_volumes(const Facts& facts, Findings& out) {
         {.code = code::kDataShrunk,
          .message = row.loss,
          .item = row.service,
-         .otherwise = fmt::format(
+         .otherwise = std::format(
              "to go back, run clusterctl workload restore {} --backup {} --from {} --to NODE",
              row.service, row.before_loss->id, row.before_loss->node)});
   }
@@ -140,7 +139,7 @@ void find_old_backups(const Facts& facts, Findings& out) {
   const auto damaged = plan::services_with_damaged_backup(facts.fleet, facts.catalog);
   for (const std::string& service : damaged) {
     out.push_back({code::kBackupTooOld, nullptr,
-                   fmt::format("the last backup of {} is damaged", service), "", service});
+                   std::format("the last backup of {} is damaged", service), "", service});
     out.back().advice = "make a new one";
   }
   if (!policy.every) return;
@@ -152,9 +151,9 @@ void find_old_backups(const Facts& facts, Findings& out) {
        plan::services_with_data(plan::Context(facts.fleet, facts.catalog, none))) {
     const fleet::Backup* newest = fleet::newest_backup_of(facts.fleet, service);
     if (contains(damaged, service) || (newest && facts.now - newest->time <= allowed)) continue;
-    std::string message = newest ? fmt::format("the newest backup of {} is from {}", service,
+    std::string message = newest ? std::format("the newest backup of {} is from {}", service,
                                                minute_of_backup(newest->time))
-                                 : fmt::format("{} has no backup", service);
+                                 : std::format("{} has no backup", service);
     Finding finding{code::kBackupTooOld, nullptr, std::move(message), "", service};
     if (!policy.trouble.empty()) finding.advice = "remove the cause first: " + policy.trouble;
     out.push_back(std::move(finding));

@@ -1,8 +1,7 @@
 #include "health/causes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/backup/backups.h"
 #include "fleet/service_causes.h"
@@ -95,9 +94,9 @@ void advise_restore(const fleet::Snapshot& fleet, const catalog::Catalog& catalo
         !backup->services.contains(service) || !backup->services.contains(scheduler->name))
       continue;
     finding.advice =
-        fmt::format("return the cluster to {}; later changes are lost, and volumes stay",
+        std::format("return the cluster to {}; later changes are lost, and volumes stay",
                     fleet::describe_backup(*backup));
-    finding.command = fmt::format("clusterctl cluster recover --from-backup {} {} --keep-existing",
+    finding.command = std::format("clusterctl cluster recover --from-backup {} {} --keep-existing",
                                   backup->id, finding.node->name);
     return;
   }
@@ -109,7 +108,7 @@ void advise_unlock(const fleet::Snapshot& fleet, Finding& finding) {
   const std::string key = finding.item + "_unlock_key";
   finding.by_hand = !fleet.globals.contains(key) && !finding.node->spec.vars.contains(key);
   finding.advice = finding.by_hand
-                       ? fmt::format("set the global variable {} to the unlock key", key)
+                       ? std::format("set the global variable {} to the unlock key", key)
                        : "unlock it with the stored key";
   finding.remedies.emplace();
   finding.request = {{"kind", "unlock"}};

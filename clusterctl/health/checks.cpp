@@ -1,9 +1,8 @@
 #include "health/checks.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -387,9 +386,9 @@ Result<const Check*> find_check(std::string_view code) {
   }
   const std::string near = nearest(code, codes);
   return fail(Code::kNotFound, "no_such_check",
-              fmt::format("there is no check \"{}\"", truncate_utf8(one_line(code), 80)),
+              std::format("there is no check \"{}\"", truncate_utf8(one_line(code), 80)),
               near.empty() ? "clusterctl health explain lists the checks"
-                           : fmt::format("did you mean \"{}\"?", near));
+                           : std::format("did you mean \"{}\"?", near));
 }
 
 Json to_json(const Check& check) {

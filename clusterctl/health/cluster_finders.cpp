@@ -1,8 +1,6 @@
 // Finds what is wrong with the cluster as a whole. A finding names each node that causes it.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -54,7 +52,7 @@ void find_majority(const Facts& facts, const fleet::View& view, Findings& out) {
       continue;
     Finding finding{
         lost ? code::kMajorityLost : code::kMajorityAtRisk, node,
-        fmt::format("{} has {} of {} members", view.service, count.reachable, count.total), "",
+        std::format("{} has {} of {} members", view.service, count.reachable, count.total), "",
         view.service};
     const Findings causes = lost ? causes_of_loss(finding, out) : Findings();
     if (!causes.empty()) finding.remedies.emplace();
@@ -121,7 +119,7 @@ void find_versions_of(const Facts& facts, const catalog::Service& service, Findi
       newest = version;
   }
   // An upgrade that has stopped half-way is finished rather than taken back.
-  const std::string newest_numbers = fmt::to_string(fmt::join(version_numbers(newest), "."));
+  const std::string newest_numbers = plain_version(newest);
   for (const auto& [node, version] : running) {
     const std::string set = wanted_version(facts, *node, service);
     const std::string& wanted = set.empty() ? newest : set;
@@ -130,7 +128,7 @@ void find_versions_of(const Facts& facts, const catalog::Service& service, Findi
     // Drift already says that the variable has changed.
     if (!set.empty() && has_condition(node->status, fleet::condition::kDrifted)) continue;
     Finding finding{code::kVersionsDiffer, node,
-                    fmt::format("{} runs instead of {}", *version, wanted), service.name,
+                    std::format("{} runs instead of {}", *version, wanted), service.name,
                     service.name};
     finding.request = {{"kind", "service-upgrade"},
                        {"services", Json::array({service.name})},
@@ -146,7 +144,7 @@ void join_with_dead_machine(const Facts& facts, const Problem& problem, Finding&
   for (Finding& other : others) {
     if (!node || other.node != node || other.code != code::kDisappeared) continue;
     finding.node = node;
-    other.advice = fmt::format(
+    other.advice = std::format(
         "start the machine. If it is gone for good, run clusterctl node replace {0} --with NEW "
         "--force --i-have-powered-it-off and clusterctl controller rm {1}; clusterctl controller "
         "token then prints the line that makes NEW a controller. The data in the volumes of {0} is "
@@ -172,7 +170,7 @@ void find_address(const Facts& facts, Findings& out) {
       const char* who =
           trouble == code::kAddressLost ? "no machine answers" : "more than one answers";
       const std::string address = get_string(facts.fleet.globals, service.address).value_or("");
-      out.push_back({trouble, node, fmt::format("{} for {}", who, address.empty() ? "it" : address),
+      out.push_back({trouble, node, std::format("{} for {}", who, address.empty() ? "it" : address),
                      "", service.name});
     }
   }
@@ -208,7 +206,7 @@ void find_heaps(const Facts& facts, Findings& out) {
       }
     }
     out.push_back({code::kReplicasHeaped, nullptr,
-                   fmt::format("{} runs all {} replicas on {}", one.name, one.running, place), "",
+                   std::format("{} runs all {} replicas on {}", one.name, one.running, place), "",
                    one.name});
   }
 }

@@ -1,7 +1,6 @@
 // Reports the dangers to the data of services. The scheduler's role has judged them on a manager.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -88,19 +87,19 @@ Finding finding_of_restore(const Facts& facts, const Switch& one, const std::str
   const std::string node = node_running(facts, service);
   Finding out{code::kRestoreUnfinished,
               nullptr,
-              fmt::format("{} is still on its former data{}, and the restored copy is on {}",
+              std::format("{} is still on its former data{}, and the restored copy is on {}",
                           service, node.empty() ? "" : " on " + node, one.to),
               service,
               service,
               one.ended};
   if (!one.broke_off) {
-    out.advice = fmt::format("job {} has taken it up; this ends shortly after that job", one.job);
+    out.advice = std::format("job {} has taken it up; this ends shortly after that job", one.job);
     return out;
   }
   out.command = one.resumable
                     ? "clusterctl job resume " + one.job
-                    : fmt::format("clusterctl workload restore {} --to {}", service, one.to);
-  out.otherwise = fmt::format("to stay on the former data, run clusterctl workload pin {} --to {}",
+                    : std::format("clusterctl workload restore {} --to {}", service, one.to);
+  out.otherwise = std::format("to stay on the former data, run clusterctl workload pin {} --to {}",
                               service, node.empty() ? "NODE" : node);
   return out;
 }

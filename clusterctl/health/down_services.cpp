@@ -1,8 +1,7 @@
 #include "health/down_services.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/name_lists.h"
@@ -109,7 +108,7 @@ std::string list_of_services(const std::set<std::string>& names, size_t most) {
   std::vector<std::string> words(names.begin(), names.end());
   if (words.size() > most + 1) {
     words.resize(most);
-    words.push_back(fmt::format("{} more", names.size() - most));
+    words.push_back(std::format("{} more", names.size() - most));
   }
   if (words.size() < 2) return join(words, "");
   const std::string last = words.back();
@@ -132,7 +131,7 @@ std::string down_sentence(const std::vector<DownService>& down) {
       rest.insert(names.begin(), names.end());
       continue;
     }
-    parts.push_back(fmt::format("{} {} {}down until {} {}", list_of_services(names, kNamedServices),
+    parts.push_back(std::format("{} {} {}down until {} {}", list_of_services(names, kNamedServices),
                                 names.size() == 1 ? "is" : "are", partly ? "partly " : "",
                                 brief_names(nodes), nodes.size() == 1 ? "returns" : "return"));
   }
@@ -150,7 +149,7 @@ std::string restore_sentence(const Facts& facts, const std::string& service,
   if (copy && copy->written && !seen->data->lost)
     instead = " in place of data of " + fleet::minute_in_utc(*copy->written) + " or later";
   // One command restores all services that share the volumes.
-  return fmt::format("to restore the backup of {}{}, run {}", minute_of(*backup), instead,
+  return std::format("to restore the backup of {}{}, run {}", minute_of(*backup), instead,
                      restore_command(facts.fleet, backup->services.front(), *backup, to));
 }
 
@@ -170,7 +169,7 @@ std::string other_choices(const std::vector<DownService>& down) {
   }
   const bool is_one = names.size() == 1;
   parts.push_back(
-      fmt::format("to start {} empty on purpose, run clusterctl workload start-empty {}",
+      std::format("to start {} empty on purpose, run clusterctl workload start-empty {}",
                   is_one ? *names.begin() : "a service", is_one ? *names.begin() : "SERVICE"));
   return join(parts, "; ");
 }

@@ -1,7 +1,6 @@
 // Finds the engines that the catalog lists as faulty, if an upgrade would mend them.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "fleet/engines.h"
@@ -22,7 +21,7 @@ void find_faulty_engines(const Facts& facts, Findings& out) {
     for (const auto& [version, nodes] : by_version) {
       if (!fault.affects(version)) continue;
       Finding finding{code::kEngineFault, nullptr, fault.describe(version), fault.code, fault.code};
-      finding.advice = fmt::format("upgrade Docker to {} or later", fault.mended);
+      finding.advice = std::format("upgrade Docker to {} or later", fault.mended);
       if (fault.loses_data_at(fleet::swarm_snapshot_bytes(facts.fleet)))
         finding.level = Level::kWarning;
       for (const fleet::Node* node : nodes) {

@@ -1,5 +1,5 @@
 // This file finds what BMCs have reported about nodes, and the BMCs that could not be asked.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/digest.h"
 #include "fleet/power/bmcs.h"
@@ -21,7 +21,7 @@ void find_hardware_faults(const Facts& facts, Findings& out) {
     const std::string subject = sha256_hex(all).substr(0, 12);
     for (const fleet::HardwareFault& fault : node.status.machine->faults) {
       out.push_back({code::kHardwareFault, &node,
-                     fmt::format("{} {}: {}", fault.severity, fault.code, fault.text), subject,
+                     std::format("{} {}: {}", fault.severity, fault.code, fault.text), subject,
                      fault.code});
     }
   }

@@ -1,8 +1,7 @@
 #include "health/incidents.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/time.h"
@@ -34,7 +33,7 @@ using Troubles = std::map<std::string, const Row*>;
 // An outage keeps its name while more is learnt of it, such as that the machine is off.
 std::string trouble_name(const Row& row, const Finding& finding) {
   if (finding.node && row.check->outage) return finding.node->id + "/";
-  return fmt::format("{}/{}/{}", finding.node ? finding.node->id : "", finding.code, finding.item);
+  return std::format("{}/{}/{}", finding.node ? finding.node->id : "", finding.code, finding.item);
 }
 
 std::string node_of(const std::string& trouble) {
@@ -155,8 +154,8 @@ void tell(Incident& incident, const Troubles& present, std::vector<News>& news) 
   incident.told = std::max(incident.told, worst.level);
   incident.details = alarm_text({rows.begin(), rows.end()});
   incident.summary = worst.line();
-  if (rows.size() > 1) incident.summary += fmt::format(" (and {} more)", rows.size() - 1);
-  std::string message = fmt::format("{}: {}", word(worst.level), incident.summary);
+  if (rows.size() > 1) incident.summary += std::format(" (and {} more)", rows.size() - 1);
+  std::string message = std::format("{}: {}", word(worst.level), incident.summary);
   if (!down.empty()) message += "; " + down_sentence(down);
   news.push_back({event::kRaised, std::move(message), incident.id});
 }
@@ -177,7 +176,7 @@ void clear_ended(Memory& memory, Time now, std::vector<News>& news) {
     if (!incident.troubles.empty()) continue;
     const auto lasted = incident.ended.value_or(now) - incident.began.value_or(incident.opened);
     news.push_back({event::kCleared,
-                    fmt::format("over after {}: {}", format_duration(lasted), incident.summary),
+                    std::format("over after {}: {}", format_duration(lasted), incident.summary),
                     incident.id});
   }
   std::erase_if(memory.incidents, [](const Incident& one) { return one.troubles.empty(); });
@@ -203,7 +202,7 @@ std::vector<News> advance(Memory& memory, const Report& report, const Facts& fac
   std::vector<News> news;
   std::erase_if(memory.mutes, [&](const Mute& mute) {
     const std::string_view why = end_of(mute, report, facts, starting);
-    if (!why.empty()) news.push_back({event::kUnmuted, fmt::format("{}: {}", mute.code, why)});
+    if (!why.empty()) news.push_back({event::kUnmuted, std::format("{}: {}", mute.code, why)});
     return !why.empty();
   });
   memory.data_alarms = open_data_alarms(facts, memory);

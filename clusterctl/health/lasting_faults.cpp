@@ -1,9 +1,8 @@
 #include "health/lasting_faults.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "health/finders.h"
 #include "plan/context.h"
@@ -20,7 +19,7 @@ constexpr std::array<std::string_view, 5> kEndedByWork{
 // A service stays the same fault, whichever node is to blame.
 std::string key_of_fault(const Finding& finding) {
   const bool of_node = finding.node && finding.code != code::kReplicasMissing;
-  return fmt::format("{}/{}/{}", finding.code, of_node ? finding.node->id : "", finding.item);
+  return std::format("{}/{}/{}", finding.code, of_node ? finding.node->id : "", finding.item);
 }
 
 void add_keys_of_faults(const std::vector<Row>& rows, std::set<std::string>& keys) {

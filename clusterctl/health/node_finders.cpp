@@ -1,7 +1,6 @@
 // Finds what is wrong with single nodes.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -164,8 +163,7 @@ constexpr WarningCheck kChecksOfWarnings[] = {
 
 // A warning that an earlier release has stored names its remedy only in the hint.
 bool is_cured_by(const fleet::Warning& warning, const std::string& kind) {
-  return warning.remedy.empty() ? warning.hint.find("node " + kind) != std::string::npos
-                                : warning.remedy == kind;
+  return warning.remedy.empty() ? warning.hint.contains("node " + kind) : warning.remedy == kind;
 }
 
 // A patch keeps the version of each service, so it cannot install a new one.
@@ -257,7 +255,7 @@ bool is_problem(const fleet::Condition& condition, const fleet::Node& node,
 
 std::string certificate_trouble(const fleet::ServiceStatus& status, Time now) {
   if (!status.certificate_ends || *status.certificate_ends - now > kCertificateSoon) return "";
-  return fmt::format("its certificate {} on {}",
+  return std::format("its certificate {} on {}",
                      *status.certificate_ends > now ? "ends" : "has ended",
                      format_time(*status.certificate_ends).substr(0, 10));
 }
@@ -355,7 +353,7 @@ void find_clocks(const Facts& facts, Findings& out) {
         !is_on_duty(facts, node->second))
       continue;
     out.push_back({code::kClockOff, &node->second,
-                   fmt::format("{} is {} {}", node->second.name,
+                   std::format("{} is {} {}", node->second.name,
                                format_duration(std::chrono::abs(sight.clock_skew)),
                                sight.clock_skew.count() > 0 ? "ahead" : "behind")});
   }

@@ -1,6 +1,5 @@
 // This file finds managers that a recovery has given up and that have come back as a majority.
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "fleet/former_manager.h"
@@ -21,7 +20,7 @@ void find_old_majority(const Facts& facts, Findings& out) {
     if (static_cast<int>(nodes.size()) < fleet::majority(voters)) continue;
     for (const fleet::Node* node : nodes) {
       out.push_back({code::kOldMajority, node,
-                     fmt::format("{} of the {} former managers answer again, with their old data",
+                     std::format("{} of the {} former managers answer again, with their old data",
                                  nodes.size(), voters)});
     }
   }

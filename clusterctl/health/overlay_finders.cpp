@@ -1,7 +1,6 @@
 // Finds what keeps requests from getting through the overlay networks.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/name_ranges.h"
@@ -76,7 +75,7 @@ std::vector<ProvenCut> proven_cuts(const Facts& facts) {
 Finding cut_finding(const fleet::OverlayCut& cut, const fleet::Node* node, std::string_view where) {
   return {.code = code::kOverlayCut,
           .node = node,
-          .message = fmt::format("the network {} carries {} {} ({})", cut.loss.name,
+          .message = std::format("the network {} carries {} {} ({})", cut.loss.name,
                                  cut.loss.only_large ? "only small packets" : "nothing", where,
                                  cut.loss.path),
           .since = cut.first,
@@ -95,7 +94,7 @@ void find_cuts(const Facts& facts, Findings& out) {
     const bool has_lone_end = one.is_lone(one.from) || one.is_lone(one.to);
     if (one.cut->had_lone_end && !has_lone_end) continue;  // That node has just come back.
     const auto [first, second] = std::minmax(one.from.node->name, one.to.node->name, natural_less);
-    const std::string between = fmt::format("between {} and {}", first, second);
+    const std::string between = std::format("between {} and {}", first, second);
     for (const CutEnd& end : {one.from, one.to}) {
       if (!has_lone_end) {
         out.push_back(cut_finding(*one.cut, end.node, between));
@@ -159,7 +158,7 @@ void find_overlay(const Facts& facts, Findings& out) {
       out.push_back(
           {.code = code::kOverlayCut,
            .node = node,
-           .message = fmt::format("the network ingress is missing there, so the published "
+           .message = std::format("the network ingress is missing there, so the published "
                                   "ports of {} do not answer",
                                   published),
            .since = seen.without_ingress,
@@ -174,8 +173,8 @@ void find_overlay(const Facts& facts, Findings& out) {
         {.code = code::kIpvsMissing,
          .node = node,
          .message = published.empty()
-                        ? fmt::format("containers there cannot reach {} by its name", balanced)
-                        : fmt::format("the published ports of {} do not answer there", published),
+                        ? std::format("containers there cannot reach {} by its name", balanced)
+                        : std::format("the published ports of {} do not answer there", published),
          .advice = std::string(kIpvsAdvice),
          .by_hand = true});
   }

@@ -1,6 +1,6 @@
 // This file finds a patch policy that waits for a person, cannot run, has not run, or runs for too
 // long.
-#include <fmt/format.h>
+#include <format>
 
 #include "fleet/patch_policy.h"
 #include "health/finders.h"
@@ -37,7 +37,7 @@ void find_patch_trouble(const Facts& facts, Findings& out) {
   const fleet::PatchPolicy& policy = fleet::patch_policy_of(facts.fleet);
   if (policy.run && facts.now > policy.run->window.end + std::chrono::minutes(30)) {
     out.push_back({code::kPatchOverdue, nullptr,
-                   fmt::format("the job of the window {} has not ended", policy.run->window.text)});
+                   std::format("the job of the window {} has not ended", policy.run->window.text)});
   }
   if (policy.is_on() && !policy.hold && selects_no_node(facts, policy)) {
     return out.push_back({.code = code::kPatchingStopped,
@@ -53,7 +53,7 @@ void find_patch_trouble(const Facts& facts, Findings& out) {
   if (!policy.is_on() || !(policy.hold || is_news)) return;
   out.push_back({.code = code::kPatchingStopped,
                  .message = policy.hold ? policy.hold->message
-                                        : fmt::format("{}: {}", headline_of(*last), last->message),
+                                        : std::format("{}: {}", headline_of(*last), last->message),
                  .advice = step_before_resume(policy),
                  .by_hand = true});
 }

@@ -1,8 +1,7 @@
 #include "health/report.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <tuple>
 
@@ -144,7 +143,7 @@ std::set<std::string> items_of(const Findings& findings) {
 }
 
 std::string counted(size_t n, std::string_view one, std::string_view many) {
-  return fmt::format("{} {}", n, n == 1 ? one : many);
+  return std::format("{} {}", n, n == 1 ? one : many);
 }
 
 // Says what was seen to be healthy, and what was left out.
@@ -156,7 +155,7 @@ std::string all_clear(const Facts& facts, size_t on_duty, size_t muted_rows) {
   std::vector<std::string> parts;
   if (muted_rows > 0) {
     parts.push_back(
-        fmt::format("nothing is wrong but {}", counted(muted_rows, "muted check", "muted checks")));
+        std::format("nothing is wrong but {}", counted(muted_rows, "muted check", "muted checks")));
   } else if (on_duty > 0) {
     parts.push_back(counted(on_duty, "node is", "nodes are") + " healthy");
   }
@@ -198,17 +197,17 @@ void conclude(const Facts& facts, Report& report) {
     report.summary += ", so the majority is at risk";
   if (!worst->down.empty()) report.summary += "; " + down_sentence(worst->down);
   if (const size_t more = report.rows.size() - muted - 1; more > 0)
-    report.summary += fmt::format(" (and {} more)", more);
+    report.summary += std::format(" (and {} more)", more);
 }
 
 }  // namespace
 
 std::string Row::key() const {
-  return subject.empty() ? std::string(check->code) : fmt::format("{}/{}", check->code, subject);
+  return subject.empty() ? std::string(check->code) : std::format("{}/{}", check->code, subject);
 }
 
 std::string Row::title() const {
-  const std::string out = fmt::format(fmt::runtime(check->title), subject);
+  const std::string out = std::vformat(check->title, std::make_format_args(subject));
   const std::string items =
       check->lists_items ? list_of_services(items_of(findings), kServicesInTitle) : "";
   return items.empty() ? out : out + ": " + items;
@@ -237,7 +236,7 @@ std::string Row::detail() const {
       shown.push_back(truncate_utf8(finding.message, 500));
   }
   if (const size_t more = known.size() - 1 - shown.size(); more > 0)
-    shown.push_back(fmt::format("and {} more", more));
+    shown.push_back(std::format("and {} more", more));
   return join(shown, "; ");
 }
 
@@ -255,7 +254,7 @@ std::string Row::line() const {
   if (names.empty()) return title();
   const std::string range = join(name_ranges(names), ", ");
   const bool fits = range.size() <= kLongestRange || names.size() == 1;
-  return fmt::format("{}: {}", fits ? range : counted(names.size(), "node", "nodes"), title());
+  return std::format("{}: {}", fits ? range : counted(names.size(), "node", "nodes"), title());
 }
 
 bool Row::has_vanished(const fleet::Node* node) const {
@@ -268,7 +267,7 @@ bool Row::has_vanished(const fleet::Node* node) const {
 std::set<std::string> Row::items() const {
   std::set<std::string> out;
   for (const Finding& f : findings)
-    out.insert(fmt::format("{}/{}/{}", f.node ? f.node->id : "", f.subject, f.item));
+    out.insert(std::format("{}/{}/{}", f.node ? f.node->id : "", f.subject, f.item));
   return out;
 }
 

@@ -1,8 +1,7 @@
 // Finds the services of the swarm that lack tasks, and tells faults from the cost of planned work.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <map>
 
 #include "health/finders.h"
@@ -56,7 +55,7 @@ struct PlannedAbsence {
 std::optional<PlannedAbsence> planned_absence(const Facts& facts, const fleet::Node& node) {
   const auto& stay = node.status.maintenance;
   if (stay && !plan::is_for_reboot(*stay) && plan::serves(node)) {
-    return PlannedAbsence{fmt::format("{}, in maintenance ({}{}{})", node.name, stay->reason,
+    return PlannedAbsence{std::format("{}, in maintenance ({}{}{})", node.name, stay->reason,
                                       stay->reason.empty() ? "" : ", ", stay->owner),
                           "clusterctl node maintenance exit " + node.name};
   }
@@ -74,7 +73,7 @@ void add_cure_of_workload(const fleet::Workload& service, Finding& finding) {
   };
   if (service.cause == "no_image") {
     finding.advice =
-        fmt::format("build and push {} to a registry that the nodes may read, or load it on them",
+        std::format("build and push {} to a registry that the nodes may read, or load it on them",
                     service.image);
     return;
   }
@@ -136,7 +135,7 @@ class WorkloadJudge {
   }
 
   static std::string count_of(const fleet::Workload& service) {
-    return fmt::format("{} runs {} of {}", service.name, service.running, service.wanted);
+    return std::format("{} runs {} of {}", service.name, service.running, service.wanted);
   }
 
   static Finding finding_for(std::string_view check, const fleet::Workload& service,
@@ -155,7 +154,7 @@ class WorkloadJudge {
     Finding finding = finding_for(code::kReplicasMissing, service, shortage);
     finding.kept = kept;
     if (const PlannedAbsence* absence = absence_for(service)) {
-      finding.advice = fmt::format("{} waits for {}", service.name, absence->words);
+      finding.advice = std::format("{} waits for {}", service.name, absence->words);
       finding.command = absence->command;
     } else {
       add_cure_of_workload(service, finding);

@@ -1,9 +1,8 @@
 #include "http/body.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 #include "base/strings.h"
 #include "base/value_count.h"
@@ -42,7 +41,7 @@ Result<Json> json_body(const Request& request, bool blank_is_empty) {
   const auto type = request.headers.get("Content-Type");
   if (!type || !is_json_type(*type, request.method == "PATCH")) {
     return fail(Code::kMediaType, "media_type",
-                type ? fmt::format("the body is \"{}\", not application/json",
+                type ? std::format("the body is \"{}\", not application/json",
                                    truncate_utf8(one_line(*type), 80))
                      : "the body has no Content-Type",
                 "send Content-Type: application/json");
@@ -58,7 +57,7 @@ Status no_body(const Request& request) {
 }
 
 std::string etag(int64_t version) {
-  return fmt::format("\"{}\"", version);
+  return std::format("\"{}\"", version);
 }
 
 Result<std::optional<std::vector<int64_t>>> if_match(const Request& request) {

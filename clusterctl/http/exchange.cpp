@@ -1,7 +1,6 @@
 #include "http/exchange.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 #include "base/log.h"
@@ -119,7 +118,7 @@ void Exchange::set_keep_alive() {
   out_.headers.erase("Keep-Alive");
   if (!keep_alive_) return out_.set_header("Connection", "close");
   out_.set_header("Keep-Alive",
-                  fmt::format("timeout={}", context_.options.idle_timeout.count() / 1000));
+                  std::format("timeout={}", context_.options.idle_timeout.count() / 1000));
 }
 
 bool Exchange::has_body() const {
@@ -154,7 +153,7 @@ std::optional<Response> Exchange::read_body(const httplib::ContentReader& reader
     const size_t most = std::max(limits.body, granted->bytes);
     problem =
         problem_response(413, "body_too_large",
-                         fmt::format("the body is larger than {} bytes", most), granted->hint);
+                         std::format("the body is larger than {} bytes", most), granted->hint);
     return false;
   };
   if (!fits(in_.get_header_value_u64("Content-Length"))) return problem;
@@ -235,7 +234,7 @@ void Exchange::stream(Response response) {
   Connection& connection = intake_.connection();
   const auto follower = followers.add(connection.socket.get(), connection.peer, response);
   if (!follower) {
-    const auto why = fmt::format("{} streams are open already", context_.options.max_streams);
+    const auto why = std::format("{} streams are open already", context_.options.max_streams);
     Response problem =
         problem_response(Error{Code::kTooMany, "too_many_streams", why, "try again", {}});
     context_.application.format_error(in_.target, problem);

@@ -1,7 +1,8 @@
 #include "http/message.h"
 
-#include <fmt/format.h>
 #include <strings.h>
+
+#include <format>
 
 #include "base/mask.h"
 #include "base/numbers.h"
@@ -48,7 +49,7 @@ Result<int64_t> Request::query_int(const std::string& name, int64_t fallback, in
   const auto value = parse_whole_number(text);
   if (!value || *value < min || *value > max) {
     return fail(Code::kInvalid, "bad_query",
-                fmt::format("\"{}\" must be a number from {} to {}, not \"{}\"", name, min, max,
+                std::format("\"{}\" must be a number from {} to {}, not \"{}\"", name, min, max,
                             truncate_utf8(one_line(text), 40)),
                 value ? "" : kWholeNumberHint);
   }
@@ -62,7 +63,7 @@ Result<bool> Request::query_bool(const std::string& name, bool fallback) const {
   if (text.empty()) return true;
   if (const auto flag = parse_boolean(text)) return *flag;
   return fail(Code::kInvalid, "bad_query",
-              fmt::format("\"{}\" must be true or false, not \"{}\"", name,
+              std::format("\"{}\" must be true or false, not \"{}\"", name,
                           truncate_utf8(one_line(text), 40)),
               kBooleanHint);
 }

@@ -1,9 +1,8 @@
 #include "http/paging.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 #include "base/strings.h"
 
@@ -12,9 +11,9 @@ namespace {
 
 constexpr size_t kIdLength = 26;  // ids are ULIDs
 
-tl::unexpected<Error> bad_cursor(const std::string& after) {
+std::unexpected<Error> bad_cursor(const std::string& after) {
   return fail(Code::kInvalid, "bad_cursor",
-              fmt::format("\"after\" is not a valid cursor for this list: \"{}\"",
+              std::format("\"after\" is not a valid cursor for this list: \"{}\"",
                           truncate_utf8(one_line(after), 80)),
               "pass \"next\" from the previous response, or omit it");
 }

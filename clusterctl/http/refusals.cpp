@@ -1,8 +1,9 @@
 #include "http/refusals.h"
 
-#include <fmt/chrono.h>
-#include <fmt/format.h>
 #include <poll.h>
+
+#include <chrono>
+#include <format>
 
 #include "base/strings.h"
 #include "http/problem.h"
@@ -77,7 +78,7 @@ std::optional<Response> problem_of(Intake::Fault fault, const RequestLimits& lim
     case Intake::Fault::kTooLarge:
       return problem_response(
           431, "headers_too_large",
-          fmt::format("the headers are longer than {} bytes", limits.header_bytes));
+          std::format("the headers are longer than {} bytes", limits.header_bytes));
     case Intake::Fault::kLate:
       return problem_response(408, "request_timeout", "the request took too long to arrive");
     case Intake::Fault::kDisplaced:
@@ -115,9 +116,9 @@ void check_protocol(int socket, bool tls, const EngineOptions& options,
 
 void send_directly(int socket, const Response& problem) {
   std::string bytes =
-      fmt::format("HTTP/1.1 {} {}\r\n", problem.status, status_title(problem.status));
-  for (const auto& [name, value] : problem.headers) bytes += fmt::format("{}: {}\r\n", name, value);
-  bytes += fmt::format(
+      std::format("HTTP/1.1 {} {}\r\n", problem.status, status_title(problem.status));
+  for (const auto& [name, value] : problem.headers) bytes += std::format("{}: {}\r\n", name, value);
+  bytes += std::format(
       "Date: {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
       current_date(), problem.content_type, problem.body.size(), problem.body);
   ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -135,7 +136,8 @@ void discard_input(int socket, std::chrono::milliseconds limit) {
 }
 
 std::string current_date() {
-  return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(std::time(nullptr)));
+  return std::format("{:%a, %d %b %Y %H:%M:%S} GMT",
+                     std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()));
 }
 
 }  // namespace clusterctl::http

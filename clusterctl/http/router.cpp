@@ -1,8 +1,7 @@
 #include "http/router.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "base/log.h"
@@ -19,20 +18,20 @@ bool is_parameter(std::string_view segment) {
 Error mistake(std::string_view what, const Route& route) {
   return Error{Code::kInternal,
                "bad_route",
-               fmt::format("route {} {}: {}", route.method, route.pattern, what),
+               std::format("route {} {}: {}", route.method, route.pattern, what),
                "",
                {}};
 }
 
 Status check_query(const Request& request, const Route& route) {
   for (const auto& [name, value] : request.query) {
-    if (std::find(route.query.begin(), route.query.end(), name) != route.query.end()) continue;
+    if (std::ranges::contains(route.query, name)) continue;
     const std::string near = nearest(name, route.query);
     std::string hint = near.empty() ? "known: " + join(route.query, ", ")
-                                    : fmt::format("did you mean \"{}\"?", near);
+                                    : std::format("did you mean \"{}\"?", near);
     if (route.query.empty()) hint = "it takes none";
     return fail(Code::kInvalid, "unknown_key",
-                fmt::format("{} {} does not know the query parameter \"{}\"", route.method,
+                std::format("{} {} does not know the query parameter \"{}\"", route.method,
                             route.pattern, truncate_utf8(one_line(name), 40)),
                 std::move(hint));
   }
@@ -44,7 +43,7 @@ Status check_key(const Request& request, const Route& route) {
   if (!given || route.takes_key) return {};
   return fail(
       Code::kInvalid, "idempotency_unsupported",
-      fmt::format("{} {} takes no Idempotency-Key: nothing was done", route.method, route.pattern),
+      std::format("{} {} takes no Idempotency-Key: nothing was done", route.method, route.pattern),
       "omit the header; docs/rest.md explains which requests are safe to repeat");
 }
 
@@ -165,7 +164,7 @@ Response dispatch(const Match& match, const Request& request) {
     if (request.method == "OPTIONS") return Response::no_content().with("Allow", allowed);
     return problem_response(Error{Code::kMethodNotAllowed,
                                   "method_not_allowed",
-                                  fmt::format("this route does not support {}", request.method),
+                                  std::format("this route does not support {}", request.method),
                                   "it supports " + allowed,
                                   {}})
         .with("Allow", allowed);

@@ -1,17 +1,17 @@
 #include "http/shares.h"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <netinet/in.h>
 
 #include <algorithm>
+#include <format>
 
 #include "http/rate_limit.h"
 
 namespace clusterctl::http {
 
 std::string network_of(const Peer& peer) {
-  if (peer.transport == Transport::kUnix) return fmt::format("uid:{}", peer.uid);
+  if (peer.transport == Transport::kUnix) return std::format("uid:{}", peer.uid);
   std::string host = address_without_port(peer.address);
   in6_addr v6{};
   if (!host.starts_with('[') ||
@@ -21,7 +21,7 @@ std::string network_of(const Peer& peer) {
   if (IN6_IS_ADDR_V4MAPPED(&v6))
     return inet_ntop(AF_INET, &v6.s6_addr[12], text.data(), text.size());
   std::fill_n(&v6.s6_addr[8], 8, 0);
-  return fmt::format("{}/64", inet_ntop(AF_INET6, &v6, text.data(), text.size()));
+  return std::format("{}/64", inet_ntop(AF_INET6, &v6, text.data(), text.size()));
 }
 
 Share::Share(Shares& all, const Peer& peer, size_t amount) : all_(all) {

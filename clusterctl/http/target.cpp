@@ -1,8 +1,7 @@
 #include "http/target.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 
@@ -46,7 +45,7 @@ Status parse_path(std::string_view path, Request& request) {
   for (const std::string& piece : split(path, '/')) {
     auto segment = decode(piece, false);
     if (!segment) return fail(segment.error());
-    if (segment->find('/') != std::string::npos) {
+    if (segment->contains('/')) {
       return fail(Code::kInvalid, "bad_escape", "an encoded slash is not allowed in the path");
     }
     const bool control = std::any_of(segment->begin(), segment->end(),
@@ -70,12 +69,12 @@ Status parse_query(std::string_view text, Request& request) {
     }
     if (request.query.size() >= kMaxQuery) {
       return fail(Code::kInvalid, "bad_query",
-                  fmt::format("more than {} query parameters", kMaxQuery));
+                  std::format("more than {} query parameters", kMaxQuery));
     }
     if (!request.query.emplace(*name, std::move(*value)).second) {
       return fail(
           Code::kInvalid, "duplicate_query",
-          fmt::format("\"{}\" is given twice in the URL", truncate_utf8(one_line(*name), 40)));
+          std::format("\"{}\" is given twice in the URL", truncate_utf8(one_line(*name), 40)));
     }
   }
   return {};
@@ -87,7 +86,7 @@ Status parse_target(Request& request) {
   const std::string_view target = request.target;
   request.segments.clear();
   request.query.clear();
-  if (target.empty() || target.front() != '/' || target.find('#') != std::string_view::npos) {
+  if (target.empty() || target.front() != '/' || target.contains('#')) {
     return fail(Code::kInvalid, "bad_target", "the target of the request is not a path");
   }
   const size_t mark = std::min(target.find('?'), target.size());

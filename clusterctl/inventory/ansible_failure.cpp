@@ -1,8 +1,7 @@
 // Finds the file, the line and the cause in the output of a failed ansible-inventory.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/ansible_inventory.h"
@@ -68,7 +67,7 @@ std::vector<std::string> quoted_pieces(const std::string& cause) {
 size_t line_by_words(const std::string& cause, const std::string& text) {
   const std::vector<std::string> lines = split(text, '\n');
   std::vector<std::string> pieces = quoted_pieces(cause);
-  const bool of_range = cause.find("range") != std::string::npos;
+  const bool of_range = cause.contains("range");
   if (of_range) pieces.emplace_back("[");
   for (const std::string& piece : pieces) {
     std::vector<size_t> found;
@@ -92,10 +91,10 @@ Error failure_in_file(const std::string& output, const SurveyedFile& file, const
   if (line == 0) line = line_by_words(cause, file.source.text);
   return {Code::kRefused,
           kAnsibleFailed,
-          fmt::format("{}{}: {}", shown_path(file.path), line > 0 ? fmt::format(":{}", line) : "",
+          std::format("{}{}: {}", shown_path(file.path), line > 0 ? std::format(":{}", line) : "",
                       cause),
           line > 0 ? ""
-                   : fmt::format("ansible-inventory -i {} --list shows more",
+                   : std::format("ansible-inventory -i {} --list shows more",
                                  shown_path(layout.inventory)),
           {}};
 }
@@ -109,14 +108,14 @@ Error explain_ansible_failure(const std::string& output, const Layout& layout, c
   for (const SurveyedFile& file : survey.files) {
     const fs::path inside =
         layout.root.empty() ? file.path : file.path.lexically_relative(layout.root);
-    const bool is_named = output.find((root / inside).string() + "\n") != std::string::npos;
+    const bool is_named = output.contains((root / inside).string() + "\n");
     if (file.source.form == FileForm::kEncrypted) {
       if (is_named || (!encrypted && survey.is_likely_read(file))) encrypted = &file;
     } else if (is_named && file.owner.empty() && error.starts_with("Completely failed")) {
       return failure_in_file(output, file, layout);
     }
   }
-  if (encrypted && lower(output).find("decrypt") != std::string::npos) {
+  if (encrypted && lower(output).contains("decrypt")) {
     return {Code::kRefused,
             "vault",
             shown_path(encrypted->path) + " is encrypted with ansible-vault, and no password fits",
@@ -125,7 +124,7 @@ Error explain_ansible_failure(const std::string& output, const Layout& layout, c
   }
   for (const SurveyedFile& file : survey.files) {
     if (file.owner.empty()) continue;
-    const bool is_named = output.find("_vars/" + file.owner) != std::string::npos;
+    const bool is_named = output.contains("_vars/" + file.owner);
     const auto read = read_variable_file(file.path);
     if (!read && read.error().reason != "unsupported_yaml" &&
         (is_named || survey.is_likely_read(file)))
@@ -134,8 +133,8 @@ Error explain_ansible_failure(const std::string& output, const Layout& layout, c
   const std::string shown = shown_path(layout.inventory);
   return {Code::kRefused,
           kAnsibleFailed,
-          fmt::format("ansible-inventory cannot read {}: {}", shown, error),
-          fmt::format("ansible-inventory -i {} --list shows more", shown),
+          std::format("ansible-inventory cannot read {}: {}", shown, error),
+          std::format("ansible-inventory -i {} --list shows more", shown),
           {}};
 }
 

@@ -1,8 +1,7 @@
 #include "inventory/ansible_inventory.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/host_ranges.h"
@@ -11,7 +10,7 @@
 namespace clusterctl::inventory {
 namespace {
 
-tl::unexpected<Error> mistake_error(const Fault& mistake) {
+std::unexpected<Error> mistake_error(const Fault& mistake) {
   return fail(Code::kRefused, mistake.code, mistake.message, mistake.hint);
 }
 
@@ -69,7 +68,7 @@ Result<Sources> sources_of_answers(const std::string& exported, const std::strin
   add_listing(*one, out);
   if (out.hosts.size() > kMaxInventoryHosts) {
     return fail(Code::kRefused, "too_many",
-                fmt::format("{} has more than {} hosts", shown, kMaxInventoryHosts));
+                std::format("{} has more than {} hosts", shown, kMaxInventoryHosts));
   }
   Json& effective = (*two)["_meta"]["hostvars"];
   for (const auto& [name, host] : out.hosts) out.effective[name] = std::move(effective[name]);
@@ -130,7 +129,7 @@ Result<Sources> sources_by_ansible(const Layout& layout, SyntaxJudge judge, Ansi
   if (auto used = use_survey(survey, *sources, ansible, findings); !used) return fail(used.error());
   // Ansible only warns about a misspelt "hosts:" and the like, and then leaves those hosts out.
   const std::string skipped = ansible_message((*runs)[1].output, "[WARNING]: Skipping ");
-  if (skipped.find("group") != std::string::npos)
+  if (skipped.contains("group"))
     sources->left_out.push_back({"a part of " + shown, "Skipping " + skipped});
   return sources;
 }

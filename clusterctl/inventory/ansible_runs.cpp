@@ -1,9 +1,9 @@
 #include "inventory/ansible_runs.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -73,7 +73,7 @@ Result<std::vector<ChildResult>> AnsibleRuns::run(std::vector<ProcessSpec> specs
   auto results = scratch_->run(std::move(specs), request, limits);
   if (!results && results.error().reason == "no_such_program") {
     return fail(Code::kRefused, kAnsibleFailed,
-                fmt::format("{} needs ansible-inventory, which is not installed", shown_),
+                std::format("{} needs ansible-inventory, which is not installed", shown_),
                 "install the package ansible-core");
   }
   if (!results) return results;
@@ -81,10 +81,10 @@ Result<std::vector<ChildResult>> AnsibleRuns::run(std::vector<ProcessSpec> specs
     if (result.end == ChildResult::End::kSucceeded || result.end == ChildResult::End::kFailed)
       continue;
     const std::string limit = result.end == ChildResult::End::kOutOfTime
-                                  ? fmt::format("{} minutes", limits.time / std::chrono::minutes{1})
-                                  : fmt::format("{} MiB of memory", limits.memory_mib);
+                                  ? std::format("{} minutes", limits.time / std::chrono::minutes{1})
+                                  : std::format("{} MiB of memory", limits.memory_mib);
     return fail(Code::kRefused, kAnsibleFailed,
-                fmt::format("ansible-inventory needs more than {} for {}", limit, shown_),
+                std::format("ansible-inventory needs more than {} for {}", limit, shown_),
                 "look for a huge range, or for a plugin or script that does not end");
   }
   return results;
@@ -107,7 +107,7 @@ Result<std::vector<ChildResult>> AnsibleRuns::list(const fs::path& inventory,
 Result<Json> AnsibleRuns::ask(const Json& request) {
   const auto folder = temporary_folder();
   if (!folder) return fail(folder.error());
-  const fs::path plugin = *folder / "plugins" / fmt::format("{}.py", kValuesPluginName);
+  const fs::path plugin = *folder / "plugins" / std::format("{}.py", kValuesPluginName);
   if (auto made = make_dirs(plugin.parent_path()); !made) return fail(made.error());
   if (auto made = write_file_atomic(plugin, kValuesPlugin); !made) return fail(made.error());
   ProcessSpec spec = spec_for("clusterctl,", "");  // The comma tells Ansible that it is no file.
@@ -121,7 +121,7 @@ Result<Json> AnsibleRuns::ask(const Json& request) {
   if (answers && answers->is_array() && answers->size() == request["questions"].size())
     return answers;
   return fail(Code::kRefused, kAnsibleFailed,
-              fmt::format("ansible-inventory has failed on the values of {}: {}", shown_,
+              std::format("ansible-inventory has failed on the values of {}: {}", shown_,
                           ansible_error(results->front().output)));
 }
 

@@ -1,9 +1,8 @@
 #include "inventory/findings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <map>
 
 #include "base/name_ranges.h"
@@ -40,7 +39,7 @@ class FaultLocator {
         if (fit == 0) continue;
         const int score = 2 * fit + (of_host || after_host ? 1 : 0);
         after_host = false;
-        if (score > best) place = fmt::format("{}:{}", shown_path(file), i + 1);
+        if (score > best) place = std::format("{}:{}", shown_path(file), i + 1);
         best = std::max(best, score);
       }
     }
@@ -96,7 +95,7 @@ Error Findings::refusal(const fs::path& inventory) const {
   Error error{
       Code::kRefused,
       "bad_inventory",
-      fmt::format("{} has {} problems; nothing was changed", shown_path(inventory), faults.size()),
+      std::format("{} has {} problems; nothing was changed", shown_path(inventory), faults.size()),
       faults.size() > kMaxShownFaults ? "these are the first of them" : "",
       {}};
   for (const auto& [fault, hosts] : faults) {
@@ -138,7 +137,7 @@ std::string shown_hosts(const std::vector<std::string>& names) {
   if (too_many) ranges.resize(kMaxShownRanges);
   std::string all = one_line(join(ranges, ", "));
   if (!too_many && all.size() <= 2 * kMaxShownBytes) return all;
-  return fmt::format("{}… ({} hosts)", truncate_utf8(all, kMaxShownBytes), names.size());
+  return std::format("{}… ({} hosts)", truncate_utf8(all, kMaxShownBytes), names.size());
 }
 
 size_t find_word(std::string_view line, std::string_view word) {

@@ -1,8 +1,7 @@
 #include "inventory/host_groups.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -18,7 +17,7 @@ constexpr size_t kMaxProposedGroups = 6;
 // Returns "master" or "worker" if the name of a group tells what its hosts do, and otherwise "".
 std::string_view role_in_group_name(const std::string& group) {
   const std::string name = lower(group);
-  const auto has = [&name](const char* word) { return name.find(word) != std::string::npos; };
+  const auto has = [&name](const char* word) { return name.contains(word); };
   if (std::ranges::any_of(std::array{"master", "manager", "control", "leader"}, has))
     return "master";
   if (std::ranges::any_of(std::array{"worker", "node", "agent", "minion", "compute"}, has))
@@ -54,7 +53,7 @@ std::vector<std::string> proposed_options(const Values& values, std::vector<std:
         continue;
       }
       for (const size_t i : hosts) chosen[i] = target;
-      out.push_back(fmt::format("-g {}={}", group, target));
+      out.push_back(std::format("-g {}={}", group, target));
     }
   }
   if (skipped && contains(chosen, ""))
@@ -82,10 +81,10 @@ void note_missing_groups(const Values& values, const std::vector<std::string>& c
   }
   if (names.empty() || settings.host_groups.empty()) return;
   const std::vector<std::string> options = proposed_options(values, chosen, settings.host_groups);
-  findings.note(fmt::format(
+  findings.note(std::format(
       "{} {} in none of the host groups ({}); to map the inventory's groups, add {}",
       shown_hosts(names), names.size() == 1 ? "is" : "are", join(settings.host_groups, ", "),
-      options.empty() ? fmt::format("an option like -g {}={}", example, settings.host_groups.back())
+      options.empty() ? std::format("an option like -g {}={}", example, settings.host_groups.back())
                       : join(options, " ")));
 }
 
@@ -94,7 +93,7 @@ std::string host_group_of(const HostValues& host, const ReadSettings& settings,
   std::map<std::string, std::string> found;  // a host group -> how the host gets into it
   for (const std::string& group : host.groups) {
     if (const auto it = settings.group_map.find(group); it != settings.group_map.end()) {
-      found.try_emplace(it->second, fmt::format("{} (as {})", it->second, one_line(group)));
+      found.try_emplace(it->second, std::format("{} (as {})", it->second, one_line(group)));
     } else if (contains(settings.host_groups, group)) {
       found[group] = group;
     }
@@ -127,9 +126,9 @@ std::vector<std::string> choose_host_groups(const Sources& sources, const Values
     if (sources.groups.contains(group)) continue;
     const std::string near = nearest(group, sources.group_order);
     findings.refuse(Fault{
-        "no_such_group", fmt::format("-g: the inventory has no group {}", shown_name(group)),
+        "no_such_group", std::format("-g: the inventory has no group {}", shown_name(group)),
         near.empty() ? "it has " + truncate_utf8(one_line(join(sources.group_order, ", ")), 200)
-                     : fmt::format("did you mean {}?", shown_name(near))});
+                     : std::format("did you mean {}?", shown_name(near))});
   }
   std::vector<std::string> out;
   for (const HostValues& host : values.hosts)

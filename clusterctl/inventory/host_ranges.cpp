@@ -1,10 +1,9 @@
 #include "inventory/host_ranges.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
 #include <cmath>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/findings.h"
@@ -32,10 +31,10 @@ std::vector<std::string> bounds_at(const std::string& pattern, size_t open, char
   return split(pattern.substr(open + 1, pattern.find(']', open) - open - 1), separator);
 }
 
-tl::unexpected<Error> wrong_pattern(const std::string& pattern, std::string reason,
-                                    std::string_view why, std::string hint = "") {
+std::unexpected<Error> wrong_pattern(const std::string& pattern, std::string reason,
+                                     std::string_view why, std::string hint = "") {
   return fail(Code::kInvalid, std::move(reason),
-              fmt::format("host {}: {}", shown_name(pattern), why), std::move(hint));
+              std::format("host {}: {}", shown_name(pattern), why), std::move(hint));
 }
 
 }  // namespace
@@ -47,7 +46,7 @@ Status check_ranges(const std::string& pattern) {
     const auto ends = bounds_at(pattern, open, '-');
     if (open > 0 && ends.size() == 2 && std::ranges::all_of(ends, is_range_number)) {
       return wrong_pattern(pattern, "dash_in_range", "a range in an inventory needs a colon",
-                           fmt::format("write [{}]", join(ends, ":")));
+                           std::format("write [{}]", join(ends, ":")));
     }
     auto parts = bounds_at(pattern, open);
     if (parts[0].empty()) parts[0] = "0";
@@ -64,7 +63,7 @@ Status check_ranges(const std::string& pattern) {
     hosts *= std::floor((to - from) / std::max(value_of_bound(parts[2]), 1.0)) + 1;
     if (hosts > kMaxInventoryHosts || parts[1].size() > 6) {
       return wrong_pattern(pattern, "range_too_large", "the range is too large",
-                           fmt::format("an inventory has at most {} hosts", kMaxInventoryHosts));
+                           std::format("an inventory has at most {} hosts", kMaxInventoryHosts));
     }
   }
   return {};
@@ -88,7 +87,7 @@ Result<std::vector<std::string>> expand_range(const std::string& pattern) {
   const size_t width = ends[0][0] == '0' ? ends[0].size() : 1;
   for (int i = from; i <= to; ++i) {
     out.push_back(
-        fmt::format("{}{:0{}}{}", pattern.substr(0, open), i, width, pattern.substr(close + 1)));
+        std::format("{}{:0{}}{}", pattern.substr(0, open), i, width, pattern.substr(close + 1)));
   }
   return out;
 }

@@ -1,8 +1,7 @@
 #include "inventory/host_spec.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/edit_distance.h"
@@ -114,7 +113,7 @@ class SpecMaker {
     if (!read) return refuse(setting, read.error().reason, read.error().message, read.error().hint);
     if (!read->jump.empty()) ssh["jump"] = read->jump;
     if (!read->has_others) return;
-    findings_.note(fmt::format("{} is left out{}: the controller decides the options of ssh",
+    findings_.note(std::format("{} is left out{}: the controller decides the options of ssh",
                                setting.name,
                                read->jump.empty() ? "" : ", except for its jump host"));
   }
@@ -128,7 +127,7 @@ class SpecMaker {
       into[field] = t;
     } else {
       refuse(setting, "bad_" + std::string(field),
-             fmt::format("{} is not {}", shown_json(*value), what));
+             std::format("{} is not {}", shown_json(*value), what));
     }
   }
 
@@ -156,7 +155,7 @@ class SpecMaker {
     const Json& value = *setting.value;
     if (value.is_string() && contains(row.choices, value.get<std::string>())) return true;
     refuse(setting, "bad_" + row.field,
-           fmt::format("{} is not one of {}", shown_json(value), join(row.choices, ", ")));
+           std::format("{} is not one of {}", shown_json(value), join(row.choices, ", ")));
     return false;
   }
 
@@ -220,7 +219,7 @@ std::string_view why_left_out(const std::string& name) {
   if (name.starts_with("clusterctl_")) return "the controller sets it";
   if (name == kGroupPriority)
     return "it counts only among a group's variables in the inventory file";
-  if (name.find("pass") != std::string::npos)
+  if (name.contains("pass"))
     return "the controller logs in with its key, and needs sudo without a password";
   return "the controller decides it (section ssh of its settings)";
 }
@@ -261,9 +260,9 @@ Json plain_vars(const Json& vars, const std::string& host, Findings& findings) {
       out[name] = value;
     } else if (const char* meant = misspelt_setting(name)) {
       findings.refuse(Fault{"reserved_variable", "Ansible has no setting " + name,
-                            fmt::format("did you mean {}?", meant), host, name});
+                            std::format("did you mean {}?", meant), host, name});
     } else {
-      findings.note(fmt::format("{} is left out: {}", name, why_left_out(name)));
+      findings.note(std::format("{} is left out: {}", name, why_left_out(name)));
     }
   }
   return out;

@@ -1,8 +1,7 @@
 #include "inventory/layout.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <fstream>
 #include <set>
 
@@ -58,13 +57,13 @@ std::vector<fs::path> folder_entries(const fs::path& folder, Findings& findings)
     const std::string name = it->path().filename().string();
     if (!name.starts_with('.') && !name.ends_with('~')) out.push_back(it->path());
     if (out.size() <= kMaxFolderEntries) continue;
-    findings.refuse(Fault{"too_many_files", fmt::format("{} has more than {} files",
+    findings.refuse(Fault{"too_many_files", std::format("{} has more than {} files",
                                                         shown_path(folder), kMaxFolderEntries)});
     return {};
   }
   if (ec) {
     findings.refuse(Fault{"unreadable",
-                          fmt::format("{} cannot be read: {}", shown_path(folder), ec.message())});
+                          std::format("{} cannot be read: {}", shown_path(folder), ec.message())});
   }
   std::ranges::sort(out, {}, &fs::path::native);
   return out;

@@ -77,7 +77,7 @@ bool PlainReferences::expand(Json& value, int depth) {
 }
 
 bool PlainReferences::expand_text(const std::string& text, int depth, Json& out) {
-  if (text.find("{%") != std::string::npos || text.find("{#") != std::string::npos) return false;
+  if (text.contains("{%") || text.contains("{#")) return false;
   std::string joined;
   size_t done = 0;
   for (size_t open = text.find("{{"); open != std::string::npos; open = text.find("{{", done)) {

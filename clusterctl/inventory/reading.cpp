@@ -1,8 +1,7 @@
 #include "inventory/reading.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/names.h"
@@ -25,8 +24,8 @@ void note_addresses(const std::vector<NodeDraft>& nodes, Findings& findings) {
   }
   if (names.empty()) return;
   findings.note(
-      fmt::format("{}{} named by address: such a machine keeps its own host name", names[0],
-                  names.size() == 1 ? " is" : fmt::format(" and {} more are", names.size() - 1)));
+      std::format("{}{} named by address: such a machine keeps its own host name", names[0],
+                  names.size() == 1 ? " is" : std::format(" and {} more are", names.size() - 1)));
 }
 
 void check_unique_nodes(const std::vector<NodeDraft>& nodes, Findings& findings) {
@@ -45,7 +44,7 @@ void check_unique_nodes(const std::vector<NodeDraft>& nodes, Findings& findings)
         owners.try_emplace({addr, get_int(ssh, "port", 22).value_or(22)}, node.name);
     if (fresh) continue;
     findings.refuse(Fault{"duplicate_addr",
-                          fmt::format("has the address {} of {}", addr, it->second), "",
+                          std::format("has the address {} of {}", addr, it->second), "",
                           node.name});
   }
 }
@@ -108,11 +107,11 @@ class InventoryReading {
     return {};
   }
 
-  tl::unexpected<Error> no_hosts() const {
+  std::unexpected<Error> no_hosts() const {
     const std::string shown = shown_path(layout_.given);
     if (!sources_.left_out.empty() && sources_.left_out[0].file != shown) {
       return fail(Code::kRefused, "no_hosts",
-                  fmt::format("{} has no hosts, and {} is left out: {}", shown,
+                  std::format("{} has no hosts, and {} is left out: {}", shown,
                               sources_.left_out[0].file, sources_.left_out[0].why));
     }
     return fail(Code::kRefused, "no_hosts",

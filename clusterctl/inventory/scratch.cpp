@@ -1,6 +1,5 @@
 #include "inventory/scratch.h"
 
-#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <format>
 
 namespace clusterctl::inventory {
 namespace {
@@ -62,7 +62,7 @@ Fd file_in_memory() {
 }
 
 std::string content_of(const Fd& file, size_t limit) {
-  return read_file(fmt::format("/dev/fd/{}", file.get()), limit).value_or("");
+  return read_file(std::format("/dev/fd/{}", file.get()), limit).value_or("");
 }
 
 }  // namespace
@@ -134,7 +134,7 @@ ChildResult Scratch::finish(Child& child, std::chrono::steady_clock::time_point 
   if (out.end == kSucceeded) return out;
   // Ansible often swallows Python's MemoryError.
   const bool was_full = static_cast<size_t>(usage.ru_maxrss) >> 10 > limits.memory_mib * 3 / 4;
-  if (was_full || out.output.find("MemoryError") != std::string::npos) out.end = kOutOfMemory;
+  if (was_full || out.output.contains("MemoryError")) out.end = kOutOfMemory;
   if (!in_time) out.end = kOutOfTime;
   return out;
 }

@@ -1,7 +1,6 @@
 #include "inventory/secret_values.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -110,7 +109,7 @@ void mark_secrets(Values& values, const std::set<std::string>& secret, RoleVaria
     }
   });
   if (readable.empty()) return;
-  findings.note(fmt::format(
+  findings.note(std::format(
       "the controller must read these values and shows them, although they come from secrets: {}",
       join({readable.begin(), readable.end()}, ", ")));
 }

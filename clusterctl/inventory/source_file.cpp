@@ -1,10 +1,10 @@
 #include "inventory/source_file.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <fstream>
 
 #include "base/strings.h"
@@ -32,7 +32,7 @@ bool is_yaml_line(std::string_view line) {
   if (line.find_first_of("{\"'?%&!") == 0 || line.starts_with("---") || line.starts_with("- "))
     return true;
   const std::string_view name = line.substr(0, line.find_first_of("=#"));
-  const auto has = [name](std::string_view part) { return name.find(part) != std::string::npos; };
+  const auto has = [name](std::string_view part) { return name.contains(part); };
   return name.ends_with(':') || has(": ") || has(":\t") || has(":\xc2\xa0");
 }
 
@@ -59,7 +59,7 @@ std::vector<YamlKey> keys_of_json(std::string_view text) {
   }
 }
 
-tl::unexpected<Error> encrypted_file(const std::string& shown) {
+std::unexpected<Error> encrypted_file(const std::string& shown) {
   return fail(Code::kInvalid, "unsupported_yaml", shown + " is encrypted with ansible-vault");
 }
 
@@ -123,7 +123,7 @@ Result<YamlDocument> read_variable_file(const fs::path& file) {
   if (document && document->value.is_null()) document->value = Json::object();
   if (!document || document->value.is_object()) return document;
   return fail(Code::kInvalid, "wrong_type",
-              fmt::format("{} must hold variables, not {}", shown,
+              std::format("{} must hold variables, not {}", shown,
                           document->value.is_array() ? "a list" : "a single value"),
               "write each of them as name: value");
 }

@@ -1,8 +1,7 @@
 #include "inventory/sources.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/host_ranges.h"
@@ -43,7 +42,7 @@ std::string malformed_group(const Json& listing) {
 fs::path likely_inventory(const std::vector<fs::path>& entries) {
   for (const char* word : {"inventor", "hosts", "production", ".ini"}) {
     for (const fs::path& entry : entries) {
-      if (entry.filename().string().find(word) != std::string::npos) return entry;
+      if (entry.filename().string().contains(word)) return entry;
     }
   }
   return entries.front().parent_path() / "INVENTORY";
@@ -62,7 +61,7 @@ class GroupReader {
 
  private:
   std::string at(const YamlKey& key, std::string_view text) const {
-    return fmt::format("{}:{}: {}", file_, key.line, text);
+    return std::format("{}:{}: {}", file_, key.line, text);
   }
 
   void refuse(const YamlKey& key, std::string code, std::string_view why, std::string hint = "") {
@@ -86,13 +85,13 @@ class GroupReader {
       const Json& content = body[part.name];
       if (!contains(group_parts(), part.name)) {
         const std::string near = nearest(part.name, group_parts());
-        refuse(part, "unknown_key", fmt::format("{} does not know {}", what, shown_name(part.name)),
+        refuse(part, "unknown_key", std::format("{} does not know {}", what, shown_name(part.name)),
                near.empty() ? "indent it below hosts, vars or children"
-                            : fmt::format("did you mean \"{}\"?", near));
+                            : std::format("did you mean \"{}\"?", near));
       } else if (content.is_string() && content.get<std::string>().find(' ') == std::string::npos) {
-        leave_to_ansible(part, fmt::format("\"{}\" is a single name", part.name));
+        leave_to_ansible(part, std::format("\"{}\" is a single name", part.name));
       } else if (!content.is_null() && !content.is_object()) {
-        refuse(part, "wrong_type", fmt::format("\"{}\" of {} must be a mapping", part.name, what),
+        refuse(part, "wrong_type", std::format("\"{}\" of {} must be a mapping", part.name, what),
                "put each name on a line of its own, with a colon and without a dash");
       } else {
         group_part(key.name, part, content, depth);
@@ -123,7 +122,7 @@ class GroupReader {
   void hosts(Group& into, const YamlKey& key, const Json& vars) {
     if (!vars.is_null() && !vars.is_object()) {
       return refuse(key, "wrong_type",
-                    fmt::format("the variables of {} must be a mapping", shown_name(key.name)),
+                    std::format("the variables of {} must be a mapping", shown_name(key.name)),
                     "write each of them as name: value");
     }
     const auto names = expand_range(key.name);
@@ -136,7 +135,7 @@ class GroupReader {
       Host& host = out_.hosts[name];
       if (out_.hosts.size() > kMaxInventoryHosts) {
         return refuse(key, "too_many",
-                      fmt::format("the inventory has more than {} hosts", kMaxInventoryHosts));
+                      std::format("the inventory has more than {} hosts", kMaxInventoryHosts));
       }
       into.hosts.push_back(name);
       for (const auto& [variable, value] : vars.items()) host.vars[variable] = value;
@@ -164,7 +163,7 @@ class SourceReader {
         findings_ = Findings();
         return findings_.refuse(
             Fault{"no_inventory",
-                  fmt::format("{} is a playbook, so {} is not a folder of inventories",
+                  std::format("{} is a playbook, so {} is not a folder of inventories",
                               shown_path(entry), shown_path(folder)),
                   "give the inventory itself: " + shown_path(likely_inventory(entries))});
       }
@@ -178,7 +177,7 @@ class SourceReader {
     if (!document) return Content::kOther;
     const Json& value = document->value;
     const auto is_something_else = [&](const std::string& what) {
-      findings_.refuse(Fault{"no_inventory", fmt::format("{} is {}, not an inventory", shown, what),
+      findings_.refuse(Fault{"no_inventory", std::format("{} is {}, not an inventory", shown, what),
                              "docs/inventories.md lists the formats"});
     };
     findings_.add_file(file);
@@ -204,7 +203,7 @@ class SourceReader {
     const std::string group = malformed_group(listing);
     if (group.empty()) return add_listing(listing, out_);
     findings_.refuse(Fault{
-        "wrong_type", fmt::format("the group {} must name its members in lists", shown_name(group)),
+        "wrong_type", std::format("the group {} must name its members in lists", shown_name(group)),
         "a file with _meta is read as the output of ansible-inventory --list", "", group});
   }
 
@@ -294,7 +293,7 @@ Sources read_sources(const Layout& layout, Findings& findings) {
   if (findings.refused() || !out.for_ansible.empty()) return out;
   for (const auto& [name, group] : out.groups) {
     if (!out.hosts.contains(name) || out.hosts.at(name).vars.empty()) continue;
-    findings.note(fmt::format(
+    findings.note(std::format(
         "{} names a host and a group: Ansible would give the host's variables to the whole group",
         shown_name(name)));
   }

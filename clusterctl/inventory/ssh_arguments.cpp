@@ -1,7 +1,6 @@
 #include "inventory/ssh_arguments.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/names.h"
@@ -79,7 +78,7 @@ std::optional<std::vector<std::string>> shell_words(std::string_view text) {
     if (!in_word) out.emplace_back();
     in_word = true;
     const bool escapes = c == '\\' && quote != '\'' && i + 1 < text.size() &&
-                         std::string_view("\\\"' ").find(text[i + 1]) != std::string_view::npos;
+                         std::string_view("\\\"' ").contains(text[i + 1]);
     if (escapes) {
       out.back() += text[++i];
     } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
@@ -103,8 +102,8 @@ Result<SshArguments> read_ssh_arguments(std::string_view text) {
                                          {"port", "ansible_port"},
                                          {"user", "ansible_user"}}) {
     if (line.options.contains(option))
-      return refuse(fmt::format("the {} cannot be set here", option),
-                    fmt::format("use {}", variable));
+      return refuse(std::format("the {} cannot be set here", option),
+                    std::format("use {}", variable));
   }
   SshArguments out;
   if (const auto command = line.options.extract("proxycommand");

@@ -1,8 +1,7 @@
 #include "inventory/survey.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json.h"
 #include "base/strings.h"
@@ -20,7 +19,7 @@ std::vector<std::string> host_patterns(const std::string& line, FileForm form) {
   if (form == FileForm::kIni) {
     if (words.empty()) return {};
     const std::string first = words[0].substr(0, words[0].find('\t'));
-    if (first[0] == ';' || first.find('=') != std::string::npos) return {};
+    if (first[0] == ';' || first.contains('=')) return {};
     return {first};
   }
   std::erase_if(words, [](const std::string& word) { return !word.ends_with(':'); });
@@ -35,18 +34,18 @@ std::vector<std::string> host_patterns(const std::string& line, FileForm form) {
 std::optional<Fault> range_mistake(const SurveyedFile& file) {
   const std::vector<std::string> lines = split(file.source.text, '\n');
   for (size_t i = 0; i < lines.size(); ++i) {
-    if (lines[i].find('[') == std::string::npos) continue;
+    if (!lines[i].contains('[')) continue;
     for (const std::string& pattern : host_patterns(lines[i], file.source.form)) {
       Status fine = check_ranges(pattern);
       if (fine && has_uneven_range(pattern)) {
         fine = fail(
             Code::kInvalid, "bad_range",
-            fmt::format("host {}: the ends of the range differ in length", shown_name(pattern)),
+            std::format("host {}: the ends of the range differ in length", shown_name(pattern)),
             "pad both to the same length, as in [001:100]");
       }
       if (fine) continue;
       const Error& e = fine.error();
-      return Fault{e.reason, fmt::format("{}:{}: {}", shown_path(file.path), i + 1, e.message),
+      return Fault{e.reason, std::format("{}:{}: {}", shown_path(file.path), i + 1, e.message),
                    e.hint};
     }
   }

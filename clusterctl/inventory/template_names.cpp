@@ -47,7 +47,7 @@ void add_mentions(const Json& value, TemplateNames::Reach& out) {
 
 bool is_template(const std::string& text) {
   const size_t open = text.find("{{");
-  if (open == std::string::npos) return text.find("{%") != std::string::npos;
+  if (open == std::string::npos) return text.contains("{%");
   const size_t first = text.find_first_not_of(' ', open + 2);
   return first == std::string::npos || text[first] != '.';
 }

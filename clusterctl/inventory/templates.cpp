@@ -1,8 +1,7 @@
 #include "inventory/templates.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -143,11 +142,11 @@ class TemplateResolver {
   std::string obstacle_for(const TemplateUse& use) {
     if (!use.host && names_the_host(use.name)) return "it depends on the host";
     for (const std::string& word : names_.reach(use.name).variables) {
-      if (is_unsteady(word)) return fmt::format("it uses {}, which needs a playbook run", word);
+      if (is_unsteady(word)) return std::format("it uses {}, which needs a playbook run", word);
       if (const Json* value = values_.find(use.host, word); value && marked_value(*value, "secret"))
         return word + " is known only to the daemon";
       if (names_.is_defined(word) || is_spec_variable(word)) continue;
-      if (word.starts_with("ansible_")) return fmt::format("{} is known only on the node", word);
+      if (word.starts_with("ansible_")) return std::format("{} is known only on the node", word);
       if (word == "omit" || roles_.find(word)) return "the inventory does not define " + word;
     }
     return "";
@@ -192,7 +191,7 @@ class TemplateResolver {
     const std::string why = from_ansible && (is_secret || roles_.is_secret(use.name))
                                 ? "Ansible's reason is not shown, since it may hold a secret"
                                 : use.result.why;
-    const std::string message = fmt::format("{} holds a template that cannot be resolved: {}",
+    const std::string message = std::format("{} holds a template that cannot be resolved: {}",
                                             truncate_utf8(one_line(use.name), 80), why);
     const std::string host = use.host ? use.host->name : "";
     if (is_spec_variable(use.name) || use.name.starts_with("ansible_") || roles_.find(use.name)) {
@@ -200,7 +199,7 @@ class TemplateResolver {
                              "write the value out, or tag it !unsafe if the braces are text", host,
                              use.name, raw.is_string() ? raw.get<std::string>() : "{{"});
     } else {
-      findings_.note(fmt::format("{}{}; the controller passes it as plain text",
+      findings_.note(std::format("{}{}; the controller passes it as plain text",
                                  host.empty() ? "" : one_line(host) + ": ", message));
     }
   }

@@ -1,8 +1,7 @@
 #include "inventory/values.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 #include <tuple>
 
@@ -70,7 +69,7 @@ class GroupGraph {
                                    [&](const std::string& up) { return waiting.contains(up); });
     }
     findings.refuse(Fault{.code = "cycle",
-                          .message = fmt::format("the group {} contains itself", shown_name(name)),
+                          .message = std::format("the group {} contains itself", shown_name(name)),
                           .variable = name});
   }
 

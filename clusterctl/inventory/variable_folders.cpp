@@ -1,7 +1,6 @@
 // Reads group_vars/ and host_vars/ for the own reader.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/source_file.h"
@@ -54,15 +53,15 @@ void note_unread_entries(const fs::path& root, const char* kind, const Sources& 
       continue;
     }
     for (size_t i = 1; i < entries.size(); ++i) {
-      findings.note(fmt::format("{} is left out: Ansible reads only {}", shown_path(entries[i]),
+      findings.note(std::format("{} is left out: Ansible reads only {}", shown_path(entries[i]),
                                 shown_path(entries[0])));
     }
   }
   if (strangers.empty()) return;
   const size_t more = strangers.size() - std::min(strangers.size(), kMaxNamedEntries);
   strangers.resize(strangers.size() - more);
-  findings.note(fmt::format("{} of {}{} is left out: no such {}", kind, join(strangers, ", "),
-                            more > 0 ? fmt::format(" and {} more", more) : "",
+  findings.note(std::format("{} of {}{} is left out: no such {}", kind, join(strangers, ", "),
+                            more > 0 ? std::format(" and {} more", more) : "",
                             std::string_view(kind) == "group_vars" ? "group" : "host"));
 }
 
@@ -92,7 +91,7 @@ void note_unread_variables(const Layout& layout, const Sources& sources, Finding
     if (inner.filename() != "inventory" || !fs::is_directory(outer / kind, ec) ||
         fs::equivalent(outer / kind, inner / kind, ec))
       continue;
-    findings.note(fmt::format("{} is left out: to read it too, give the folder {}",
+    findings.note(std::format("{} is left out: to read it too, give the folder {}",
                               shown_path(outer / kind), outer.empty() ? "." : shown_path(outer)));
   }
 }

@@ -1,6 +1,5 @@
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/value_marks.h"
@@ -41,7 +40,7 @@ std::string in_quotes(const std::string& text) {
       out += "\\x7f";
     } else if (rest.size() >= 2 && rest[0] == '\xc2' &&
                static_cast<unsigned char>(rest[1]) < 0xa0) {
-      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(rest[1]));
+      out += std::format("\\x{:02x}", static_cast<unsigned char>(rest[1]));
       i += 1;
     } else if (rest.starts_with("\xe2\x80\xa8") || rest.starts_with("\xe2\x80\xa9")) {
       out += rest[2] == '\xa8' ? "\\u2028" : "\\u2029";
@@ -77,8 +76,7 @@ std::string scalar(const Json& value) {
   std::string text = dump_json(value);
   // YAML 1.1 reads 1e+16 as text, because its floats need a decimal point.
   const size_t exponent = value.is_number_float() ? text.find('e') : std::string::npos;
-  if (exponent != std::string::npos && text.find('.') == std::string::npos)
-    text.insert(exponent, ".0");
+  if (exponent != std::string::npos && !text.contains('.')) text.insert(exponent, ".0");
   return text;
 }
 

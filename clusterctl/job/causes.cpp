@@ -1,9 +1,8 @@
 #include "job/causes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -66,7 +65,7 @@ bool answers_and_refuses(std::string_view code) {
   constexpr std::array<std::string_view, 8> kCodes{
       "host_key_changed",        "host_key_unknown", "ssh_auth_refused", "ssh_too_many_keys",
       "ssh_no_common_algorithm", "password_expired", "account_expired",  "login_runs_no_commands"};
-  return std::find(kCodes.begin(), kCodes.end(), code) != kCodes.end();
+  return std::ranges::contains(kCodes, code);
 }
 
 std::string cause_line(const NodeOutcome& node) {
@@ -102,11 +101,11 @@ std::string cause_summary(const std::vector<CauseGroup>& groups) {
   if (const auto& same = groups[0].nodes; same.size() > 1)
     more.push_back("same on " + brief_names({same.begin() + 1, same.end()}));
   if (others == 1) more.emplace_back("1 node failed for another reason");
-  if (others > 1) more.push_back(fmt::format("{} nodes failed for other reasons", others));
+  if (others > 1) more.push_back(std::format("{} nodes failed for other reasons", others));
   if (skipped > 0)
     more.push_back(
-        fmt::format("{} {} not attempted", skipped, skipped == 1 ? "node was" : "nodes were"));
-  return more.empty() ? groups[0].line : fmt::format("{} ({})", groups[0].line, join(more, "; "));
+        std::format("{} {} not attempted", skipped, skipped == 1 ? "node was" : "nodes were"));
+  return more.empty() ? groups[0].line : std::format("{} ({})", groups[0].line, join(more, "; "));
 }
 
 }  // namespace clusterctl::job

@@ -1,8 +1,7 @@
 #include "job/continue.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "job/hooks/power.h"
@@ -47,28 +46,28 @@ void add_as_peer(const Job& job, plan::Stage& stage, const std::string& node) {
 Status check_continuable(const Job& job) {
   if (!is_final(job.state)) {
     return fail(Code::kConflict, "not_ended",
-                fmt::format("job {} has not ended: it is {}", job.id, to_word(job.state)),
-                fmt::format("clusterctl job wait {0}, or clusterctl job cancel {0}", job.id));
+                std::format("job {} has not ended: it is {}", job.id, to_word(job.state)),
+                std::format("clusterctl job wait {0}, or clusterctl job cancel {0}", job.id));
   }
   if (job.state == State::kSucceeded && !ran_out_of_time(job)) {
     return fail(Code::kConflict, "succeeded",
-                fmt::format("job {} succeeded: nothing is left to do", job.id));
+                std::format("job {} succeeded: nothing is left to do", job.id));
   }
   const bool left = job.nodes.empty() || !nodes_to_continue(job, {true}).empty();
   if (!job.continuation.continued_by.empty() && (job.continuation.taken.empty() || !left)) {
     return fail(
         Code::kConflict, "continued",
-        fmt::format("job {} was continued by job {}", job.id, job.continuation.continued_by),
-        fmt::format("clusterctl job inspect {}", job.continuation.continued_by));
+        std::format("job {} was continued by job {}", job.id, job.continuation.continued_by),
+        std::format("clusterctl job inspect {}", job.continuation.continued_by));
   }
   if (!left) {  // The job stopped during its final observation.
     return fail(Code::kConflict, "succeeded",
-                fmt::format("job {} finished all of its nodes: nothing is left to do", job.id),
+                std::format("job {} finished all of its nodes: nothing is left to do", job.id),
                 "clusterctl manager ls --refresh observes the members again");
   }
   if (job.continuation.secrets_gone) {
     return fail(Code::kConflict, "secrets_gone",
-                fmt::format("the secret variables of job {} are no longer kept", job.id),
+                std::format("the secret variables of job {} are no longer kept", job.id),
                 "run the original command again with its secret variables");
   }
   return {};

@@ -1,9 +1,8 @@
 #include "job/evaluate.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -33,10 +32,10 @@ std::string with_place(const std::string& message, std::string_view code,
       "move_refused", "job_runs",        "task_rejected", "data_missing"};
   if (cause.delegate.empty()) return message;
   const std::string machine = machine_name(cause.delegate, cause.host);
-  if (cause.evidence.unreachable) return fmt::format("{} cannot be reached: {}", machine, message);
+  if (cause.evidence.unreachable) return std::format("{} cannot be reached: {}", machine, message);
   const bool names_the_node = with_word_replaced(message, cause.host, "") != message;
   if (names_the_node || std::ranges::count(kAboutTheCluster, code) > 0) return message;
-  return fmt::format("{} (on {})", message, machine);
+  return std::format("{} (on {})", message, machine);
 }
 
 class Evaluation {
@@ -105,16 +104,16 @@ class Evaluation {
   void broke_off(const run::RunState& run, const std::string& output, std::string_view what) {
     std::string how = "without an exit code";
     if (run.exit) {
-      how = run.exit->signal ? fmt::format("by signal {}", run.exit->signal)
-                             : fmt::format("with code {}", run.exit->code);
+      how = run.exit->signal ? std::format("by signal {}", run.exit->signal)
+                             : std::format("with code {}", run.exit->code);
     }
     const auto evidence = ansible::output_evidence(output, run.exit ? run.exit->code : 0,
                                                    run.exit ? run.exit->signal : 0);
     const ansible::Explanation why = explain(evidence, "", "");
     const bool line = !evidence.message.empty() || !evidence.output.empty();
-    out_.error = fmt::format(fmt::runtime(what), how);
+    out_.error = std::vformat(what, std::make_format_args(how));
     if (line)
-      out_.error = fmt::format("{} ({})", truncate_utf8(one_line(why.line), 1000), out_.error);
+      out_.error = std::format("{} ({})", truncate_utf8(one_line(why.line), 1000), out_.error);
     out_.code = why.code;
     out_.hint = why.hint;
   }
@@ -288,7 +287,7 @@ class Evaluation {
   void require_health(const std::string& id, const std::string& name, const NodeChange& change) {
     const auto& only = stage_.def.vars.only_services;
     for (const std::string& service : services_of(id)) {
-      if (!only.empty() && std::find(only.begin(), only.end(), service) == only.end()) continue;
+      if (!only.empty() && !std::ranges::contains(only, service)) continue;
       const auto seen = change.services.find(service);
       if (seen == change.services.end()) {
         const Json* fact = result_.fact(name, std::string(kServicePrefix) + service);
@@ -329,7 +328,7 @@ class Evaluation {
     out_.failures.push_back({id, "", "availability",
                              found.empty()
                                  ? "the scheduler's availability was not reported"
-                                 : fmt::format("its availability in the scheduler is {}, not {}",
+                                 : std::format("its availability in the scheduler is {}, not {}",
                                                one_line(found), wanted)});
   }
 

@@ -1,8 +1,7 @@
 #include "job/finish.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -42,7 +41,7 @@ std::string reason_for_others(const Job& job) {
   if (job.reason != "node_failed" && job.reason != "check_failed") return job.error;
   const auto failed = std::ranges::find_if(job.nodes, counts_as_failure);
   if (failed == job.nodes.end()) return job.error;
-  return fmt::format("the job stopped because {} failed", failed->name);
+  return std::format("the job stopped because {} failed", failed->name);
 }
 
 class Finish {
@@ -138,7 +137,7 @@ class Finish {
     if (left.empty()) return;
     job_.warnings.push_back({"rotation_waits",
                              "the rotation is not finished on " + brief_names(left),
-                             fmt::format("`{}` finishes it", rotation->command()), ""});
+                             std::format("`{}` finishes it", rotation->command()), ""});
   }
 
   // Decides the outcome of a node that has none yet when the job ends.
@@ -156,7 +155,7 @@ class Finish {
     }
     // The message of an order that has failed says itself what is known of the power.
     if (has_failed(n) && !power.empty() && !plan::stage_type(n.stage).cuts_power)
-      n.message = fmt::format("its machine {}; {}", power, n.message);
+      n.message = std::format("its machine {}; {}", power, n.message);
     const bool changed = n.touched || holds_change(n.node);
     if (has_failed(n) && changed && n.cleanup.empty() && job_.request.keep_on_failure)
       n.cleanup = "kept";
@@ -171,10 +170,10 @@ class Finish {
       if (!has_failed(n) || node == fleet_.nodes.end() || !plan::is_known_off(node->second))
         continue;
       names.push_back(n.name);
-      n.hint = fmt::format("its machine is off; `clusterctl node power on {}`", n.name);
+      n.hint = std::format("its machine is off; `clusterctl node power on {}`", n.name);
     }
     if (names.empty()) return;
-    job_.hint = fmt::format("run `clusterctl node power on {}` first", name_arguments(names));
+    job_.hint = std::format("run `clusterctl node power on {}` first", name_arguments(names));
   }
 
   bool holds_change(const std::string& node) const {
@@ -237,7 +236,7 @@ class Finish {
   bool cleaned_itself(const std::string& id) const {
     return std::any_of(job_.stages.begin(), job_.stages.end(), [&](const StageStatus& s) {
       return cleans(s.def) && s.state == StageState::kSucceeded &&
-             std::find(s.nodes.begin(), s.nodes.end(), id) != s.nodes.end();
+             std::ranges::contains(s.nodes, id);
     });
   }
 
@@ -378,7 +377,7 @@ class Finish {
     if (job_.error.empty()) job_.error = cause_summary(groups);
     if (job_.hint.empty() && !groups.empty()) job_.hint = groups[0].hint;
     if (job_.hint.empty() && !job_.work.undo_stages.empty())
-      job_.hint = fmt::format("clusterctl job resume {} tries it again", job_.id);
+      job_.hint = std::format("clusterctl job resume {} tries it again", job_.id);
   }
 
   Job& job_;

@@ -1,9 +1,8 @@
 #include "job/gate.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
+#include <format>
 #include <map>
 
 #include "base/ids.h"
@@ -37,7 +36,7 @@ std::string gate_pass(const fleet::Cluster& cluster, const Job& job, const Stage
   // An owed cleanup comes before the check that would find another cluster on the machine.
   const bool may_take = !plan::kind_of(job.kind).gives_up_access &&
                         (!cleans(stage.def) || job.request.wipe || job.request.keep_existing);
-  return fmt::format("{} {} {} {} {}", claims ? "claim" : "ask", cluster.term,
+  return std::format("{} {} {} {} {}", claims ? "claim" : "ask", cluster.term,
                      cluster.term_holder.empty() ? cluster.id : cluster.term_holder, cluster.id,
                      newcomer && may_take ? seconds_of_order(job) : 0);
 }
@@ -58,7 +57,7 @@ std::optional<Problem> note_refusals(const Job& job, const EndedRun& run, StageO
       change.set_condition(fleet::condition::kSuperseded, why->second, job.id, run.now);
   }
   const auto& [name, message] = *refusals.begin();
-  return Problem{kOtherController, fmt::format("{}: {}", name, message),
+  return Problem{kOtherController, std::format("{}: {}", name, message),
                  "stop this controller and use the other one; see \"Two controllers\" in "
                  "docs/backup.md",
                  name};

@@ -1,8 +1,7 @@
 #include "job/limits.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <vector>
 
 #include "base/time.h"
@@ -52,10 +51,10 @@ std::optional<Overrun> lost_nodes_overrun(const Job& job, const fleet::Snapshot&
   const Time since = std::max(stage->started.value_or(now), last_output.value_or(Time{}));
   if (now - since < kGoneWait) return std::nullopt;
   const auto nodes = partners(*stage, fleet);
-  const std::string more = nodes.size() > 1 ? fmt::format(" and {} more", nodes.size() - 1) : "";
+  const std::string more = nodes.size() > 1 ? std::format(" and {} more", nodes.size() - 1) : "";
   return Overrun{
       job.cancel_requested ? "" : "nodes_gone",
-      fmt::format("{}{} did not answer for {} in stage {}, and Ansible was silent",
+      std::format("{}{} did not answer for {} in stage {}, and Ansible was silent",
                   nodes.front()->name, more, format_duration(kGoneWait), stage->def.name),
       now};
 }
@@ -80,14 +79,14 @@ std::optional<Overrun> overrun(const Job& job, Time now, std::optional<Time> las
       limit && now - *job.started - job.pause.sum >= *limit) {
     return Overrun{
         word("timeout"),
-        fmt::format("not done within {}{}: stopped by its timeout", format_duration(*limit), where),
+        std::format("not done within {}{}: stopped by its timeout", format_duration(*limit), where),
         now};
   }
   const auto limit = job.request.silence_timeout;
   if (!limit || !stage || !stage->started) return std::nullopt;
   if (now - std::max(*stage->started, last_output.value_or(Time{})) < *limit) return std::nullopt;
   return Overrun{word("silence_timeout"),
-                 fmt::format("no output for {}{}: stopped by its silence timeout",
+                 std::format("no output for {}{}: stopped by its silence timeout",
                              format_duration(*limit), where),
                  now};
 }

@@ -1,8 +1,7 @@
 #include "job/outcome.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "job/causes.h"
@@ -24,7 +23,7 @@ constexpr size_t kMostWarnings = 100;  // A job's record has a size limit.
 
 std::string hint_after_optional(const Job& job, const plan::Stage& stage) {
   if (type_of(stage).moves_data)
-    return fmt::format(
+    return std::format(
         "a service may still be stopped; `clusterctl job resume {}` settles its move", job.id);
   return is_closing(stage) ? "`clusterctl workload rebalance` tries again" : "";
 }
@@ -42,7 +41,7 @@ void warn_of_failures(Job& job, const StageStatus& stage, const StageOutcome& ou
     if (job.warnings.size() >= kMostWarnings) return;
     job.warnings.push_back(
         {"stage_failed",
-         fmt::format("the stage {}{} has failed, and the job went on: {}", stage.def.name,
+         std::format("the stage {}{} has failed, and the job went on: {}", stage.def.name,
                      n ? " on " + n->name : "", truncate_utf8(failure.message, 500)),
          hint_after_optional(job, stage.def), n ? n->name : ""});
   }

@@ -1,9 +1,8 @@
 #include "job/record_pieces.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "job/record_parts.h"
 
@@ -55,7 +54,7 @@ struct ListCut {
   size_t entries;  // in one piece
 
   size_t pieces_for(size_t length) const { return (length + entries - 1) / entries; }
-  std::string name(size_t piece) const { return fmt::format("{}/{:06}", member, piece); }
+  std::string name(size_t piece) const { return std::format("{}/{:06}", member, piece); }
 };
 // A stage has a piece of its own, because one with all nodes is large.
 constexpr ListCut kStageCut{"stages", 1}, kNodeCut{"nodes", 8}, kLedgerCut{"ledger", 16};
@@ -86,7 +85,7 @@ Json section_record(void (*fields)(JsonFields&, Job&), const Job& job) {
 Status read_piece(const std::string& key, const std::map<std::string, Json>& pieces,
                   const std::string& name, const FieldList& list) {
   const auto piece = pieces.find(name);
-  if (piece == pieces.end()) return damaged_record(key, fmt::format("it lacks its piece {}", name));
+  if (piece == pieces.end()) return damaged_record(key, std::format("it lacks its piece {}", name));
   const Status read = read_record(piece->second, list);
   return read ? read : damaged_record(key + "/" + name, read.error());
 }
@@ -102,7 +101,7 @@ Status read_list(const ListCut& cut, const std::string& key, const Json& head,
     const size_t expected = std::min(cut.entries, length - list.size());
     const Status read = read_piece(key, pieces, cut.name(number), [&](JsonFields& f) {
       JsonFields place = f.required(cut.member, entries);
-      place.must_be(entries.size() == expected, fmt::format("a list of length {}", expected));
+      place.must_be(entries.size() == expected, std::format("a list of length {}", expected));
     });
     if (!read) return read;
     for (T& entry : entries) list.push_back(std::move(entry));

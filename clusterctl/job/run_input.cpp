@@ -1,8 +1,7 @@
 #include "job/run_input.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "base/strings.h"
@@ -163,7 +162,7 @@ class InputBuilder {
       if (auto status = add_host(in, id, true); !status) return fail(status.error());
     }
     for (const std::string& id : peers()) {
-      if (std::find(stage_.nodes.begin(), stage_.nodes.end(), id) != stage_.nodes.end()) continue;
+      if (std::ranges::contains(stage_.nodes, id)) continue;
       if (auto status = add_host(in, id, false); !status) return fail(status.error());
     }
     add_helping_hosts(in);
@@ -285,7 +284,7 @@ class InputBuilder {
     const auto it = fleet_->nodes.find(id);
     if (it == fleet_->nodes.end()) {
       return fail(Code::kNotFound, "no_such_node",
-                  fmt::format("node {} was removed meanwhile", id));
+                  std::format("node {} was removed meanwhile", id));
     }
     const fleet::Node& node = it->second;
     ansible::Host host;

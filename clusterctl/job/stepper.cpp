@@ -1,8 +1,7 @@
 #include "job/stepper.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/log.h"
 #include "base/pause.h"
@@ -107,7 +106,7 @@ bool Stepper::act_on_comparison() {
   if (!plan_differing(job_, *fleet, c_.catalog)) {
     if (auto stop = too_many_failures(job_)) give_up(stop->reason, stop->error);
   }
-  const std::string message = fmt::format(
+  const std::string message = std::format(
       "{} of {} up to date", std::ranges::count_if(job_.nodes, is_up_to_date), job_.nodes.size());
   return propose(std::move(done), "job.stage", message);
 }
@@ -156,7 +155,7 @@ Stepper::Next Stepper::step(StageStatus& stage, std::stop_token stop) {
   if (stage.state == StageState::kPrepared) {
     stage.state = StageState::kRunning;
     stage.started = c_.clock.now();
-    const std::string message = fmt::format("{} on {} {}", stage.def.name, stage.nodes.size(),
+    const std::string message = std::format("{} on {} {}", stage.def.name, stage.nodes.size(),
                                             stage.nodes.size() == 1 ? "node" : "nodes");
     if (!propose({}, "job.stage", is_scan(stage.def) ? job_.title : message))
       return Next::kDetached;
@@ -194,7 +193,7 @@ Stepper::Next Stepper::pause(std::string_view before, bool by_itself) {
   job_.state = State::kPaused;
   if (holds_only_batches(job_)) job_.held_batch.reset();
   job_.pause.since = c_.clock.now();
-  (void)store({job_, {}, "job.paused", fmt::format("before {}", before), false, by_itself});
+  (void)store({job_, {}, "job.paused", std::format("before {}", before), false, by_itself});
   return Next::kDetached;
 }
 
@@ -332,13 +331,12 @@ void Stepper::check_returned(const StageStatus& stage) {
         joins ? fleet::find_condition(node->second.status, fleet::condition::kNotCleaned) : nullptr;
     const bool cleaned =
         std::any_of(job_.stages.begin(), job_.stages.end(), [&](const StageStatus& s) {
-          return cleans(s.def) && !s.added_to_undo &&
-                 std::find(s.def.nodes.begin(), s.def.nodes.end(), id) != s.def.nodes.end();
+          return cleans(s.def) && !s.added_to_undo && std::ranges::contains(s.def.nodes, id);
         });
     const auto passed = job_.continuation.passed.find(id);
     if (!owed || cleaned || passed != job_.continuation.passed.end()) continue;
     give_up("not_cleaned",
-            fmt::format("{}: {}; nothing was changed", node->second.name, owed->reason));
+            std::format("{}: {}; nothing was changed", node->second.name, owed->reason));
     job_.hint = "run the same command again; it will clean the node first";
     return;
   }
@@ -376,7 +374,7 @@ Status Stepper::store(const Proposal& proposal) {
   // The store's writer logs a full disk once.
   const bool told = done.error().code == Code::kUnavailable;
   log::write(told ? log::Level::kDebug : log::Level::kError,
-             fmt::format("job {}: its step cannot be stored: {}", job_.id, done.error().line()));
+             std::format("job {}: its step cannot be stored: {}", job_.id, done.error().line()));
   if (done.error().reason == "batch") refused_ = done.error();
   return done;
 }

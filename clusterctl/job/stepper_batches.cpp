@@ -1,5 +1,4 @@
 // Takes a stepper from one batch to the next: it finishes one, and waits until the next may begin.
-#include <fmt/format.h>
 
 #include <algorithm>
 

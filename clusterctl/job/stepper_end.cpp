@@ -1,6 +1,5 @@
 // Ends a stepper's job, whether it ran through, gave up or was interrupted.
-#include <fmt/format.h>
-
+#include <format>
 #include <utility>
 
 #include "job/finish.h"
@@ -73,7 +72,7 @@ void Stepper::finish() {
                                     ? " --silence-timeout DUR"
                                     : "";
   if (broke_off && job_.hint.empty())
-    job_.hint = fmt::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
+    job_.hint = std::format("clusterctl job resume {}{} continues from where it stopped{}", job_.id,
                             more, more.empty() ? "" : ", with a longer limit");
   std::erase_if(job_.warnings, [](const Problem& w) { return w.code == "canary"; });
   note_wait_for_start(job_, false);

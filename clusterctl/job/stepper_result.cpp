@@ -1,7 +1,6 @@
 // Follows a run to its end, judges it, and stores what its stage has shown and changed.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/log.h"
 #include "job/early_verify.h"
@@ -158,7 +157,7 @@ bool Stepper::conclude(StageStatus& stage, const run::RunState& state,
     if (auto done = c_.environment.after_stage(job_, stage); !done) fail_stage(stage, done.error());
   }
   Proposal ended{job_, std::move(outcome.observations), "job.stage",
-                 fmt::format("{} {}", stage.def.name, to_word(stage.state))};
+                 std::format("{} {}", stage.def.name, to_word(stage.state))};
   ended.scans = std::move(outcome.scans);
   if (!store(ended)) return false;
   take_result(Moment::kAfterCommit,

@@ -129,13 +129,13 @@ void add_left_out(const Job& job, bool is_last, Summary& out) {
     if (!patches || !has_failed_in_fetch(n)) continue;
     out.lacking.push_back(n.name);
     out.trouble = true;
-    if (!is_the_error || job.error.find(n.message) == std::string::npos)
+    if (!is_the_error || !job.error.contains(n.message))
       fold_warning({kFetchFailed, n.message, n.hint, n.name}, out.attention);
   }
 }
 
 bool is_error_of(const Job& job, const Problem& warning) {
-  if (warning.code == kPackageFailed) return job.error.find(warning.message) != std::string::npos;
+  if (warning.code == kPackageFailed) return job.error.contains(warning.message);
   return !sentence_of_end_check(warning.code).empty() && job.error.starts_with(warning.message);
 }
 

@@ -1,7 +1,6 @@
 // Writes a job's summary as sentences and as JSON.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -48,11 +47,11 @@ std::vector<DowntimeSum> sums_of(const std::vector<Downtime>& downtimes) {
 
 std::string downtime_sentence(const DowntimeSum& sum) {
   const std::string who =
-      sum.place.empty() ? sum.name : fmt::format("The container {} on {}", sum.name, sum.place);
+      sum.place.empty() ? sum.name : std::format("The container {} on {}", sum.name, sum.place);
   if (sum.open) return who + " went down, and the job has not seen it work again.";
   const std::string length = (sum.at_most ? "at most " : "") + format_duration(sum.length);
-  if (sum.times == 1) return fmt::format("{} was down for {}.", who, length);
-  return fmt::format("{} was down {} times, for {} in all.", who, sum.times, length);
+  if (sum.times == 1) return std::format("{} was down for {}.", who, length);
+  return std::format("{} was down {} times, for {} in all.", who, sum.times, length);
 }
 
 void add_downtime_lines(const std::vector<Downtime>& downtimes, std::vector<std::string>& out) {
@@ -64,7 +63,7 @@ void add_downtime_lines(const std::vector<Downtime>& downtimes, std::vector<std:
   for (size_t i = told; i < sums.size(); ++i) names.push_back(sums[i].name);
   const std::string length =
       sums[told].open ? "" : ", each for at most " + format_duration(sums[told].length);
-  out.push_back(fmt::format("{} more were down{}: {}.", names.size(), length,
+  out.push_back(std::format("{} more were down{}: {}.", names.size(), length,
                             brief_names(names, kToldNamesWidth)));
 }
 
@@ -72,23 +71,23 @@ std::string first_names(std::vector<std::string> names) {
   if (names.size() <= kToldPackages + 1) return join(names, ", ");
   const size_t more = names.size() - kToldPackages;
   names.resize(kToldPackages);
-  return fmt::format("{} and {} more", join(names, ", "), more);
+  return std::format("{} and {} more", join(names, ", "), more);
 }
 
 void add_package_lines(const Summary& s, std::vector<std::string>& out) {
   if (!s.patched.empty()) {
-    out.push_back(fmt::format("Installed {} package update{} on {}.", *s.packages,
+    out.push_back(std::format("Installed {} package update{} on {}.", *s.packages,
                               s.packages == 1U ? "" : "s", brief_names(s.patched)));
   } else if (s.packages && s.succeeded) {
     out.emplace_back("No package was updated.");
   }
   if (!s.package_names.empty())
-    out.push_back(fmt::format("Packages: {}.", first_names(s.package_names)));
+    out.push_back(std::format("Packages: {}.", first_names(s.package_names)));
   if (!s.lacking.empty())
-    out.push_back(fmt::format("Updates were left out on {}.", brief_names(s.lacking)));
+    out.push_back(std::format("Updates were left out on {}.", brief_names(s.lacking)));
   for (size_t i = 0; i < std::min(s.withheld.size(), kToldReasons); ++i) {
     const auto& [problem, nodes] = s.withheld[i];
-    out.push_back(fmt::format("On {}, {}.", brief_names(nodes), problem.message));
+    out.push_back(std::format("On {}, {}.", brief_names(nodes), problem.message));
   }
   if (s.restarted.empty()) return;
   std::vector<std::string> services;
@@ -97,19 +96,19 @@ void add_package_lines(const Summary& s, std::vector<std::string>& out) {
     services.push_back(service);
     nodes.insert(names.begin(), names.end());
   }
-  out.push_back(fmt::format("The updates restarted {} on {}.", first_names(services),
+  out.push_back(std::format("The updates restarted {} on {}.", first_names(services),
                             brief_names({nodes.begin(), nodes.end()})));
 }
 
 void add_reboot_lines(const Summary& s, std::vector<std::string>& out) {
   if (!s.rebooted.empty()) {
-    out.push_back(fmt::format("Rebooted {}.", brief_names(s.rebooted)));
+    out.push_back(std::format("Rebooted {}.", brief_names(s.rebooted)));
   } else if (!s.patched.empty() && s.succeeded) {
     out.emplace_back("No node was rebooted.");
   }
   for (size_t i = 0; i < std::min(s.reboot_reasons.size(), kToldReasons); ++i) {
     const RebootReason& one = s.reboot_reasons[i];
-    out.push_back(fmt::format("{} {}: {}.",
+    out.push_back(std::format("{} {}: {}.",
                               one.rebooted ? "Reason for the reboot of" : "A reboot is due on",
                               brief_names(one.nodes), one.reason));
   }
@@ -118,7 +117,7 @@ void add_reboot_lines(const Summary& s, std::vector<std::string>& out) {
     if (problem.code == fleet::kKernelNotRunningWarning) behind.insert(nodes.begin(), nodes.end());
   }
   if (behind.empty() || s.rebooted.empty()) return;
-  out.push_back(fmt::format("The newest kernel does not run on {}.",
+  out.push_back(std::format("The newest kernel does not run on {}.",
                             brief_names({behind.begin(), behind.end()})));
 }
 
@@ -150,11 +149,11 @@ std::vector<std::string> summary_lines(const Summary& s) {
   add_downtime_lines(s.downtimes, out);
   if (s.downtimes.empty() && knows_all_downtimes(s)) out.emplace_back("No service was down.");
   if (has_effects && s.ended && !s.unwatched.empty()) {
-    out.push_back(fmt::format("The job has no full record of what was down during the work on {}.",
+    out.push_back(std::format("The job has no full record of what was down during the work on {}.",
                               brief_names(s.unwatched)));
   }
   if (!s.left.empty() && (s.succeeded || s.packages || !out.empty()))
-    out.push_back(fmt::format("The work on {} is still to be done.", brief_names(s.left)));
+    out.push_back(std::format("The work on {} is still to be done.", brief_names(s.left)));
   return out;
 }
 

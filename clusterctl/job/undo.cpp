@@ -1,8 +1,7 @@
 #include "job/undo.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "fleet/conditions.h"
@@ -165,11 +164,11 @@ void mark_failed_undo(const Job& job, const NodeOutcome& n, Time now, NodeChange
     if (e.state != UndoState::kFailed || e.node != n.node) continue;
     const std::string way =
         is_maintenance(job)
-            ? fmt::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
-            : fmt::format("`clusterctl node {} {}` sets it",
+            ? std::format("`clusterctl node maintenance enter {0}` and `exit` set it", n.name)
+            : std::format("`clusterctl node {} {}` sets it",
                           e.from == "active" ? "activate" : e.from, n.name);
     change.set_condition(fleet::condition::kNeedsVerification,
-                         fmt::format("its {} may be {} and could not be restored to {}: {}", e.what,
+                         std::format("its {} may be {} and could not be restored to {}: {}", e.what,
                                      e.to, e.from, way),
                          job.id, now);
     if (e.what == kAvailability) change.set_conditions.back().code = fleet::kUnsureAvailability;

@@ -1,8 +1,7 @@
 #include "lead/admission.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <thread>
 
 #include "base/digest.h"
@@ -32,7 +31,7 @@ std::string ticket_key(const std::string& token) {
   return "group/tokens/" + sha256_hex(token);
 }
 
-tl::unexpected<Error> wrong_token(std::string message) {
+std::unexpected<Error> wrong_token(std::string message) {
   return fail(Code::kUnauthenticated, "wrong_token", std::move(message),
               "run clusterctl controller token on a controller, and paste its line");
 }
@@ -86,18 +85,18 @@ Status check_beside(const Entry& entry, const MemberAddress& contact) {
   }
   if (share_a_port(entry.contact, contact)) {
     return fail(Code::kConflict, "duplicate",
-                fmt::format("the controller {} already has the address {}", name, contact.address),
+                std::format("the controller {} already has the address {}", name, contact.address),
                 remove);
   }
   if (!entry.voter) {
     return fail(Code::kConflict, "learner_pending",
-                fmt::format("the controller {} {}", name,
+                std::format("the controller {} {}", name,
                             entry.started ? "is still joining" : "has not started yet"),
                 "controllers join one at a time; " + remove);
   }
   if (entry.report && entry.report->etcd_answers) return {};
   return fail(Code::kConflict, "standby_missing",
-              fmt::format("no controller can join while {} does not answer", name),
+              std::format("no controller can join while {} does not answer", name),
               "start it; " + remove);
 }
 
@@ -110,7 +109,7 @@ Status check_room(const Roster& roster, const MemberAddress& contact) {
   }
   if (others < kMaxControllers) return {};
   return fail(Code::kTooMany, "too_many",
-              fmt::format("a group has at most {} controllers", kMaxControllers),
+              std::format("a group has at most {} controllers", kMaxControllers),
               "remove one with clusterctl controller rm");
 }
 
@@ -118,7 +117,7 @@ Member member_for(const Member& own, const Roster& roster, const MemberAddress& 
   Member out{{}, contact, Phase::kMember, own.group, contact.name + "=" + contact.peer_url()};
   for (const Entry& entry : roster.entries) {
     if (entry.contact.name == contact.name) continue;
-    out.initial_cluster += fmt::format(",{}={}", entry.contact.name, entry.contact.peer_url());
+    out.initial_cluster += std::format(",{}={}", entry.contact.name, entry.contact.peer_url());
     out.others.push_back(entry.contact.client_url());
   }
   return out;
@@ -134,7 +133,7 @@ Status check_majority_without(const Roster& roster, const Entry& leaving) {
   }
   if (!leaving.voter || 2 * silent.size() < voters) return {};
   return fail(Code::kConflict, "majority_needed",
-              fmt::format("without {}, the group would lose its majority, because {} is missing",
+              std::format("without {}, the group would lose its majority, because {} is missing",
                           leaving.contact.name, join(silent, ", ")),
               "start or remove the missing controller first");
 }
@@ -156,11 +155,11 @@ Result<std::string> make_token(Group& group, Time now, std::chrono::seconds ttl)
 }
 
 Error wrong_token_error() {
-  return wrong_token("the token for controllers is wrong or has expired").value();
+  return wrong_token("the token for controllers is wrong or has expired").error();
 }
 
 Status check_token(Group& group, const std::string& token, Time now) {
-  return read_ticket(group, token, now).map([](const Ticket&) {});
+  return read_ticket(group, token, now).transform([](const Ticket&) {});
 }
 
 Result<Json> admit(Group& group, const std::string& token, MemberAddress contact, Time now) {
@@ -194,7 +193,7 @@ Status remove_controller(Group& group, const std::string& name) {
   const Entry* entry = roster.find(name);
   if (!entry) {
     return fail(Code::kNotFound, "no_such_controller",
-                fmt::format("there is no controller {}", truncate_utf8(one_line(name), 80)),
+                std::format("there is no controller {}", truncate_utf8(one_line(name), 80)),
                 "clusterctl controller ls lists them");
   }
   if (name == roster.self) {

@@ -110,7 +110,7 @@ Result<bool> Copier::advance(Source& leader, const OfferedFile& file) const {
   const uint64_t now = have.value_or(0) + piece->size();
   if (now < file.bytes) return piece->empty();
   if (!backup) return true;
-  return finish_backup(out.get(), file, path).map([] { return true; });
+  return finish_backup(out.get(), file, path).transform([] { return true; });
 }
 
 // Only a backup that a leader once had a record of is removed. Any other file is the operator's.

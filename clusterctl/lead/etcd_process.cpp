@@ -1,7 +1,6 @@
 #include "lead/etcd_process.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <netdb.h>
 #include <signal.h>
 #include <sys/file.h>
@@ -13,6 +12,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <format>
 #include <memory>
 #include <thread>
 #include <vector>
@@ -44,7 +44,7 @@ Status systemctl(const std::string& verb) {
   if (!out) return fail(out.error());
   if (out->status.ok()) return {};
   return fail(Code::kUnavailable, "etcd_failed",
-              fmt::format("systemctl cannot {} {}: {}", verb, kEtcdUnit, one_line(out->text)));
+              std::format("systemctl cannot {} {}: {}", verb, kEtcdUnit, one_line(out->text)));
 }
 
 // etcd listens only on addresses, so a controller that is known by a name listens on all.
@@ -94,7 +94,7 @@ Status lock_for_etcd(const fs::path& dir) {
     if (tries == 50) return fail(Code::kConflict, "locked", "this controller's etcd runs already");
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
-  return write_file_atomic(dir / "etcd.pid", fmt::format("{}\n", ::getpid()), 0600);
+  return write_file_atomic(dir / "etcd.pid", std::format("{}\n", ::getpid()), 0600);
 }
 
 Status check_port(const std::string& address, int port) {
@@ -109,7 +109,7 @@ Status check_port(const std::string& address, int port) {
   ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (known && ::bind(fd.get(), list->ai_addr, list->ai_addrlen) == 0) return {};
   if (known && errno == EADDRINUSE) {
-    return fail(Code::kConflict, "in_use", fmt::format("port {} of {} is in use", port, address),
+    return fail(Code::kConflict, "in_use", std::format("port {} of {} is in use", port, address),
                 "choose others with --client-port and --peer-port");
   }
   return fail(Code::kInvalid, "bad_value", address + " is not an address of this controller",
@@ -170,7 +170,7 @@ Status EtcdProcess::start_alone() {
   fs::copy(dir / "etcd", copy, fs::copy_options::recursive, ec);
   if (!ec) return start_detached(true);
   return fail(Code::kUnavailable, "etcd_failed",
-              fmt::format("cannot copy {}: {}", (dir / "etcd").string(), ec.message()));
+              std::format("cannot copy {}: {}", (dir / "etcd").string(), ec.message()));
 }
 
 Status EtcdProcess::stop() {
@@ -193,7 +193,7 @@ std::string EtcdProcess::last_words() const {
   const auto lines = split(read_file(group_dir(state_dir_) / "etcd.log").value_or(""), '\n', true);
   // A stack trace follows the line that says why etcd has ended.
   const auto cause = std::find_if(lines.rbegin(), lines.rend(), [](const std::string& line) {
-    return line.starts_with("panic: ") || line.find(R"("level":"fatal")") != std::string::npos;
+    return line.starts_with("panic: ") || line.contains(R"("level":"fatal")");
   });
   if (lines.empty()) return "";
   return truncate_utf8(one_line(cause == lines.rend() ? lines.back() : *cause), 300);
@@ -209,8 +209,8 @@ Error exec_etcd(const fs::path& state_dir, bool alone) {
   if (!member) return member.error();
   if (!*member || (*member)->phase == Phase::kRemoved || (*member)->phase == Phase::kLeaving) {
     return fail(Code::kRefused, "no_group",
-                fmt::format("the controller in {} is not in a group", state_dir.string()))
-        .value();
+                std::format("the controller in {} is not in a group", state_dir.string()))
+        .error();
   }
   const auto program = find_etcd();
   if (!program) return program.error();

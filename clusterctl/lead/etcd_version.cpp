@@ -1,8 +1,7 @@
 #include "lead/etcd_version.h"
 
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 #include <vector>
 
 #include "base/process.h"
@@ -42,17 +41,17 @@ Status check_etcd_version(std::string_view version, std::string_view oldest) {
   if (own.size() < 2 || group.size() < 2) return {};
   const auto refusal = [&](std::string hint) {
     return fail(Code::kConflict, "controllers_differ",
-                fmt::format("etcd {} cannot run in a group that has etcd {}",
+                std::format("etcd {} cannot run in a group that has etcd {}",
                             truncate_utf8(one_line(version), 40), oldest),
                 std::move(hint));
   };
   if (own[0] != group[0] || own[1] < group[1] || own[1] > group[1] + 1) {
-    return refusal(fmt::format("install etcd {0}.{1} or {0}.{2} on this controller", group[0],
+    return refusal(std::format("install etcd {0}.{1} or {0}.{2} on this controller", group[0],
                                group[1], group[1] + 1));
   }
   for (const EtcdFloor& floor : kEtcdFloors) {
     if (own[1] == floor.minor && is_older(oldest, floor.release))
-      return refusal(fmt::format("first run etcd {} on all controllers", floor.release));
+      return refusal(std::format("first run etcd {} on all controllers", floor.release));
   }
   return {};
 }
@@ -60,7 +59,7 @@ Status check_etcd_version(std::string_view version, std::string_view oldest) {
 std::string any_source_variable(std::string_view version) {
   // etcd 3.6 has renamed the setting, and 3.7 no longer knows the old name.
   const bool renamed = version_numbers(version) >= std::vector{3, 6};
-  return fmt::format("ETCD_{}PEER_SKIP_CLIENT_SAN_VERIFICATION=true",
+  return std::format("ETCD_{}PEER_SKIP_CLIENT_SAN_VERIFICATION=true",
                      renamed ? "" : "EXPERIMENTAL_");
 }
 

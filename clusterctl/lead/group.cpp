@@ -21,7 +21,7 @@ store::EtcdAccess own_access(const Member& member) {
 }
 
 std::string damage_line(std::string_view key, const Error& why, std::string_view hint) {
-  return fmt::format("{} ({})", damaged_record(key, why).value().message, hint);
+  return std::format("{} ({})", damaged_record(key, why).error().message, hint);
 }
 
 Entry entry_of(MemberAddress contact, const std::map<std::string, std::string>& records,

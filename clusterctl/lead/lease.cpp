@@ -1,10 +1,10 @@
 #include "lead/lease.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <time.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/log.h"
 #include "base/numbers.h"
@@ -38,7 +38,7 @@ milliseconds leading_time(milliseconds ttl) {
 Status write_lease_file(const fs::path& state_dir, milliseconds deadline, int64_t epoch) {
   const fs::path file = state_dir / "lease", fresh = state_dir / ".lease.new";
   const Fd fd(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-  const std::string line = fmt::format("{} {} {}\n", boot_id(), deadline.count(), epoch);
+  const std::string line = std::format("{} {} {}\n", boot_id(), deadline.count(), epoch);
   if (!fd.valid() || !write_all(fd.get(), line) || ::rename(fresh.c_str(), file.c_str()) != 0)
     return fail(errno_error("write", file));
   return {};
@@ -199,10 +199,10 @@ Result<bool> Lease::claim() {
   const auto leader = answer ? etcd::value_in(*answer, kLeaderKey) : std::nullopt;
   if (!leader || leader->lease != *id) {
     (void)client_->revoke(*id);
-    return answer.map([](const Json&) { return false; });
+    return answer.transform([](const Json&) { return false; });
   }
   const auto won = std::make_shared<HeldLease>(*id, leader->created, deadline);
-  auto written = write_file_atomic(state_dir_ / "leader", fmt::format("{} {}\n", *id, won->epoch));
+  auto written = write_file_atomic(state_dir_ / "leader", std::format("{} {}\n", *id, won->epoch));
   if (written) written = write_lease_file(state_dir_, deadline, won->epoch);
   {
     MutexLock lock(mutex_);
@@ -210,7 +210,7 @@ Result<bool> Lease::claim() {
   }
   if (written && won->holds()) return true;
   release();
-  return written.map([] { return false; });
+  return written.transform([] { return false; });
 }
 
 void Lease::wait_for_vacancy(milliseconds limit, std::stop_token stop) {

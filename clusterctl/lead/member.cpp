@@ -1,11 +1,11 @@
 #include "lead/member.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <format>
 #include <set>
 
 #include "access/certificate.h"
@@ -25,11 +25,11 @@ constexpr std::chrono::years kCertificateLife{50};
 constexpr std::chrono::years kBackdated{10};  // A clock may be far behind after a power cut.
 
 std::string url_of(const std::string& address, int port) {
-  const bool v6 = address.find(':') != std::string::npos;
-  return fmt::format("https://{}:{}", v6 ? "[" + address + "]" : address, port);
+  const bool v6 = address.contains(':');
+  return std::format("https://{}:{}", v6 ? "[" + address + "]" : address, port);
 }
 
-tl::unexpected<Error> bad_address(std::string message, std::string hint = "") {
+std::unexpected<Error> bad_address(std::string message, std::string hint = "") {
   return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
 }
 
@@ -37,7 +37,7 @@ Status read_port(const Json& json, std::string_view key, int& port) {
   const auto given = get_int(json, key, port);
   if (!given) return fail(given.error());
   if (*given < 1 || *given > 65535)
-    return bad_address(fmt::format("{} must be from 1 to 65535, not {}", key, *given));
+    return bad_address(std::format("{} must be from 1 to 65535, not {}", key, *given));
   port = static_cast<int>(*given);
   return {};
 }
@@ -140,11 +140,11 @@ Result<MemberAddress> member_address_from(const Json& json, MemberAddress defaul
   }
   const auto shown = [](const std::string& text) { return truncate_utf8(one_line(text), 80); };
   if (!is_name(out.name)) {
-    return bad_address(fmt::format("\"{}\" cannot be the name of a controller", shown(out.name)),
+    return bad_address(std::format("\"{}\" cannot be the name of a controller", shown(out.name)),
                        "use lower-case letters, digits, dots and hyphens");
   }
   if (!is_addr(out.address) || !non_unicast_kind(out.address).empty()) {
-    return bad_address(fmt::format("\"{}\" is not the address of one machine", shown(out.address)),
+    return bad_address(std::format("\"{}\" is not the address of one machine", shown(out.address)),
                        "give the address at which the other controllers reach this one");
   }
   out.address = canonical_addr(out.address);
@@ -174,7 +174,7 @@ Result<std::optional<Member>> read_member(const fs::path& state_dir) {
   auto member = json ? member_from(*json, file.parent_path()) : fail(json.error());
   if (member) return std::optional(std::move(*member));
   return fail(Code::kRefused, "damaged",
-              fmt::format("{} cannot be read: {}", file.string(), member.error().message),
+              std::format("{} cannot be read: {}", file.string(), member.error().message),
               "remove this controller on the leader, move its state away, and let it join again");
 }
 

@@ -1,13 +1,13 @@
 #include "lead/offer.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <glob.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -35,7 +35,7 @@ std::optional<int64_t> size_at(const std::string& path) {
 
 std::vector<std::string> with_any_version(const std::string& path) {
   constexpr std::string_view kVersion = "{version}";
-  if (path.find(kVersion) == std::string::npos) return {path};
+  if (!path.contains(kVersion)) return {path};
   std::string pattern = path;
   for (size_t at = 0; (at = pattern.find(kVersion)) != std::string::npos;)
     pattern.replace(at, kVersion.size(), "*");
@@ -87,7 +87,7 @@ fs::path place_of(const Folders& folders, const std::string& name) {
 
 void offer_run(Offer& offer, const Folders& folders, const std::string& run_id) {
   for (const std::string_view log : kRunLogs)
-    add_file(offer, folders, fmt::format("runs/{}/{}", run_id, log));
+    add_file(offer, folders, std::format("runs/{}/{}", run_id, log));
 }
 
 void offer_backup(Offer& offer, const Folders& folders, const std::string& file) {
@@ -102,7 +102,7 @@ void offer_named(Offer& offer, const std::string& variable, const std::string& p
         std::ranges::count(offer.named, file, &NamedFile::path) > 0)
       continue;
     offer.named.push_back(
-        {secret ? "the file of " + variable : fmt::format("{} ({})", one_line(file), variable),
+        {secret ? "the file of " + variable : std::format("{} ({})", one_line(file), variable),
          file, *bytes});
   }
 }

@@ -1,9 +1,9 @@
 #include "lead/own_disk.h"
 
-#include <fmt/format.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
+#include <format>
 #include <optional>
 
 namespace clusterctl::lead {
@@ -35,11 +35,11 @@ std::string low_disk(const fs::path& folder) {
   // The limit is named instead of the rest, so that the text does not change all the time.
   const uint64_t wanted = std::min(kAmpleRoom, uint64_t{disk->f_blocks} * disk->f_frsize / 10);
   if (free_bytes(*disk) < wanted) {
-    return fmt::format("the disk of {} has less than {} MiB free", folder.string(),
+    return std::format("the disk of {} has less than {} MiB free", folder.string(),
                        (wanted + (1U << 20) - 1) >> 20);
   }
   if (disk->f_favail < std::min<uint64_t>(kAmpleInodes, disk->f_files / 10))
-    return fmt::format("the disk of {} has few inodes left", folder.string());
+    return std::format("the disk of {} has few inodes left", folder.string());
   return "";
 }
 
@@ -47,9 +47,9 @@ std::string disk_too_full_for_etcd(const fs::path& folder) {
   const auto disk = disk_of(folder);
   if (!disk) return "";
   if (disk->f_files > 0 && disk->f_favail == 0)
-    return fmt::format("the disk of {} is full: it has no inodes left", folder.string());
+    return std::format("the disk of {} is full: it has no inodes left", folder.string());
   if (free_bytes(*disk) >= kRoomForEtcd) return "";
-  return fmt::format("the disk of {} is full: etcd needs {} MiB free", folder.string(),
+  return std::format("the disk of {} is full: etcd needs {} MiB free", folder.string(),
                      kRoomForEtcd >> 20);
 }
 

@@ -1,8 +1,7 @@
 #include "lead/roster.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/strings.h"
@@ -36,7 +35,7 @@ void find_absence(const Entry& entry, std::vector<Flaw>& out) {
                    "check its disk, its clock, and that it reaches the port of the leader's API"});
   } else if (!entry.report->etcd_answers) {
     out.push_back({"standby_missing", "has an etcd that is not in touch with the others",
-                   fmt::format("check clusterctl-etcd there, and that the ports {} and {} are open",
+                   std::format("check clusterctl-etcd there, and that the ports {} and {} are open",
                                entry.contact.client_port, entry.contact.peer_port)});
   } else if (!entry.voter) {
     out.push_back({"standby_missing", "is still copying the state",
@@ -50,14 +49,14 @@ void find_other_etcd(const Report& report, const Report& leader, std::vector<Fla
   if (own.size() < 2 || led.size() < 2 || (own[0] == led[0] && own[1] == led[1])) return;
   out.push_back(
       {"controllers_differ",
-       fmt::format("has etcd {}, and the leader {}", report.etcd_version, leader.etcd_version),
+       std::format("has etcd {}, and the leader {}", report.etcd_version, leader.etcd_version),
        "upgrade the older etcd, on one controller at a time"});
 }
 
 void find_differences(const Report& report, const Report& leader, std::vector<Flaw>& out) {
   if (report.version != leader.version) {
     out.push_back({"controllers_differ",
-                   fmt::format("has version {}, and the leader {}", report.version, leader.version),
+                   std::format("has version {}, and the leader {}", report.version, leader.version),
                    "upgrade the standbys, let the leader step down, and upgrade it"});
     return;  // The playbooks of two versions always differ.
   }
@@ -186,20 +185,20 @@ std::vector<std::string> Roster::urls() const {
 
 Error removed_error(const std::string& name) {
   return fail(Code::kConflict, "removed_controller",
-              fmt::format("the controller {} was removed from its group", name),
+              std::format("the controller {} was removed from its group", name),
               "stop clusterctl here and delete its state; the machine can then join again")
-      .value();
+      .error();
 }
 
 std::vector<Problem> problems_of(const Roster& roster) {
   if (!roster.majority && !roster.etcd_trouble.empty()) {
     return {{"no_majority",
-             fmt::format("{} cannot run its etcd: {}", roster.self, roster.etcd_trouble),
+             std::format("{} cannot run its etcd: {}", roster.self, roster.etcd_trouble),
              roster.etcd_hint, ""}};
   }
   if (!roster.majority) {
     return {
-        {"no_majority", fmt::format("{} does not reach a majority of the controllers", roster.self),
+        {"no_majority", std::format("{} does not reach a majority of the controllers", roster.self),
          "bring the others back; if they are lost, run clusterctl controller disable --force", ""}};
   }
   std::vector<Problem> out;
@@ -214,7 +213,7 @@ std::vector<Problem> problems_of(const Roster& roster) {
   }
   if (roster.entries.size() < kSafeGroup) {
     out.push_back({"standby_missing",
-                   fmt::format("the group has {} of three controllers, so it can lose none",
+                   std::format("the group has {} of three controllers, so it can lose none",
                                roster.entries.size() == 1 ? "one" : "two"),
                    "run clusterctl controller token, and paste its line on another machine", ""});
   }

@@ -97,8 +97,7 @@ std::optional<fleet::WorkloadData> decode_data(const Json& service) {
                           get_bool(*given, "lost").value_or(false)};
   // It goes into the owner's stack file, where any other character could add a setting.
   const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("._-= ").find(static_cast<char>(c)) != std::string_view::npos;
+    return std::isalnum(c) != 0 || std::string_view("._-= ").contains(static_cast<char>(c));
   };
   if (!std::ranges::all_of(out.constraint, is_plain)) out.constraint.clear();
   if (given->contains("bytes")) out.in_use = decode_copy(*given);

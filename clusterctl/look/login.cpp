@@ -1,6 +1,6 @@
 #include "look/login.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "ansible/ssh_args.h"
 #include "base/strings.h"
@@ -16,7 +16,7 @@ Result<fs::path> known_hosts_of(const fleet::Node& node, const fs::path& folder)
   fs::path file = folder / node.id;
   const std::vector<std::string> key = split(node.spec.ssh.host_key, ' ', true);
   const std::string wanted =
-      key.size() < 2 ? "" : fmt::format("{} {} {}\n", node.id, key[0], key[1]);
+      key.size() < 2 ? "" : std::format("{} {} {}\n", node.id, key[0], key[1]);
   if (const auto present = read_file(file); present && *present == wanted) return file;
   if (auto ok = make_dirs(folder, 0700); !ok) return fail(ok.error());
   if (auto ok = write_file_atomic(file, wanted, 0600); !ok) return fail(ok.error());
@@ -26,7 +26,7 @@ Result<fs::path> known_hosts_of(const fleet::Node& node, const fs::path& folder)
 std::string remote_command(const fleet::Node& node, const Login& login, const std::string& user) {
   std::string python = login.python.starts_with('/') ? login.python : node.status.interpreter;
   if (python.empty()) python = "/usr/bin/python3";
-  return fmt::format("{}{} {}", user == "root" ? "" : "sudo -H -n ", ansible::shell_word(python),
+  return std::format("{}{} {}", user == "root" ? "" : "sudo -H -n ", ansible::shell_word(python),
                      kRunInput);
 }
 

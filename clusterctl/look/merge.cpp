@@ -1,9 +1,8 @@
 #include "look/merge.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/conditions.h"
@@ -191,11 +190,11 @@ std::string health_change(const fleet::Node& before, const fleet::Node& after) {
     const ServiceStatus* old = report_of(before, service);
     if (old ? old->healthy == now.healthy : now.healthy) continue;
     parts.push_back(now.healthy ? service + " is healthy again"
-                                : fmt::format("{}: {}", service, now.message));
+                                : std::format("{}: {}", service, now.message));
   }
   for (const fleet::Warning& w : after.status.warnings) {
     if (std::ranges::count(before.status.warnings, w) == 0)
-      parts.push_back(fmt::format("{}: {}", w.service, w.message));
+      parts.push_back(std::format("{}: {}", w.service, w.message));
   }
   if (parts.empty() && before.status.warnings != after.status.warnings) return "a warning is gone";
   return truncate_utf8(join(parts, "; "), 500);

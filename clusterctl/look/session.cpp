@@ -136,9 +136,7 @@ Error Session::failure(bool timed_out) {
   for (const std::string& line : split(error_text_, '\n')) {
     if (!trim(line).empty()) last = trim(line);
   }
-  const auto said = [&](std::string_view words) {
-    return error_text_.find(words) != std::string::npos;
-  };
+  const auto said = [&](std::string_view words) { return error_text_.contains(words); };
   const bool lost = timed_out || (has_answered_ && !said("Traceback")) ||
                     std::ranges::any_of(kNetworkErrors, said);
   if (timed_out) last = "the node did not answer in time";

@@ -1,7 +1,5 @@
 #include "monitor/prober.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/log.h"

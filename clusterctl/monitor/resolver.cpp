@@ -32,7 +32,7 @@ Resolver::Addresses look_up_in_system(const std::string& name) {
     if (a->ai_family == AF_INET6)
       raw = &reinterpret_cast<const sockaddr_in6*>(a->ai_addr)->sin6_addr;
     if (!raw || !inet_ntop(a->ai_family, raw, text.data(), text.size())) continue;
-    if (std::find(out.begin(), out.end(), text.data()) == out.end()) out.emplace_back(text.data());
+    if (!std::ranges::contains(out, text.data())) out.emplace_back(text.data());
   }
   freeaddrinfo(found);
   return out;

@@ -186,7 +186,7 @@ class SocketDialer final : public Dialer {
     if (n < 0) return give_up(id, std::strerror(errno));
     if (n == 0) return give_up(id, "it hung up before sending an SSH banner");
     line.banner.append(buffer.data(), static_cast<size_t>(n));
-    if (line.banner.starts_with("SSH-") || line.banner.find("\nSSH-") != std::string::npos)
+    if (line.banner.starts_with("SSH-") || line.banner.contains("\nSSH-"))
       return end(line.probe, true, "");
     if (line.banner.size() > kMaxBanner) give_up(id, "it is not an SSH server");
   }

@@ -54,7 +54,7 @@ std::string reason_in_answer(std::string_view body, std::string_view url) {
   std::vector<std::string> words = split(said, ' ', true);
   for (std::string& word : words) {
     const auto is_in_word = [small = lower(word)](const std::string& token) {
-      return small.find(token) != std::string::npos;
+      return small.contains(token);
     };
     if (std::ranges::any_of(tokens, is_in_word)) word = "…";
   }

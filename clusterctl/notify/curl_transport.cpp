@@ -1,8 +1,8 @@
 #include <curl/curl.h>
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <thread>
 #include <utility>
@@ -68,11 +68,11 @@ Outcome outcome_of(const Transfer& t, CURLcode code) {
   const char* moved = nullptr;
   curl_easy_getinfo(t.easy.get(), CURLINFO_REDIRECT_URL, &moved);
   if (moved) {
-    out.error = fmt::format("redirects are not followed, so set its url to {}",
+    out.error = std::format("redirects are not followed, so set its url to {}",
                             truncate_utf8(shown_redirect(t.post.url, moved), 200));
   } else if (!t.smtp && !out.delivered() && t.answer.size() <= kLongestAnswer) {
     const std::string reason = reason_in_answer(t.answer, t.post.url);
-    if (!reason.empty()) out.error = fmt::format("it says \"{}\"", reason);
+    if (!reason.empty()) out.error = std::format("it says \"{}\"", reason);
   }
   // A 2xx status counts as delivered even if the body was cut off.
   if (!t.smtp && (code == CURLE_OK || out.delivered())) return out;

@@ -1,10 +1,8 @@
 #include "notify/mail.h"
 
-#include <fmt/chrono.h>
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 
 #include "base/base64.h"
 #include "base/names.h"
@@ -24,12 +22,11 @@ std::string subject_of(std::string_view text) {
   constexpr size_t kWordBytes = 39;
   std::string subject = truncate_utf8(one_line(text.substr(0, text.find('\n'))), kLongestSubject);
   if (subject.ends_with('.')) subject.pop_back();
-  if (std::ranges::all_of(subject, is_printable_ascii) && subject.find("=?") == std::string::npos)
-    return subject;
+  if (std::ranges::all_of(subject, is_printable_ascii) && !subject.contains("=?")) return subject;
   std::vector<std::string> words;
   for (std::string_view rest = subject; !rest.empty();) {
     const std::string piece = truncate_utf8(rest, kWordBytes), digits = base64_encode(piece);
-    words.push_back(fmt::format("=?UTF-8?B?{:=<{}}?=", digits, (digits.size() + 3) / 4 * 4));
+    words.push_back(std::format("=?UTF-8?B?{:=<{}}?=", digits, (digits.size() + 3) / 4 * 4));
     rest.remove_prefix(piece.size());
   }
   return join(words, "\r\n ");
@@ -42,7 +39,7 @@ std::string quoted_printable(std::string_view line) {
     const char c = line[i];
     const bool plain = is_printable_ascii(c) && c != '=' && (c != ' ' || i + 1 < line.size());
     const std::string piece =
-        plain ? std::string(1, c) : fmt::format("={:02X}", static_cast<unsigned char>(c));
+        plain ? std::string(1, c) : std::format("={:02X}", static_cast<unsigned char>(c));
     if (column + piece.size() > kColumns) {
       out += "=\r\n";
       column = 0;
@@ -58,7 +55,7 @@ std::string quoted_printable(std::string_view line) {
 bool is_mail_address(std::string_view text) {
   const auto is_harmless = [](char c) {
     return is_printable_ascii(c) &&
-           (std::isalnum(c) != 0 || std::string_view("@.-_+='").find(c) != std::string_view::npos);
+           (std::isalnum(c) != 0 || std::string_view("@.-_+='").contains(c));
   };
   return std::ranges::count(text, '@') == 1 && text.front() != '@' && text.back() != '@' &&
          text.size() <= kLongestAddress && std::ranges::all_of(text, is_harmless);
@@ -75,8 +72,7 @@ std::string url_with_greeting(const std::string& url, const std::string& host_na
   const std::string origin = origin_of(url);
   if (url != origin && url != origin + "/") return url;
   for (const std::string& name : {host_name, mail.from.substr(mail.from.find('@') + 1)}) {
-    if (name.find('.') != std::string::npos && is_host_name(name))
-      return fmt::format("{}/{}", origin, name);
+    if (name.contains('.') && is_host_name(name)) return std::format("{}/{}", origin, name);
   }
   return url;
 }
@@ -84,12 +80,12 @@ std::string url_with_greeting(const std::string& url, const std::string& host_na
 std::string mail_message(const MailSettings& mail, std::string_view text, Time time,
                          std::string_view id) {
   std::vector<std::string> lines{
-      fmt::format("Date: {:%a, %d %b %Y %H:%M:%S} +0000",
-                  fmt::gmtime(std::chrono::system_clock::to_time_t(time))),
-      fmt::format("From: clusterctl <{}>", mail.from),
+      std::format("Date: {:%a, %d %b %Y %H:%M:%S} +0000",
+                  std::chrono::floor<std::chrono::seconds>(time)),
+      std::format("From: clusterctl <{}>", mail.from),
       "To: " + join(mail.to, ",\r\n "),
       "Subject: " + subject_of(text),
-      fmt::format("Message-ID: <{}{}>", id, mail.from.substr(mail.from.find('@'))),
+      std::format("Message-ID: <{}{}>", id, mail.from.substr(mail.from.find('@'))),
       "Auto-Submitted: auto-generated",
       "MIME-Version: 1.0",
       "Content-Type: text/plain; charset=utf-8",

@@ -1,8 +1,7 @@
 #include "notify/notifier.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/digest.h"
 #include "base/log.h"
@@ -151,7 +150,7 @@ void Notifier::take(Lane& lane, const Outcome& outcome) {
     return settle(lane);
   }
   if (lane.attempts >= options_.max_attempts && !lane.is_audit) {
-    drop(lane, 1, fmt::format("were tried {} times", lane.attempts));
+    drop(lane, 1, std::format("were tried {} times", lane.attempts));
     return settle(lane);
   }
   const bool late = outcome.retry == Retry::kLate;
@@ -210,7 +209,7 @@ void Notifier::send(Lane& lane) {
                            : lane.to.kind == Kind::kMail ? format_time(event.time)
                                                          : "";
   const std::string id =
-      sha256_hex(fmt::format("{}/{}/{}{}", source_.fleet_id(), lane.to.name, event.seq, more));
+      sha256_hex(std::format("{}/{}/{}{}", source_.fleet_id(), lane.to.name, event.seq, more));
   Post post = make_post(lane.to, lane.body, {event.type, id, lane.attempts, clock_.now()});
   post.ticket = *lane.ticket;
   transport_.start(std::move(post));

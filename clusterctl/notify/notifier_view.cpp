@@ -1,4 +1,4 @@
-#include <fmt/format.h>
+#include <format>
 
 #include "base/time_json.h"
 #include "notify/notifier.h"
@@ -39,9 +39,9 @@ std::vector<Problem> Notifier::problems() const {
     if (lane.last_error.empty()) continue;
     out.push_back(
         {"notification_failing",
-         fmt::format("notifications to {} are failing ({} pending): {}", lane.to.name,
+         std::format("notifications to {} are failing ({} pending): {}", lane.to.name,
                      lane.waiting.size(), lane.last_error),
-         fmt::format("check {}; `clusterctl notification test` tries it", origin_of(lane.to.url)),
+         std::format("check {}; `clusterctl notification test` tries it", origin_of(lane.to.url)),
          ""});
   }
   return out;

@@ -1,6 +1,6 @@
 #include "notify/posts.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/digest.h"
 #include "notify/chat.h"
@@ -9,7 +9,7 @@
 namespace clusterctl::notify {
 
 std::string signature(std::string_view secret, std::string_view timestamp, std::string_view body) {
-  return "v1=" + hmac_sha256_hex(secret, fmt::format("{}.{}", timestamp, body));
+  return "v1=" + hmac_sha256_hex(secret, std::format("{}.{}", timestamp, body));
 }
 
 std::string body_for(const Receiver& to, Json told) {
@@ -43,7 +43,7 @@ Post make_post(const Receiver& to, const std::string& body, const Delivery& deli
   const std::string timestamp = std::to_string(std::chrono::system_clock::to_time_t(delivery.now));
   post.headers = {"Content-Type: application/json", "Clusterctl-Event: " + delivery.type,
                   "Clusterctl-Delivery: " + id,
-                  fmt::format("Clusterctl-Attempt: {}", delivery.attempt),
+                  std::format("Clusterctl-Attempt: {}", delivery.attempt),
                   "Clusterctl-Timestamp: " + timestamp};
   if (to.kind == Kind::kWebhook)
     post.headers.push_back("Clusterctl-Signature: " + signature(to.secret, timestamp, body));

@@ -1,8 +1,7 @@
 #include "notify/receiver.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "notify/chat.h"
@@ -14,7 +13,7 @@ namespace {
 constexpr size_t kMaxReceivers = 20, kMaxRecipients = 50;
 constexpr const char *kRaised = "health.raised", *kCleared = "health.cleared";
 
-tl::unexpected<Error> in_receiver(const std::string& what, Error error) {
+std::unexpected<Error> in_receiver(const std::string& what, Error error) {
   error.message = what + ": " + error.message;
   return fail(std::move(error));
 }
@@ -22,8 +21,7 @@ tl::unexpected<Error> in_receiver(const std::string& what, Error error) {
 bool is_receiver_name(const std::string& name) {
   return !name.empty() && name.size() <= 100 &&
          std::all_of(name.begin(), name.end(), [](unsigned char c) {
-           return std::isalnum(c) ||
-                  std::string_view("._-:[]").find(static_cast<char>(c)) != std::string_view::npos;
+           return std::isalnum(c) || std::string_view("._-:[]").contains(static_cast<char>(c));
          });
 }
 
@@ -36,18 +34,18 @@ Result<std::set<std::string>> read_events(const Json& item, const std::string& w
   if (!given) return in_receiver(what, given.error());
   const auto& known = event_types();
   for (const std::string& type : *given) {
-    if (std::find(known.begin(), known.end(), type) != known.end()) continue;
+    if (std::ranges::contains(known, type)) continue;
     const std::string near = nearest(type, known);
     return fail(
         Code::kInvalid, "unknown_event",
-        fmt::format("{}: events holds the unknown event \"{}\"", what, one_line(type)),
-        near.empty() ? "known: " + join(known, ", ") : fmt::format("did you mean \"{}\"?", near));
+        std::format("{}: events holds the unknown event \"{}\"", what, one_line(type)),
+        near.empty() ? "known: " + join(known, ", ") : std::format("did you mean \"{}\"?", near));
   }
   if (given->empty()) return fail(Code::kInvalid, "no_events", what + ": events is empty");
   return std::set<std::string>(given->begin(), given->end());
 }
 
-tl::unexpected<Error> bad_setting(std::string message, std::string hint = "") {
+std::unexpected<Error> bad_setting(std::string message, std::string hint = "") {
   return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
 }
 
@@ -76,7 +74,7 @@ Status read_texts(const Json& item, Receiver& out) {
     if (!text) return fail(text.error());
     // The value is not quoted, because somebody may have put the secret itself there.
     if (key.ends_with("_file") && !text->empty() && !text->starts_with('/'))
-      return fail(Code::kInvalid, "not_absolute", fmt::format("{} must be an absolute path", key));
+      return fail(Code::kInvalid, "not_absolute", std::format("{} must be an absolute path", key));
     *value = *text;
   }
   if (!contains({"", "all", "trouble"}, only)) return bad_setting("only must be trouble or all");
@@ -97,7 +95,7 @@ Status read_mail_settings(const Json& item, Receiver& out) {
   if (mail.to.empty() || mail.to.size() > kMaxRecipients ||
       !std::ranges::all_of(mail.to, is_mail_recipient))
     return bad_setting(
-        fmt::format("to must be a plain address, or a list of at most {}", kMaxRecipients),
+        std::format("to must be a plain address, or a list of at most {}", kMaxRecipients),
         "write [ann@example.com, bob@example.com]");
   const Json tls = item.value("tls", Json(true));
   if (!tls.is_boolean()) return bad_setting("tls must be true or false");
@@ -132,7 +130,7 @@ Result<Receiver> parse_one(const Json& item, const std::string& what) {
     if (auto ok = read_mail_settings(item, out); !ok) return in_receiver(what, ok.error());
   } else if (out.secret_file.empty()) {
     return fail(Code::kInvalid, "no_secret",
-                fmt::format("{}: {} is missing", what, secret_key(out.kind)),
+                std::format("{}: {} is missing", what, secret_key(out.kind)),
                 "a webhook needs a file with 16 or more random characters; for a chat, put its URL "
                 "into a file and set only url_file");
   }
@@ -191,15 +189,15 @@ Result<std::vector<Receiver>> parse_receivers(const Json& list) {
     return fail(Code::kInvalid, "wrong_type", "notifications must be a list of receivers");
   if (list.size() > kMaxReceivers)
     return fail(Code::kInvalid, "too_many_receivers",
-                fmt::format("notifications may name {} receivers at most", kMaxReceivers));
+                std::format("notifications may name {} receivers at most", kMaxReceivers));
   for (const Json& item : list) {
-    auto one = parse_one(item, fmt::format("notifications[{}]", out.size()));
+    auto one = parse_one(item, std::format("notifications[{}]", out.size()));
     if (!one) return fail(one.error());
     for (const Receiver& other : out) {
       if (other.name == one->name)
         return fail(
             Code::kInvalid, "duplicate_name",
-            fmt::format("notifications[{}]: two receivers are named \"{}\"", out.size(), one->name),
+            std::format("notifications[{}]: two receivers are named \"{}\"", out.size(), one->name),
             "give each a name of its own");
     }
     out.push_back(std::move(*one));

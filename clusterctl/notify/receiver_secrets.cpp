@@ -1,7 +1,8 @@
 // Reads the files that hold the secrets of receivers. No error quotes their content.
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include <format>
 
 #include "base/strings.h"
 #include "notify/receiver.h"
@@ -28,11 +29,11 @@ Status take_secret(Receiver& r, std::string content, const std::string& what) {
   r.secret = trim(content);
   if (r.secret.size() >= kMinSecret) return {};
   return fail(Code::kInvalid, "short_secret",
-              fmt::format("{} has fewer than {} characters", what, kMinSecret));
+              std::format("{} has fewer than {} characters", what, kMinSecret));
 }
 
 Status read_secret(Receiver& r, size_t index) {
-  const std::string what = fmt::format("notifications[{}].{} {} of {}", index, secret_key(r.kind),
+  const std::string what = std::format("notifications[{}].{} {} of {}", index, secret_key(r.kind),
                                        r.secret_file.string(), r.name);
   struct stat info{};
   if (::stat(r.secret_file.c_str(), &info) != 0)

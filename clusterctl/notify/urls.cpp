@@ -1,8 +1,7 @@
 #include "notify/urls.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 
@@ -53,7 +52,7 @@ bool is_mail_url(std::string_view url) {
 
 Status check_url(const std::string& url, const std::string& what) {
   const auto bad = [&](std::string_view why, std::string hint = "") {
-    return fail(Code::kInvalid, "bad_url", fmt::format("{}: url {}", what, why), std::move(hint));
+    return fail(Code::kInvalid, "bad_url", std::format("{}: url {}", what, why), std::move(hint));
   };
   if (url.empty()) return bad("is missing");
   if (!url.starts_with("http://") && !url.starts_with("https://") && !is_mail_url(url))
@@ -62,7 +61,7 @@ Status check_url(const std::string& url, const std::string& what) {
                                  [](unsigned char c) { return c > 0x20 && c < 0x7f && c != '\\'; });
   if (!plain || url.size() > kMaxUrl) return bad("has characters that must be percent-encoded");
   const std::string authority = authority_of(url);
-  if (authority.find('@') != std::string::npos)
+  if (authority.contains('@'))
     return bad("must not hold a user or a password", is_mail_url(url)
                                                          ? "set user and password_file"
                                                          : "requests are signed with secret_file");

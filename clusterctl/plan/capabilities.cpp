@@ -1,8 +1,7 @@
 #include "plan/capabilities.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/plain_names.h"
@@ -52,9 +51,9 @@ std::optional<Problem> warn_of_overruled_capability(const catalog::Catalog& cata
   // A site's catalog may give a group this capability on purpose.
   if (contains(catalog.capabilities_for(desired.host_group, {}), capability)) return std::nullopt;
   return Problem{"capability_overruled",
-                 fmt::format("{} has the capability {}, but its host group makes it a {}",
+                 std::format("{} has the capability {}, but its host group makes it a {}",
                              node.name, capability, fleet::word(role)),
-                 fmt::format("give it a host group of {}s, or capabilities without {}",
+                 std::format("give it a host group of {}s, or capabilities without {}",
                              fleet::word(*asked), capability),
                  node.name};
 }
@@ -71,7 +70,7 @@ void check_ucp_is_installed(const Context& context, const fleet::Candidate& cand
   chosen.update(context.request().vars);
   const std::string provider = fleet::var_text(chosen, "scheduler_provider");
   Problem problem{"ucp_not_made",
-                  fmt::format("{} has the capability {}, but scheduler_provider is {}, so UCP "
+                  std::format("{} has the capability {}, but scheduler_provider is {}, so UCP "
                               "would not be installed",
                               name, kManagerCapability, provider.empty() ? "not set" : provider),
                   "for a new cluster with UCP, run `clusterctl global set "
@@ -117,7 +116,7 @@ std::optional<Problem> warn_of_lost_capabilities(const catalog::Catalog& catalog
   if (lost.empty()) return std::nullopt;
   return Problem{
       "loses_capabilities",
-      fmt::format("{} loses {} and will have the capabilities {}", node.name,
+      std::format("{} loses {} and will have the capabilities {}", node.name,
                   join(plain_capabilities(lost), ", "), join(plain_capabilities(after), ", ")),
       "name all that it should have with --capabilities", node.name};
 }

@@ -1,9 +1,8 @@
 #include "plan/confirmation.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <set>
 
 #include "base/digest.h"
@@ -100,8 +99,8 @@ class RiskList {
   }
 
   void add_for(const fleet::Node& node, std::string_view verb, const std::string& detail = "") {
-    std::string words = fmt::format("{} the {} {}{}", verb, role(node), node.name, detail);
-    std::string key = fmt::format("{} at {}", words, node.spec.addr);
+    std::string words = std::format("{} the {} {}{}", verb, role(node), node.name, detail);
+    std::string key = std::format("{} at {}", words, node.spec.addr);
     add({std::move(words), node.name, std::move(key)});
   }
 
@@ -121,7 +120,7 @@ class RiskList {
            {std::pair{"volume", &contents->volumes}, {"container", &contents->containers}}) {
         for (const std::string& name : *names) {
           if (!is_named_by_engine(name))
-            add({fmt::format("deletes the {} {} on {}", noun, name, node), node});
+            add({std::format("deletes the {} {} on {}", noun, name, node), node});
         }
       }
     }
@@ -131,7 +130,7 @@ class RiskList {
     for (const fleet::ServiceOutlook& row : plan_.services) {
       std::vector<std::string> milder;
       for (const auto& [outcome, verb] : kHarmfulOutcomes) {
-        std::string words = fmt::format("{} the {} {}", verb, row.kind, row.name);
+        std::string words = std::format("{} the {} {}", verb, row.kind, row.name);
         if (outcome == row.outcome) add({.words = words, .milder = milder});
         milder.push_back(std::move(words));
       }
@@ -151,14 +150,14 @@ class RiskList {
     if (kind_.asks_managers_first) add({"keeps the data of " + request_.from});
     if (request_.from_backup.empty() && !kind_.takes.has(&Request::volume_backup)) return;
     const Request chosen = pinned(request_, plan_, snapshot_);
-    add({fmt::format("restores the backup {}{}", chosen.from_backup, chosen.volume_backup)});
+    add({std::format("restores the backup {}{}", chosen.from_backup, chosen.volume_backup)});
   }
 
   void add_work_on(const fleet::Node& node) {
     if (!kind_.leaves) add_for(node, "works on");
     const auto& stay = node.status.maintenance;
     if (stay && !is_for_reboot(*stay) && kind_.maintenance == MaintenanceAction::kReboot)
-      add({fmt::format("may restart {}, which is in maintenance", node.name), node.name});
+      add({std::format("may restart {}, which is in maintenance", node.name), node.name});
   }
 
   void add_stage(const Stage& stage) {
@@ -170,13 +169,13 @@ class RiskList {
       if (!disturbs) continue;
       // Which nodes have their batches planned already is a matter of their order.
       if (kind_.holds_batches)
-        add({fmt::format("has the stage {} for a {}", stage.name, role(node))});
+        add({std::format("has the stage {} for a {}", stage.name, role(node))});
       if (!plan_.work.later.empty()) continue;
       const auto services = stage.services.find(id);
       const bool has_services =
           (converges(stage) || cleans(stage)) && services != stage.services.end();
-      add_for(node, fmt::format("has the stage {} for", stage.name),
-              has_services ? fmt::format(" ({})", join(services->second, ", ")) : "");
+      add_for(node, std::format("has the stage {} for", stage.name),
+              has_services ? std::format(" ({})", join(services->second, ", ")) : "");
     }
   }
 
@@ -192,14 +191,14 @@ class RiskList {
   void add_quorum(const std::string& service, const QuorumView& view) {
     if (view.total_after < view.total_before) {
       add_low_number(view.total_after, [&](int n) {
-        return fmt::format("leaves {} with {} member{}", service, n, n == 1 ? "" : "s");
+        return std::format("leaves {} with {} member{}", service, n, n == 1 ? "" : "s");
       });
     }
     if (view.total_before == 0 || view.lowest_margin > kMostMembers) return;
     const int now = fleet::Count{view.total_before, view.reachable_before}.margin();
     add_low_number(std::max(-1, std::min(now, view.lowest_margin)), [&](int n) {
       if (n < 0) return "causes an outage of " + service;
-      return fmt::format("lets {} survive the failure of {} member{} meanwhile", service, n,
+      return std::format("lets {} survive the failure of {} member{} meanwhile", service, n,
                          n == 1 ? "" : "s");
     });
   }
@@ -211,7 +210,7 @@ class RiskList {
     if (workers < 2) return;
     const int64_t most =
         std::min<int64_t>(workers, budget_for(snapshot_, catalog, request_, {}).may);
-    const auto words = [](int64_t n) { return fmt::format("takes down {} workers at once", n); };
+    const auto words = [](int64_t n) { return std::format("takes down {} workers at once", n); };
     Risk risk{words(most)};
     for (int64_t fewer = 2; fewer < most; ++fewer) risk.milder.push_back(words(fewer));
     if (most > 1) add(std::move(risk));
@@ -225,7 +224,7 @@ class RiskList {
           !(deletes_images && warning.code == "data_loss"))
         continue;
       add({"warns: " + warning.message, warning.node,
-           fmt::format("{} {}", warning.code, lists_losses ? warning.message : warning.node)});
+           std::format("{} {}", warning.code, lists_losses ? warning.message : warning.node)});
     }
   }
 
@@ -277,7 +276,7 @@ Status check_covered(std::string_view confirmation, const std::vector<Risk>& ris
     error.problems.push_back({error.reason, "the plan now " + risk.words, error.hint, risk.node});
   }
   if (count == 0) return {};
-  if (count > 1) error.message += fmt::format(" (and {} more)", count - 1);
+  if (count > 1) error.message += std::format(" (and {} more)", count - 1);
   return fail(std::move(error));
 }
 

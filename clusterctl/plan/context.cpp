@@ -1,8 +1,7 @@
 #include "plan/context.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/host_name.h"
@@ -141,9 +140,7 @@ std::vector<std::string> Context::leftover_services(const Node& node,
                                                     const std::vector<std::string>& desired) const {
   const bool unsure = has_condition(node.status, fleet::condition::kDirty);
   std::vector<std::string> out = unsure ? services_of_any_group(node) : services_of(node);
-  std::erase_if(out, [&](const std::string& name) {
-    return std::find(desired.begin(), desired.end(), name) != desired.end();
-  });
+  std::erase_if(out, [&](const std::string& name) { return std::ranges::contains(desired, name); });
   return out;
 }
 
@@ -157,7 +154,7 @@ NodeList Context::named(fleet::Problems& problems) const {
     } else if (!seen.insert(node->id).second) {
       problems.add(Code::kInvalid,
                    Problem{"named_twice",
-                           fmt::format("{} refers to {}, which is already in the request",
+                           std::format("{} refers to {}, which is already in the request",
                                        fleet::shown(name), node->name),
                            "name every node once", node->name});
     } else {
@@ -264,7 +261,7 @@ void sort_by_name(NodeList& nodes) {
 std::string into_service_hint(const Node& node) {
   const auto serves = next(node, fleet::Event::kMaintain);
   return serves
-             ? with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name))
+             ? with_decommission_loss(std::format("`clusterctl node decommission {}`", node.name))
              : serves.error().hint;
 }
 
@@ -273,26 +270,26 @@ std::string some_names(const NodeList& nodes) {
 }
 
 Problem nothing_verified(const Node& node) {
-  return {"transition", fmt::format("{} has no verified services", node.name),
-          with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name)),
+  return {"transition", std::format("{} has no verified services", node.name),
+          with_decommission_loss(std::format("`clusterctl node decommission {}`", node.name)),
           node.name};
 }
 
 Problem does_not_answer(const Node& node) {
-  return {"unreachable", fmt::format("{} does not answer", node.name),
-          fmt::format("bring it back and run `clusterctl node check {}`", node.name), node.name};
+  return {"unreachable", std::format("{} does not answer", node.name),
+          std::format("bring it back and run `clusterctl node check {}`", node.name), node.name};
 }
 
 Problem gets_no_work(const Node& node, fleet::Availability desired) {
   return {"gets_no_work",
-          fmt::format("{} will be {} and will get no tasks", node.name,
+          std::format("{} will be {} and will get no tasks", node.name,
                       desired == fleet::Availability::kDrain ? "drained" : "paused"),
-          fmt::format("`clusterctl node activate {}` when it is in service", node.name), node.name};
+          std::format("`clusterctl node activate {}` when it is in service", node.name), node.name};
 }
 
 Problem too_many_nodes(size_t nodes) {
   return {"too_many_nodes",
-          fmt::format("{} nodes exceed the limit of {} per job", nodes, kMaxNodes),
+          std::format("{} nodes exceed the limit of {} per job", nodes, kMaxNodes),
           "split the work into several jobs, for example with --selector", ""};
 }
 
@@ -307,7 +304,7 @@ void cut_at_canary(const Request& request, std::vector<NodeList>& batches, Plan&
     batch->resize(static_cast<size_t>(left));
     batches.insert(batch + 1, std::move(rest));
   }
-  plan.notes.push_back(fmt::format("The job pauses after {} {}, until `clusterctl job resume`.",
+  plan.notes.push_back(std::format("The job pauses after {} {}, until `clusterctl job resume`.",
                                    request.canary, request.canary == 1 ? "node" : "nodes"));
 }
 

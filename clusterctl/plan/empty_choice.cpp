@@ -1,6 +1,6 @@
 #include "plan/empty_choice.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -25,7 +25,7 @@ Status check_excluded_values(std::string_view selector) {
     if (!term.ends_with('=') || term.find('=') + 1 != term.size()) continue;
     if (!trim(term.substr(0, term.size() - 1)).ends_with('!')) continue;
     return fail(Code::kInvalid, "bad_selector",
-                fmt::format("the condition {} has no value", fleet::shown(term)),
+                std::format("the condition {} has no value", fleet::shown(term)),
                 "give the value to exclude, or write !key for the nodes without that label");
   }
   return {};
@@ -41,7 +41,7 @@ Status check_choice_of_job(const Json& body, const Request& request) {
                              : !field.empty_code.empty() && kind.takes.has(field.member);
     if (!narrows || !has_empty_field(body, field.name)) continue;
     return fail(Code::kInvalid, std::string(field.chooses_nodes ? "no_nodes" : field.empty_code),
-                fmt::format("\"{}\" is empty", field.name),
+                std::format("\"{}\" is empty", field.name),
                 "give it a value; is a variable unset?");
   }
   return check_excluded_values(request.selector);

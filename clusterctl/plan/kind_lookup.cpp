@@ -8,7 +8,7 @@ namespace clusterctl::plan {
 
 bool Fields::has(Field field) const {
   const auto used = std::span(fields_).first(size_);
-  return std::find(used.begin(), used.end(), field) != used.end();
+  return std::ranges::contains(used, field);
 }
 
 const std::vector<std::string>& kind_names() {

@@ -1,8 +1,7 @@
 #include "plan/plan.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -116,7 +115,7 @@ Status check_size_of_vars(const Request& request, size_t nodes) {
   const size_t megabytes = (dump_json(request.vars).size() * nodes) >> 20;
   if (megabytes <= kMaxMegabytes) return {};
   return fail(Code::kTooLarge, "vars_too_large",
-              fmt::format("the variables of this job would take {} MiB for {} nodes, at most {} "
+              std::format("the variables of this job would take {} MiB for {} nodes, at most {} "
                           "are allowed",
                           megabytes, nodes, kMaxMegabytes),
               "keep large values in files, or put fewer nodes in one job");
@@ -139,7 +138,7 @@ Result<Plan> plan_kind(const Context& context) {
     return make(context);
   }
   return fail(Code::kInvalid, "unknown_kind",
-              fmt::format("{} is not a kind of job", fleet::shown(request.kind)),
+              std::format("{} is not a kind of job", fleet::shown(request.kind)),
               "one of: " + join(kind_names(), ", "));
 }
 

@@ -1,7 +1,6 @@
 // Parses, writes and loads a job request by the table in request_fields.cpp, and pins its nodes.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <limits>
 
 #include "base/time.h"
@@ -129,7 +128,7 @@ Result<Limits> parse_limits(const Json& body) {
 Result<Request> parse_request(const Json& body) {
   if (!body.is_object())
     return fail(Code::kInvalid, "not_an_object",
-                fmt::format("a job request must be a JSON object, not {}", body.type_name()));
+                std::format("a job request must be a JSON object, not {}", body.type_name()));
   fleet::Problems problems;
   std::vector<std::string> known;
   for (const RequestField& field : request_fields()) known.emplace_back(field.name);
@@ -158,7 +157,7 @@ Result<Request> request_from_record(const Json& record) {
   for (const RequestField& field : request_fields()) {
     if (load_field(record, field, r)) continue;
     return fail(Code::kInternal, "damaged",
-                fmt::format("the request has no valid \"{}\"", field.name));
+                std::format("the request has no valid \"{}\"", field.name));
   }
   return r;
 }

@@ -1,8 +1,7 @@
 #include "plan/request_fields.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/duration.h"
 #include "base/name_ranges.h"
@@ -27,12 +26,12 @@ T& member_of(Request& r, const RequestField& f) {
 
 void one_of(fleet::Problems& problems, const std::string& value,
             const std::vector<std::string>& known, std::string code, std::string_view what) {
-  if (std::find(known.begin(), known.end(), value) != known.end()) return;
+  if (std::ranges::contains(known, value)) return;
   const std::string near = nearest(std::string_view(value).substr(0, 64), known);
   problems.add(Code::kInvalid,
-               Problem{std::move(code), fmt::format("{} is not a {}", fleet::shown(value), what),
+               Problem{std::move(code), std::format("{} is not a {}", fleet::shown(value), what),
                        near.empty() ? "one of: " + join(known, ", ")
-                                    : fmt::format("did you mean \"{}\"?", near),
+                                    : std::format("did you mean \"{}\"?", near),
                        ""});
 }
 
@@ -107,7 +106,7 @@ std::optional<std::chrono::seconds> duration_in(fleet::Problems& problems, const
   const auto duration = parse_duration_within(plain_text(*value), limits);
   if (duration) return std::chrono::duration_cast<std::chrono::seconds>(*duration);
   problems.add(Code::kInvalid,
-               Problem{code, fmt::format("\"{}\": {}", key, duration.error().message),
+               Problem{code, std::format("\"{}\": {}", key, duration.error().message),
                        duration.error().hint, ""});
   return std::nullopt;
 }
@@ -131,14 +130,14 @@ void read_until(fleet::Problems& problems, const Json& body, const RequestField&
   } else {
     problems.add(
         Code::kInvalid,
-        Problem{"bad_until", fmt::format("\"until\" has to be a time, not {}", fleet::shown(until)),
+        Problem{"bad_until", std::format("\"until\" has to be a time, not {}", fleet::shown(until)),
                 "a time like 2026-11-30T22:00:00Z or 2026-11-30T23:00:00+01:00", ""});
   }
 }
 
 Problem bad_number(const RequestField& f, const Json& value, std::string hint) {
-  return {fmt::format("bad_{}", f.name),
-          fmt::format("\"{}\" is {}", f.name, fleet::shown(plain_text(value))), std::move(hint),
+  return {std::format("bad_{}", f.name),
+          std::format("\"{}\" is {}", f.name, fleet::shown(plain_text(value))), std::move(hint),
           ""};
 }
 
@@ -161,7 +160,7 @@ void read_count(fleet::Problems& problems, const Json& body, const RequestField&
     return;
   }
   problems.add(Code::kInvalid,
-               bad_number(f, *given, fmt::format("a whole number from 1 to {}", kMaxNodes)));
+               bad_number(f, *given, std::format("a whole number from 1 to {}", kMaxNodes)));
 }
 
 // Reads a list of words, sorts it and removes duplicates.
@@ -182,13 +181,13 @@ void read_capabilities(fleet::Problems& problems, const Json& body, const Reques
                        Request& r) {
   r.capabilities = words_in(problems, body, f.name, "capability",
                             Problem{"too_many_capabilities", "too many capabilities",
-                                    fmt::format("at most {}", fleet::kMaxListItems), ""});
+                                    std::format("at most {}", fleet::kMaxListItems), ""});
 }
 
 void read_services(fleet::Problems& problems, const Json& body, const RequestField&, Request& r) {
   r.services = words_in(problems, body, "services", "service",
                         Problem{"too_many_services", "too many services",
-                                fmt::format("at most {}", fleet::kMaxListItems), ""});
+                                std::format("at most {}", fleet::kMaxListItems), ""});
   if (const auto given = body.find("services");
       given != body.end() && given->is_array() && given->empty()) {
     problems.add(Code::kInvalid, Problem{"no_services", "\"services\" is an empty list",
@@ -207,7 +206,7 @@ void read_version(fleet::Problems& problems, const Json& body, const RequestFiel
   } else if (version_numbers(version->get_ref<const std::string&>()).empty()) {
     problems.add(Code::kInvalid,
                  Problem{"bad_version",
-                         fmt::format("{} is not a version of {}",
+                         std::format("{} is not a version of {}",
                                      fleet::shown(version->get_ref<const std::string&>()), service),
                          "a version begins with a number, e.g. \"20.10.24\"", ""});
   } else {
@@ -238,8 +237,8 @@ void read_workloads(fleet::Problems& problems, const Json& body, const RequestFi
   problems.add(Code::kInvalid,
                Problem{"bad_workload",
                        bad == names.end()
-                           ? fmt::format("\"{}\" is an empty or overlong list", f.name)
-                           : fmt::format("{} is not the name of a service", fleet::shown(*bad)),
+                           ? std::format("\"{}\" is an empty or overlong list", f.name)
+                           : std::format("{} is not the name of a service", fleet::shown(*bad)),
                        "`clusterctl workload ls` lists the services", ""});
 }
 
@@ -252,8 +251,8 @@ void read_line(fleet::Problems& problems, const Json& body, const RequestField& 
   if (valid_utf8(text) && std::ranges::none_of(text, is_control) && text.size() <= kLongest) return;
   problems.add(
       Code::kInvalid,
-      Problem{fmt::format("bad_{}", f.name), fmt::format("\"{}\" is not one line of text", f.name),
-              fmt::format("at most {} bytes, no control characters", kLongest), ""});
+      Problem{std::format("bad_{}", f.name), std::format("\"{}\" is not one line of text", f.name),
+              std::format("at most {} bytes, no control characters", kLongest), ""});
 }
 
 // An empty one is refused, since a script with an unset variable would otherwise run unchecked.

@@ -1,6 +1,6 @@
 #include "plan/request_rules.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "plan/request_fields.h"
@@ -29,7 +29,7 @@ Status check_names_or_group(const Request& r) {
   const Kind& kind = kind_of(r.kind);
   if (!kind.group_selects || kind.regroups || r.host_group.empty() || r.nodes.empty()) return {};
   return fail(Code::kInvalid, "not_for_kind",
-              fmt::format("\"host_group\" does not apply to {} of named nodes", r.kind),
+              std::format("\"host_group\" does not apply to {} of named nodes", r.kind),
               "give either names or the group; `clusterctl node update NAME "
               "--host-group=GROUP` changes the group");
 }
@@ -82,12 +82,12 @@ void check_request_rules(fleet::Problems& problems, const Request& request) {
 
 Status not_for_kind(const Request& request, std::string_view field, std::string_view hint) {
   return fail(Code::kInvalid, "not_for_kind",
-              fmt::format("\"{}\" does not apply to {}", field, request.kind), std::string(hint));
+              std::format("\"{}\" does not apply to {}", field, request.kind), std::string(hint));
 }
 
 Status not_together(std::string_view field, std::string_view other, std::string hint) {
   return fail(Code::kInvalid, "not_for_kind",
-              fmt::format("\"{}\" and {} cannot be combined", field, other), std::move(hint));
+              std::format("\"{}\" and {} cannot be combined", field, other), std::move(hint));
 }
 
 }  // namespace clusterctl::plan

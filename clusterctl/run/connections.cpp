@@ -1,12 +1,12 @@
 #include "run/connections.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 #include <system_error>
 
 #include "base/ids.h"
@@ -89,16 +89,16 @@ std::vector<pid_t> without_connections(std::vector<pid_t> processes, const fs::p
   std::erase_if(processes, [&](pid_t pid) {
     if (socket_of_master(pid, dir).empty()) return false;
     std::error_code gone;
-    for (fs::directory_iterator it(fmt::format("/proc/{}/fd", pid), gone), end; !gone && it != end;
+    for (fs::directory_iterator it(std::format("/proc/{}/fd", pid), gone), end; !gone && it != end;
          it.increment(gone))
       pipes.insert(open_file(it->path()));
     return true;
   });
   // ssh's ProxyCommand reads from a pipe of its master. So may a client, which names the socket.
   std::erase_if(processes, [&](pid_t pid) {
-    const std::string input = open_file(fmt::format("/proc/{}/fd/0", pid));
+    const std::string input = open_file(std::format("/proc/{}/fd/0", pid));
     return input.starts_with("pipe:") && pipes.contains(input) &&
-           command_line_of(pid).find(dir.string()) == std::string::npos;
+           !command_line_of(pid).contains(dir.string());
   });
   return processes;
 }

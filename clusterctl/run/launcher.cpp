@@ -1,9 +1,9 @@
-#include <fmt/format.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <condition_variable>
+#include <format>
 #include <mutex>
 #include <system_error>
 
@@ -96,8 +96,8 @@ class FileRuns final : public Runs {
   Status fill(const RunSpec& spec, const RunDir& dir, bool has_record);
   ProcessSpec shim_for(const RunDir& dir) const;
   void end_leftovers_of(const RunDir& dir) const;
-  tl::unexpected<Error> unknown(const std::string& id) const {
-    return fail(Code::kNotFound, "no_such_run", fmt::format("there is no run {}", one_line(id)));
+  std::unexpected<Error> unknown(const std::string& id) const {
+    return fail(Code::kNotFound, "no_such_run", std::format("there is no run {}", one_line(id)));
   }
 
   const Settings settings_;
@@ -143,17 +143,17 @@ Result<RunRecord> FileRuns::record_of(const RunSpec& spec, const RunDir& dir) {
 Status FileRuns::create(const RunSpec& spec, const RunDir& dir) const {
   if (!valid_id(spec.id))
     return fail(Code::kInternal, "bad_run_id",
-                fmt::format("\"{}\" is not a valid run id", one_line(spec.id)));
+                std::format("\"{}\" is not a valid run id", one_line(spec.id)));
   if (!valid_playbook(spec.playbook))
     return fail(Code::kInternal, "bad_playbook",
-                fmt::format("\"{}\" is not a valid playbook name", one_line(spec.playbook)));
+                std::format("\"{}\" is not a valid playbook name", one_line(spec.playbook)));
   if (auto ok = make_dirs(settings_.runs_dir, 0700); !ok) return ok;
   std::error_code error;
   if (!fs::create_directory(dir.path, error)) {
     if (!error)
-      return fail(Code::kConflict, "exists", fmt::format("the run {} already exists", spec.id));
+      return fail(Code::kConflict, "exists", std::format("the run {} already exists", spec.id));
     return fail(Code::kUnavailable, "io",
-                fmt::format("cannot create {}: {}", dir.path.string(), error.message()),
+                std::format("cannot create {}: {}", dir.path.string(), error.message()),
                 "is the state directory full?");
   }
   fs::permissions(dir.path, fs::perms::owner_all, error);
@@ -216,7 +216,7 @@ ProcessSpec FileRuns::shim_for(const RunDir& dir) const {
 Status FileRuns::start(const std::string& id) {
   const auto not_started = [&](const std::string& why) {
     return fail(Code::kUnavailable, "run_not_started",
-                fmt::format("the run {} could not be started: {}", id, one_line(trim(why))));
+                std::format("the run {} could not be started: {}", id, one_line(trim(why))));
   };
   const RunDir dir = at(id);
   if (auto held = shares_.take(id)) {
@@ -297,7 +297,7 @@ Status FileRuns::scrub(const std::string& id) {
   const Phase phase = read_state(dir).phase;
   if (phase == Phase::kUnknown) return {};
   if (phase == Phase::kRunning)
-    return fail(Code::kConflict, "running", fmt::format("the run {} has not ended", id));
+    return fail(Code::kConflict, "running", std::format("the run {} has not ended", id));
   if (phase == Phase::kInterrupted) end_leftovers_of(dir);
   const auto record = read_run_record(dir);
   if (!record && record.error().reason == "run_format")

@@ -1,13 +1,13 @@
 #include "run/output_log.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <string>
 
 namespace clusterctl::run {
@@ -32,7 +32,7 @@ void OutputLog::write(std::string_view bytes) {
   if (!ok) {
     cut(size_ - std::min(size_ / 4, kReserve), std::strerror(error));
   } else if (bytes.size() > room) {
-    cut(size_, fmt::format("it reached {} bytes", max_bytes_));
+    cut(size_, std::format("it reached {} bytes", max_bytes_));
   }
 }
 
@@ -50,7 +50,7 @@ bool OutputLog::append(std::string_view bytes) {
 void OutputLog::cut(size_t keep, std::string_view why) {
   truncated_ = true;
   if (keep < size_ && ::ftruncate(fd_.get(), static_cast<off_t>(keep)) == 0) size_ = keep;
-  append(fmt::format("\n[clusterctl: the log was cut here: {}]\n", why));
+  append(std::format("\n[clusterctl: the log was cut here: {}]\n", why));
 }
 
 bool OutputLog::free_space() {

@@ -1,10 +1,10 @@
 #include "run/playbook_copies.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <system_error>
 
 #include "base/digest.h"
@@ -45,7 +45,7 @@ void list_source(const fs::path& source, const fs::path& name, bool copied,
       list_source(source, name / path.filename(), true, out);
   } else if (copied && S_ISREG(info.st_mode) && info.st_size <= kLargestCopiedFile) {
     out.push_back({SourceEntry::Kind::kFile, name, info.st_mode & 0777,
-                   fmt::format("{} {} {}.{}", info.st_ino, info.st_size, info.st_ctim.tv_sec,
+                   std::format("{} {} {}.{}", info.st_ino, info.st_size, info.st_ctim.tv_sec,
                                info.st_ctim.tv_nsec)});
   } else {
     out.push_back({SourceEntry::Kind::kLink, name, 0, "link"});

@@ -1,12 +1,12 @@
 #include "run/processes.h"
 
 #include <dirent.h>
-#include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include <charconv>
 #include <cstring>
+#include <format>
 #include <memory>
 #include <string>
 #include <thread>
@@ -30,7 +30,7 @@ void each_process(Use use) {
 }
 
 std::string proc_text(pid_t pid, const char* name) {
-  return read_file(fmt::format("/proc/{}/{}", pid, name), 4 << 20).value_or("");
+  return read_file(std::format("/proc/{}/{}", pid, name), 4 << 20).value_or("");
 }
 
 // Reads the two fields after the command name, which may itself contain spaces and brackets.

@@ -1,10 +1,10 @@
 #include "run/run_dir.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 #include <system_error>
 
 #include "base/json_fields.h"
@@ -35,7 +35,7 @@ Result<T> read_run_file(const fs::path& file, size_t most_bytes) {
   auto value = parse_record(*text).and_then(decode_record<T>);
   if (value) return value;
   return fail(Code::kInternal, "run_format",
-              fmt::format("{} is damaged: {}", file.string(), value.error().message));
+              std::format("{} is damaged: {}", file.string(), value.error().message));
 }
 
 }  // namespace
@@ -136,7 +136,7 @@ Status remove_temporaries(const RunDir& dir, const RunRecord& record) {
     fs::remove_all(path, error);
     if (error && error != std::errc::no_such_file_or_directory) {
       out = fail(Code::kInternal, "io",
-                 fmt::format("cannot remove {}: {}", path.string(), error.message()));
+                 std::format("cannot remove {}: {}", path.string(), error.message()));
     }
   }
   return out;

@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -7,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <print>
 #include <string>
 #include <system_error>
 
@@ -86,7 +86,7 @@ int fork_ahead(const fs::path& dir) {
 
 int run_shim(const fs::path& dir, bool ahead) {
   if (!dir.is_absolute()) {
-    fmt::print(stderr, "run-shim needs the absolute path of a run directory\n");
+    std::print(stderr, "run-shim needs the absolute path of a run directory\n");
     return kExitUsage;
   }
   if (ahead) return fork_ahead(dir);
@@ -110,7 +110,7 @@ int run_shim(const fs::path& dir, bool ahead) {
     answer.append(buffer, static_cast<size_t>(n));
   }
   if (answer == "ok") return kExitOk;
-  fmt::print("{}\n", answer.empty() ? "the shim died before it could start the run" : answer);
+  std::print("{}\n", answer.empty() ? "the shim died before it could start the run" : answer);
   return kExitInternal;
 }
 

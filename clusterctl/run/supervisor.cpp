@@ -1,7 +1,6 @@
 #include "run/supervisor.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -12,6 +11,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <thread>
 
 #include "base/clock.h"
@@ -383,7 +383,7 @@ void Supervisor::finish(Exit exit) {
   hold_.reset();
   (void)!remove_temporaries(dir_, record_);
   if (exit.lease_lost && lease_lost_)
-    log_->write(fmt::format("\n[clusterctl: the run was stopped: {}]\n", *lease_lost_));
+    log_->write(std::format("\n[clusterctl: the run was stopped: {}]\n", *lease_lost_));
   exit.truncated = log_ && log_->truncated();
   exit.ended = format_time(SystemClock().now());
   if (log_) log_->sync();

@@ -1,7 +1,6 @@
 #include "store/batch.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -14,7 +13,7 @@ Status check_batch(const std::vector<Operation>& batch) {
     return fail(Code::kTooLarge, "batch", std::move(message), "split it into several commits");
   };
   if (batch.size() > kMaxOperations) {
-    return too_large(fmt::format("a batch of {} operations, at most {} are allowed", batch.size(),
+    return too_large(std::format("a batch of {} operations, at most {} are allowed", batch.size(),
                                  kMaxOperations));
   }
   size_t bytes = 0;
@@ -25,16 +24,16 @@ Status check_batch(const std::vector<Operation>& batch) {
     if (operation.key.empty()) return fail(Code::kInvalid, "batch", "a batch with an empty key");
     if (!keys.insert(operation.key).second) {
       return fail(Code::kInvalid, "batch",
-                  fmt::format("a batch changes the key {} twice", one_line(operation.key)));
+                  std::format("a batch changes the key {} twice", one_line(operation.key)));
     }
     if (value_bytes > kMaxValueBytes) {
-      return too_large(fmt::format("the value of {} has {} bytes, at most {} are allowed",
+      return too_large(std::format("the value of {} has {} bytes, at most {} are allowed",
                                    one_line(operation.key), value_bytes, kMaxValueBytes));
     }
   }
   if (bytes > kMaxBatchBytes) {
     return too_large(
-        fmt::format("a batch of {} bytes, at most {} are allowed", bytes, kMaxBatchBytes));
+        std::format("a batch of {} bytes, at most {} are allowed", bytes, kMaxBatchBytes));
   }
   return {};
 }
@@ -54,9 +53,9 @@ std::vector<std::vector<Operation>> cut_into_batches(std::vector<Operation> oper
   return out;
 }
 
-tl::unexpected<Error> stale(const Operation& operation, uint64_t found) {
+std::unexpected<Error> stale(const Operation& operation, uint64_t found) {
   return fail(Code::kStale, "revision",
-              fmt::format("{} is at revision {}, not {}", one_line(operation.key), found,
+              std::format("{} is at revision {}, not {}", one_line(operation.key), found,
                           operation.expected.value_or(0)));
 }
 

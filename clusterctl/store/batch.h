@@ -15,7 +15,7 @@ Status check_batch(const std::vector<Operation>& batch);
 std::vector<std::vector<Operation>> cut_into_batches(std::vector<Operation> operations);
 
 // Returns the Error for a revision mismatch. `found` is 0 if the key does not exist.
-tl::unexpected<Error> stale(const Operation& operation, uint64_t found);
+std::unexpected<Error> stale(const Operation& operation, uint64_t found);
 
 // Returns the smallest text after all texts with this prefix, or "" if there is none.
 std::string after_prefix(std::string_view prefix);

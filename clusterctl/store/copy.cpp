@@ -1,7 +1,6 @@
 #include "store/copy.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -41,7 +40,7 @@ Status replace_records(Store& to, const std::vector<Record>& records) {
   if (!left) return fail(left.error());
   if (left->empty()) return {};
   return fail(Code::kInternal, "copy_differs",
-              fmt::format("the copy of the store differs in {} of its records, such as {}",
+              std::format("the copy of the store differs in {} of its records, such as {}",
                           left->size(), one_line(left->front().key)));
 }
 

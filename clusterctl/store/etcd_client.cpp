@@ -1,8 +1,7 @@
 #include "store/etcd_client.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "store/batch.h"
@@ -35,7 +34,7 @@ constexpr int64_t kRefusingCodes[] = {3, 5, 6, 7, 8, 9, 11, 12};
 
 Meaning meaning_of(int64_t code, std::string_view message) {
   for (const auto& [words, meaning] : kMeanings) {
-    if (message.find(words) != std::string_view::npos) return meaning;
+    if (message.contains(words)) return meaning;
   }
   return std::ranges::count(kRefusingCodes, code) ? Meaning::kRefused : Meaning::kAskAnother;
 }
@@ -63,7 +62,7 @@ Result<Json> read_etcd_answer(const std::string& body) {
 
 bool refused_with(const Result<Json>& answer, std::string_view words) {
   return !answer && answer.error().reason == "etcd_refused" &&
-         answer.error().message.find(words) != std::string::npos;
+         answer.error().message.contains(words);
 }
 
 // `already` are the words with which etcd refuses a change that has been made before.
@@ -102,10 +101,10 @@ Result<Json> EtcdClient::call(std::string_view path, const Json& body,
     MutexLock lock(mutex_);
     first_ = order[answered ? i : (i + 1) % order.size()];
     if (answered) return answer;
-    if (i == 0) cause = fmt::format("{}: {}", order[i], answer.error().message);
+    if (i == 0) cause = std::format("{}: {}", order[i], answer.error().message);
   }
   return fail(Code::kUnavailable, "no_majority",
-              fmt::format("no majority of the controllers answers ({})", cause),
+              std::format("no majority of the controllers answers ({})", cause),
               "start the missing controllers, or repair the network between them");
 }
 
@@ -172,7 +171,7 @@ Status EtcdClient::revoke(int64_t lease) {
 }
 
 Result<std::vector<EtcdMember>> EtcdClient::members() {
-  return call("/v3/cluster/member/list", {}, kShortLimit).map(etcd::members_of);
+  return call("/v3/cluster/member/list", {}, kShortLimit).transform(etcd::members_of);
 }
 
 Result<std::vector<EtcdMember>> EtcdClient::add_learner(std::string_view peer_url) {

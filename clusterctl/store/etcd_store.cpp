@@ -1,9 +1,8 @@
 #include "store/etcd_store.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <atomic>
+#include <format>
 #include <thread>
 
 #include "base/annotations.h"
@@ -39,7 +38,7 @@ Status check_schema_value(const std::optional<EtcdValue>& stored) {
   const int64_t schema = stored ? parse_whole_number(stored->value).value_or(-1) : kSchema;
   if (schema >= 0 && schema <= kSchema) return {};
   return fail(Code::kRefused, "newer_schema",
-              fmt::format("the controllers' etcd was written by a newer clusterctl (schema {}, "
+              std::format("the controllers' etcd was written by a newer clusterctl (schema {}, "
                           "this one knows {})",
                           schema, kSchema),
               "upgrade clusterctl on this machine");
@@ -68,7 +67,7 @@ class EtcdStore final : public Store {
 
   Result<std::vector<Record>> load(std::string_view prefix) override {
     return insist([&](auto limit) { return client_->range(record_key(prefix), limit, leads_); })
-        .map(records_of);
+        .transform(records_of);
   }
 
   Result<uint64_t> commit(const std::vector<Operation>& batch) override {
@@ -94,7 +93,7 @@ class EtcdStore final : public Store {
  private:
   enum class Outcome { kApplied, kStale, kOvertaken };  // the last: another store has written
 
-  tl::unexpected<Error> give_up() {
+  std::unexpected<Error> give_up() {
     given_up_ = true;
     return fail(Code::kUnavailable, "not_leader", "this controller no longer leads",
                 "`clusterctl controller ls` shows which one does");
@@ -153,7 +152,7 @@ class EtcdStore final : public Store {
     return Outcome::kStale;
   }
 
-  tl::unexpected<Error> find_stale(const std::vector<Operation>& batch) {
+  std::unexpected<Error> find_stale(const std::vector<Operation>& batch) {
     for (const Operation& operation : batch) {
       if (!operation.expected) continue;
       const auto value = get(record_key(operation.key));
@@ -188,7 +187,7 @@ Status check_etcd_schema(EtcdClient& client) {
 
 Result<std::vector<Record>> read_etcd_records(EtcdClient& client) {
   if (auto known = check_etcd_schema(client); !known) return fail(known.error());
-  return client.range(kRecordPrefix, kLongestLimit).map(records_of);
+  return client.range(kRecordPrefix, kLongestLimit).transform(records_of);
 }
 
 }  // namespace clusterctl::store

@@ -1,8 +1,7 @@
 #include "store/file_records.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/base64.h"
@@ -24,7 +23,7 @@ std::vector<std::string> piece_keys(const StoredFile& file) {
   if (file.content.size() <= kPieceBytes) return out;
   const std::string digest = sha256_hex(file.content);
   while (out.size() * kPieceBytes < file.content.size())
-    out.push_back(fmt::format("{}{}/{:04}", kPiecePrefix, digest, out.size()));
+    out.push_back(std::format("{}{}/{:04}", kPiecePrefix, digest, out.size()));
   return out;
 }
 

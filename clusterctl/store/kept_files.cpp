@@ -1,12 +1,12 @@
 #include "store/kept_files.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <ctime>
+#include <format>
 
 #include "base/controls.h"
 #include "base/digest.h"
@@ -81,7 +81,7 @@ void KeptFiles::list(const std::string& name, int depth, Listing& out) const {
   if (::stat(path.c_str(), &info) != 0) return;
   if (S_ISREG(info.st_mode)) {
     out.modes[name] = info.st_mode & 0777;
-    out.stamps += fmt::format("{} {} {} {}.{}\n", name, info.st_ino, info.st_size,
+    out.stamps += std::format("{} {} {} {}.{}\n", name, info.st_ino, info.st_size,
                               info.st_ctim.tv_sec, info.st_ctim.tv_nsec);
     out.fresh = out.fresh || std::abs(std::time(nullptr) - info.st_ctim.tv_sec) <= 1;
   }
@@ -89,7 +89,7 @@ void KeptFiles::list(const std::string& name, int depth, Listing& out) const {
   std::error_code ec;
   for (fs::directory_iterator it(path, ec), end; !ec && it != end; it.increment(ec)) {
     const std::string entry = it->path().filename().string();
-    if (is_lasting(entry)) list(fmt::format("{}/{}", name, entry), depth - 1, out);
+    if (is_lasting(entry)) list(std::format("{}/{}", name, entry), depth - 1, out);
   }
   // A folder that cannot be listed must not look empty.
   if (ec && ec != std::errc::no_such_file_or_directory) out.whole = false;
@@ -228,7 +228,7 @@ Status KeptFiles::write_ssh_key(const StoredFiles& wanted, const StoredFiles& pr
     return fail(Code::kForbidden, "io", places_.ssh_key.string() + " cannot be read");
   const bool made_here = old_public && trim(old_public->content).ends_with(" clusterctl");
   if (old && old->content != wanted.at(key).content && !made_here) {
-    const std::string aside = fmt::format("{}.replaced-{}", places_.ssh_key.string(),
+    const std::string aside = std::format("{}.replaced-{}", places_.ssh_key.string(),
                                           sha256_hex(old->content).substr(0, 8));
     for (const char* suffix : kSshKeySuffixes) {
       const auto file = file_in(present, key + suffix);

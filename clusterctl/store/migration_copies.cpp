@@ -1,6 +1,6 @@
 #include "store/migration_copies.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/log.h"
 #include "store/store.h"
@@ -11,7 +11,7 @@ namespace {
 std::vector<fs::path> migration_copies(const fs::path& file, std::string_view ending) {
   std::vector<fs::path> out;
   for (int schema = 0; schema < kSchema; ++schema) {
-    const fs::path copy = fmt::format("{}.schema-{}.backup{}", file.string(), schema, ending);
+    const fs::path copy = std::format("{}.schema-{}.backup{}", file.string(), schema, ending);
     if (std::error_code ec; fs::exists(copy, ec)) out.push_back(copy);
   }
   return out;

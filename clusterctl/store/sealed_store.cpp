@@ -1,9 +1,8 @@
 #include "store/sealed_store.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/json.h"
 #include "base/json_fields.h"
@@ -31,20 +30,20 @@ Result<std::vector<Record>> load_sealable(Store& inner) {
   return out;
 }
 
-tl::unexpected<Error> missing_key(std::string_view id, const SealingKeys& keys) {
+std::unexpected<Error> missing_key(std::string_view id, const SealingKeys& keys) {
   const SealingPlace& place = keys.place();
   const std::string file = place.file.string();
   const std::string where =
       file.empty() ? place.fixed
       : keys.ids().empty()
-          ? fmt::format("there is no {} and no systemd credential {}", file, kSealingCredential)
-          : fmt::format("{} holds other keys", file);
+          ? std::format("there is no {} and no systemd credential {}", file, kSealingCredential)
+          : std::format("{} holds other keys", file);
   return fail(Code::kRefused, "no_sealing_key",
-              fmt::format("the store is sealed with the key {}, but {}", one_line(id), where),
+              std::format("the store is sealed with the key {}, but {}", one_line(id), where),
               "put the file back; a backup holds it as keys/sealing-key");
 }
 
-tl::unexpected<Error> cannot_write_key(const Error& why) {
+std::unexpected<Error> cannot_write_key(const Error& why) {
   if (why.code == Code::kUnavailable) return fail(why);
   return fail(Code::kConflict, "sealing_key_fixed",
               "the daemon cannot write a new sealing key: " + why.message,

@@ -1,9 +1,9 @@
 #include "store/sealed_value.h"
 
-#include <fmt/format.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
+#include <format>
 #include <memory>
 
 #include "base/base64.h"
@@ -24,7 +24,7 @@ const unsigned char* readable_bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-tl::unexpected<Error> cipher_failed() {
+std::unexpected<Error> cipher_failed() {
   return fail(Code::kInternal, "crypto", "OpenSSL cannot seal a record with AES-256-GCM");
 }
 
@@ -81,7 +81,7 @@ Result<std::string> seal(const SealingKey& key, std::string_view record, std::st
   if (RAND_bytes(writable_bytes(nonce), kNonceBytes) != 1) return cipher_failed();
   const auto encrypted = run_gcm(true, key, nonce, record, clear, tag);
   if (!encrypted) return cipher_failed();
-  return fmt::format("{}{}:{}{}", kSealedHead, key.id, base64_encode(nonce + *encrypted + tag),
+  return std::format("{}{}:{}{}", kSealedHead, key.id, base64_encode(nonce + *encrypted + tag),
                      kSealedTail);
 }
 

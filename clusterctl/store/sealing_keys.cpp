@@ -1,12 +1,12 @@
 #include "store/sealing_keys.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 #include "base/strings.h"
 
@@ -30,7 +30,7 @@ std::optional<SealingKey> key_of_line(const std::string& line) {
 
 Result<Ring> parse_ring(std::string_view text, std::string_view name) {
   const auto bad = [&](const std::string& what) {
-    return fail(Code::kInvalid, "bad_sealing_key", fmt::format("{}{}", name, what),
+    return fail(Code::kInvalid, "bad_sealing_key", std::format("{}{}", name, what),
                 "put the file back from a backup, whose member keys/sealing-key it is");
   };
   Ring out;
@@ -40,7 +40,7 @@ Result<Ring> parse_ring(std::string_view text, std::string_view name) {
     const std::string line = trim(whole.substr(0, whole.find('#')));
     if (line.empty()) continue;
     const auto key = key_of_line(line);
-    if (!key) return bad(fmt::format(":{}: a sealing key must have 64 hex digits", number));
+    if (!key) return bad(std::format(":{}: a sealing key must have 64 hex digits", number));
     merge_ring(out, {*key});
   }
   if (out.empty()) return bad(" holds no sealing key");
@@ -51,8 +51,8 @@ std::string ring_text(const Ring& ring) {
   if (ring.empty()) return "";
   std::string out = "# The secrets in clusterctl's store cannot be read without this file.\n";
   for (const SealingKey& key : ring) {
-    for (const char byte : key.bytes) out += fmt::format("{:02x}", static_cast<uint8_t>(byte));
-    out += fmt::format("  # {}\n", key.id);
+    for (const char byte : key.bytes) out += std::format("{:02x}", static_cast<uint8_t>(byte));
+    out += std::format("  # {}\n", key.id);
   }
   return out;
 }
@@ -76,8 +76,8 @@ Result<std::unique_ptr<SealingKeys>> SealingKeys::open(SealingPlace place) {
   struct stat info{};
   if (!place.credential && ::stat(place.file.c_str(), &info) == 0 && (info.st_mode & 077) != 0) {
     return fail(Code::kInvalid, "bad_mode",
-                fmt::format("the sealing key {} is open to others", place.file.string()),
-                fmt::format("chmod 600 {}", place.file.string()));
+                std::format("the sealing key {} is open to others", place.file.string()),
+                std::format("chmod 600 {}", place.file.string()));
   }
   return std::make_unique<SealingKeys>(std::move(place), std::move(*ring));
 }

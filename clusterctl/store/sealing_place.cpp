@@ -1,12 +1,12 @@
 #include "store/sealing_place.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
 #include <cstdlib>
+#include <format>
 
 namespace clusterctl::store {
 namespace {
@@ -52,9 +52,9 @@ SealingPlace find_sealing_place(const fs::path& config_file, const fs::path& sta
     return {file, "the configuration is inside the state directory", false, true};
   // A key that does not last as long as the store would take all secrets with it.
   if (is_in_memory(folder) && !is_in_memory(state_dir))
-    return {file, fmt::format("{} does not survive a reboot", folder.string())};
+    return {file, std::format("{} does not survive a reboot", folder.string())};
   if (is_mounted_alone(config_file))
-    return {file, fmt::format("only the configuration is mounted, not {}", folder.string())};
+    return {file, std::format("only the configuration is mounted, not {}", folder.string())};
   return {file};
 }
 

@@ -1,4 +1,4 @@
-#include <fmt/format.h>
+#include <format>
 
 #include "base/annotations.h"
 #include "store/batch.h"
@@ -100,13 +100,13 @@ Status check_place(const fs::path& file) {
   std::error_code ec;
   if (fs::status(file.parent_path(), ec).type() == fs::file_type::not_found) {
     return fail(Code::kNotFound, "no_such_file",
-                fmt::format("cannot open the store {}: the folder {} does not exist", file.string(),
+                std::format("cannot open the store {}: the folder {} does not exist", file.string(),
                             file.parent_path().string()),
                 "create it, or use another --state-dir");
   }
   if (fs::exists(file, ec) && !fs::is_regular_file(file, ec)) {
     return fail(Code::kInvalid, "not_a_file",
-                fmt::format("the store {} is not a regular file", file.string()));
+                std::format("the store {} is not a regular file", file.string()));
   }
   return {};
 }
@@ -120,7 +120,7 @@ Result<std::unique_ptr<Store>> open_sqlite_store(const fs::path& path) {
   auto lock = FileLock::acquire(file.string() + ".lock");
   if (!lock && lock.error().reason == "locked") {
     return fail(Code::kConflict, "second_daemon",
-                fmt::format("another clusterctl daemon uses {}", file.string()),
+                std::format("another clusterctl daemon uses {}", file.string()),
                 "stop it first, or use another --state-dir");
   }
   if (!lock) {

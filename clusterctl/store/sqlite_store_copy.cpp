@@ -1,9 +1,10 @@
 // Copies a store while a daemon may be writing it. The daemon holds the file exclusively, so SQLite
 // cannot read it for us. docs/dev/decisions/security.md says why copying the two files is safe.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include <format>
 
 #include "store/sqlite_store_open.h"
 #include "store/store.h"
@@ -27,7 +28,7 @@ std::string wal_generation(const fs::path& file) {
     return header;
   struct stat info{};
   if (::stat(file.c_str(), &info) != 0) return "";
-  return fmt::format("{} {}.{}", info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
+  return std::format("{} {}.{}", info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ Status copy_sqlite_store(const fs::path& file, const fs::path& copy) {
     return done ? check_sqlite_copy(copy) : done;
   }
   return fail(Code::kConflict, "busy",
-              fmt::format("{} changes faster than it can be copied", file.string()),
+              std::format("{} changes faster than it can be copied", file.string()),
               "try again, or stop the daemon for a moment: playbook runs continue");
 }
 

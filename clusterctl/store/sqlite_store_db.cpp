@@ -1,8 +1,7 @@
 #include "store/sqlite_store_db.h"
 
-#include <fmt/format.h>
-
 #include <cerrno>
+#include <format>
 
 #include "base/strings.h"
 
@@ -21,7 +20,7 @@ Error sqlite_error(sqlite3* db, int rc) {
   if (no_space) {
     return Error{Code::kUnavailable,
                  "no_space",
-                 fmt::format("cannot write {}: the disk is full", file),
+                 std::format("cannot write {}: the disk is full", file),
                  "free space in the state directory; nothing was changed",
                  {}};
   }
@@ -30,14 +29,14 @@ Error sqlite_error(sqlite3* db, int rc) {
     case SQLITE_CORRUPT:
       return Error{Code::kInternal,
                    "damaged",
-                   fmt::format("{} is damaged: {}", file, detail),
+                   std::format("{} is damaged: {}", file, detail),
                    "restore it from a backup, or move it away to start empty",
                    {}};
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
       return Error{Code::kConflict,
                    "second_daemon",
-                   fmt::format("{} is in use by another program", file),
+                   std::format("{} is in use by another program", file),
                    "stop it first, or use another --state-dir",
                    {}};
     case SQLITE_READONLY:
@@ -46,12 +45,12 @@ Error sqlite_error(sqlite3* db, int rc) {
     case SQLITE_AUTH:
       return Error{Code::kForbidden,
                    "not_writable",
-                   fmt::format("cannot open {}: {}", file, detail),
+                   std::format("cannot open {}: {}", file, detail),
                    "the daemon's user must be able to write the file and its folder",
                    {}};
     default:
       return Error{
-          Code::kInternal, "store", fmt::format("{}: {} (SQLite {})", file, detail, rc), "", {}};
+          Code::kInternal, "store", std::format("{}: {} (SQLite {})", file, detail, rc), "", {}};
   }
 }
 
@@ -102,7 +101,7 @@ Result<Database> Database::open(const fs::path& file) {
   if (!raw) return fail(Code::kInternal, "store", "SQLite is out of memory");
   if (rc != SQLITE_OK) {
     Error error = sqlite_error(raw, rc);
-    error.message = fmt::format("cannot open {}: {}", file.string(), one_line(sqlite3_errmsg(raw)));
+    error.message = std::format("cannot open {}: {}", file.string(), one_line(sqlite3_errmsg(raw)));
     return fail(std::move(error));
   }
   sqlite3_extended_result_codes(raw, 1);

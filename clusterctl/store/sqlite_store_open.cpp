@@ -1,10 +1,10 @@
 #include "store/sqlite_store_open.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
+#include <format>
 
 #include "base/log.h"
 #include "base/strings.h"
@@ -54,12 +54,12 @@ std::string quoted(const std::string& text) {
 
 Status damaged(const fs::path& file, std::string_view what) {
   return fail(Code::kInternal, "damaged",
-              fmt::format("{} is damaged: {}", file.string(), one_line(what)),
+              std::format("{} is damaged: {}", file.string(), one_line(what)),
               "restore it from a backup, or move it away to start empty");
 }
 
 Status stamp(Database& db) {
-  return db.run(fmt::format("PRAGMA application_id = {}; PRAGMA user_version = {};", kApplicationId,
+  return db.run(std::format("PRAGMA application_id = {}; PRAGMA user_version = {};", kApplicationId,
                             kSchema));
 }
 
@@ -72,7 +72,7 @@ Status create_tables(Database& db) {
 
 // Copies the store to <file>.schema-N.backup. An interrupted copy never gets that name.
 Status back_up_before_migration(Database& db, const fs::path& file, int64_t schema) {
-  const fs::path target = fmt::format("{}.schema-{}.backup", file.string(), schema);
+  const fs::path target = std::format("{}.schema-{}.backup", file.string(), schema);
   const fs::path temporary = target.string() + ".tmp";
   std::error_code ignored;
   fs::remove(temporary, ignored);
@@ -106,13 +106,13 @@ Result<int64_t> identify(Database& db, const fs::path& file) {
   if (!application) return application;
   if (*application != kApplicationId) {
     return fail(Code::kRefused, "foreign_file",
-                fmt::format("{} is not a store of clusterctl", file.string()),
+                std::format("{} is not a store of clusterctl", file.string()),
                 "it was left as it is; use another --state-dir");
   }
   auto schema = db.number("PRAGMA user_version");
   if (schema && (*schema > kSchema || *schema < 0)) {
     return fail(Code::kRefused, "newer_schema",
-                fmt::format("{} was written by a newer clusterctl (schema {}, this one knows {})",
+                std::format("{} was written by a newer clusterctl (schema {}, this one knows {})",
                             file.string(), *schema, kSchema),
                 "install that version again, or restore the copy made before the upgrade");
   }
@@ -127,7 +127,7 @@ Status configure(Database& db, const fs::path& file) {
   if (!mode) return fail(mode.error());
   if (*mode != "wal") {
     return fail(Code::kInternal, "store",
-                fmt::format("{} cannot use a write-ahead log on this file system", file.string()));
+                std::format("{} cannot use a write-ahead log on this file system", file.string()));
   }
   return db.run("PRAGMA synchronous = FULL");
 }

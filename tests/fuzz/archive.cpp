@@ -3,7 +3,7 @@
 // file itself: a tar archive or an encrypted one. It is also read as the listing of an S3 bucket.
 #include "backup/archive.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "backup/age_header.h"
 #include "backup/backup.h"
@@ -36,7 +36,7 @@ std::string with_checksums(std::string tar) {
     tar.replace(at + kChecksum, 8, 8, ' ');
     unsigned sum = 0;
     for (size_t i = 0; i < kBlock; ++i) sum += static_cast<unsigned char>(tar[at + i]);
-    tar.replace(at + kChecksum, 7, fmt::format("{:07o}", sum));
+    tar.replace(at + kChecksum, 7, std::format("{:07o}", sum));
   }
   return tar;
 }

@@ -1,14 +1,15 @@
 #include "harness.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <format>
 #include <functional>
+#include <print>
 #include <random>
 
 #include "base/json.h"
@@ -19,7 +20,7 @@ namespace {
 
 // Parsers see this path. Random letters in it would take other branches each time; digits do not.
 struct OwnFolder {
-  OwnFolder() : path(fs::temp_directory_path() / fmt::format("clusterctl-fuzz-{:07}", ::getpid())) {
+  OwnFolder() : path(fs::temp_directory_path() / std::format("clusterctl-fuzz-{:07}", ::getpid())) {
     require(::mkdir(path.c_str(), 0700) == 0, "the folder can be made", path.string());
   }
   ~OwnFolder() { fs::remove_all(path); }
@@ -58,7 +59,7 @@ std::string with_odd_value(std::string text, std::minstd_rand& random) {
 void require(bool holds, std::string_view property, std::string_view detail,
              std::source_location place) {
   if (holds) return;
-  fmt::print(stderr, "BROKEN PROPERTY: {}:{}: {}: {}\n",
+  std::print(stderr, "BROKEN PROPERTY: {}:{}: {}: {}\n",
              fs::path(place.file_name()).filename().string(), place.line(), property,
              dump_json(Json(detail)));
   std::abort();

@@ -1,5 +1,5 @@
 // The input is read as each kind of key and token.
-#include <fmt/format.h>
+#include <format>
 
 #include "access/api_token.h"
 #include "access/certificate.h"
@@ -59,7 +59,7 @@ void read_passes(std::string_view input) {
   require(!accepted(access::read_pass(input, kGroupSecret, kNow)), "no pass is forged");
   if (!input.starts_with('{')) return;
   std::string text(access::kPassPrefix);
-  for (const unsigned char c : input) text += fmt::format("{:02x}", c);
+  for (const unsigned char c : input) text += std::format("{:02x}", c);
   text += "-" + hmac_sha256_hex(kGroupSecret, text);
   const auto pass = access::read_pass(text, kGroupSecret, kNow);
   if (!accepted(pass)) return;

@@ -77,9 +77,9 @@ def fixed_addresses():
 def share_of_lines(program, profile, patterns):
     files = [file for pattern in patterns.split() for file in (TOP / "clusterctl").glob(pattern + ".cpp")]
     merged = profile.with_suffix(".profdata")
-    subprocess.run(["llvm-profdata-19", "merge", "-o", merged, profile], check=True)
+    subprocess.run(["llvm-profdata-22", "merge", "-o", merged, profile], check=True)
     report = subprocess.check_output(
-        ["llvm-cov-19", "export", "-summary-only", program, f"-instr-profile={merged}", *files]
+        ["llvm-cov-22", "export", "-summary-only", program, f"-instr-profile={merged}", *files]
     )
     return f'{json.loads(report)["data"][0]["totals"]["lines"]["percent"]:.0f}%'
 

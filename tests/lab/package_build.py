@@ -33,18 +33,11 @@ def libraries_missing_on(lab, node):
     depends = [
         entry.split()[0] for entry in lab.sh(node, "dpkg-deb -f /root/packages/clusterctl.deb Depends").split(",")
     ]
-    missing = [
+    return [
         name
         for name in depends
         if name.startswith("lib") and not lab.sh(node, f"apt-cache showpkg {name} | sed -n '/^[0-9]/p; /(= /p'")
     ]
-    # The package depends on spdlog by a virtual name, which apt cannot download.
-    installed = (
-        subprocess.check_output(["dpkg-query", "-W", "-f", "${Package} ${Provides}\n"], text=True)
-        .replace(",", " ")
-        .splitlines()
-    )
-    return [names[0] for names in map(str.split, installed) if set(names) & set(missing)]
 
 
 def install(lab, node):

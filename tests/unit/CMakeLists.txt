@@ -32,6 +32,7 @@ function(clusterctl_compile_for_tests target)
   target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE clusterctl_base rapidcheck GTest::gmock GTest::gtest_main)
   target_compile_options(${target} PRIVATE -O0)  # tests run for moments; compiling them is what takes time
+  target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)  # rapidcheck uses std::aligned_storage.
   target_compile_definitions(${target} PRIVATE SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   clusterctl_precompile(${target} tests_precompiled ${CMAKE_CURRENT_SOURCE_DIR}/precompiled_tests.h)
 endfunction()

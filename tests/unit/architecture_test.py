@@ -44,18 +44,14 @@ THIRD_PARTY = {
     "zlib.h": ["http/gzip.cpp"],
     "httplib.h": ["http/library.h"],
     "curl/*": ["client/*", "base/curl_handles.h", "backup/s3_destination.cpp", "notify/curl_transport.cpp", "notify/smtp_session.*", "store/etcd_connections.cpp"],
-    "cctz/*": ["base/time.cpp", "controller/patch/calendar.h"],
     "utf8proc.h": ["base/strings.cpp", "cli/text.cpp"],
     "CLI/*": ["cli/*"],
     "yaml-cpp/*": ["base/key_lines.cpp", "base/yaml.cpp", "base/yaml_mistakes.cpp"],
     "sqlite3.h": ["store/sqlite_store*"],
     "openssl/*": ["access/*", "api/auth.cpp", "backup/age_crypto.cpp", "backup/content_md5.cpp", "store/sealed_value.cpp", "http/tls.cpp", "http/intake.cpp", "http/library.h",
                   "base/base64.cpp", "base/digest.cpp", "client/server_trust.cpp"],
-    "spdlog/*": ["base/log.cpp"],
     "iconv.h": ["base/text_file.cpp"],
     "nlohmann/*": ["base/json.h"],
-    "tl/*": ["base/error.h"],
-    "fmt/*": ["*"],
 }
 SYSTEM = re.compile(r"(sys|netinet|net|arpa|linux|asm)/[\w.]+|(unistd|fcntl|ifaddrs|signal|poll|spawn|pwd|grp|dirent|netdb|strings|termios|sched|syslog"
                     r"|time|errno|string|stdlib|stdio|limits|pthread|locale|glob|fnmatch|ftw|getopt|dlfcn|execinfo)\.h")
@@ -180,7 +176,7 @@ def pure_rooms_compute_only(top):
         for line, ours, header in includes(text):
             if ours in IMPURE_ROOMS_OF_BASE:
                 yield f"{name}:{line}: {ours} in a room without input and output"
-            if header and header not in PURE_SYSTEM and not header.startswith("fmt/") and any(fnmatch.fnmatchcase(header, glob) for glob in IMPURE_HEADERS):
+            if header and header not in PURE_SYSTEM and any(fnmatch.fnmatchcase(header, glob) for glob in IMPURE_HEADERS):
                 yield f"{name}:{line}: <{header}> in a room without input and output, threads and clock"
         for number, line in enumerate(without_comments(text).split("\n"), 1):
             if IMPURE_WORDS.search(line):
@@ -258,11 +254,11 @@ def test_there_is_something_to_check():
 
 
 GOOD = {
-    "CMakeLists.txt": "clusterctl_library(base LIBS fmt::fmt)\nclusterctl_library(fleet DEPS base)\nclusterctl_library(store DEPS base)\n"
+    "CMakeLists.txt": "clusterctl_library(base LIBS ZLIB::ZLIB)\nclusterctl_library(fleet DEPS base)\nclusterctl_library(store DEPS base)\n"
                       "clusterctl_library(controller DEPS\n  store fleet base\n  LIBS x)\n",
-    "base/error.h": "// Errors.\n#pragma once\n#include <string>\n#include <tl/expected.hpp>\n",
+    "base/error.h": "// Errors.\n#pragma once\n#include <string>\n#include <expected>\n",
     "base/files.h": "// Files.\n#pragma once\n#include <sys/types.h>\n",
-    "fleet/node.h": '// Nodes. No std::chrono::system_clock::now() here.\n#pragma once\n#include <fmt/format.h>\n#include "base/error.h"\n',
+    "fleet/node.h": '// Nodes. No std::chrono::system_clock::now() here.\n#pragma once\n#include <format>\n#include "base/error.h"\n',
     "store/sqlite_store.cpp": '#include <sqlite3.h>\nauto a = "SELECT x FROM y";\n',
     "controller/controller.cpp": '#include "fleet/node.h"\n',
     "main.cpp": '#include "controller/controller.h"\n#include "fleet/node.h"\n',
@@ -326,11 +322,6 @@ def test_a_planted_violation_is_found(rule, files, expected, tmp_path):
 
 def test_every_rule_has_a_planted_violation():
     assert {rule for rule, _, _ in PLANTED} == set(RULES)
-
-
-def test_each_user_of_fmt_join_includes_the_header_that_newer_versions_need():
-    texts = {path.name: path.read_text() for path in TOP.rglob("*.cpp") if "fmt::join" in path.read_text()}
-    assert [name for name, text in texts.items() if "<fmt/ranges.h>" not in text] == []
 
 
 def test_no_loop_walks_over_a_snapshot_that_nobody_holds():

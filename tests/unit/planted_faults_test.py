@@ -84,7 +84,7 @@ def test_a_faulty_fuzz_target_fails_the_suite(tree, body, finding):
     )
     (tree.top / "build/asan/bin").mkdir(parents=True, exist_ok=True)
     tree.passes(
-        "clang++-19", "-fsanitize=fuzzer,undefined", "-fuse-ld=lld", "target.cpp", "-o", "build/asan/bin/fuzz_sse"
+        "clang++-22", "-fsanitize=fuzzer,undefined", "-fuse-ld=lld", "target.cpp", "-o", "build/asan/bin/fuzz_sse"
     )
     assert finding in tree.fails(
         sys.executable, "-m", "pytest", "--tb=short", "tests/fuzz/test_fuzz.py::test_the_fuzzer_finds_nothing[sse]"

@@ -72,8 +72,8 @@ class Tree:
         )
         self.write(
             "CMakeLists.txt",
-            f"""cmake_minimum_required(VERSION 3.25)
-            set(CMAKE_CXX_COMPILER clang++-19)
+            f"""cmake_minimum_required(VERSION 4.4)
+            set(CMAKE_CXX_COMPILER clang++-22)
             set(CMAKE_CXX_COMPILER_FORCED ON)
             project(small {language})
             add_custom_target(clusterctl)

@@ -52,7 +52,7 @@ def test_debian_gets_its_packages_without_a_warning(run):
 
 
 DEMO = {"g++", "ccache", "ansible-core", "etcd-server", "docker.io", "mmdebstrap", "busybox-static", "jq", "arping"}
-TESTS = {"libgtest-dev", "clang-19", "pylint", "python3-pytest-xdist", "zsh", "fish"}
+TESTS = {"libgtest-dev", "clang-22", "pylint", "python3-pytest-xdist", "zsh", "fish"}
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ TESTS = {"libgtest-dev", "clang-19", "pylint", "python3-pytest-xdist", "zsh", "f
         ("--demo", DEMO, TESTS | {"chromium"}),
         ("--no-browser", DEMO | TESTS, {"chromium"}),
         ("--full", DEMO | TESTS | {"chromium", "nginx"}, set()),
-        ("--build-only", {"g++", "libgtest-dev"}, {"ansible-core", "docker.io", "clang-19"}),
+        ("--build-only", {"g++", "libgtest-dev"}, {"ansible-core", "docker.io", "clang-22"}),
     ],
 )
 def test_an_option_installs_only_what_its_work_uses(run, option, wanted, unwanted):
@@ -78,7 +78,7 @@ def test_a_new_server_without_an_init_script_is_disabled(run, tmp_path):
 
 
 def test_ubuntu_gets_what_it_offers_and_is_called_untested_once(run):
-    code, installed, said = run("ubuntu 24.04", apt(cmake="3.28.3-1build7", docker_cli="(none)", chromium="(none)"))
+    code, installed, said = run("ubuntu 24.04", apt(cmake="4.4.1-1build7", docker_cli="(none)", chromium="(none)"))
     assert code == 0 and "cmake" in installed and not {"docker-cli", "chromium"} & set(installed)
     assert len(said) == 2 and said[0].endswith("but not on ubuntu 24.04") and "does not offer chromium," in said[1]
 
@@ -87,10 +87,10 @@ def test_ubuntu_gets_what_it_offers_and_is_called_untested_once(run):
     "versions, reason",
     [
         (
-            {"cmake": "3.22.1-1", "ansible_core": "2.12.0-1"},
-            "needs at least cmake 3.25 (found 3.22.1-1), ansible-core 2.14 (found 2.12.0-1)",
+            {"cmake": "4.3.1-1", "g++": "4:15.2.0-3", "nodejs": "24.1.0", "ansible_core": "2.12.0-1"},
+            "cmake 4.4 (found 4.3.1-1), g++ 16 (found 15.2.0-3), nodejs 26 (found 24.1.0), ansible-core 2.14 (found 2.12.0-1)",
         ),
-        ({"libexpected_dev": "(none)"}, "apt does not offer libexpected-dev; check its sources"),
+        ({"libcli11_dev": "(none)"}, "apt does not offer libcli11-dev; check its sources"),
     ],
 )
 def test_a_system_that_cannot_build_it_gets_no_package(run, versions, reason):
@@ -100,9 +100,9 @@ def test_a_system_that_cannot_build_it_gets_no_package(run, versions, reason):
 
 def test_programs_from_other_sources_count_and_stay(run):
     code, installed, _said = run(
-        "linuxmint 21", {**apt(cmake="3.22"), "cmake": "echo cmake version 4.0.1", "dockerd": "", "docker": ""}
+        "linuxmint 21", {**apt(cmake="3.22"), "cmake": "echo cmake version 4.4.1", "dockerd": "", "docker": ""}
     )
-    assert code == 0 and installed and not {"docker.io", "docker-cli"} & set(installed)
+    assert code == 0 and installed and not {"cmake", "docker.io", "docker-cli"} & set(installed)
 
 
 @pytest.mark.parametrize("programs, expected", [((), 1), (("c++", "cmake", "ninja", "pkg-config"), 0)])

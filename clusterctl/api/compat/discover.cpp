@@ -1,5 +1,5 @@
 // contiv's route that finds the machines at some addresses.
-#include <fmt/format.h>
+#include <format>
 
 #include "api/compat/request.h"
 #include "api/compat/routes.h"
@@ -23,14 +23,14 @@ Status check_unknown_addrs(const fleet::Snapshot& fleet, const std::vector<std::
   for (const std::string& addr : addrs) {
     if (!is_ip(addr))
       return fail(Code::kInvalid, "bad_addr",
-                  fmt::format("failed to parse ip address {}", fleet::shown(addr)));
+                  std::format("failed to parse ip address {}", fleet::shown(addr)));
     const fleet::Node* node = fleet.by_addr(addr);
     if (node && node->status.presence != fleet::Presence::kDisappeared)
       known.push_back(node->name + ":" + addr);
   }
   if (known.empty()) return {};
   return fail(Code::kConflict, "known_addr",
-              fmt::format("one or more nodes already exist with the specified management "
+              std::format("one or more nodes already exist with the specified management "
                           "addresses. Existing nodes: [{}]",
                           join(known, " ")));
 }

@@ -61,7 +61,7 @@ void take_default_host(Request& request) {
 
 // The router decodes percent escapes, so a route must not get past this file by using them.
 std::string decoded_segment(std::string_view segment) {
-  if (segment.find('%') == std::string_view::npos) return std::string(segment);
+  if (!segment.contains('%')) return std::string(segment);
   Request request;
   request.target = "/" + std::string(segment);
   return http::parse_target(request) ? request.segments.front() : "";
@@ -111,7 +111,7 @@ bool owns(std::string_view target) {
   if (target.empty() || target.front() != '/') return false;
   target.remove_prefix(1);
   const std::string first = decoded_segment(target.substr(0, target.find_first_of("/?")));
-  return std::find(kFirstSegments.begin(), kFirstSegments.end(), first) != kFirstSegments.end();
+  return std::ranges::contains(kFirstSegments, first);
 }
 
 http::Application in_front_of(http::Application next) {

@@ -1,7 +1,6 @@
 // contiv's routes for reading nodes, variables, jobs and logs.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <fstream>
 
 #include "api/compat/phrases.h"
@@ -26,7 +25,7 @@ constexpr size_t kMaxLogBytes = 1 << 20;  // limits "logs"; GET /info/logs has n
 Result<JobPtr> find_job(const Controller& c, const std::string& label) {
   if (label != "active" && label != "last")
     return fail(Code::kInvalid, "bad_label",
-                fmt::format("Invalid or empty job label specified: {}", fleet::shown(label)),
+                std::format("Invalid or empty job label specified: {}", fleet::shown(label)),
                 "use active or last");
   const auto goes_before = [&label](const job::Job& job, const job::Job& other) {
     if (label == "last") return job.ended.value_or(Time{}) >= other.ended.value_or(Time{});
@@ -40,7 +39,7 @@ Result<JobPtr> find_job(const Controller& c, const std::string& label) {
   }
   if (found) return found;
   return fail(Code::kNotFound, "no_such_job",
-              fmt::format("info for \"{}\" job doesn't exist", label));
+              std::format("info for \"{}\" job doesn't exist", label));
 }
 
 // Returns at most the last `bytes` of a file, starting with a whole line, or "" if it is missing.
@@ -100,7 +99,7 @@ Result<Response> show_nodes(const Controller& c) {
 }
 
 std::string last_line(const job::Job& job) {
-  return one_line(fmt::format("job {}: {}{}{}", job.id, job_status(job.state),
+  return one_line(std::format("job {}: {}{}{}", job.id, job_status(job.state),
                               job.error.empty() ? "" : ": ", job_error(job))) +
          "\n";
 }

@@ -1,7 +1,6 @@
 #include "api/compat/listen_address.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <optional>
 
 #include "base/names.h"
@@ -45,28 +44,28 @@ Result<ListenAddress> read_listen_address(const Json& value, const ListenAddress
   const auto address = split_address(text);
   if (!address) {
     return fail(Code::kInvalid, "bad_listen",
-                fmt::format("compat.listen must be ADDRESS:PORT, not {}", fleet::shown(text)),
+                std::format("compat.listen must be ADDRESS:PORT, not {}", fleet::shown(text)),
                 "write 127.0.0.1:9008, for example");
   }
   if (!is_ip(address->host) || !is_loopback(address->host)) {
     return fail(
         Code::kInvalid, "not_loopback",
-        fmt::format("compat.listen has no TLS, so it must be a loopback address, not {}",
+        std::format("compat.listen has no TLS, so it must be a loopback address, not {}",
                     fleet::shown(text)),
-        fmt::format("write 127.0.0.1:{}, which also answers a client on this machine that calls "
+        std::format("write 127.0.0.1:{}, which also answers a client on this machine that calls "
                     "0.0.0.0",
                     address->port));
   }
   if (share_port(*address, tcp)) {
     return fail(Code::kInvalid, "bad_listen",
-                fmt::format("compat.listen and listen.tcp both use port {}", tcp.port),
+                std::format("compat.listen and listen.tcp both use port {}", tcp.port),
                 "give one of them another port");
   }
   return *address;
 }
 
 std::string url_host(const std::string& host) {
-  const bool bare_v6 = host.find(':') != std::string::npos && !host.starts_with('[');
+  const bool bare_v6 = host.contains(':') && !host.starts_with('[');
   return bare_v6 ? "[" + host + "]" : host;
 }
 

@@ -1,5 +1,5 @@
 // contiv's route for monitor events, which identify machines by label and serial number.
-#include <fmt/format.h>
+#include <format>
 
 #include "api/compat/request.h"
 #include "api/compat/routes.h"
@@ -44,7 +44,7 @@ Result<Response> take_event(Controller& c, const Request& request) {
   if (!name) return fail(name.error());
   if (lower(*name) != "discovered" && lower(*name) != "disappeared")
     return fail(Code::kInvalid, "unknown_event",
-                fmt::format("Invalid or empty event name specified: {}", fleet::shown(*name)),
+                std::format("Invalid or empty event name specified: {}", fleet::shown(*name)),
                 "use discovered or disappeared");
   Json nodes = Json::array();
   std::vector<fleet::MonitorName> names;

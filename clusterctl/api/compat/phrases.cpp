@@ -1,9 +1,8 @@
 #include "api/compat/phrases.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <utility>
 
 #include "base/strings.h"
@@ -54,7 +53,7 @@ Error with_beginning(Error error, const std::string& beginning) {
 Error unknown_node(std::string_view ref) {
   return {Code::kNotFound,
           "no_such_node",
-          fmt::format("node with name or address {} doesn't exists", fleet::shown(ref)),
+          std::format("node with name or address {} doesn't exists", fleet::shown(ref)),
           "GET /info/nodes lists the nodes",
           {}};
 }
@@ -64,14 +63,14 @@ std::string active_job_phrase() {
 }
 
 std::string not_discovered_phrase(const std::vector<std::string>& nodes) {
-  return fmt::format(
+  return std::format(
       "one or more nodes are not in discovered state, please check their network reachability. "
       "Non-discovered nodes: [{}]",
       join(nodes, " "));
 }
 
 std::string transition_phrase(std::string_view node) {
-  return fmt::format("failed to update {}'s state in inventory, Error: ", node);
+  return std::format("failed to update {}'s state in inventory, Error: ", node);
 }
 
 Error with_phrase_of_code(Error error) {

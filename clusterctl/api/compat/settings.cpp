@@ -1,5 +1,5 @@
 // contiv's routes for global variables and the daemon's settings.
-#include <fmt/format.h>
+#include <format>
 
 #include "api/compat/request.h"
 #include "api/compat/routes.h"
@@ -37,7 +37,7 @@ std::string config_phrase(const Json& wanted, const Json& shown) {
   for (const char* section : {"serf", "inventory", "manager"}) {
     const Json value = wanted.value(section, Json());
     if (is_empty_value(value) || value == shown.value(section, Json())) continue;
-    return fmt::format(
+    return std::format(
         "\"{}\" configuration can't be changed. Only changes to ansible configuration are allowed. "
         "Reason: ",
         section);

@@ -1,8 +1,6 @@
 // Requests that start a job: commission, decommission and update.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 #include <memory>
 
 #include "api/compat/phrases.h"
@@ -31,7 +29,7 @@ using Nodes = std::vector<const fleet::Node*>;
 // A row of contiv's table: the statuses in which a kind of job may start, and the status it sets.
 struct Transition {
   std::string_view kind;
-  std::vector<std::string_view> from;
+  std::vector<std::string> from;
   std::string_view to;
 };
 const std::vector<Transition>& transitions() {
@@ -75,13 +73,12 @@ Status check_transitions(const Nodes& nodes, std::string_view kind, const Busy& 
   for (const fleet::Node* n : nodes) {
     if (is_broken(*n, busy)) continue;  // it may be updated or decommissioned; see job_request()
     const std::string_view from = fleet::word(n->status.lifecycle);
-    if (std::find(transition->from.begin(), transition->from.end(), from) != transition->from.end())
-      continue;
+    if (std::ranges::contains(transition->from, from)) continue;
     return fail(Code::kConflict, "transition",
-                fmt::format("{}transition from \"{}\" to \"{}\" is not allowed",
+                std::format("{}transition from \"{}\" to \"{}\" is not allowed",
                             transition_phrase(n->name), from, transition->to),
-                fmt::format("to {} a node, its status must be one of: {}", kind,
-                            fmt::join(transition->from, ", ")));
+                std::format("to {} a node, its status must be one of: {}", kind,
+                            join(transition->from, ", ")));
   }
   return {};
 }
@@ -89,7 +86,7 @@ Status check_transitions(const Nodes& nodes, std::string_view kind, const Busy& 
 Status check_group(const catalog::Catalog& catalog, const std::string& group, bool required) {
   if (group.empty() ? !required : catalog.host_group(group) != nullptr) return {};
   return fail(Code::kInvalid, "unknown_group",
-              fmt::format("invalid {}host-group specified: {}", required ? "or empty " : "",
+              std::format("invalid {}host-group specified: {}", required ? "or empty " : "",
                           fleet::shown(group)),
               "one of: " + join(catalog.host_group_names(), ", "));
 }
@@ -116,7 +113,7 @@ Status settle_group(const Nodes& nodes, std::string& group) {
     return {};
   }
   return fail(Code::kInvalid, "mixed_groups",
-              fmt::format("some of these nodes are {} already", group),
+              std::format("some of these nodes are {} already", group),
               "update the nodes that change their host group in a separate request");
 }
 
@@ -186,7 +183,7 @@ Status check_no_active_job(const Controller& c) {
   for (const auto& [id, job] : now->jobs) {
     if (job::is_final(job->state)) continue;
     return fail(Code::kConflict, "active_job",
-                fmt::format("{}{}, {}", active_job_phrase(), job->title, job_status(job->state)),
+                std::format("{}{}, {}", active_job_phrase(), job->title, job_status(job->state)),
                 "to wait for its end: clusterctl job wait " + id);
   }
   return {};

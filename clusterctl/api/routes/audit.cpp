@@ -1,7 +1,7 @@
 // These routes list and verify the audit.
 #include "controller/audit.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "api/fields.h"
 #include "api/node_search.h"
@@ -28,7 +28,7 @@ Status check_audit_query(const controller::AuditQuery& query) {
     if (word->empty() || contains(*words, *word)) continue;
     const std::string near = nearest(*word, *words);
     return fail(Code::kInvalid, "unknown_word",
-                fmt::format("the audit has no {} \"{}\"", key, truncate_utf8(one_line(*word), 80)),
+                std::format("the audit has no {} \"{}\"", key, truncate_utf8(one_line(*word), 80)),
                 near.empty() ? "known: " + join(*words, ", ") : "did you mean " + near + "?");
   }
   if (!query.from.empty() && query.from != controller::Trace::kSocket && !is_ip(query.from))
@@ -74,7 +74,7 @@ Result<std::optional<controller::AuditAnchor>> read_anchor(const std::string& te
       parts[1].find_first_not_of("0123456789abcdef") == std::string::npos)
     return std::optional(controller::AuditAnchor{static_cast<uint64_t>(number), parts[1]});
   return fail(Code::kInvalid, "bad_anchor",
-              fmt::format("\"{}\" is not an anchor", truncate_utf8(one_line(text), 100)),
+              std::format("\"{}\" is not an anchor", truncate_utf8(one_line(text), 100)),
               "give NUMBER:HASH of a record, as clusterctl audit verify prints it");
 }
 
@@ -88,7 +88,7 @@ Result<Response> verify_audit(const controller::Controller& c, const Request& r)
        {"first", ends.first},
        {"last", ends.last},
        {"checked", verdict->checked},
-       {"anchor", ends.last == 0 ? "" : fmt::format("{}:{}", ends.last, ends.hash)},
+       {"anchor", ends.last == 0 ? "" : std::format("{}:{}", ends.last, ends.hash)},
        {"keep_days", c.core().settings().keep_audit.count()},
        {"problems", http::warnings_json(verdict->problems)}});
 }

@@ -3,9 +3,9 @@
 #include "plan/backup/backup.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <limits>
 #include <set>
 
@@ -150,7 +150,7 @@ Result<Response> send_archive(controller::Controller& c, const Request& r, const
   log::info("{} fetches backup {}", r.identity.name, id);
   if (r.method == "GET") c.audit().note(caller_of(r), "download backup " + id);
   return Response::streamed("application/octet-stream", std::move(*stream))
-      .with("Content-Disposition", fmt::format("attachment; filename=\"{}\"", name.string()));
+      .with("Content-Disposition", std::format("attachment; filename=\"{}\"", name.string()));
 }
 
 Result<Response> send_backup(controller::Controller& c, const Request& r) {

@@ -1,6 +1,6 @@
 #include "api/routes/controllers.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "api/auth.h"
 #include "api/resources.h"
@@ -53,7 +53,7 @@ Result<Response> make_controller_token(Controllers& c, const Request& r,
   if (!ttl) return fail(ttl.error());
   if (*ttl < 1 || *ttl > kLongestControllerToken) {
     return fail(Code::kInvalid, "out_of_range",
-                fmt::format("a token for controllers lasts from 1 s to 7 days, not {} s", *ttl));
+                std::format("a token for controllers lasts from 1 s to 7 days, not {} s", *ttl));
   }
   auto made = c.make_token(std::chrono::seconds(*ttl), caller_of(r));
   if (!made) return fail(made.error());

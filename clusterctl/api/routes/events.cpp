@@ -1,8 +1,7 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
 #include <deque>
+#include <format>
 #include <memory>
 #include <optional>
 
@@ -61,11 +60,11 @@ class EventTopic final : public http::Topic {
     std::string text;
     if (page.gap_from != 0) {
       out.last = std::min(page.gap_to, page.last);
-      text += http::sse_event(fmt::format("{}", out.last), "gap",
+      text += http::sse_event(std::format("{}", out.last), "gap",
                               dump_json({{"from", page.gap_from}, {"to", page.gap_to}}));
     }
     for (const controller::Event& e : page.events) {
-      text += http::sse_event(fmt::format("{}", e.seq), "event", dump_json(controller::to_json(e)));
+      text += http::sse_event(std::format("{}", e.seq), "event", dump_json(controller::to_json(e)));
       out.last = e.seq;
       if (text.size() >= kPageBytes) break;
     }

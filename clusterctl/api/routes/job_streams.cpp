@@ -1,8 +1,7 @@
 // Routes that stream a job's log and task events, from the start or a cursor until the job ends.
 // The data comes from the files in the run directories, so a slow follower misses nothing.
-#include <fmt/format.h>
-
 #include <charconv>
+#include <format>
 
 #include "api/job_log.h"
 #include "api/last_lines.h"
@@ -44,7 +43,7 @@ struct Cursor {
     const auto [p, ec] = std::from_chars(begin, end, c.position);
     if (colon == 0 || begin == end || ec != std::errc() || p != end) {
       return fail(Code::kInvalid, "bad_cursor",
-                  fmt::format("\"{}\" is not a valid position", one_line(text)),
+                  std::format("\"{}\" is not a valid position", one_line(text)),
                   "use the form <run>:<number>");
     }
     c.run = text.substr(0, colon);
@@ -205,7 +204,7 @@ class FollowedLog final : public RunWalker {
     Json data{{"run", stage.run}, {"text", lines}};
     // A piece of a line that is longer than a message.
     if (lines.back() != '\n' && lines.size() + 3 >= kLongestText) data["partial"] = true;
-    return {shared(http::sse_event(fmt::format("{}:{}", stage.run, end), "log", dump_json(data))),
+    return {shared(http::sse_event(std::format("{}:{}", stage.run, end), "log", dump_json(data))),
             0, 0};
   }
   uint64_t skip_to(uint64_t position) override { return position; }
@@ -266,7 +265,7 @@ class TaskEvents final : public RunWalker {
       (*event)["run"] = stage.run;
       (*event)["stage"] = stage.def.name;
       out +=
-          sse_ ? http::sse_event(fmt::format("{}:{}", stage.run, number), "task", dump_json(*event))
+          sse_ ? http::sse_event(std::format("{}:{}", stage.run, number), "task", dump_json(*event))
                : escape_controls(dump_json(*event)) + "\n";
     }
     return {shared(std::move(out)), 0, number};
@@ -321,7 +320,7 @@ Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<Jo
   auto cursor = Cursor::parse(since);
   if (!cursor) return fail(cursor.error());
   if (cursor->at_end && !job::is_final((*job)->state))
-    return fail(Code::kInvalid, "bad_cursor", fmt::format("job {} has not ended", out.job),
+    return fail(Code::kInvalid, "bad_cursor", std::format("job {} has not ended", out.job),
                 "give the id of the last message that was received");
   const auto& stages = (*job)->stages;
   const bool known = cursor->run.empty() ||
@@ -329,7 +328,7 @@ Result<StreamRequest> read_request(const Controller& c, const std::shared_ptr<Jo
                                  [&](const job::StageStatus& s) { return s.run == cursor->run; });
   if (!known)
     return fail(Code::kInvalid, "bad_cursor",
-                fmt::format("job {} has no run \"{}\"", out.job, one_line(cursor->run)));
+                std::format("job {} has no run \"{}\"", out.job, one_line(cursor->run)));
   const auto tail = r.query_int("tail", -1, 0, kMaxTail);
   if (!tail) return fail(tail.error());
   out.from = since.empty() && *tail >= 0

@@ -1,5 +1,4 @@
-#include <fmt/format.h>
-
+#include <format>
 #include <memory>
 
 #include "api/resources.h"
@@ -17,7 +16,7 @@ std::optional<Response> log_expired(const controller::Controller& c, const std::
   const Error error{
       Code::kNotFound,
       "log_expired",
-      fmt::format("the log of job {} is no longer kept", (*job)->id),
+      std::format("the log of job {} is no longer kept", (*job)->id),
       "the daemon's logs.keep_jobs, logs.keep_days and logs.max_bytes set how long logs are kept",
       {}};
   Response response = http::problem_response(error);

@@ -1,8 +1,7 @@
 #include "controller/jobs/jobs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "api/authorization.h"
@@ -60,9 +59,9 @@ Response accepted_answer(const controller::Accepted& accepted, const Controller&
 
 Status known(const std::string& word, const std::vector<std::string>& words,
              std::string_view what) {
-  if (word.empty() || std::find(words.begin(), words.end(), word) != words.end()) return {};
-  return fail(Code::kInvalid, fmt::format("bad_{}", what),
-              fmt::format("jobs have no {} \"{}\"", what, one_line(word)),
+  if (word.empty() || std::ranges::contains(words, word)) return {};
+  return fail(Code::kInvalid, std::format("bad_{}", what),
+              std::format("jobs have no {} \"{}\"", what, one_line(word)),
               "known: " + join(words, ", "));
 }
 

@@ -1,6 +1,5 @@
 // Routes for machines that join or leave, and for join tokens.
-#include <fmt/format.h>
-
+#include <format>
 #include <memory>
 
 #include "api/fields.h"
@@ -30,7 +29,7 @@ Result<Json> unauthenticated_body(http::RateLimit& limit, const Request& r) {
   if (auto ok = check_rate(limit, r); !ok) return fail(ok.error());
   if (r.body.size() > kMaxAnnouncement)
     return fail(Code::kTooLarge, "too_large",
-                fmt::format("the body is larger than {} bytes", kMaxAnnouncement));
+                std::format("the body is larger than {} bytes", kMaxAnnouncement));
   return http::json_body(r);
 }
 
@@ -39,9 +38,9 @@ std::string next_command(const fleet::Node& node, const catalog::Catalog& catalo
   const std::string group =
       plan::placed_group(catalog, node.spec).empty() ? " --host-group GROUP" : "";
   if (node.spec.acceptance != fleet::Acceptance::kAccepted)
-    return fmt::format("clusterctl node accept {}{}", node.name, group);
+    return std::format("clusterctl node accept {}{}", node.name, group);
   if (fleet::is_commissioned(node)) return "";
-  return fmt::format("clusterctl node commission {}{}", node.name, group);
+  return std::format("clusterctl node commission {}{}", node.name, group);
 }
 
 Result<Response> take_join(Controller& c, http::RateLimit& limit, const Request& r) {

@@ -1,6 +1,6 @@
 #include "api/routes/node_actions.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "api/fields.h"
 #include "api/resources.h"
@@ -24,7 +24,7 @@ Result<std::string> read_reason(const Json& body) {
   if (!reason) return fail(reason.error());
   if (reason->size() <= kMaxReason && one_line(*reason) == *reason) return *reason;
   return fail(Code::kInvalid, "bad_reason", "\"reason\" is invalid",
-              fmt::format("at most {} bytes on one line", kMaxReason));
+              std::format("at most {} bytes on one line", kMaxReason));
 }
 
 // Converts a body with the given spec fields and a reason into a patch.

@@ -1,8 +1,7 @@
 #include "controller/nodes/nodes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "api/fields.h"
 #include "api/node_lists.h"
@@ -46,8 +45,8 @@ Json view(const fleet::Node& node, const catalog::Catalog& catalog) {
 template <typename Enum>
 Status known_word(const std::string& word, std::string_view what) {
   if (word.empty() || fleet::from_word<Enum>(word)) return {};
-  return fail(Code::kInvalid, fmt::format("bad_{}", what),
-              fmt::format("there is no {} \"{}\"", what, one_line(word)),
+  return fail(Code::kInvalid, std::format("bad_{}", what),
+              std::format("there is no {} \"{}\"", what, one_line(word)),
               "known: " + join(fleet::all_words<Enum>(), ", "));
 }
 
@@ -92,7 +91,7 @@ struct Filter {
     return (lifecycle.empty() || fleet::word(node.status.lifecycle) == lifecycle) &&
            (presence.empty() || fleet::word(node.status.presence) == presence) &&
            (host_group.empty() || plan::placed_group(catalog, node.spec) == host_group) &&
-           (capability.empty() || std::find(caps.begin(), caps.end(), capability) != caps.end()) &&
+           (capability.empty() || std::ranges::contains(caps, capability)) &&
            selector.matches(node.spec.labels);
   }
 };

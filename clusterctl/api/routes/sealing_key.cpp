@@ -1,6 +1,6 @@
 #include "api/routes/sealing_key.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "api/resources.h"
 #include "controller/state/core.h"
@@ -22,7 +22,7 @@ void add_sealing_key_route(Router& router, controller::Controller& c, RotateSeal
           controller::Edit edit(c.core(), caller_of(r));
           edit.change.add_event(
               "cluster.updated", "", "",
-              fmt::format("{} rotated the sealing key to {}", r.identity.name, key->id));
+              std::format("{} rotated the sealing key to {}", r.identity.name, key->id));
           (void)edit.commit();  // The rotation has happened, also if its event cannot be stored.
         }
         return Response::json({{"id", key->id}, {"file", key->file}});

@@ -1,5 +1,5 @@
 // The commands `audit` and `audit verify` list the audit and check its chain.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/cells.h"
@@ -126,7 +126,7 @@ class AuditVerify final : public Command {
     const std::string anchor = text(*verdict, "anchor");
     if (!session.names_only()) {
       session.line(
-          fmt::format("the audit is intact: {}{}",
+          std::format("the audit is intact: {}{}",
                       count(static_cast<size_t>(number(field(*verdict, "checked"))), "record"),
                       anchor.empty() ? "" : "; its anchor is"));
     }
@@ -135,7 +135,7 @@ class AuditVerify final : public Command {
   }
 
  private:
-  static tl::unexpected<Error> broken(const Json& verdict) {
+  static std::unexpected<Error> broken(const Json& verdict) {
     std::vector<std::string> faults;
     for (const Json& problem : field(verdict, "problems"))
       faults.push_back(text(problem, "message"));

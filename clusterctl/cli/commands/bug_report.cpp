@@ -1,5 +1,5 @@
 // The command `bug-report`, which writes what a maintainer needs into one archive.
-#include <fmt/format.h>
+#include <format>
 
 #include "backup/archive.h"
 #include "base/strings.h"
@@ -25,18 +25,18 @@ const char* notice_of(const BugReport& report) {
 std::string report_name(Time now) {
   std::string time = format_time(now).substr(0, 19);
   std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
-  return fmt::format("clusterctl-report-{}-{}.tar", time.substr(0, 8), time.substr(9));
+  return std::format("clusterctl-report-{}-{}.tar", time.substr(0, 8), time.substr(9));
 }
 
 std::vector<std::string> missing_lines(const BugReport& report) {
   std::vector<std::string> out;
   for (const auto& [cause, names] : report.missing)
-    out.push_back(fmt::format("missing: {}: {}", join(names, ", "), clean(cause)));
+    out.push_back(std::format("missing: {}: {}", join(names, ", "), clean(cause)));
   return out;
 }
 
 std::string report_readme(const BugReport& report, Time now) {
-  std::string out = fmt::format(
+  std::string out = std::format(
       "clusterctl bug-report made this at {}.\n{}\n\n"
       "*** stands for a hidden value. system.json, configuration.json and journal.txt\n"
       "are those of the machine on which the command ran. nodes.txt lists the nodes,\n"
@@ -61,7 +61,7 @@ Status write_report(const fs::path& file, const BugReport& report, Time now) {
 class BugReportCommand final : public Command {
  public:
   BugReportCommand() : Command("bug-report", "Collect a bug report in one file, without secrets") {
-    details = fmt::format(
+    details = std::format(
         "The tar archive has the versions, status, health, nodes, controllers, the latest jobs "
         "and\n"
         "events, and the logs of the last five jobs that failed. On the controller, as root, it\n"
@@ -75,7 +75,7 @@ class BugReportCommand final : public Command {
                "the archive to write, which must not exist; default: clusterctl-report-TIME.tar",
                false);
     o.value("--config", "FILE", config_,
-            fmt::format("the daemon's configuration file; default: {}", kDefaultConfig));
+            std::format("the daemon's configuration file; default: {}", kDefaultConfig));
   }
 
   Result<int> run(Session& session) override {
@@ -102,7 +102,7 @@ class BugReportCommand final : public Command {
   Status check_file() const {
     if (!file_.ends_with(".tar")) {
       return fail(Code::kInvalid, "usage",
-                  fmt::format("\"{}\" is not the name of a tar archive", one_line(file_)),
+                  std::format("\"{}\" is not the name of a tar archive", one_line(file_)),
                   "give a name that ends in .tar, or none");
     }
     if (std::error_code ec; fs::exists(fs::symlink_status(file_, ec)))

@@ -1,8 +1,7 @@
 #include "cli/commands/bug_report_parts.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "base/strings.h"
@@ -57,7 +56,7 @@ void shorten_lists(Json& value, size_t most) {
   for (Json& item : value) shorten_lists(item, most);
   if (left_out == 0) return;
   Json& last = value.is_array() ? value.emplace_back() : value["…"];
-  last = fmt::format("{} more are left out", left_out);
+  last = std::format("{} more are left out", left_out);
 }
 
 std::string bounded_document(Json value, const SecretFilter& filter) {
@@ -197,7 +196,7 @@ class BugReportCollector {
       if (text(revision, "time") <= text(job, "created")) continue;
       for (const std::string& name : texts(field(revision, "globals"))) {
         if (filter.may_miss_former_value(name, field(globals, name)))
-          return fmt::format("{} has changed since, so its former value cannot be taken out", name);
+          return std::format("{} has changed since, so its former value cannot be taken out", name);
       }
     }
     return "";

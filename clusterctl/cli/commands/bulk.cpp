@@ -1,8 +1,7 @@
 #include "cli/commands/bulk.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/host_name.h"
@@ -27,7 +26,7 @@ Error all_of(std::vector<Error> wrong) {
     for (Error& e : wrong)
       out.problems.push_back({std::move(e.reason), std::move(e.message), std::move(e.hint), ""});
     out.reason = out.problems.front().code;
-    out.message = fmt::format("{}, the first: {}", count(out.problems.size(), "problem"),
+    out.message = std::format("{}, the first: {}", count(out.problems.size(), "problem"),
                               out.problems.front().message);
   }
   return out;
@@ -85,7 +84,7 @@ Result<NodeSearch> search_at_once(Session& session, const std::vector<std::strin
       const std::string code = text(why, "code");
       out.unmatched.push_back(fail(code == "no_such_node" ? Code::kNotFound : Code::kInvalid, code,
                                    text(why, "message"), text(why, "hint"))
-                                  .value());
+                                  .error());
     }
   }
   return out;
@@ -129,7 +128,7 @@ Result<std::vector<Json>> look_up_all(const std::vector<std::string>& names,
 Result<NodeSearch> search_nodes(Session& session, const std::vector<std::string>& names) {
   // An empty word, as from an unset shell variable, would get lost in a list.
   const auto fits_list = [](const std::string& name) {
-    return !trim(name).empty() && name.find(',') == std::string::npos;
+    return !trim(name).empty() && !name.contains(',');
   };
   if (names.size() > 1 && std::ranges::all_of(names, fits_list))
     return search_at_once(session, names);
@@ -168,7 +167,7 @@ Result<int> BulkResult::end() {
   if (!first_) return kExitOk;
   if (!done_.empty())
     first_->message +=
-        fmt::format("; {} of these are done: {}", done_.size(), name_ranges_text(done_));
+        std::format("; {} of these are done: {}", done_.size(), name_ranges_text(done_));
   return fail(std::move(*first_));
 }
 

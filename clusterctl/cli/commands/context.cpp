@@ -1,5 +1,5 @@
 // The `context` commands. They edit the user's contexts file and never contact a daemon.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/command.h"
@@ -71,7 +71,7 @@ class ContextUse final : public ContextCommand {
     if (session.structured()) {
       session.data(to_json(name_, file->contexts[name_], true));
     } else {
-      session.line(session.names_only() ? name_ : fmt::format("context {} is in use", name_));
+      session.line(session.names_only() ? name_ : std::format("context {} is in use", name_));
       session.next("clusterctl status");
     }
     return kExitOk;
@@ -124,7 +124,7 @@ class ContextSet final : public ContextCommand {
     if (session.structured()) {
       session.data(to_json(name_, c, file->current == name_));
     } else {
-      session.line(session.names_only() ? name_ : fmt::format("context {} is set", name_));
+      session.line(session.names_only() ? name_ : std::format("context {} is set", name_));
       if (file->current != name_) session.next("clusterctl context use " + name_);
     }
     return kExitOk;
@@ -162,7 +162,7 @@ class ContextRm final : public ContextCommand {
       return fail(written.error());
     for (const std::string& name : names_) {
       if (!session.structured())
-        session.line(session.names_only() ? name : fmt::format("context {} removed", name));
+        session.line(session.names_only() ? name : std::format("context {} removed", name));
     }
     return kExitOk;
   }

@@ -1,11 +1,11 @@
 // The command `docker-context` lets Docker on a workstation reach the cluster.
 // packaging/docker-context does the work, so that a workstation needs no clusterctl.
-#include <fmt/format.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <map>
 
 #include "base/process.h"
@@ -26,7 +26,7 @@ using ScriptValues = std::map<std::string, std::string>;
 // option.
 bool is_plain_word(std::string_view word, std::string_view signs) {
   const auto is_plain = [&](unsigned char c) {
-    return std::isalnum(c) != 0 || signs.find(static_cast<char>(c)) != std::string_view::npos;
+    return std::isalnum(c) != 0 || signs.contains(static_cast<char>(c));
   };
   return !word.empty() && word.size() <= 253 && word[0] != '-' && word[0] != '.' &&
          std::ranges::all_of(word, is_plain);
@@ -42,8 +42,8 @@ Result<std::string> host_lines(const Json& context) {
   for (const Json& host : field(context, "hosts")) {
     const std::string name = text(host, "name"), addr = text(host, "addr");
     if (!is_plain_word(name, "._-") || !is_plain_word(addr, ".:_-"))
-      return fail(Code::kInvalid, "bad_value", fmt::format("{} has no usable address", name));
-    out += fmt::format("{} {} {} {}\n", name, addr, number(field(host, "port")),
+      return fail(Code::kInvalid, "bad_value", std::format("{} has no usable address", name));
+    out += std::format("{} {} {} {}\n", name, addr, number(field(host, "port")),
                        plain_ssh_key(text(host, "host_key")).value_or(""));
   }
   return out;
@@ -77,9 +77,9 @@ Result<int> run_script(Session& session, const std::string& script) {
 int show_what_is_written(Session& session, const Json& context, const ScriptValues& values) {
   std::vector<std::string> hosts;
   for (const Json& host : field(context, "hosts")) hosts.push_back(text(host, "name"));
-  session.line(fmt::format("the Docker context {} would lead to {}@{}", values.at("name"),
+  session.line(std::format("the Docker context {} would lead to {}@{}", values.at("name"),
                            values.at("user"), values.at("address")));
-  session.line(fmt::format(
+  session.line(std::format(
       "~/.ssh/clusterctl would get the host keys of {}, and ~/.ssh/config would include it",
       join(hosts, ", ")));
   const Json& registry = field(context, "registry");
@@ -130,7 +130,7 @@ class DockerContextCommand final : public Command {
     session.warnings(*context);
     if ((plan_ || script_) && !values->at("jump").empty()) {
       session.note(
-          fmt::format("note: the controller uses a jump host; if your workstation needs it too, "
+          std::format("note: the controller uses a jump host; if your workstation needs it too, "
                       "add `ProxyJump {}` under `Host {}` in ~/.ssh/config",
                       values->at("jump"), values->at("address")));
     }
@@ -156,7 +156,7 @@ class DockerContextCommand final : public Command {
     if (out.size() > 1 && out[0] != '_' && out != "default" && is_plain_word(out, "._-"))
       return out;
     return fail(Code::kInvalid, "usage",
-                fmt::format("Docker takes no context named {}", clean(out)),
+                std::format("Docker takes no context named {}", clean(out)),
                 "give two or more letters and digits, as in `clusterctl docker-context prod`");
   }
 
@@ -183,13 +183,13 @@ class DockerContextCommand final : public Command {
     const auto hosts = host_lines(context);
     if (!hosts) return fail(hosts.error());
     if (hosts->empty() || !is_plain_word(*address, ".:_-"))
-      return fail(Code::kInvalid, "bad_value", fmt::format("ssh cannot reach {}", *address));
+      return fail(Code::kInvalid, "bad_value", std::format("ssh cannot reach {}", *address));
     const auto chosen = context_name(context);
     if (!chosen) return fail(chosen.error());
     const auto user = account(session, context);
     if (!user) return fail(user.error());
     if (!is_plain_word(*user, "._@-"))
-      return fail(Code::kInvalid, "usage", fmt::format("{} is no account's name", clean(*user)));
+      return fail(Code::kInvalid, "usage", std::format("{} is no account's name", clean(*user)));
     return ScriptValues{{"name", *chosen},
                         {"cluster", text(field(context, "cluster"), "id")},
                         {"user", *user},
@@ -204,7 +204,7 @@ class DockerContextCommand final : public Command {
   Status add_registry(Session& session, const Json& registry, ScriptValues& values) const {
     const std::string address = text(registry, "address");
     if (!address.empty() && !is_plain_word(address, ".:[]_-"))
-      return fail(Code::kInvalid, "bad_value", fmt::format("{} is no registry's address", address));
+      return fail(Code::kInvalid, "bad_value", std::format("{} is no registry's address", address));
     values.emplace("registry", address);
     values.emplace("registry_ca", clean_lines(get_string(registry, "ca").value_or("")));
     if (field(registry, "has_login") != true) return {};

@@ -1,4 +1,4 @@
-#include <fmt/format.h>
+#include <format>
 
 #include "base/ids.h"
 #include "base/time.h"
@@ -13,10 +13,10 @@ namespace clusterctl::cli {
 namespace {
 
 std::string event_line(const Json& e) {
-  std::string out = fmt::format("{}  {:<15}", short_time(field(e, "time")), text(e, "type"));
+  std::string out = std::format("{}  {:<15}", short_time(field(e, "time")), text(e, "type"));
   for (const char* key : {"node", "job"}) {
     if (const std::string value = text(e, key); !value.empty())
-      out += fmt::format("  {}={}", key, value);
+      out += std::format("  {}={}", key, value);
   }
   return out + "  " + text(e, "message");
 }
@@ -38,8 +38,8 @@ std::string followed_event_text(const Json& e, Time now, int width) {
   if (time.starts_with(today)) time.erase(0, today.size());
   const std::string node = text(e, "node"), job = text(e, "job");
   return labelled_row(
-      fmt::format("{}  {:<15}  ", time, text(e, "type")),
-      fmt::format("{}{}{}", node.empty() ? "" : node + ": ", event_message_cell(e).brief,
+      std::format("{}  {:<15}  ", time, text(e, "type")),
+      std::format("{}{}{}", node.empty() ? "" : node + ": ", event_message_cell(e).brief,
                   job.empty() ? "" : " (job " + short_ulid(job) + ")"),
       width);
 }
@@ -108,7 +108,7 @@ class Events final : public Command {
   void note_missing(Session& session, const Json& answer) const {
     const int64_t last = number(field(answer, "last"));
     if (field(answer, "gap").is_object() && since_ && *since_ > last) {
-      session.note(fmt::format("event {} is not known here: the newest is {}", *since_, last));
+      session.note(std::format("event {} is not known here: the newest is {}", *since_, last));
     } else {
       note_gap(session, field(answer, "gap"));
     }
@@ -117,7 +117,7 @@ class Events final : public Command {
   static void note_gap(Session& session, const Json& gap) {
     if (gap.is_object())
       session.note(
-          fmt::format("events {} to {} are no longer kept", text(gap, "from"), text(gap, "to")));
+          std::format("events {} to {} are no longer kept", text(gap, "from"), text(gap, "to")));
   }
 
   static void print(Session& session, const Json& e) {

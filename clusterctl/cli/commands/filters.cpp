@@ -1,8 +1,7 @@
 #include "cli/commands/filters.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_ranges.h"
@@ -14,9 +13,9 @@
 namespace clusterctl::cli {
 namespace {
 
-tl::unexpected<Error> refused(const std::string& given, const std::string& why,
-                              std::string hint = "") {
-  return fail(Code::kInvalid, "usage", fmt::format("--filter {}: {}", one_line(given), why),
+std::unexpected<Error> refused(const std::string& given, const std::string& why,
+                               std::string hint = "") {
+  return fail(Code::kInvalid, "usage", std::format("--filter {}: {}", one_line(given), why),
               std::move(hint));
 }
 
@@ -30,19 +29,19 @@ Result<std::pair<Filter, std::string>> parse_one(const std::vector<Filter>& know
       std::find_if(known.begin(), known.end(), [&](const Filter& f) { return f.key == key; });
   if (equals == std::string::npos || it == known.end()) {
     const std::string near = nearest(key, keys);
-    return refused(given, fmt::format("expected one of {}=…", join(keys, "=…, ")),
-                   near.empty() || near == key ? "" : fmt::format("did you mean {}?", near));
+    return refused(given, std::format("expected one of {}=…", join(keys, "=…, ")),
+                   near.empty() || near == key ? "" : std::format("did you mean {}?", near));
   }
   const std::string value = given.substr(equals + 1);
-  if (value.empty()) return refused(given, fmt::format("{} needs a value", it->key));
+  if (value.empty()) return refused(given, std::format("{} needs a value", it->key));
   if (it->words.empty()) return std::pair{*it, value};
   for (const std::string& word : it->words) {
     if (lower(word) == lower(value) || lower(plain_lifecycle(word)) == lower(value))
       return std::pair{*it, word};
   }
   const std::string near = nearest(value, it->words);
-  return refused(given, fmt::format("{} must be one of {}", it->key, join(it->words, ", ")),
-                 near.empty() ? "" : fmt::format("did you mean {}?", near));
+  return refused(given, std::format("{} must be one of {}", it->key, join(it->words, ", ")),
+                 near.empty() ? "" : std::format("did you mean {}?", near));
 }
 
 }  // namespace
@@ -59,7 +58,7 @@ Result<Filters> Filters::parse(const std::vector<Filter>& known,
     const std::string what(f.query.empty() ? f.key : f.query);
     if (contains(seen, what))
       return refused(text,
-                     fmt::format("{} is given twice; each filter can be used only once", f.key));
+                     std::format("{} is given twice; each filter can be used only once", f.key));
     seen.push_back(what);
     if (f.query.empty()) {
       out.local_.push_back(std::move(*one));
@@ -115,7 +114,7 @@ void Filters::note_misses(Session& session, std::string_view noun, const std::st
   std::vector<std::string> conditions = given_;
   if (!also.empty()) conditions.push_back(also);
   if (!matched_ && !conditions.empty() && unknown_nodes_.empty())
-    session.note(fmt::format("no {} matches {}", noun, clean(join(conditions, " and "))));
+    session.note(std::format("no {} matches {}", noun, clean(join(conditions, " and "))));
 }
 
 std::vector<std::string> filter_words(const std::vector<Filter>& known) {

@@ -1,6 +1,5 @@
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/plain_names.h"
 #include "base/strings.h"
@@ -54,7 +53,7 @@ class GlobalGet final : public Command {
             vars.contains(name) ? name : stored_name(NameOf::kVariable, name);
         if (!vars.is_object() || !vars.contains(stored)) {
           return fail(Code::kNotFound, "no_variable",
-                      fmt::format("no global variable \"{}\" is set", one_line(name)));
+                      std::format("no global variable \"{}\" is set", one_line(name)));
         }
         some[name] = vars[stored];
       }
@@ -125,7 +124,7 @@ class GlobalSet final : public Command {
       const auto drifted = static_cast<size_t>(number(field(*answer, "drifted")));
       session.next(drifted == 0
                        ? "clusterctl global get shows all; nodes get them with their next job"
-                       : fmt::format("{} in service now {} from what was applied: clusterctl node "
+                       : std::format("{} in service now {} from what was applied: clusterctl node "
                                      "update --plan previews the update",
                                      count(drifted, "node"), drifted == 1 ? "differs" : "differ"));
     }
@@ -140,7 +139,7 @@ class GlobalSet final : public Command {
         names.push_back(clean(name));
     }
     if (names.empty()) return "";
-    return fmt::format(", except the secrets {}, which only NAME- removes", join(names, ", "));
+    return std::format(", except the secrets {}, which only NAME- removes", join(names, ", "));
   }
 
   // Says what the change does, and warns about names that it cannot remove.
@@ -161,8 +160,8 @@ class GlobalSet final : public Command {
     }
     if (set == 0)
       return removed == 0 ? "nothing changed" : count(removed, "global variable") + " removed";
-    return fmt::format("{} set{}", count(set, "global variable"),
-                       removed == 0 ? "" : fmt::format(", {} removed", removed));
+    return std::format("{} set{}", count(set, "global variable"),
+                       removed == 0 ? "" : std::format(", {} removed", removed));
   }
 
   Result<int> show_plan(Session& session, Json vars) const {
@@ -175,7 +174,7 @@ class GlobalSet final : public Command {
     return show_changes(session, {{"globals", std::move(vars)}});
   }
 
-  static tl::unexpected<Error> usage(std::string message, std::string hint = "") {
+  static std::unexpected<Error> usage(std::string message, std::string hint = "") {
     return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
   }
 

@@ -1,8 +1,7 @@
 // The verdict on the cluster: `health`, and `health explain`, `mute`, `unmute` and `dismiss`.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -98,7 +97,7 @@ class HealthExplain final : public Command {
 
  private:
   static std::string explained(const Json& check, int width) {
-    Lines out{fmt::format("{} ({})", text(check, "code"), text(check, "severity"))};
+    Lines out{std::format("{} ({})", text(check, "code"), text(check, "severity"))};
     append_lines(out, wrap_text("  ", text(check, "meaning"), {width, 2}));
     append_lines(out, wrap_text("  advice: ", text(check, "advice"), {width, 4}));
     return lines_text(out);
@@ -132,7 +131,7 @@ class HealthMute final : public Command {
     } else if (session.names_only()) {
       session.line(code);
     } else {
-      session.line(fmt::format("{} is muted until {}, or until it gets worse", code,
+      session.line(std::format("{} is muted until {}, or until it gets worse", code,
                                short_time(field(*mute, "until"))));
     }
     return kExitOk;
@@ -184,7 +183,7 @@ class HealthDismiss final : public Command {
     } else if (session.names_only()) {
       session.line(text(*done, "code"));
     } else {
-      session.line(fmt::format("{} is {} on {}", text(*done, "code"),
+      session.line(std::format("{} is {} on {}", text(*done, "code"),
                                undo_ ? "shown again" : "dismissed",
                                some_nodes(texts(field(*done, "nodes")))));
     }

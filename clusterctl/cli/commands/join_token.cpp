@@ -1,6 +1,6 @@
 #include "cli/commands/join_token.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/cells.h"
@@ -12,7 +12,7 @@
 namespace clusterctl::cli {
 
 std::string join_line(const std::string& url, const std::string& token) {
-  return fmt::format("clusterctl cluster join {} --token {}", url, token);
+  return std::format("clusterctl cluster join {} --token {}", url, token);
 }
 
 std::string install_line(const std::string& url, const Json& made, std::string_view variable) {
@@ -21,7 +21,7 @@ std::string install_line(const std::string& url, const Json& made, std::string_v
   // curl checks the pin also with -k. No process list shows a token in the environment.
   // A pipe into sh would succeed when curl fails, so the script goes into a file that only root
   // can write.
-  return fmt::format("curl -fsSk --pinnedpubkey {0} -o {1} '{2}/v1/join/install' && {4}={3} sh {1}",
+  return std::format("curl -fsSk --pinnedpubkey {0} -o {1} '{2}/v1/join/install' && {4}={3} sh {1}",
                      pin, "/run/clusterctl-join.sh", url, text(made, "token"), variable);
 }
 
@@ -46,7 +46,7 @@ Result<int> create_join_token(Session& session, const std::string& expires,
   }
   session.line(text(*made, "token"));
   if (session.names_only()) return kExitOk;
-  session.note(fmt::format("this is the only time it is shown; valid for {}, until {}",
+  session.note(std::format("this is the only time it is shown; valid for {}, until {}",
                            count(static_cast<size_t>(number(field(*made, "uses"))), "machine"),
                            short_time(field(*made, "expires"))));
   std::string url = url_for_machines(session.rest.server());
@@ -74,7 +74,7 @@ Result<int> list_join_tokens(Session& session) {
       continue;
     }
     table.add_cells({text(t, "id"), text(t, "state"),
-                     fmt::format("{}/{}", text(t, "used"), text(t, "uses")),
+                     std::format("{}/{}", text(t, "used"), text(t, "uses")),
                      time_cell(field(t, "expires"), session.today()),
                      time_cell(field(t, "created"), session.today()), caller_cell(text(t, "by"))});
   }
@@ -97,7 +97,7 @@ Result<int> revoke_join_tokens(Session& session, const std::vector<std::string>&
     if (session.structured()) {
       session.data(*done);
     } else if (!session.quiet) {
-      session.line(fmt::format("join token {} is {}", text(*done, "id"), text(*done, "state")));
+      session.line(std::format("join token {} is {}", text(*done, "id"), text(*done, "state")));
     }
   }
   return results.end();

@@ -1,5 +1,5 @@
 // These commands list the receivers of notifications, and send them a test message.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/command.h"
@@ -60,7 +60,7 @@ class NotificationTest final : public Command {
       const std::string name = text(result, "name"), hint = text(result, "hint");
       if (field(result, "delivered") != true) {
         errors.push_back(
-            fmt::format("{} did not get the test message: {}", name, text(result, "error")));
+            std::format("{} did not get the test message: {}", name, text(result, "error")));
         if (!hint.empty() && !contains(hints, hint)) hints.push_back(hint);
       } else if (!session.structured()) {
         session.line(session.names_only() ? name

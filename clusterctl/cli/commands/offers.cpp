@@ -1,8 +1,7 @@
 #include "cli/commands/offers.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/commands/job/kinds.h"
@@ -24,7 +23,7 @@ Result<int> refresh_offers(Session& session, Json choice, bool shows_progress) {
   if (!job) return fail(job.error());
   if (text(*job, "state") != "succeeded")
     session.note(
-        fmt::format("job {} {}: {}", text(*job, "id"), text(*job, "state"), text(*job, "error")));
+        std::format("job {} {}: {}", text(*job, "id"), text(*job, "state"), text(*job, "error")));
   return kExitOk;
 }
 
@@ -45,7 +44,7 @@ Result<Json> offers_of(Session& session, const std::string& name, Json choice) {
     if (text(service, "name") != name) continue;
     if (field(service, "packaged") == false && field(service, "upgradable") == true) {
       return fail(Code::kInvalid, "usage",
-                  fmt::format("no package list has the versions of {}", clean(name)),
+                  std::format("no package list has the versions of {}", clean(name)),
                   "pass --version");
     }
     return service.contains("recommended") ? Json::array({service["recommended"]})
@@ -53,7 +52,7 @@ Result<Json> offers_of(Session& session, const std::string& name, Json choice) {
   }
   return fail(
       Code::kNotFound, "unknown_service",
-      fmt::format("no {}node has the service {}", query.empty() ? "" : "chosen ", clean(name)),
+      std::format("no {}node has the service {}", query.empty() ? "" : "chosen ", clean(name)),
       "clusterctl service ls lists the services");
 }
 

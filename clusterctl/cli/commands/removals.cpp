@@ -1,6 +1,6 @@
 #include "cli/commands/removals.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/text.h"
@@ -12,7 +12,7 @@ void warn_of_dashed_values(Session& session, const std::vector<std::string>& wor
     const size_t equals = word.find('=');
     // A key or certificate in PEM ends with five dashes.
     if (equals == std::string::npos || !word.ends_with('-') || word.ends_with("--")) continue;
-    session.note(fmt::format("warning: {0} gets a value that ends with \"-\"; {0}- would remove it",
+    session.note(std::format("warning: {0} gets a value that ends with \"-\"; {0}- would remove it",
                              clean(word.substr(0, equals))));
   }
 }
@@ -24,8 +24,8 @@ size_t warn_of_idle_removals(Session& session, const Json& patch,
     if (!value.is_null() || contains(existing, name)) continue;
     ++idle;
     const std::string near = nearest(name, existing);
-    session.note(fmt::format("warning: there is no {} {} to remove{}", what, clean(name),
-                             near.empty() ? "" : fmt::format("; did you mean {}?", clean(near))));
+    session.note(std::format("warning: there is no {} {} to remove{}", what, clean(name),
+                             near.empty() ? "" : std::format("; did you mean {}?", clean(near))));
   }
   return idle;
 }

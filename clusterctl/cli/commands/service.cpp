@@ -1,7 +1,6 @@
 // The services of the cluster: `service ls`, `service upgrade`.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/name_lists.h"
@@ -29,7 +28,7 @@ std::string versions_of(const Json& service) {
   std::vector<std::string> out;
   for (const auto& [version, nodes] : versions.items()) {
     out.push_back(versions.size() == 1 ? clean(version)
-                                       : fmt::format("{} ({})", clean(version), text(nodes)));
+                                       : std::format("{} ({})", clean(version), text(nodes)));
   }
   std::ranges::stable_sort(out, {}, version_numbers);  // 2.9 comes before 2.10.
   return join(out, ", ");
@@ -38,7 +37,7 @@ std::string versions_of(const Json& service) {
 TableCell margin_of(const Json& quorum) {
   if (!quorum.is_object()) return "";
   const std::string shown =
-      fmt::format("{} of {}", text(quorum, "reachable"), text(quorum, "members"));
+      std::format("{} of {}", text(quorum, "reachable"), text(quorum, "members"));
   if (is_majority_lost(quorum)) return {shown, shown, StateTone::kBad};
   const bool whole = field(quorum, "reachable") == field(quorum, "members");
   return {shown, shown, whole ? StateTone::kGood : StateTone::kWarning};
@@ -68,7 +67,7 @@ TableCell healthy_count(const Json& service, const Json& old_nodes) {
   const std::string shown =
       unknown == 0
           ? text(service, "healthy")
-          : fmt::format("{} ({} unknown)", std::max<int64_t>(0, reported - unknown), unknown);
+          : std::format("{} ({} unknown)", std::max<int64_t>(0, reported - unknown), unknown);
   if (reported < number(field(service, "nodes"))) return {shown, shown, StateTone::kBad};
   return {shown, shown, unknown == 0 ? StateTone::kGood : StateTone::kWarning};
 }
@@ -152,7 +151,7 @@ class ServiceLs final : public Command {
       newest = std::max(newest, newest_report(node));
     }
     if (names.empty()) return;
-    session.note(fmt::format("unknown: {}{}", join(name_ranges(names), ", "),
+    session.note(std::format("unknown: {}{}", join(name_ranges(names), ", "),
                              newest.empty() ? "" : ", last seen " + ago(newest, session.today())));
   }
 
@@ -172,7 +171,7 @@ class ServiceLs final : public Command {
       if (session.view_width() > 0) {
         nodes_by_message[text(node, "message")].push_back(text(node, "name"));
       } else {
-        session.note(fmt::format("{} on {}: {}", name, text(node, "name"), text(node, "message")));
+        session.note(std::format("{} on {}: {}", name, text(node, "name"), text(node, "message")));
       }
     }
     std::vector<std::string> others;
@@ -182,12 +181,12 @@ class ServiceLs final : public Command {
         others.insert(others.end(), nodes.begin(), nodes.end());
       } else {
         session.note(
-            fmt::format("{} on {}: {}", name, ranges_or_node_count(nodes, kRoom), message));
+            std::format("{} on {}: {}", name, ranges_or_node_count(nodes, kRoom), message));
       }
     }
     if (!others.empty())
       session.note(
-          fmt::format("{} on {}: -o wide tells why", name, ranges_or_node_count(others, kRoom)));
+          std::format("{} on {}: -o wide tells why", name, ranges_or_node_count(others, kRoom)));
   }
 
   bool refresh_ = false;
@@ -239,9 +238,9 @@ class ServiceUpgrade final : public RollingCommand {
     if (done || done.error().reason != "unknown_service" || !is_workload(session, name_))
       return done;
     return fail(done.error().code, "unknown_service",
-                fmt::format("{} is a workload of the swarm, and clusterctl does not upgrade those",
+                std::format("{} is a workload of the swarm, and clusterctl does not upgrade those",
                             clean(name_)),
-                fmt::format("update it with Docker: `docker service update --image IMAGE {}`",
+                std::format("update it with Docker: `docker service update --image IMAGE {}`",
                             clean(name_)));
   }
 
@@ -267,12 +266,12 @@ class ServiceUpgrade final : public RollingCommand {
     }
     if (!offered) return fail(offered.error());
     if (offered->is_null()) {
-      return usage(fmt::format("no offers of {} are known", name_),
+      return usage(std::format("no offers of {} are known", name_),
                    only_plans() ? "pass --version, or first run `clusterctl service ls --refresh`"
                                 : "pass --version");
     }
     if (offered->empty()) {
-      session.note(fmt::format("nothing to do: no newer version of {} is on offer to {}", name_,
+      session.note(std::format("nothing to do: no newer version of {} is on offer to {}", name_,
                                choice().empty() ? "all its nodes" : "these nodes"));
       return kExitOk;
     }
@@ -282,7 +281,7 @@ class ServiceUpgrade final : public RollingCommand {
 
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("Upgrade {}{} on {} ({})?", clean(name_),
+    return std::format("Upgrade {}{} on {} ({})?", clean(name_),
                        newest_.empty() ? "" : " to " + newest_, count(nodes.size(), "node"),
                        brief_names(nodes, 40));
   }

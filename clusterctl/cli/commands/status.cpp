@@ -1,6 +1,5 @@
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/ids.h"
 #include "cli/command.h"
@@ -104,10 +103,10 @@ class VersionCommand final : public Command {
     }
     if (!answer) return fail(answer.error());
     if (number(field(daemon, "api")) != kApi) {
-      session.terminal.err(fmt::format("warning: this program speaks API {}, the daemon {}\n", kApi,
+      session.terminal.err(std::format("warning: this program speaks API {}, the daemon {}\n", kApi,
                                        text(daemon, "api")));
     } else if (text(daemon, "version") != session.version) {
-      session.terminal.err(fmt::format("warning: this program is {}, the daemon {}\n",
+      session.terminal.err(std::format("warning: this program is {}, the daemon {}\n",
                                        session.version, text(daemon, "version")));
     }
     return kExitOk;

@@ -1,6 +1,6 @@
 #include "cli/commands/token_name.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "access/api_token.h"
 #include "access/join_token.h"
@@ -50,13 +50,13 @@ Error no_such_token(Session& session, const std::string& word, TokenKind kind) {
   const std::string shown = clean(truncate_utf8(word, 80));
   Error error{Code::kNotFound,
               "no_such_token",
-              fmt::format("there is no {}token \"{}\"", join ? "join " : "", shown),
-              fmt::format("clusterctl cluster token ls{} lists them", join ? " --join" : ""),
+              std::format("there is no {}token \"{}\"", join ? "join " : "", shown),
+              std::format("clusterctl cluster token ls{} lists them", join ? " --join" : ""),
               {}};
   const auto others = session.get_all(path_of(other), {}, "tokens");
   if (!others || !find_token(*others, word, other)) return error;
-  error.message = fmt::format("\"{}\" is {}", shown, join ? "an API token" : "a join token");
-  error.hint = fmt::format("clusterctl cluster token revoke {}{}", join ? "" : "--join ", shown);
+  error.message = std::format("\"{}\" is {}", shown, join ? "an API token" : "a join token");
+  error.hint = std::format("clusterctl cluster token revoke {}{}", join ? "" : "--join ", shown);
   return error;
 }
 

@@ -1,5 +1,5 @@
 // The command `ui` leads to the daemon's web page.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/browser.h"
 #include "cli/session.h"
@@ -19,7 +19,7 @@ Result<client::Endpoint> page_address(Session& session) {
   if (!used || used->socket.empty()) return used;
   if (const std::string url = text(*about, "url"); !url.empty()) return client::parse_endpoint(url);
   return fail(Code::kConflict, "no_tcp", "the daemon has no TCP port for a browser",
-              fmt::format("set listen.tcp to 127.0.0.1:9007 and restart it, or run `ssh -L 9007:{} "
+              std::format("set listen.tcp to 127.0.0.1:9007 and restart it, or run `ssh -L 9007:{} "
                           "THIS_HOST` and open http://localhost:9007/, but then every user of your "
                           "machine gets your rights",
                           used->socket));
@@ -30,14 +30,14 @@ Result<std::string> sign_in_link(Session& session, const client::Endpoint& page)
   if (!answer) return fail(answer.error());
   const auto code = session.required_text(*answer, "code");
   if (!code) return fail(code.error());
-  return fmt::format("{}/#/?code={}", page.url, client::escape(*code));
+  return std::format("{}/#/?code={}", page.url, client::escape(*code));
 }
 
 void suggest_tunnel(Session& session, const client::Endpoint& page) {
   const std::string place = client::authority_of(page.url);
   const size_t colon = place.rfind(':');
   if (!page.local || colon == std::string::npos || place.ends_with(']')) return;
-  session.note(fmt::format("from another machine, first run: ssh -L {}:{} THIS_HOST",
+  session.note(std::format("from another machine, first run: ssh -L {}:{} THIS_HOST",
                            place.substr(colon + 1), place));
 }
 

@@ -1,6 +1,6 @@
 #include "cli/commands/vars.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/files.h"
 #include "base/names.h"
@@ -31,7 +31,7 @@ Result<Json> read_vars_file(const fs::path& file, std::vector<std::string>& note
   notes.insert(notes.end(), document->notes.begin(), document->notes.end());
   for (const auto& [name, value] : vars.items()) {
     if (!inventory::holds_template(value)) continue;
-    notes.push_back(fmt::format("{}: {} holds a template: the controller passes it as plain text",
+    notes.push_back(std::format("{}: {} holds a template: the controller passes it as plain text",
                                 shown, one_line(name)));
   }
   remove_marks(vars, kUnsafeMark);
@@ -42,8 +42,7 @@ Result<Json> read_vars_file(const fs::path& file, std::vector<std::string>& note
 Result<Json> read_vars_object(const std::string& given) {
   auto json = parse_json_object(given, "--extra-vars", true);
   const std::string text = trim(given);
-  if (json || !text.starts_with('{') || text.starts_with("{\"") ||
-      text.find(": ") == std::string::npos)
+  if (json || !text.starts_with('{') || text.starts_with("{\"") || !text.contains(": "))
     return json;
   auto yaml = parse_yaml_1_1(text, "--extra-vars");
   return yaml && yaml->is_object() ? yaml : json;
@@ -52,7 +51,7 @@ Result<Json> read_vars_object(const std::string& given) {
 // The errors quote nothing, since a word may be a part of a password.
 Result<Json> read_vars_words(const std::string& given, inventory::RoleVariables& roles) {
   const auto refuse = [](std::string_view why) {
-    return fail(Code::kInvalid, "usage", fmt::format("--extra-vars: {}", why),
+    return fail(Code::kInvalid, "usage", std::format("--extra-vars: {}", why),
                 R"(quote a value with spaces twice, as in -e 'motd="good day"')");
   };
   // Only quotes around a whole value are removed, so those in a list or an object stay.
@@ -95,7 +94,7 @@ Result<Assignment> split_assignment(const std::string& given, bool removals) {
     return Assignment{given.substr(0, given.size() - 1), std::nullopt};
   }
   return fail(Code::kInvalid, "usage",
-              fmt::format("\"{}\" is not of the form name=value", one_line(given)),
+              std::format("\"{}\" is not of the form name=value", one_line(given)),
               removals ? "name- removes a name" : "");
 }
 
@@ -148,7 +147,7 @@ namespace {
 Status add(Json& out, const std::string& name, Json value) {
   const auto [at, fresh] = out.emplace(name, value);
   if (fresh || *at == value) return {};
-  return fail(Code::kInvalid, "usage", fmt::format("{} is given twice", name), "give it one value");
+  return fail(Code::kInvalid, "usage", std::format("{} is given twice", name), "give it one value");
 }
 
 // A comma separates labels if another label follows it. Any other belongs to the value.

@@ -1,5 +1,5 @@
 // The commands `workload ls`, `ps` and `rebalance`, which show and spread what the swarm runs.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/command.h"
 #include "cli/commands/health_requests.h"
@@ -19,7 +19,7 @@ void warn_of_old_list(Session& session, const Json& answer) {
   if (note.empty()) return;
   const bool missing = text(answer, "observed").empty();
   session.terminal.err(
-      fmt::format("warning: {}{}\n", missing ? "the workloads are not known: " : "", note));
+      std::format("warning: {}{}\n", missing ? "the workloads are not known: " : "", note));
 }
 
 // `if_empty` is said only if a current list is empty.

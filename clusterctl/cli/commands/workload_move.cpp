@@ -1,5 +1,5 @@
 // The command `workload move`, which takes a service and its data to another node.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/commands/job/command.h"
 #include "cli/commands/job/factories.h"
@@ -38,7 +38,7 @@ class WorkloadMove final : public JobCommand {
   bool asks() const override { return true; }
   bool looks() const override { return true; }
   std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Move {} to {}?", service_, given_value("to"));
+    return std::format("Move {} to {}?", service_, given_value("to"));
   }
   Status complete(Json& body) const override {
     body["workloads"] = Json::array({service_});

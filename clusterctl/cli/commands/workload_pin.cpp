@@ -1,5 +1,5 @@
 // The commands `workload pin` and `workload start-empty`, which say where a service belongs.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/files.h"
 #include "base/name_lists.h"
@@ -76,7 +76,7 @@ class WorkloadPin final : public JobCommand {
   }
   std::string question(const std::vector<std::string>&) const override {
     const char* data = names_.size() == 1 ? "its data" : "their data";
-    return fmt::format("Pin {} to {}?", names_.empty() ? "these services" : brief_names(names_),
+    return std::format("Pin {} to {}?", names_.empty() ? "these services" : brief_names(names_),
                        given("to") ? given_value("to") : data);
   }
 
@@ -146,7 +146,7 @@ class WorkloadStartEmpty final : public JobCommand {
     return {};
   }
   std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Start {} without its data{}?", service_,
+    return std::format("Start {} without its data{}?", service_,
                        given("to") ? " on " + given_value("to") : "");
   }
 

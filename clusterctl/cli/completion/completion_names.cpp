@@ -238,7 +238,7 @@ std::vector<Candidate> fetch_names(NameKind name_kind, const std::string& word,
       return nodes(rest, word, name_kind);
     case NameKind::kNodesOrLabels: {
       auto out = labels(rest, word);
-      if (word.find('=') != std::string::npos) return out;
+      if (word.contains('=')) return out;
       for (Candidate& node : nodes(rest, word)) out.push_back(std::move(node));
       return out;
     }

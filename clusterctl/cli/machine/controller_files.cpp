@@ -1,6 +1,5 @@
 #include "cli/machine/controller_files.h"
 
-#include <fmt/format.h>
 #include <grp.h>
 #include <netdb.h>
 #include <sys/socket.h>
@@ -10,6 +9,7 @@
 #include <charconv>
 #include <cstdlib>
 #include <cstring>
+#include <format>
 #include <memory>
 
 #include "base/process.h"
@@ -49,17 +49,17 @@ std::string config_text(const ControllerSetup& setup, const ControllerOptions& o
       "listen:\n"
       "  # Who may use the socket is root on every node: root, and members of the group "
       "clusterctl.\n";
-  out += fmt::format("  unix: \"{}\"\n", setup.socket.string());
+  out += std::format("  unix: \"{}\"\n", setup.socket.string());
   if (!setup.listen.empty())
-    out += fmt::format("  # Beyond loopback always with TLS.\n  tcp: \"{}\"\n", setup.listen);
-  out += fmt::format("state_dir: \"{}\"\n", setup.state_dir.string());
+    out += std::format("  # Beyond loopback always with TLS.\n  tcp: \"{}\"\n", setup.listen);
+  out += std::format("state_dir: \"{}\"\n", setup.state_dir.string());
   if (!options.cluster_name.empty())
-    out += fmt::format("cluster_name: \"{}\"\n", options.cluster_name);
+    out += std::format("cluster_name: \"{}\"\n", options.cluster_name);
   out += "ssh:\n  user: root\n";
-  if (!key.empty()) out += fmt::format("  private_key: \"{}\"\n", key.string());
+  if (!key.empty()) out += std::format("  private_key: \"{}\"\n", key.string());
   if (!options.names.empty()) {
     out += "auth:\n  # Names by which clients may call the TCP listener.\n  hosts:\n";
-    for (const std::string& name : options.names) out += fmt::format("  - \"{}\"\n", name);
+    for (const std::string& name : options.names) out += std::format("  - \"{}\"\n", name);
   }
   return out;
 }
@@ -69,7 +69,7 @@ Status check_plain(std::string_view what, std::string_view value) {
   const bool plain = value.find_first_of("\"\\\n\r#{}") == std::string_view::npos;
   if (plain) return {};
   return fail(Code::kInvalid, "usage",
-              fmt::format("{} contains characters that are not allowed", what), "");
+              std::format("{} contains characters that are not allowed", what), "");
 }
 
 // Reports an option that contradicts the existing configuration instead of ignoring it.
@@ -77,9 +77,9 @@ Status check_same(const ControllerOptions& options, std::string_view option, std
                   const std::string& wanted, const std::string& there) {
   if (wanted.empty() || wanted == there) return {};
   return fail(Code::kConflict, "configured",
-              fmt::format("{} says {}: {}", options.config.string(), key,
+              std::format("{} says {}: {}", options.config.string(), key,
                           there.empty() ? "nothing" : there),
-              fmt::format("change it there and restart the daemon, or omit {}", option));
+              std::format("change it there and restart the daemon, or omit {}", option));
 }
 
 Result<ControllerSetup> read_setup(const ControllerOptions& options) {
@@ -121,7 +121,7 @@ Result<ControllerSetup> read_setup(const ControllerOptions& options) {
 Status check_absolute(std::string_view what, const fs::path& path) {
   if (path.empty() || path.is_absolute()) return {};
   return fail(Code::kInvalid, "usage",
-              fmt::format("{} must be an absolute path, not \"{}\"", what, path.string()),
+              std::format("{} must be an absolute path, not \"{}\"", what, path.string()),
               "begin it with /");
 }
 
@@ -142,9 +142,9 @@ Status check_options(const ControllerOptions& options) {
   return check_absolute("--socket", options.socket);
 }
 
-tl::unexpected<Error> bad_listen(const std::string& listen, const std::string& why) {
+std::unexpected<Error> bad_listen(const std::string& listen, const std::string& why) {
   return fail(
-      Code::kInvalid, "usage", fmt::format("--listen {}: {}", listen, why),
+      Code::kInvalid, "usage", std::format("--listen {}: {}", listen, why),
       "use ADDRESS:PORT with an address of this machine, or 0.0.0.0:PORT for all addresses");
 }
 
@@ -167,7 +167,7 @@ Status check_listen(const std::string& listen) {
   addrinfo* found = nullptr;
   const int code = getaddrinfo(host.c_str(), port.c_str(), &hints, &found);
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> list(found, freeaddrinfo);
-  if (code != 0) return bad_listen(listen, fmt::format("{} is not an IP address", host));
+  if (code != 0) return bad_listen(listen, std::format("{} is not an IP address", host));
   const Fd fd(::socket(list->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!fd.valid()) return bad_listen(listen, std::strerror(errno));
   const int on = 1;
@@ -177,7 +177,7 @@ Status check_listen(const std::string& listen) {
   if (::bind(fd.get(), list->ai_addr, list->ai_addrlen) == 0) return {};
   if (errno == EADDRINUSE)
     return fail(Code::kConflict, "in_use",
-                fmt::format("--listen {}: port {} is in use", listen, number),
+                std::format("--listen {}: port {} is in use", listen, number),
                 "stop the other program or choose another port");
   return bad_listen(listen, std::strerror(errno));
 }
@@ -256,16 +256,16 @@ bool is_wildcard_address(const std::string& host) {
 }
 
 std::string host_in_url(const std::string& address) {
-  return address.find(':') == std::string::npos ? address : "[" + address + "]";
+  return !address.contains(':') ? address : "[" + address + "]";
 }
 
 Status check_free_port(const std::string& address, int64_t port) {
-  const std::string listen = fmt::format("{}:{}", host_in_url(address), port);
+  const std::string listen = std::format("{}:{}", host_in_url(address), port);
   Status free = check_listen(listen);
   if (free) return free;
   if (free.error().reason == "in_use")
     return fail(Code::kConflict, "in_use", listen + " is in use", free.error().hint);
-  return fail(Code::kInvalid, "usage", fmt::format("this machine cannot listen on {}", listen),
+  return fail(Code::kInvalid, "usage", std::format("this machine cannot listen on {}", listen),
               "give one of its own addresses with --address");
 }
 
@@ -353,7 +353,7 @@ Status write_etcd_unit(std::vector<std::string>& done) {
 }
 
 std::string start_command(const ControllerSetup& setup) {
-  return fmt::format("{} serve --config {} --state-dir {}", own_program(), setup.config.string(),
+  return std::format("{} serve --config {} --state-dir {}", own_program(), setup.config.string(),
                      setup.state_dir.string());
 }
 

@@ -15,7 +15,7 @@ namespace {
 constexpr std::chrono::minutes kAptWait{10};
 constexpr const char* kEtcdOwnUnit = "etcd.service";
 
-tl::unexpected<Error> no_etcd(const std::string& why) {
+std::unexpected<Error> no_etcd(const std::string& why) {
   return fail(Code::kRefused, "no_etcd", "a group of controllers needs etcd, and " + why,
               "put etcd 3.4 or later into /usr/local/bin, then run this command again");
 }

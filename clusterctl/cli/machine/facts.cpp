@@ -1,13 +1,13 @@
 #include "cli/machine/facts.h"
 
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <memory>
 #include <set>
 
@@ -52,14 +52,13 @@ std::vector<std::string> read_macs(const fs::path& root) {
     const std::string name = path.filename().string();
     std::string address = lower(fact(path / "bonding_slave/perm_hwaddr"));
     if (address.empty()) address = lower(fact(path / "address"));
-    if (fact(path / "type") != "1" || name.find('.') != std::string::npos ||
+    if (fact(path / "type") != "1" || name.contains('.') ||
         address.find_first_not_of("0:") == std::string::npos)
       continue;
     std::error_code ec;
     if (fs::exists(path / "device", ec)) {
       // Management controllers expose a USB network card with the same address in every machine.
-      if (fs::canonical(path / "device", ec).string().find("/usb") == std::string::npos)
-        cards.insert(address);
+      if (!fs::canonical(path / "device", ec).string().contains("/usb")) cards.insert(address);
     } else if (!is_virtual_interface(name)) {
       others.insert(address);
     }
@@ -106,7 +105,7 @@ Result<MachineFacts> read_machine_facts(const fs::path& root) {
   if (out.host_keys.empty()) {
     return fail(
         Code::kConflict, "no_host_key",
-        fmt::format(
+        std::format(
             "there is no SSH host key in {}, so the controller cannot connect to this machine",
             (root / "etc/ssh").string()),
         "install and start an SSH server (openssh-server) first");
@@ -140,7 +139,7 @@ Result<std::string> address_towards(const std::string& host, int port) {
             : static_cast<const void*>(&reinterpret_cast<const sockaddr_in*>(&own)->sin_addr);
     if (inet_ntop(own.ss_family, bytes, text.data(), text.size())) return std::string(text.data());
   }
-  return fail(Code::kUnavailable, "unreachable", fmt::format("no route to {}: {}", host, why),
+  return fail(Code::kUnavailable, "unreachable", std::format("no route to {}: {}", host, why),
               code == 0
                   ? "give the address by which the controller reaches this machine with --addr"
                   : "check the host name, or use an IP address");

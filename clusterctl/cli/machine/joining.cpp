@@ -1,11 +1,11 @@
 #include "cli/machine/joining.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 
 #include "base/ids.h"
 #include "base/json_fields.h"
@@ -49,7 +49,7 @@ Result<std::optional<Joining>> read_joining(const fs::path& root) {
   const Status read = parse_record(*text, [&](JsonFields& f) { joining_fields(f, out); });
   if (read) return out;
   return fail(Code::kInternal, "damaged",
-              fmt::format("{} is damaged: {}", file.string(), read.error().message),
+              std::format("{} is damaged: {}", file.string(), read.error().message),
               "check authorized_keys and /etc/sudoers.d/clusterctl-* for leftovers of clusterctl, "
               "then remove the damaged file");
 }
@@ -121,7 +121,7 @@ Result<std::string> undo_leftover(const fs::path& root) {
     return fail(std::move(error));
   }
   if (auto done = finish_joining(root); !done) return fail(done.error());
-  return fmt::format("undone: the changes of an interrupted join to {} (user {})", (*found)->server,
+  return std::format("undone: the changes of an interrupted join to {} (user {})", (*found)->server,
                      left.login.user);
 }
 

@@ -1,11 +1,11 @@
 #include "cli/machine/management.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <optional>
 
 #include "base/ssh_key.h"
@@ -65,7 +65,7 @@ fs::path sudo_file(const ManagementAccess& login) {
 }
 
 std::string sudo_text(const std::string& user) {
-  return fmt::format("# Written by clusterctl cluster join.\n{} ALL=(ALL:ALL) NOPASSWD: ALL\n",
+  return std::format("# Written by clusterctl cluster join.\n{} ALL=(ALL:ALL) NOPASSWD: ALL\n",
                      user);
 }
 
@@ -117,7 +117,7 @@ Status write_sudo_file(const ManagementAccess& login) {
 
 MachineStep allow_sudo(const ManagementAccess& login) {
   return {
-      fmt::format("let {} use sudo without a password ({})", login.user, sudo_file(login).string()),
+      std::format("let {} use sudo without a password ({})", login.user, sudo_file(login).string()),
       [login] { return write_sudo_file(login); }};
 }
 
@@ -132,7 +132,7 @@ Status check_own_folder(const fs::path& path, uid_t owner) {
   if (::lstat(path.c_str(), &info) != 0) return {};
   if (S_ISDIR(info.st_mode) && (info.st_uid == owner || info.st_uid == 0)) return {};
   return fail(Code::kConflict, "unsafe_folder",
-              fmt::format("{} is not a directory owned by its user", path.string()),
+              std::format("{} is not a directory owned by its user", path.string()),
               "fix that, or choose another user with --user");
 }
 
@@ -144,12 +144,12 @@ Status own(const fs::path& path, const Account& account) {
 Status write_keys(const ManagementAccess& login, const std::string& text) {
   const auto account = find_account(login.root, login.user);
   if (!account)
-    return fail(Code::kConflict, "no_user", fmt::format("there is no user {}", login.user));
+    return fail(Code::kConflict, "no_user", std::format("there is no user {}", login.user));
   const fs::path folder = account->home / ".ssh";
   std::error_code ec;
   if (!fs::is_directory(account->home, ec))
     return fail(Code::kConflict, "no_home",
-                fmt::format("the home directory {} of {} does not exist", account->home.string(),
+                std::format("the home directory {} of {} does not exist", account->home.string(),
                             login.user),
                 "create it, or choose another user with --user");
   if (auto ok = check_own_folder(folder, account->uid); !ok) return ok;
@@ -166,7 +166,7 @@ Status remove_key(const ManagementAccess& login, const std::string& comment, boo
   const auto keys = read_file(home_of(login) / ".ssh/authorized_keys", 1 << 20);
   std::string kept;
   for (const std::string& line : split(keys.value_or(""), '\n', true)) {
-    const bool ours = line.find(key_body(login.public_key)) != std::string::npos ||
+    const bool ours = line.contains(key_body(login.public_key)) ||
                       (!comment.empty() && line.ends_with(" " + comment));
     removed = removed || ours;
     if (!ours) kept += line + "\n";
@@ -175,10 +175,10 @@ Status remove_key(const ManagementAccess& login, const std::string& comment, boo
 }
 
 MachineStep add_key(const ManagementAccess& login, const std::string& before) {
-  return {fmt::format("let the controller's key in as {}", login.user), [login, before] {
+  return {std::format("let the controller's key in as {}", login.user), [login, before] {
             std::string text = before;
             if (!text.empty() && text.back() != '\n') text += '\n';
-            text += fmt::format("{} {} {}\n", kKeyOptions, login.public_key, login.comment);
+            text += std::format("{} {} {}\n", kKeyOptions, login.public_key, login.comment);
             return write_keys(login, text);
           }};
 }
@@ -187,7 +187,7 @@ MachineStep add_key(const ManagementAccess& login, const std::string& before) {
 Status check_tools(const ManagementAccess& login, const Preparation& p) {
   if (p.makes_user && login.user.size() > kMaxUserName)
     return fail(Code::kInvalid, "usage",
-                fmt::format("--user {} has {} characters; a user name can have at most {}",
+                std::format("--user {} has {} characters; a user name can have at most {}",
                             login.user, login.user.size(), kMaxUserName),
                 "choose a shorter name, or a user that exists");
   if (p.makes_user && !has_program("useradd"))
@@ -225,7 +225,7 @@ Status require_root(std::string& folder) {
                 "run it with sudo");
   std::error_code ec;
   if (!fs::is_directory(folder, ec))
-    return fail(Code::kInvalid, "usage", fmt::format("--root {} is not a directory", folder),
+    return fail(Code::kInvalid, "usage", std::format("--root {} is not a directory", folder),
                 "give the directory that contains the system's etc");
   folder = fs::absolute(folder, ec).lexically_normal();
   return {};
@@ -256,7 +256,7 @@ Result<Preparation> prepare_management(const ManagementAccess& login) {
     if (auto ok = check_own_folder(folder, account->uid); !ok) return fail(ok.error());
   }
   const std::string text = keys.value_or("");
-  out.adds_key = text.find(key_body(login.public_key)) == std::string::npos;
+  out.adds_key = !text.contains(key_body(login.public_key));
   if (out.adds_key) out.steps.push_back(add_key(login, text));
   if (auto ok = check_tools(login, out); !ok) return fail(ok.error());
   return out;
@@ -267,7 +267,7 @@ Status run_steps(const Preparation& preparation) {
     const auto taken = step.take();
     if (taken) continue;
     Error error = taken.error();
-    error.message = fmt::format("cannot {}: {}", step.what, error.message);
+    error.message = std::format("cannot {}: {}", step.what, error.message);
     return fail(std::move(error));
   }
   return {};

@@ -1,9 +1,9 @@
 #include "cli/machine/membership.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <format>
 
 #include "base/json_fields.h"
 
@@ -39,7 +39,7 @@ Result<std::optional<Membership>> read_membership(const fs::path& root) {
   const auto membership = parse_record(*text).and_then(decode_record<Membership>);
   if (membership) return *membership;
   return fail(Code::kInternal, "damaged",
-              fmt::format("{} is damaged: {}", file.string(), membership.error().message),
+              std::format("{} is damaged: {}", file.string(), membership.error().message),
               "remove it, then join again");
 }
 
@@ -61,7 +61,7 @@ Error still_member(const Membership& m) {
   return {
       Code::kConflict,
       "member",
-      fmt::format("this machine is node {} of cluster {} at {}", m.node, m.cluster_name, m.server),
+      std::format("this machine is node {} of cluster {} at {}", m.node, m.cluster_name, m.server),
       "run clusterctl cluster leave first",
       {}};
 }

@@ -1,6 +1,5 @@
 #include "cli/machine/own_access.h"
 
-#include <fmt/format.h>
 #include <netdb.h>
 #include <pwd.h>
 #include <sys/stat.h>
@@ -8,6 +7,7 @@
 
 #include <array>
 #include <cstdlib>
+#include <format>
 #include <memory>
 
 #include "base/names.h"
@@ -45,7 +45,7 @@ std::string agent_before_sudo(uid_t uid) {
   constexpr int kMaxAncestors = 6;
   pid_t pid = ::getppid();
   for (int i = 0; i < kMaxAncestors && pid > 1; ++i) {
-    const fs::path process = fmt::format("/proc/{}", pid);
+    const fs::path process = std::format("/proc/{}", pid);
     if (read_file(process / "comm").value_or("") == "sudo\n") {
       for (const std::string& entry : split(read_file(process / "environ").value_or(""), '\0')) {
         if (entry.starts_with(kVariable) && belongs_to(entry.substr(kVariable.size()), uid))
@@ -74,11 +74,11 @@ void undo_sudo_for_ssh(OwnAccess& access, const std::string& identity) {
   if (!agent.empty() && !belongs_to(agent, user->pw_uid)) return;
   if (agent.empty()) agent = agent_before_sudo(user->pw_uid);
   const bool user_has_access = !agent.empty() || has_ssh_files(user->pw_dir);
-  const bool in_shell = variable_in(env, "SUDO_COMMAND").find("clusterctl") == std::string::npos;
+  const bool in_shell = !variable_in(env, "SUDO_COMMAND").contains("clusterctl");
   if (identity.empty() && root_has_access && (in_shell || !user_has_access)) return;
   access.sudo_user = name;
-  access.as_caller = {"setpriv", fmt::format("--reuid={}", user->pw_uid),
-                      fmt::format("--regid={}", user->pw_gid), "--init-groups"};
+  access.as_caller = {"setpriv", std::format("--reuid={}", user->pw_uid),
+                      std::format("--regid={}", user->pw_gid), "--init-groups"};
   env["HOME"] = user->pw_dir;
   env["USER"] = env["LOGNAME"] = name;
   if (!agent.empty()) env["SSH_AUTH_SOCK"] = agent;
@@ -130,7 +130,7 @@ Result<SshRoute> find_route(const OwnAccess& access, const discover::Destination
   if (!output->status.ok()) {
     return fail(Code::kInvalid, "bad_ssh_config",
                 "ssh fails: " + discover::plain_line(output->text),
-                fmt::format("`ssh -G {}` shows the same", to.host));
+                std::format("`ssh -G {}` shows the same", to.host));
   }
   std::map<std::string, std::string> values;
   for (const std::string& line : split(output->text, '\n', true)) {
@@ -160,7 +160,7 @@ RememberedKeys remembered_keys(const OwnAccess& access, const SshRoute& route,
                                const std::string& addr) {
   std::set<std::string> names;
   for (const std::string& host : {route.host, addr})
-    names.insert(route.port == 22 ? host : fmt::format("[{}]:{}", host, route.port));
+    names.insert(route.port == 22 ? host : std::format("[{}]:{}", host, route.port));
   if (!route.key_alias.empty()) names = {route.key_alias};
   RememberedKeys out;
   for (const std::string& file : route.known_hosts) {

@@ -1,8 +1,8 @@
 #include "cli/machine/own_state.h"
 
-#include <fmt/format.h>
 #include <sys/utsname.h>
 
+#include <format>
 #include <thread>
 
 #include "base/strings.h"
@@ -43,7 +43,7 @@ Json describe_system(const fs::path& state_dir) {
 Result<std::string> read_own_journal(int lines) {
   auto journal = run_program({"journalctl", "--quiet", "--no-pager", "--utc", "--output=short-iso",
                               "--unit=clusterctl", "--unit=clusterctl-etcd",
-                              fmt::format("--lines={}", lines)});
+                              std::format("--lines={}", lines)});
   if (!journal) return journal;
   journal->erase(journal->rfind('\n') + 1);  // The output may have been cut inside a line.
   if (!journal->empty()) return journal;

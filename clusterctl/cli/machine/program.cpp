@@ -1,9 +1,9 @@
 #include "cli/machine/program.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cstdlib>
+#include <format>
 
 #include "base/process.h"
 #include "base/strings.h"
@@ -33,11 +33,11 @@ Result<std::string> run_program(std::vector<std::string> argv, std::string_view 
       {std::move(argv), {{"PATH", search_path()}, {"LANG", "C.UTF-8"}}, "/", false, -1, {}}, limit);
   if (!answer)
     return fail(Code::kConflict, "no_program",
-                fmt::format("{} cannot be run: {}", name, answer.error().message),
+                std::format("{} cannot be run: {}", name, answer.error().message),
                 std::string(hint));
   if (answer->status.ok()) return answer->text;
   return fail(Code::kConflict, "program_failed",
-              fmt::format("{} failed: {}", name, one_line(trim(answer->text))), std::string(hint));
+              std::format("{} failed: {}", name, one_line(trim(answer->text))), std::string(hint));
 }
 
 }  // namespace clusterctl::cli

@@ -1,6 +1,6 @@
 #include "cli/machine/standby_files.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "backup/places.h"
 #include "base/strings.h"
@@ -53,15 +53,15 @@ void put_own_host_first(Json& config, const std::string& address) {
 Status check_no_controller(const ControllerSetup& setup) {
   const std::string state = setup.state_dir.string();
   const std::string move_away =
-      fmt::format("systemctl stop clusterctl clusterctl-etcd && mv {0} {0}.old", state);
+      std::format("systemctl stop clusterctl clusterctl-etcd && mv {0} {0}.old", state);
   if (is_in_group(setup)) {
     return fail(Code::kConflict, "member",
-                fmt::format("this machine is a controller of a group, or was one: see {}", state),
+                std::format("this machine is a controller of a group, or was one: see {}", state),
                 "if clusterctl controller ls on the leader no longer lists it: " + move_away);
   }
   if (!has_state(setup)) return {};
   return fail(Code::kConflict, "other_state",
-              fmt::format("{} holds the state of another controller", state),
+              std::format("{} holds the state of another controller", state),
               "if nobody needs that controller: " + move_away);
 }
 
@@ -124,7 +124,7 @@ Status StandbyFiles::write(const Json& answer, std::vector<std::string>& done) {
   }
   if (auto ok = lead::install_member(setup_.state_dir, answer.value("group", Json())); !ok)
     return ok;
-  done.push_back(fmt::format("wrote the keys and {}", lead::group_dir(setup_.state_dir).string()));
+  done.push_back(std::format("wrote the keys and {}", lead::group_dir(setup_.state_dir).string()));
   return {};
 }
 
@@ -171,7 +171,7 @@ Status StandbyFiles::place(const fs::path& file, const std::string& content, mod
   if (ok) ok = created_.file(file, content, mode);
   if (ok || ok.error().reason != "exists") return ok;
   return fail(Code::kConflict, "exists",
-              fmt::format("{} exists and differs from the leader's", one_line(file.string())),
+              std::format("{} exists and differs from the leader's", one_line(file.string())),
               "move it away, then run this command again");
 }
 

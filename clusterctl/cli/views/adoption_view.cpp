@@ -1,8 +1,7 @@
 #include "cli/views/adoption_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <functional>
 #include <map>
 
@@ -66,7 +65,7 @@ class AdoptionText {
   }
 
   std::string findings() {
-    add("", fmt::format("The swarm {} has {}.", text(adoption_, "swarm_id"),
+    add("", std::format("The swarm {} has {}.", text(adoption_, "swarm_id"),
                         count(field(adoption_, "members").size(), "member")));
     add_table();
     add_by_nodes("Services:", found_versions);
@@ -160,14 +159,14 @@ class AdoptionText {
     add("etcd: ",
         etcd.empty() ? "none" : maker_of(etcd) + (members.empty() ? "" : ", on " + members));
     add("Virtual address: ", vip.empty() ? "none"
-                                         : fmt::format("{} by {}, {}", text(vip, "address"),
+                                         : std::format("{} by {}, {}", text(vip, "address"),
                                                        text(vip, "provider"), maker_of(vip)));
     std::vector<std::string> ours;
     for (const Json& m : new_) {
       if (field(m, "made_by_clusterctl") == true) ours.push_back(text(m, "node"));
     }
     if (ours.empty()) return;
-    add("", fmt::format("clusterctl has set up {}, so a decommission cleans there as usual. The "
+    add("", std::format("clusterctl has set up {}, so a decommission cleans there as usual. The "
                         "cluster is named {}.",
                         names_of(ours), text(adoption_, "cluster_name")));
   }

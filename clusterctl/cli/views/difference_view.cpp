@@ -1,8 +1,7 @@
 #include "cli/views/difference_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -48,7 +47,7 @@ std::string change_text(const Json& change, bool added, bool whole) {
   const Json &from = field(change, "from"), &to = field(change, "to");
   if (is_secret(from) && is_secret(to)) return "another secret value";
   if (added) return value_text(to, whole);
-  return fmt::format("{} → {}", value_text(from, whole), value_text(to, whole));
+  return std::format("{} → {}", value_text(from, whole), value_text(to, whole));
 }
 
 // The nodes that get one value of a field.
@@ -118,7 +117,7 @@ std::string values_text(const std::vector<ValueOnNodes>& values, const Brevity& 
   std::vector<std::string> parts;
   for (size_t i = 0; i < shown; ++i)
     parts.push_back(
-        fmt::format("{} ({})", values[i].shown, brief_names(values[i].nodes, brevity.names)));
+        std::format("{} ({})", values[i].shown, brief_names(values[i].nodes, brevity.names)));
   const size_t others = values.size() - shown;
   return join(parts, ", ") + (others == 0 ? "" : " and " + count(others, "other value"));
 }
@@ -198,7 +197,7 @@ std::string difference_text(const Json& plan, const Viewport& viewport, bool ask
   Lines deletions;
   int n = 0;
   for (const Json& step : field(plan, "steps")) {
-    add_plan(out, fmt::format("step {}: ", ++n), step, asks);
+    add_plan(out, std::format("step {}: ", ++n), step, asks);
     if (field(step, "removes") == true)
       out.add_lines({"then these nodes are removed from the fleet"});
     for (const Json& warning : field(step, "warnings")) warnings.push_back(warning);

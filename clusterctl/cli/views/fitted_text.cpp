@@ -1,8 +1,7 @@
 #include "cli/views/fitted_text.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 #include <tuple>
 
@@ -145,7 +144,7 @@ std::string FittedText::closing_line(const Choice& choice, const std::string& wa
   Lines counts;
   for (const auto& [noun, n] : left_out) counts.push_back(count(n, noun));
   const std::string what = "not shown: " + (counts.empty() ? "some details" : join(counts, ", "));
-  return lines_text(viewport_.paragraph("… ", fmt::format("{}; {} shows all", what, way)));
+  return lines_text(viewport_.paragraph("… ", std::format("{}; {} shows all", what, way)));
 }
 
 std::string FittedText::str(const std::string& way, const Lines& end) const {

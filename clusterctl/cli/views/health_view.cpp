@@ -1,9 +1,8 @@
 #include "cli/views/health_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <set>
 #include <utility>
 
@@ -34,7 +33,7 @@ constexpr CostRule kCostRules[] = {
 
 std::string folded_finding_text(const Json& finding) {
   const std::string range = text(finding, "range"), detail = text(finding, "detail");
-  return fmt::format("{}{}: {}{}", text(finding, "code"), range.empty() ? "" : " on " + range,
+  return std::format("{}{}: {}{}", text(finding, "code"), range.empty() ? "" : " on " + range,
                      text(finding, "title"), detail.empty() ? "" : " (" + detail + ")");
 }
 
@@ -42,14 +41,14 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
   constexpr size_t kValueColumn = 10;
   const std::string severity = text(row, "severity");
   Lines out = wrap_text(in_color_of(severity, text(row, "code"), color) + " ",
-                        fmt::format("({}): {}", severity, text(row, "title")), {width, 4});
+                        std::format("({}): {}", severity, text(row, "title")), {width, 4});
   const auto add = [&](std::string_view label, const std::string& words) {
-    append_lines(out, wrap_text(fmt::format("  {:<8}", label), words, {width, kValueColumn}));
+    append_lines(out, wrap_text(std::format("  {:<8}", label), words, {width, kValueColumn}));
   };
   const size_t nodes = field(row, "nodes").size();
   add("nodes:", text(row, "range") + (nodes > 1 ? " (" + count(nodes, "node") + ")" : ""));
   add("since:",
-      fmt::format("{} ({})", short_time(field(row, "since")), ago(field(row, "since"), now)));
+      std::format("{} ({})", short_time(field(row, "since")), ago(field(row, "since"), now)));
   add("found:", text(row, "detail"));
   add("down:", text(row, "down"));
   for (const Json& finding : field(row, "folded")) add("also:", folded_finding_text(finding));
@@ -75,7 +74,7 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
       if ((std::exchange(has_remedy, true) && !is_for_others) || gives_up_node) label = "or:";
       fixed.insert(nodes.begin(), nodes.end());
     }
-    out.push_back(fmt::format("  {:<8}{}", label, text(remedy, "command")));
+    out.push_back(std::format("  {:<8}{}", label, text(remedy, "command")));
     if (const RemedyCost cost = cost_of_remedy(remedy); !cost.text.empty())
       add("", "cost: " + cost.text);
   }
@@ -89,7 +88,7 @@ Lines whole_row(const Json& row, Time now, int width, bool color) {
 std::string in_color_of(const std::string& level, const std::string& text, bool color) {
   if (!color || level == "note") return text;
   const int code = level == "ok" ? 32 : level == "warning" ? 33 : level == "critical" ? 31 : 35;
-  return fmt::format("\x1b[{}m{}\x1b[0m", code, text);
+  return std::format("\x1b[{}m{}\x1b[0m", code, text);
 }
 
 std::string verdict_lead(const std::string& verdict, bool color) {
@@ -104,14 +103,14 @@ std::string facts_age(const Json& health) {
   Lines parts;
   for (const std::string group : {"managers", "workers"}) {
     if (const std::string age = ago(field(looks, group + "_seen"), now); !age.empty())
-      parts.push_back(fmt::format("{} {}", group, age));
+      parts.push_back(std::format("{} {}", group, age));
   }
   if (parts.empty()) return "";
   return join(parts, ", ") + (field(looks, "enabled") == false ? "; looks are turned off" : "");
 }
 
 std::string mute_text(const Json& mute) {
-  return fmt::format("until {} by {}: {}", short_time(field(mute, "until")), text(mute, "by"),
+  return std::format("until {} by {}: {}", short_time(field(mute, "until")), text(mute, "by"),
                      text(mute, "reason"));
 }
 

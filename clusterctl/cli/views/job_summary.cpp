@@ -1,8 +1,7 @@
 #include "cli/views/job_summary.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 #include <utility>
 
@@ -50,13 +49,13 @@ void add_package_changes(FittedText& out, const Json& job) {
     for (const Json& change : field(group, "packages")) {
       if (++shown > kShownChanges && !viewport.verbose) return out.mark_incomplete();
       Lines lines = std::exchange(heading, {});
-      const std::string lead = fmt::format("  {:<{}}  ", text(change, "name"), width);
+      const std::string lead = std::format("  {:<{}}  ", text(change, "name"), width);
       append_lines(lines, wrap_text(lead, versions_of_change(change), {viewport.width, 6}));
       out.add_optional(4, "package", [&](const Brevity&) { return lines; });
     }
   }
   if (const int64_t more = number(field(summary, "unlisted_changes")); more > 0)
-    out.add_lines({"", fmt::format("The job had no room to list {} more changes.", more)});
+    out.add_lines({"", std::format("The job had no room to list {} more changes.", more)});
   if (viewport.verbose) add_reboots_and_restarts(out, summary);
 }
 

@@ -1,8 +1,7 @@
 #include "cli/views/job_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <optional>
 
@@ -48,7 +47,7 @@ class Rows {
  private:
   FittedText::Entry entry(std::string_view key, const std::string& value) const {
     constexpr size_t kKeyColumns = 11;
-    const std::string lead = fmt::format("{:<{}}", fmt::format("{}:", key), kKeyColumns);
+    const std::string lead = std::format("{:<{}}", std::format("{}:", key), kKeyColumns);
     return [lead, value, width = out_.viewport().width](const Brevity& brevity) {
       return wrap_text(lead, value, {width, kKeyColumns, brevity.lines});
     };
@@ -67,7 +66,7 @@ std::string now_line(const Json& current) {
   const auto all = static_cast<size_t>(std::max<int64_t>(0, number(field(current, "waiting"))));
   if (names.size() > 4) names.resize(4);
   out += ", on " + brief_names(names, 0);
-  if (all > names.size()) out += fmt::format(" and {} more", all - names.size());
+  if (all > names.size()) out += std::format(" and {} more", all - names.size());
   return out;
 }
 
@@ -77,7 +76,7 @@ void add_remaining(FittedText& out, const Json& current) {
   for (const Json& node : field(current, "remaining")) {
     std::vector<std::string> sentences = texts(field(node, "lines"));
     if (const int64_t more = number(field(node, "more")); more > 0)
-      sentences.push_back(fmt::format("and {} more", more));
+      sentences.push_back(std::format("and {} more", more));
     for (const std::string& sentence : sentences) {
       out.add_optional(0, "task", [&](const Brevity& brevity) {
         Lines lines = heading;
@@ -207,9 +206,9 @@ void add_stage_table(FittedText& out, const Json& job, const Json& timeline) {
     const bool within_site = row.run.empty() && row.state == "succeeded";
     std::string slowest = within_site && !whole ? "(ran within " + plain_stage("site") + ")" : "";
     if (!row.slowest.empty())
-      slowest = fmt::format("{} ({})", fit(row.slowest, whole ? 40 : 30), took(row.slowest_ms));
+      slowest = std::format("{} ({})", fit(row.slowest, whole ? 40 : 30), took(row.slowest_ms));
     const std::string name = whole ? row.name : plain_stage(row.name);
-    std::vector<std::string> cells{row.stages == 1 ? name : fmt::format("{} ×{}", name, row.stages),
+    std::vector<std::string> cells{row.stages == 1 ? name : std::format("{} ×{}", name, row.stages),
                                    row.state, std::to_string(row.nodes),
                                    row.ms && !within_site ? took(*row.ms) : "", slowest};
     if (whole) cells.push_back(within_site ? "within site" : row.run);
@@ -224,7 +223,7 @@ std::string services_line(const Json& services) {
   for (const Json& s : services) {
     if (text(s, "service").empty()) continue;  // the playbook's own tasks
     const std::string state = text(s, "state");
-    parts.push_back(fmt::format("{} {}{}", text(s, "service"), took(field(s, "busy_ms")),
+    parts.push_back(std::format("{} {}{}", text(s, "service"), took(field(s, "busy_ms")),
                                 state == "ok" ? "" : " (" + state + ")"));
   }
   return join(parts, ", ");

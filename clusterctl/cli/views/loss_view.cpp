@@ -1,8 +1,7 @@
 #include "cli/views/loss_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -28,9 +27,9 @@ std::string deleted(const Json& nodes, const std::string& noun, const std::strin
       ++named;
     }
   }
-  if (total == 0) return fmt::format("no {}s", noun);
-  return fmt::format("{} ({}{})", count(total, kind + noun), join(names, ", "),
-                     total > named ? fmt::format(" and {} more", total - named) : "");
+  if (total == 0) return std::format("no {}s", noun);
+  return std::format("{} ({}{})", count(total, kind + noun), join(names, ", "),
+                     total > named ? std::format(" and {} more", total - named) : "");
 }
 
 // The nodes of a cleanup, by what is known of their containers and volumes.
@@ -94,7 +93,7 @@ void add_cleanup(FittedText& out, const Json& plan, bool asks) {
   const CleanedNodes by(nodes);
   const bool sums_up = nodes.size() > 1 && !by.holding.empty();
   out.add_lines(viewport.paragraph(
-      "cleanup: ", fmt::format("level {} deletes {}{}", level,
+      "cleanup: ", std::format("level {} deletes {}{}", level,
                                sums_up ? all_that_is_deleted(cleanup)
                                        : "containers and " + kind_of_volumes(cleanup) + "volumes",
                                level_advice(plan))));
@@ -111,7 +110,7 @@ Lines deletion_lines(const Json& plan, const Viewport& viewport) {
   if (nodes.empty()) return {};
   const bool harmless = CleanedNodes(nodes).empty.size() == nodes.size();
   return viewport.paragraph(
-      "", fmt::format("The cleanup (level {}) deletes {}{}.", text(cleanup, "level"),
+      "", std::format("The cleanup (level {}) deletes {}{}.", text(cleanup, "level"),
                       all_that_is_deleted(cleanup), harmless ? "" : level_advice(plan)));
 }
 

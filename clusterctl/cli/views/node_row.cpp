@@ -156,7 +156,7 @@ std::string shown_health(const Json& node, Time now, const FleetHealth& health,
 TableCell health_cell(const Json& node, Time now, const FleetHealth& health,
                       const UnreachableMembers& missed) {
   const std::string brief = shown_health(node, now, health, missed, relative_time);
-  const bool is_down = brief.find("unhealthy") != std::string::npos ||
+  const bool is_down = brief.contains("unhealthy") ||
                        text(status(node, "presence")) == "Disappeared" ||
                        !health.outage_of(text(node, "name")).empty();
   StateTone tone = is_down ? StateTone::kBad : StateTone::kWarning;

@@ -1,8 +1,7 @@
 #include "cli/views/patch_policy_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -37,7 +36,7 @@ class PatchPolicyText {
     if (!words.empty()) out_ += lines_text(wrap_text(lead, words, {viewport_.width, lead.size()}));
   }
   void row(std::string_view name, const std::string& value) {
-    paragraph(fmt::format("{:<12}", name), value);
+    paragraph(std::format("{:<12}", name), value);
   }
 
   // Returns those of the fields that are set, as their options are typed.
@@ -93,7 +92,7 @@ class PatchPolicyText {
   }
 
   void add_obstacles(std::string_view title, const Json& obstacles) {
-    if (!obstacles.empty()) out_ += fmt::format("\n{}\n", title);
+    if (!obstacles.empty()) out_ += std::format("\n{}\n", title);
     for (const Json& one : obstacles) {
       paragraph("  ", text(one, "message"));
       paragraph("    hint: ", text(one, "hint"));

@@ -1,6 +1,6 @@
 #include "cli/views/pin_view.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/byte_size.h"
 #include "base/name_lists.h"
@@ -29,7 +29,7 @@ std::string pin_sentence(const Json& workload) {
                     : pinned.empty()      ? "none"
                                           : "added by clusterctl";
   if (const auto nodes = texts(field(data, "nodes")); !nodes.empty())
-    out += fmt::format("; its data {} on {}", field(data, "lost") == true ? "was" : "is",
+    out += std::format("; its data {} on {}", field(data, "lost") == true ? "was" : "is",
                        brief_names(nodes));
   if (const auto others = texts(field(data, "shares")); !others.empty())
     out += ", shared with " + join(others, ", ");
@@ -40,9 +40,9 @@ std::string unused_copies(const Json& workload) {
   std::vector<std::string> out;
   for (const Json& copy : field(field(workload, "data"), "copies")) {
     const std::string time = text(copy, "written");
-    out.push_back(fmt::format("{} on {} ({}{}{})", text(copy, "volume"), text(copy, "node"),
+    out.push_back(std::format("{} on {} ({}{}{})", text(copy, "volume"), text(copy, "node"),
                               format_bytes(number(field(copy, "bytes"))),
-                              time.empty() ? "" : fmt::format(", last written {:.16}Z", time),
+                              time.empty() ? "" : std::format(", last written {:.16}Z", time),
                               field(copy, "aside") == true ? ", set aside" : ""));
   }
   return join(out, "; ");
@@ -54,11 +54,11 @@ std::vector<std::string> advice_on_pins(const Json& workloads) {
   for (const Json& one : workloads) {
     const std::string lines = text(field(one, "data"), "lines");
     if (!lines.empty() && ++total <= kMostPinsAdvised)
-      out.push_back(fmt::format("  {}: {}", text(one, "name"), lines));
+      out.push_back(std::format("  {}: {}", text(one, "name"), lines));
   }
   if (total == 0) return out;
   if (total > kMostPinsAdvised)
-    out.push_back(fmt::format("  and {} more", total - kMostPinsAdvised));
+    out.push_back(std::format("  and {} more", total - kMostPinsAdvised));
   out.insert(out.begin(),
              "A deploy without a pin may meet a guard, which delays it or rolls it back. Add this "
              "under deploy in the stack files:");

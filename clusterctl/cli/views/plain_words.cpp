@@ -29,9 +29,8 @@ bool stands_for_stored_name(std::string_view before, std::string_view after) {
   const bool goes_on = !after.empty() && (std::isalnum(static_cast<unsigned char>(after[0])) != 0 ||
                                           after.find_first_of("-_.") == 0);
   if (goes_on || std::ranges::count(before, '"') % 2 != 0) return false;
-  const bool counted = before.size() > 1 && before.ends_with(' ') &&
-                       before.find(" nodes (") != std::string_view::npos;
-  const bool mapped = before.ends_with('=') && before.find(" -g ") != std::string_view::npos;
+  const bool counted = before.size() > 1 && before.ends_with(' ') && before.contains(" nodes (");
+  const bool mapped = before.ends_with('=') && before.contains(" -g ");
   return counted || mapped || (before.empty() && after.starts_with(" →")) ||
          std::ranges::any_of(kLeadsOfStoredNames,
                              [&](std::string_view lead) { return before.ends_with(lead); });

@@ -1,8 +1,7 @@
 #include "cli/views/plan_steps.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -61,7 +60,7 @@ std::string label_of_stage(const Json& stage, const std::map<std::string, std::s
     const std::string these = services_in_stage(stage, node);
     const auto usual = services.find(node);
     if (!these.empty() && usual != services.end() && usual->second != these)
-      return fmt::format("{} of {}", name, these);
+      return std::format("{} of {}", name, these);
   }
   return name;
 }
@@ -190,7 +189,7 @@ std::vector<PlanStep> fold_stages(const Json& plan) {
 std::string plan_step_text(const PlanStep& step, size_t names_width) {
   std::vector<std::string> labels;
   for (const PlanStep::Stage& stage : step.stages) {
-    labels.push_back(stage.partial ? fmt::format("{} (only {})", stage.label,
+    labels.push_back(stage.partial ? std::format("{} (only {})", stage.label,
                                                  brief_names(stage.nodes, names_width / 2))
                                    : stage.label);
   }
@@ -199,7 +198,7 @@ std::string plan_step_text(const PlanStep& step, size_t names_width) {
   if (step.turns == 1) return brief_names_with_count(step.nodes, names_width) + ": " + stages;
   const std::string nodes = step.unnamed == 0 ? brief_names(step.nodes, names_width)
                                               : count(step.nodes.size() + step.unnamed, "node");
-  return fmt::format("{} in {} {} of {}{}: {}", nodes, step.turns,
+  return std::format("{} in {} {} of {}{}: {}", nodes, step.turns,
                      step.batches ? "batches" : "turns",
                      step.smallest < step.largest ? "up to " : "", step.largest, stages);
 }

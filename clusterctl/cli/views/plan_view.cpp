@@ -1,8 +1,7 @@
 #include "cli/views/plan_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <optional>
 #include <set>
@@ -29,7 +28,7 @@ void add_every_stage(FittedText& out, const Json& plan) {
     const std::vector<std::string> nodes = texts(field(stage, "nodes"));
     const std::string batch = text(stage, "batch");
     out.add_lines(
-        {fmt::format("{:>3}. {} ({}){}{}", ++i, text(stage, "name"), count(nodes.size(), "node"),
+        {std::format("{:>3}. {} ({}){}{}", ++i, text(stage, "name"), count(nodes.size(), "node"),
                      batch.empty() || batch == "0" ? "" : ", batch " + batch,
                      text(stage, "parallel") == "one-by-one" ? ", managers one by one" : "")});
     NamesByText groups;
@@ -49,7 +48,7 @@ void add_folded_stages(FittedText& out, const Json& plan) {
     for (PlanStep::Stage& stage : step.stages) {
       if (viewport.terminal) stage.label = plain_stage(stage.label);
     }
-    const std::string lead = fmt::format("{:>3}. ", ++i);
+    const std::string lead = std::format("{:>3}. ", ++i);
     out.add_optional(-8, "numbered line", [&](const Brevity& brevity) {
       return viewport.paragraph(lead, plan_step_text(step, brevity.names));
     });
@@ -85,7 +84,7 @@ std::string order_of_plan(const Json& plan) {
     parts.emplace_back("the nodes of a stage are worked on in parallel");
   }
   if (const int64_t later = number(field(plan, "later")); later > 0) {
-    parts.push_back(fmt::format("those for the last {} are planned while the job runs",
+    parts.push_back(std::format("those for the last {} are planned while the job runs",
                                 count(static_cast<size_t>(later), "node")));
   }
   return join(parts, "; ");
@@ -100,7 +99,7 @@ void add_order(FittedText& out, const Json& plan) {
     ++i;
     if (!first.empty() || name == "check" || name == "observe" || name == "verify") continue;
     if (field(stage, "changes") == false) continue;
-    first = viewport.verbose    ? fmt::format("{} ({})", i, name)
+    first = viewport.verbose    ? std::format("{} ({})", i, name)
             : viewport.terminal ? plain_stage(name)
                                 : name;
   }
@@ -125,15 +124,15 @@ std::optional<int64_t> margin_meanwhile(const Json& quorum) {
 std::string meanwhile_sentence(int64_t margin, const std::vector<std::string>& services) {
   const bool one = services.size() == 1;
   const std::string subject = join(services, services.size() == 2 ? " and " : ", ");
-  if (margin < 0) return fmt::format("{} {} no majority", subject, one ? "has" : "have");
-  return fmt::format("{} {} {}", subject, one ? "tolerates" : "tolerate",
+  if (margin < 0) return std::format("{} {} no majority", subject, one ? "has" : "have");
+  return std::format("{} {} {}", subject, one ? "tolerates" : "tolerate",
                      count(static_cast<size_t>(margin), "failure"));
 }
 
 std::string members_sentence(const Json& quorum) {
   const std::string before = text(quorum, "before"), after = text(quorum, "after");
-  if (after == "0") return fmt::format("{} → 0 members", before);
-  return fmt::format("{}{}, {} may fail afterwards", before == after ? "" : before + " → ",
+  if (after == "0") return std::format("{} → 0 members", before);
+  return std::format("{}{}, {} may fail afterwards", before == after ? "" : before + " → ",
                      count(static_cast<size_t>(number(field(quorum, "after"))), "member"),
                      text(quorum, "tolerates"));
 }

@@ -1,8 +1,7 @@
 #include "cli/views/progress.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "base/name_lists.h"
@@ -58,7 +57,7 @@ void Progress::note_time(const std::optional<Time>& t) {
 }
 
 Lines Progress::timed(const std::string& sentence) const {
-  const std::string lead = fmt::format("{:>7} ", format_duration(time_between(first_, last_)));
+  const std::string lead = std::format("{:>7} ", format_duration(time_between(first_, last_)));
   return wrap_text(lead, sentence, {viewport_.width, lead.size() + 2});
 }
 
@@ -241,9 +240,9 @@ Lines Progress::begin_stage(const std::string& key, const Json& stage) {
   if (batch == 0) {
     append_lines(lines, viewport_.paragraph("", stage_.name + nodes));
   } else if (verbose || job_nodes_ <= kFewNodes) {
-    append_lines(lines, timed(fmt::format("batch {}, {}{}", batch, stage_.name, nodes)));
+    append_lines(lines, timed(std::format("batch {}, {}{}", batch, stage_.name, nodes)));
   } else if (round_.nodes.empty() && !observes) {
-    append_lines(lines, timed(fmt::format("batch {}{}", batch, nodes)));
+    append_lines(lines, timed(std::format("batch {}{}", batch, nodes)));
   }
   return lines;
 }
@@ -275,7 +274,7 @@ Lines Progress::end_round() {
   const Ms took = time_between(round.start, round.end);
   if (style_ != Style::kLive) {
     if (round.batch > 0) return {};
-    return viewport_.paragraph("", fmt::format("{}: ended after {}{}", round.stages[0],
+    return viewport_.paragraph("", std::format("{}: ended after {}{}", round.stages[0],
                                                format_duration(took), failed_part(round.failed)));
   }
   if (job_nodes_ > kFewNodes && ++told_rounds_ > kMostToldRounds) {
@@ -285,10 +284,10 @@ Lines Progress::end_round() {
   }
   const std::string nodes =
       brief_names_with_count({round.nodes.begin(), round.nodes.end()}, kShortestForm.names);
-  const std::string line = fmt::format(
-      "{}{}{}{}", round.batch > 0 ? fmt::format("batch {}: ", round.batch) : "",
+  const std::string line = std::format(
+      "{}{}{}{}", round.batch > 0 ? std::format("batch {}: ", round.batch) : "",
       join(round.stages, ", "), nodes.empty() ? "" : " on " + nodes, failed_part(round.failed));
-  const std::string lead = fmt::format("{:>7} ", format_duration(took));
+  const std::string lead = std::format("{:>7} ", format_duration(took));
   return wrap_text(lead, line, {viewport_.width, lead.size() + 2});
 }
 
@@ -299,10 +298,10 @@ Lines Progress::end_job() {
   std::vector<std::string> untold;
   if (untold_batches_ > 0)
     untold.push_back(
-        fmt::format("{} more {}", untold_batches_, untold_batches_ == 1 ? "batch" : "batches"));
+        std::format("{} more {}", untold_batches_, untold_batches_ == 1 ? "batch" : "batches"));
   if (untold_stages_ > 0) untold.push_back(count(untold_stages_, "more stage"));
   if (!untold.empty())
-    lines.push_back(fmt::format("{:>7} {}", format_duration(untold_time_), join(untold, " and ")));
+    lines.push_back(std::format("{:>7} {}", format_duration(untold_time_), join(untold, " and ")));
   return lines;
 }
 

@@ -1,7 +1,6 @@
 // Builds the block of Progress that a terminal redraws: the stage, its time and its nodes.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -23,7 +22,7 @@ std::string time_in_stage(const std::optional<Time>& start, const std::optional<
 
 std::string Progress::headline(Ms now) const {
   const auto daemon_now = epoch_ ? std::optional(*epoch_ + now) : std::nullopt;
-  std::string out = stage_.batch > 0 ? fmt::format("batch {}, ", stage_.batch) : "";
+  std::string out = stage_.batch > 0 ? std::format("batch {}, ", stage_.batch) : "";
   out += plain_stage(stage_.name) + "  " +
          time_in_stage(stage_.start, stage_.end ? stage_.end : daemon_now);
   if (!stage_.task.empty())
@@ -41,11 +40,11 @@ std::vector<Progress::Row> Progress::rows_by_node() const {
     if (!node.failure.empty()) {
       doing = "failed   " + node.failure;
     } else if (node.last) {
-      doing = fmt::format("{:<7}  {}{}", time_in_stage(stage_.start, node.last),
+      doing = std::format("{:<7}  {}{}", time_in_stage(stage_.start, node.last),
                           node.open.empty() ? node.latest : node.open.front(),
-                          node.changed > 0 ? fmt::format(" ({} changed)", node.changed) : "");
+                          node.changed > 0 ? std::format(" ({} changed)", node.changed) : "");
     }
-    rows.push_back({fmt::format("  {:<{}}  {}", name, width, doing),
+    rows.push_back({std::format("  {:<{}}  {}", name, width, doing),
                     node.remaining.empty() ? nullptr : &node, 1});
   }
   std::ranges::stable_partition(rows, [](const Row& row) { return row.held_up != nullptr; });
@@ -65,13 +64,13 @@ std::vector<Progress::Row> Progress::rows_by_activity(size_t names_width) const 
                                : node.service.empty() ? task
                                                       : node.service});
     } else if (rows.empty()) {
-      rows.push_back({fmt::format("  {}: still runs tasks", name), &node, 1});
+      rows.push_back({std::format("  {}: still runs tasks", name), &node, 1});
     } else {
       working.push_back({name, "still run tasks"});
     }
   }
   for (const RemarkGroup& group : group_remarks(working)) {
-    rows.push_back({fmt::format("  {}: {}", brief_names_with_count(group.nodes, names_width),
+    rows.push_back({std::format("  {}: {}", brief_names_with_count(group.nodes, names_width),
                                 group.first.message),
                     nullptr, group.nodes.size()});
   }
@@ -94,7 +93,7 @@ Lines Progress::remaining_rows(const Node& node, int width, size_t limit) {
     ++shown;
   }
   if (shown < node.remaining_count && rows.size() < limit)
-    rows.push_back(fmt::format("    … and {} more", node.remaining_count - shown));
+    rows.push_back(std::format("    … and {} more", node.remaining_count - shown));
   return rows;
 }
 
@@ -105,8 +104,8 @@ Lines Progress::block(int width, int max_lines, Ms now) const {
   if (stage_.batch > 0 && job_nodes_ > 1 && height > kLeastRemainingRows + 2) {
     const auto done =
         std::ranges::count_if(done_, [&](const auto& n) { return !failed_.contains(n); });
-    out.push_back(fmt::format("{} of {} nodes done{}", done, job_nodes_,
-                              failed_.empty() ? "" : fmt::format(", {} failed", failed_.size())));
+    out.push_back(std::format("{} of {} nodes done{}", done, job_nodes_,
+                              failed_.empty() ? "" : std::format(", {} failed", failed_.size())));
   }
   out.push_back(headline(now));
   const size_t room = height - out.size();

@@ -1,10 +1,9 @@
 #include "cli/views/remarks.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <format>
 #include <map>
 #include <set>
 #include <tuple>
@@ -74,7 +73,7 @@ std::string remark_text(const RemarkGroup& group, size_t names_width) {
   if (sentence.starts_with(nodes[0] + ": ")) sentence.erase(0, nodes[0].size() + 2);
   if (nodes.size() == 1)
     return sentence.starts_with(nodes[0] + " ") ? sentence : nodes[0] + ": " + sentence;
-  return fmt::format("{} (same on {}): {}", nodes[0],
+  return std::format("{} (same on {}): {}", nodes[0],
                      brief_names({nodes.begin() + 1, nodes.end()}, names_width), sentence);
 }
 

@@ -1,9 +1,8 @@
 #include "cli/views/result_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 
 #include "base/name_lists.h"
@@ -83,7 +82,7 @@ std::vector<Remark> failed_undo_steps(const Json& job) {
   std::vector<Remark> out;
   for (const Json& e : field(job, "undo")) {
     if (text(e, "state") != "failed") continue;
-    out.push_back({text(e, "node"), fmt::format("its {} could not be set back from {} to {}",
+    out.push_back({text(e, "node"), std::format("its {} could not be set back from {} to {}",
                                                 text(e, "what"), text(e, "to"), text(e, "from"))});
   }
   return out;
@@ -128,7 +127,7 @@ void add_result_summary(FittedText& out, const Json& job) {
   for (const NodesInState& state : nodes_by_result(job)) {
     const bool painted = viewport.color && state.place < kResultStates.size();
     const std::string_view color = painted ? kResultStates[state.place].color : "";
-    const std::string lead = fmt::format("{} {}{}{}: ", state.names.size(), color, state.word,
+    const std::string lead = std::format("{} {}{}{}: ", state.names.size(), color, state.word,
                                          color.empty() ? "" : "\x1b[0m");
     out.add_essential([&](const Brevity& brevity) {
       return viewport.paragraph(lead, brief_names(state.names, brevity.names));
@@ -151,9 +150,9 @@ std::map<std::string, std::string> cause_cells(const Json& job, bool verbose) {
     std::string& cell = out[first.node];
     cell = service.empty() || first.message.starts_with(service + ": ") ? "" : service + ": ";
     cell += first.message + first.suffix;
-    if (verbose && !task.empty()) cell += fmt::format(" (task \"{}\")", task);
+    if (verbose && !task.empty()) cell += std::format(" (task \"{}\")", task);
     if (group.nodes.size() > 1)
-      cell += fmt::format(" (same on {})", count(group.nodes.size() - 1, "other node"));
+      cell += std::format(" (same on {})", count(group.nodes.size() - 1, "other node"));
   }
   return out;
 }
@@ -218,7 +217,7 @@ void add_result(FittedText& out, const Json& job) {
 std::string result_counts(const Json& job) {
   std::vector<std::string> parts;
   for (const NodesInState& state : nodes_by_result(job))
-    parts.push_back(fmt::format("{} {}", state.names.size(), state.word));
+    parts.push_back(std::format("{} {}", state.names.size(), state.word));
   return join(parts, ", ");
 }
 

@@ -1,8 +1,7 @@
 #include "cli/views/status_parts.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -65,7 +64,7 @@ std::string folded_in_brief(const Json& row, int width) {
 Lines remedy_lines(const Json& remedy, int width) {
   const std::string command = text(remedy, "command");
   if (command.empty()) return {};
-  const std::string lead = fmt::format("  {} ", label_of_remedy(remedy));
+  const std::string lead = std::format("  {} ", label_of_remedy(remedy));
   const Lines whole = wrap_command(lead, command, {width, kHangingIndent, kRemedyLines});
   if (whole.empty())
     return wrap_text(lead, "see clusterctl health; the command is too long to show here",
@@ -87,8 +86,7 @@ bool reports_warning(const Json& row, const Json& warning) {
   if (check != "NodeFault" || !text(row, "title").ends_with(" " + code)) return false;
   // A code can be a fault of one service and a mere warning of another.
   const std::string detail = text(row, "detail"), message = text(warning, "message");
-  return detail.ends_with(" more") ||
-         detail.find(message.substr(0, message.find(' '))) != std::string::npos;
+  return detail.ends_with(" more") || detail.contains(message.substr(0, message.find(' ')));
 }
 
 Lines nodes_without_row(const Json& warning, const Json& health) {
@@ -115,7 +113,7 @@ std::string lifecycle_counts(const Json& nodes) {
   if (nodes.is_object()) {
     for (const auto& [word, n] : nodes.items()) {
       if (word != "total" && number(n) > 0)
-        parts.push_back(fmt::format("{} {}", number(n), clean(word)));
+        parts.push_back(std::format("{} {}", number(n), clean(word)));
     }
   }
   const std::string total = std::to_string(number(field(nodes, "total")));
@@ -128,7 +126,7 @@ std::string address_holders(const Json& vip, const FleetHealth& health) {
   if (holders.empty() && text(vip, "observed").empty()) return "";  // No node reports on it.
   const bool old =
       std::ranges::all_of(holders, [&](const std::string& name) { return health.is_unseen(name); });
-  return fmt::format(
+  return std::format(
       "{} held by {}{}{}", text(vip, "address"), holders.size() > 1 ? "several: " : "",
       holders.empty() ? "nobody" : join(holders, ", "), old ? " (as last seen)" : "");
 }
@@ -138,7 +136,7 @@ std::string good_backup_text(const Json& backup, Time now) {
   if (field(backup, "time").is_null()) return problem;
   const std::string read = relative_time(field(backup, "read_back"), now);
   const std::string more = read.empty() ? problem : "its copy was read back " + read;
-  return fmt::format("made and verified {}{}{}", relative_time(field(backup, "time"), now),
+  return std::format("made and verified {}{}{}", relative_time(field(backup, "time"), now),
                      more.empty() ? "" : "; ", more);
 }
 
@@ -150,7 +148,7 @@ StatusRow status_row(const Json& row, Time now, int width, bool color) {
   const Json& mute = field(row, "muted");
   out.head = wrap_text(
       in_color_of(text(row, "severity"), text(row, "code"), color && !mute.is_object()) + "  ",
-      fmt::format("{}{}{}{}", place.empty() ? "" : place + ": ", text(row, "title"),
+      std::format("{}{}{}{}", place.empty() ? "" : place + ": ", text(row, "title"),
                   age.empty() ? "" : ", for " + age.substr(0, age.find(' ')),
                   mute.is_object() ? " (muted)" : ""),
       {width, kHangingIndent, 2});
@@ -181,7 +179,7 @@ StatusList status_jobs(std::string title, const Json& jobs, const Screen& screen
   for (const Json& job : jobs) {
     if (!has_room(out, screen)) break;
     const std::string state = text(job, "state");
-    const std::string lead = fmt::format("  {}  {}  ", text(job, "id"),
+    const std::string lead = std::format("  {}  {}  ", text(job, "id"),
                                          in_state_tone(tone_of_state(state), state, color));
     Wording entry = sentence_wording(lead, text(job, "title"), screen.width);
     append_lines(entry.whole, sentence_wording("    ", text(job, "error"), screen.width).whole);

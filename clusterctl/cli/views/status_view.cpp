@@ -1,8 +1,7 @@
 #include "cli/views/status_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -38,7 +37,7 @@ constexpr Saving kSavings[] = {
 
 Lines note_lines(const Json& notes, int width) {
   if (!notes.is_array() || notes.empty()) return {};
-  const std::string more = notes.size() > 1 ? fmt::format(" (and {} more)", notes.size() - 1) : "";
+  const std::string more = notes.size() > 1 ? std::format(" (and {} more)", notes.size() - 1) : "";
   return wrap_text("Note: ", text(notes[0], "title") + more + "; see clusterctl health",
                    {width, 2, 2});
 }
@@ -111,8 +110,8 @@ class StatusPage {
 
   static Lines list_lines(const StatusList& list, size_t shown, size_t whole) {
     if (list.total == 0) return {};
-    if (shown == 0) return {fmt::format("{}: {}", list.title, list.total)};
-    Lines out{shown < list.total ? fmt::format("{} ({} of {}):", list.title, shown, list.total)
+    if (shown == 0) return {std::format("{}: {}", list.title, list.total)};
+    Lines out{shown < list.total ? std::format("{} ({} of {}):", list.title, shown, list.total)
                                  : list.title + ":"};
     for (size_t i = 0; i < shown; ++i)
       append_lines(out, i < whole ? list.entries[i].whole : list.entries[i].brief);

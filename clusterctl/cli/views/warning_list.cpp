@@ -1,6 +1,6 @@
 #include "cli/views/warning_list.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/text.h"
@@ -20,7 +20,7 @@ std::string subject_of_warning(const Json& warning) {
 std::string some_nodes(const std::vector<std::string>& names) {
   constexpr size_t kShownNodes = 3;
   if (names.size() <= kShownNodes) return join(names, ", ");
-  return fmt::format("{} and {} more", join({names.begin(), names.begin() + kShownNodes}, ", "),
+  return std::format("{} and {} more", join({names.begin(), names.begin() + kShownNodes}, ", "),
                      names.size() - kShownNodes);
 }
 

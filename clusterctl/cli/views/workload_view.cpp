@@ -1,8 +1,7 @@
 #include "cli/views/workload_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <tuple>
 
@@ -25,7 +24,7 @@ std::string task_state(const Json& task) {
 // Swarm says the same of an image that does not exist and of one that it may not pull.
 void add_hint_at_login(Lines& reasons, int width) {
   const std::string said = join(split(join(reasons, " "), ' ', true), " ");
-  if (said.find("No such image") == std::string::npos) return;
+  if (!said.contains("No such image")) return;
   append_lines(reasons, wrap_text("hint: ",
                                   "if the image exists, log in to its registry (clusterctl "
                                   "docker-context does that), and deploy with --with-registry-auth",
@@ -44,7 +43,7 @@ bool lacks_replicas(const Json& workload) {
 
 std::string task_name(const Json& task) {
   const int64_t slot = number(field(task, "slot"));
-  return slot == 0 ? text(task, "service") : fmt::format("{}.{}", text(task, "service"), slot);
+  return slot == 0 ? text(task, "service") : std::format("{}.{}", text(task, "service"), slot);
 }
 
 Table workload_table(const Json& workloads, bool wide, bool in_terminal) {
@@ -57,7 +56,7 @@ Table workload_table(const Json& workloads, bool wide, bool in_terminal) {
   Table table(headers, {.give_way = {"MODE", "PORTS"}, .free_text = "IMAGE", .sorted_by = "NAME"});
   for (const Json& one : workloads) {
     const std::string image = text(one, "image");
-    const std::string running = fmt::format("{} of {}{}", text(one, "running"), text(one, "wanted"),
+    const std::string running = std::format("{} of {}{}", text(one, "running"), text(one, "wanted"),
                                             field(one, "updating") == true ? " (updating)" : "");
     std::vector<TableCell> cells{
         text(one, "name"), text(one, "mode"),
@@ -108,8 +107,8 @@ std::string task_reasons(const Json& tasks, int width) {
   for (const auto& [cause, names] : names_by_cause) {
     const auto& [service, state, message] = cause;
     const std::string who =
-        names.size() == 1 ? names[0] : fmt::format("{} tasks of {}", names.size(), service);
-    append_lines(out, wrap_text(fmt::format("{} ({}): ", who, state), message, {width, 2}));
+        names.size() == 1 ? names[0] : std::format("{} tasks of {}", names.size(), service);
+    append_lines(out, wrap_text(std::format("{} ({}): ", who, state), message, {width, 2}));
   }
   add_hint_at_login(out, width);
   return lines_text(out);
@@ -147,8 +146,8 @@ std::string tasks_of_node(const std::string& lead, const Json& answer, const std
   Lines services;
   for (const auto& [service, states] : states_by_service) {
     Lines counts;
-    for (const auto& [state, n] : states) counts.push_back(fmt::format("{} {}", n, state));
-    services.push_back(fmt::format("{}: {}", service, join(counts, ", ")));
+    for (const auto& [state, n] : states) counts.push_back(std::format("{} {}", n, state));
+    services.push_back(std::format("{}: {}", service, join(counts, ", ")));
   }
   if (std::string plain = plain_containers(answer); !plain.empty())
     services.push_back(std::move(plain));
@@ -156,7 +155,7 @@ std::string tasks_of_node(const std::string& lead, const Json& answer, const std
   const std::string indent(lead.size(), ' ');
   if (out.back().ends_with("…"))
     append_lines(
-        out, wrap_sentence(indent, fmt::format("clusterctl workload ps --node {} lists all", node),
+        out, wrap_sentence(indent, std::format("clusterctl workload ps --node {} lists all", node),
                            {width, lead.size()}));
   if (!note.empty()) append_lines(out, wrap_text(indent, "(" + note + ")", margins));
   return lines_text(out);

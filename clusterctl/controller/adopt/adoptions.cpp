@@ -1,8 +1,7 @@
 #include "controller/adopt/adoptions.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "ansible/render.h"
 #include "base/time.h"
@@ -33,7 +32,7 @@ Status check_found_variables(const Core& core, const Json& vars) {
   for (const auto& [name, value] : vars.items()) {
     if (!core.secret_names().is_secret(name) && !plan::refers_to_secret(value)) continue;
     return fail(Code::kInvalid, "bad_variable",
-                fmt::format("{} is a secret, which is not taken from a machine", name));
+                std::format("{} is a secret, which is not taken from a machine", name));
   }
   return check_types(vars, core.variables().types, kWhat);
 }
@@ -51,7 +50,7 @@ Status check_no_open_adoption(const State& now) {
     if (job::is_final(job->state) || !plan::kind_of(job->kind).takes.has(&plan::Request::adoption))
       continue;
     return fail(Code::kConflict, "duplicate",
-                fmt::format("job {} ({}) has not ended", id, job->title), busy_hint(*job));
+                std::format("job {} ({}) has not ended", id, job->title), busy_hint(*job));
   }
   return {};
 }
@@ -67,7 +66,7 @@ Status put_adopted_records(Edit& edit, plan::Adoption& adoption) {
   if (adoption.after.globals != before->globals) {
     edit.change.globals = adoption.after.globals;
     edit.change.add_event("globals.updated", "", "",
-                          fmt::format("{} variables", adoption.after.globals.size()));
+                          std::format("{} variables", adoption.after.globals.size()));
   }
   if (adoption.after.cluster != before->cluster) {
     ++adoption.after.cluster.version;
@@ -98,7 +97,7 @@ Status raise_term_for(Edit& edit, const plan::SwarmFindings& findings) {
     if (!has_cluster || job->state != job::State::kRunning) continue;
     return fail(
         Code::kConflict, "busy",
-        fmt::format("the adoption begins a new term, which would end the runs of job {}", id),
+        std::format("the adoption begins a new term, which would end the runs of job {}", id),
         busy_hint(*job));
   }
   raise_term_above_older(edit, seen);
@@ -121,7 +120,7 @@ Result<Json> Adoptions::start(const Json& body) {
   const auto runs = [](const Entry& entry) { return !entry.look.findings && !entry.look.error; };
   if (stop_.stop_requested() || std::ranges::count_if(entries_, runs) >= kMaxRunningAdoptions) {
     return fail(Code::kTooMany, "too_many",
-                fmt::format("{} looks at a swarm are running already", kMaxRunningAdoptions),
+                std::format("{} looks at a swarm are running already", kMaxRunningAdoptions),
                 "try again when one has ended");
   }
   if (entries_.size() >= kKeptAdoptions) entries_.erase(std::ranges::find_if_not(entries_, runs));
@@ -153,8 +152,8 @@ Result<Adoptions::Look> Adoptions::find(const std::string& id) {
     if (entry.look.id == id) return entry.look;
   }
   return fail(Code::kNotFound, "no_such_adoption",
-              fmt::format("there is no adoption {}", fleet::shown(id)),
-              fmt::format("the daemon keeps the last {} until it restarts; run `clusterctl cluster "
+              std::format("there is no adoption {}", fleet::shown(id)),
+              std::format("the daemon keeps the last {} until it restarts; run `clusterctl cluster "
                           "adopt` again",
                           kKeptAdoptions));
 }
@@ -195,7 +194,7 @@ Result<std::shared_ptr<const plan::SwarmFindings>> Adoptions::fresh_findings(
   if (look->error) return fail(*look->error);
   if (!look->findings) {
     return fail(Code::kConflict, "not_ended",
-                fmt::format("the adoption {} is still looking at the swarm", look->id),
+                std::format("the adoption {} is still looking at the swarm", look->id),
                 "wait until its state is \"ended\"");
   }
   if (core_.clock().now() - look->started > kAdoptionLasts) {

@@ -1,7 +1,5 @@
 #include "controller/adopt/look.h"
 
-#include <fmt/format.h>
-
 #include <set>
 #include <vector>
 
@@ -91,7 +89,7 @@ class SwarmLook {
     if (!cause->unreachable) return {"describe_failed", line, why.hint, ""};
     if (!job::answers_and_refuses(why.code))
       return {"unreachable", line, "bring the machine back, then run the same command again", ""};
-    if (why.code.find("host_key") != std::string::npos) return {why.code, line, why.hint, ""};
+    if (why.code.contains("host_key")) return {why.code, line, why.hint, ""};
     return {"login_refused", line,
             "`clusterctl cluster adopt USER@ADDRESS` installs the controller's key through your "
             "own login",

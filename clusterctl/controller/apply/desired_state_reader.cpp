@@ -1,8 +1,7 @@
 #include "controller/apply/desired_state_reader.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "ansible/render.h"
 #include "base/host_name.h"
@@ -18,7 +17,7 @@ namespace {
 
 using plan::kMaxNodes;
 
-tl::unexpected<Error> naming_node(const std::string& node, Error error) {
+std::unexpected<Error> naming_node(const std::string& node, Error error) {
   error.message = node + ": " + error.message;
   return fail(std::move(error));
 }
@@ -168,8 +167,8 @@ Status DesiredStateReader::read_nodes(const Json& source, plan::DesiredFleet& ou
     return fail(Code::kInvalid, "wrong_type", "\"nodes\" must be a list of nodes");
   if (nodes->size() > kMaxNodes) {
     return fail(Code::kInvalid, "too_many_nodes",
-                fmt::format("{} nodes are too many for one request", nodes->size()),
-                fmt::format("split the inventory into files of at most {} nodes", kMaxNodes));
+                std::format("{} nodes are too many for one request", nodes->size()),
+                std::format("split the inventory into files of at most {} nodes", kMaxNodes));
   }
   std::vector<NodeEntry> entries;
   for (const Json& item : *nodes) {

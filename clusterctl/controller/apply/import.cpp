@@ -1,7 +1,5 @@
 #include "controller/apply/import.h"
 
-#include <fmt/format.h>
-
 #include <map>
 #include <optional>
 #include <set>

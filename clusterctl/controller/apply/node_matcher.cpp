@@ -1,8 +1,7 @@
 #include "controller/apply/node_matcher.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/names.h"
@@ -153,7 +152,7 @@ void NodeMatcher::keep_management_user(NodeEntry& entry) {
   (*ssh)["user"] = node->spec.ssh.user;
   warnings_.push_back(
       {"other_user",
-       fmt::format("keeps the user {}, which has the controller's key, instead of {}",
+       std::format("keeps the user {}, which has the controller's key, instead of {}",
                    fleet::kManagementUser, fleet::shown(user)),
        "leave the user out of the file", entry.name});
 }
@@ -168,9 +167,9 @@ void NodeMatcher::drop_guesses(NodeEntry& entry) {
     if (guess.is_null() || guess == take_spec_field(current, row.field)) continue;
     warnings_.push_back(
         {"guess_ignored",
-         fmt::format("is in service and keeps its {}, because {} is not stated for it in the sheet",
+         std::format("is in service and keeps its {}, because {} is not stated for it in the sheet",
                      row.called, fleet::shown(plain_text(guess))),
-         fmt::format("to change it, {}", row.remedy), entry.name});
+         std::format("to change it, {}", row.remedy), entry.name});
   }
 }
 
@@ -193,7 +192,7 @@ Result<const fleet::Node*> NodeMatcher::by_spelling(const std::string& given) co
   std::vector<std::string> names;
   for (auto it = first; it != last; ++it) names.push_back(it->second->name);
   return fail(Code::kInvalid, "ambiguous",
-              fmt::format("{} fits {} nodes", truncate_utf8(one_line(given), 80), names.size()),
+              std::format("{} fits {} nodes", truncate_utf8(one_line(given), 80), names.size()),
               "give the whole name: " + join(names, ", "));
 }
 
@@ -204,7 +203,7 @@ Status NodeMatcher::check_listed_once(const NodeEntry& entry) {
         fleet::compare_nodes(first.identity, entry.identity) == Likeness::kDifferent)
       continue;
     return fail(Code::kConflict, "identity_conflict",
-                fmt::format("{} is listed with the {} of {}", entry.label(),
+                std::format("{} is listed with the {} of {}", entry.label(),
                             key.starts_with("mac") ? "MAC address" : "UUID", first.label()),
                 "list each machine once");
   }
@@ -237,16 +236,16 @@ Result<const fleet::Node*> NodeMatcher::by_identity(const NodeEntry& entry,
   if (named || found.size() > 1 || likeness != Likeness::kSame) {
     return fail(
         Code::kConflict, "identity_conflict",
-        fmt::format("{} is listed with the serial, UUID or MAC address of node {}", entry.label(),
+        std::format("{} is listed with the serial, UUID or MAC address of node {}", entry.label(),
                     name),
-        fmt::format("correct the list; `clusterctl node inspect {}` shows what is recorded", name));
+        std::format("correct the list; `clusterctl node inspect {}` shows what is recorded", name));
   }
   if (!entry.name.empty()) {
     warnings_.push_back(
-        {"other_name", fmt::format("is listed as {}, and keeps its name", entry.label()),
+        {"other_name", std::format("is listed as {}, and keeps its name", entry.label()),
          is_commissioned(*by_name(name))
              ? ""
-             : fmt::format("`clusterctl node rename {} {}` changes it", name, entry.label()),
+             : std::format("`clusterctl node rename {} {}` changes it", name, entry.label()),
          name});
   }
   return by_name(name);
@@ -265,12 +264,12 @@ Result<const fleet::Node*> NodeMatcher::by_address(NodeEntry& entry) const {
 Status NodeMatcher::name_new_node(NodeEntry& entry) {
   std::string name = normal_host_name(entry.name.empty() ? entry.new_name : entry.name);
   while (name.empty() && !entry.new_prefix.empty()) {
-    name = fmt::format("{}{}", entry.new_prefix, ++last_number_[entry.new_prefix]);
+    name = std::format("{}{}", entry.new_prefix, ++last_number_[entry.new_prefix]);
     if (by_label_.contains(name) || !listed_labels_.insert(name).second) name.clear();
   }
   if (name.empty() && fleet::has_evidence(entry.identity)) {
     return fail(Code::kNotFound, "no_such_node",
-                fmt::format("no node is known as the machine {}", entry.label()),
+                std::format("no node is known as the machine {}", entry.label()),
                 "give it a name and an address to add it");
   }
   entry.name = std::move(name);

@@ -1,7 +1,6 @@
 #include "controller/apply/plan_changes.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -126,7 +125,7 @@ Status apply_desired_state(Edit& edit, StoredPlan& stored, const std::string& in
   for (const std::string& name : d->affected) {
     if (stored.pins.count(name)) continue;
     return fail(Code::kStale, "plan_stale",
-                fmt::format("plan {} is out of date: it now also affects {}", stored.id, name),
+                std::format("plan {} is out of date: it now also affects {}", stored.id, name),
                 "plan again: clusterctl plan, clusterctl apply");
   }
   for (const auto& [name, waiting] : stored.secrets)
@@ -162,10 +161,10 @@ std::string difference_title(const plan::Difference& d) {
   static constexpr const char* kWords[] = {"add", "change", "remove"};
   for (int i = 0; i < 3; ++i) {
     if (counts[i] > 0)
-      parts.push_back(fmt::format("{} {} node{}", kWords[i], counts[i], counts[i] == 1 ? "" : "s"));
+      parts.push_back(std::format("{} {} node{}", kWords[i], counts[i], counts[i] == 1 ? "" : "s"));
   }
   if (!d.globals.empty())
-    parts.push_back(fmt::format("{} global{}", d.globals.size(), d.globals.size() == 1 ? "" : "s"));
+    parts.push_back(std::format("{} global{}", d.globals.size(), d.globals.size() == 1 ? "" : "s"));
   for (const plan::Step& s : d.steps) parts.push_back(s.plan.title);
   return parts.empty() ? "nothing to do" : join(parts, "; ");
 }
@@ -196,7 +195,7 @@ void put_record_changes(Edit& edit, const plan::Difference& d) {
   if (d.globals.empty()) return;
   edit.change.globals = d.after.globals;
   edit.change.add_event("globals.updated", "", "",
-                        fmt::format("{} variables", d.after.globals.size()));
+                        std::format("{} variables", d.after.globals.size()));
 }
 
 std::string confirmation_of_steps(const Core& core, const plan::Difference& d, bool looked) {

@@ -1,7 +1,6 @@
 #include "controller/apply/plan_pins.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/digest.h"
@@ -12,7 +11,7 @@ namespace {
 
 std::string described(const Pin& pin) {
   return pin.generation == 0 ? "not there"
-                             : fmt::format("generation {}, {}", pin.generation, pin.lifecycle);
+                             : std::format("generation {}, {}", pin.generation, pin.lifecycle);
 }
 
 }  // namespace
@@ -60,17 +59,17 @@ Status check_pins(const StoredPlan& stored, const State& now) {
     error.problems.push_back(
         {"plan_stale",
          other ? "is now a different node with the same name"
-               : fmt::format("was {}, is {}", described(pinned), described(found)),
+               : std::format("was {}, is {}", described(pinned), described(found)),
          "", name});
   }
   if (globals_digest(*now.fleet) != stored.globals)
     error.problems.push_back({"plan_stale", "the global variables were changed", "", ""});
   if (error.problems.empty()) return {};
   const Problem& first = error.problems[0];
-  error.message = fmt::format(
+  error.message = std::format(
       "plan {} is out of date: {}{}{}", stored.id, first.node.empty() ? "" : first.node + " ",
       first.message,
-      error.problems.size() == 1 ? "" : fmt::format(" (and {} more)", error.problems.size() - 1));
+      error.problems.size() == 1 ? "" : std::format(" (and {} more)", error.problems.size() - 1));
   return fail(std::move(error));
 }
 

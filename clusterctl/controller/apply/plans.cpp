@@ -1,6 +1,6 @@
 #include "controller/apply/plans.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/log.h"
 #include "base/strings.h"
@@ -41,7 +41,7 @@ Result<std::shared_ptr<const StoredPlan>> plan_of_key(const Edit& edit, const st
   if (it == now->plans.end()) return created_object_gone("plan " + **made);
   if (it->second->applied) {
     return fail(Code::kConflict, "plan_applied",
-                fmt::format("this Idempotency-Key created plan {}, which was applied at {}",
+                std::format("this Idempotency-Key created plan {}, which was applied at {}",
                             it->first, format_time(*it->second->applied)),
                 "use a new key to plan again");
   }
@@ -223,7 +223,7 @@ Result<Json> Plans::store_plan(StoredPlan stored, const std::map<std::string, Js
   }
   stored.id = core_.ids().ulid();
   for (const auto& [name, value] : values) {
-    const std::string waiting = fmt::format("plan.{}.{}", stored.id, stored.secrets.size());
+    const std::string waiting = std::format("plan.{}.{}", stored.id, stored.secrets.size());
     edit.change.secrets[waiting] = value;
     stored.secrets[name] = waiting;
   }
@@ -240,7 +240,7 @@ Result<Json> Plans::store_plan(StoredPlan stored, const std::map<std::string, Js
 
 Result<AppliedPlan> Plans::apply(std::string_view ref, const Caller& caller, const std::string& key,
                                  bool unseen) {
-  const std::string digest = request_digest(fmt::format("POST /v1/plans/{}/apply", ref), {});
+  const std::string digest = request_digest(std::format("POST /v1/plans/{}/apply", ref), {});
   const auto seen = find(ref);
   const bool checks = !unseen && seen && is_ready_for(core_, caller, **seen);
   const Status covered = checks ? check_plan_covered(core_, **seen) : Status();
@@ -280,7 +280,7 @@ Result<std::shared_ptr<const StoredPlan>> Plans::find(std::string_view ref) cons
   const bool hit = first != now->plans.end() && first->first.starts_with(ref) && ref.size() >= 4;
   if (!hit) {
     return fail(Code::kNotFound, "no_such_plan",
-                fmt::format("there is no plan \"{}\"", truncate_utf8(one_line(ref), 80)),
+                std::format("there is no plan \"{}\"", truncate_utf8(one_line(ref), 80)),
                 "plans are kept for a day; make a new one, or use -f to apply a file");
   }
   if (const auto second = std::next(first);

@@ -1,8 +1,7 @@
 #include "controller/apply/revert.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <optional>
 
@@ -27,7 +26,7 @@ Result<plan::DesiredFleet> desired_state_from(const State& now,
     for (const std::string& name : secret_references(vars)) {
       if (now.secrets.count(name)) continue;
       problems.add(Code::kConflict,
-                   Problem{"secrets_gone", fmt::format("the value of its secret {} is gone", name),
+                   Problem{"secrets_gone", std::format("the value of its secret {} is gone", name),
                            "set it again, then apply the file instead", node});
     }
   };
@@ -65,10 +64,10 @@ Result<plan::DesiredFleet> desired_state_at(Core& core, const State& now, uint64
   const uint64_t newest = kept.empty() ? 0 : kept.rbegin()->first;
   const uint64_t oldest = kept.empty() ? 0 : kept.begin()->first - 1;
   if (number > newest || number < oldest) {
-    return fail(Code::kNotFound, "no_such_revision", fmt::format("there is no revision {}", number),
+    return fail(Code::kNotFound, "no_such_revision", std::format("there is no revision {}", number),
                 kept.empty()
                     ? "nothing was changed yet"
-                    : fmt::format("{} to {} are kept: clusterctl revision ls", oldest, newest));
+                    : std::format("{} to {} are kept: clusterctl revision ls", oldest, newest));
   }
   std::map<std::string, PreviousNode> then;
   std::optional<Json> globals;

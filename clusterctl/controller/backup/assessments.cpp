@@ -1,6 +1,6 @@
 #include "controller/backup/assessments.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "controller/jobs/side_runs.h"
 #include "controller/state/core.h"
@@ -11,9 +11,9 @@ namespace {
 
 constexpr std::chrono::seconds kAssessmentLimit{90};
 
-tl::unexpected<Error> assessment_failed(std::string_view why) {
+std::unexpected<Error> assessment_failed(std::string_view why) {
   return fail(Code::kUnavailable, "assess_failed",
-              fmt::format("the managers could not be asked: {}", why),
+              std::format("the managers could not be asked: {}", why),
               "try again; `clusterctl node verify` shows whether Ansible works");
 }
 
@@ -57,7 +57,7 @@ Result<std::optional<plan::Assessments>> assess_for(Core& core, const plan::Requ
     } else if (const auto cause = result->cause(node->name); cause && !cause->unreachable) {
       // A manager that answers must never be taken for dead.
       return fail(Code::kConflict, "bad_survivor",
-                  fmt::format("{} answers, but cannot be assessed: {}", node->name, cause->message),
+                  std::format("{} answers, but cannot be assessed: {}", node->name, cause->message),
                   "repair it, or power it off");
     }
   }

@@ -1,8 +1,7 @@
 #include "controller/backup/copies.h"
 
-#include <fmt/format.h>
-
 #include <cstdio>
+#include <format>
 
 #include "backup/cluster_archive.h"
 #include "backup/new_paths.h"
@@ -23,7 +22,7 @@ Result<fs::path> scratch_for_copies(const Core& core, backup::NewPaths& paths) {
   return paths.scratch(backup_work_dir(core, ""));
 }
 
-tl::unexpected<Error> local_files_failed(const Error& why) {
+std::unexpected<Error> local_files_failed(const Error& why) {
   return fail(Code::kUnavailable, "backup_failed", why.message,
               "check the disk of the state directory");
 }
@@ -40,7 +39,7 @@ Status write_and_delete_test_file(const Core& core, backup::Destination& there,
   if (!listing) return fail(listing.error());
   if (!listing->files.contains(kTestFile)) {
     return backup::destination_failed(
-        fmt::format("{} does not list a file that was just written", policy.to.url),
+        std::format("{} does not list a file that was just written", policy.to.url),
         "name the bucket in the URL's path, and not in its host");
   }
   if (!content) return fail(content.error());
@@ -62,7 +61,7 @@ Status download_backup(const Core& core, const State& state, const fleet::Backup
   if (auto ok = (*there)->get(to.folder + "/" + wanted.file, file); !ok) return ok;
   if (!wanted.sha256.empty() && backup::sha256_of_file(file) != wanted.sha256) {
     return fail(Code::kConflict, "backup_damaged",
-                fmt::format("the copy of backup {} at {} is damaged", wanted.id, to.url),
+                std::format("the copy of backup {} at {} is damaged", wanted.id, to.url),
                 "use another backup");
   }
   if (::rename(file.c_str(), backup_path(core, wanted).c_str()) == 0) return {};
@@ -116,7 +115,7 @@ backup::DestinationSettings destination_settings(const Core& core,
   return out;
 }
 
-tl::unexpected<Error> no_key_for_copies() {
+std::unexpected<Error> no_key_for_copies() {
   return fail(Code::kConflict, "backup_key_missing",
               "copies and the controller's backup are always encrypted, and there is no key",
               "make one with `age-keygen -o key.txt` and give its public key as --recipient, or "
@@ -140,7 +139,7 @@ Status put_text(const Core& core, backup::Destination& there, const std::string&
 }
 
 std::string describe_bad_copy(const std::string& file, const fleet::BackupDestination& to) {
-  return fmt::format("the copy of {} at {} is damaged or missing", file, to.url);
+  return std::format("the copy of {} at {} is damaged or missing", file, to.url);
 }
 
 Status update_copy_progress(Core& core, const fleet::BackupDestination& to,
@@ -191,8 +190,8 @@ Result<fleet::Backup> retrieve_backup(Core& core, const std::string& ref, const 
   fleet::Backup wanted = **found;
   if (fleet::backups_of(*snapshot).policy.to.url.empty() || wanted.copied || !wanted.encrypted) {
     return fail(Code::kConflict, "no_destination",
-                fmt::format("no destination has a copy of backup {}", wanted.id),
-                fmt::format("copy {} into the folder that `clusterctl cluster backups` names",
+                std::format("no destination has a copy of backup {}", wanted.id),
+                std::format("copy {} into the folder that `clusterctl cluster backups` names",
                             wanted.file));
   }
   if (auto ok = download_backup(core, *core.state(), wanted); !ok) return fail(ok.error());

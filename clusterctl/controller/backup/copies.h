@@ -19,7 +19,7 @@ backup::DestinationSettings destination_settings(const Core& core,
                                                  const fleet::BackupDestination& to,
                                                  const std::string& secret);
 
-tl::unexpected<Error> no_key_for_copies();
+std::unexpected<Error> no_key_for_copies();
 std::string describe_bad_copy(const std::string& file, const fleet::BackupDestination& to);
 
 // Stores a change of the progress. It refuses if the destination is no longer `to`.

@@ -1,8 +1,7 @@
 #include "controller/backup/copy_check.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "controller/backup/copies.h"
@@ -79,7 +78,7 @@ CheckedCopy check_copy(Core& core, const std::string& id) {
   const auto set = std::find_if(sets.rbegin(), sets.rend(), [&](const fleet::BackupSet& one) {
     return one.copied && contains(one.cluster_backups, id);
   });
-  if (set == sets.rend()) return {"none", fmt::format("it is not copied to {}", policy.to.url)};
+  if (set == sets.rend()) return {"none", std::format("it is not copied to {}", policy.to.url)};
   const auto there =
       backup::open_destination(destination_settings(core, policy.to, destination_secret(*state)));
   if (!there) return {"unread", there.error().line(), set->id};

@@ -3,9 +3,9 @@
 #include "controller/backup/copy_round.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
+#include <format>
 
 #include "backup/cluster_archive.h"
 #include "backup/save_process.h"
@@ -190,7 +190,7 @@ class CopyRound {
     if (!unread_) return unread_;
     if (const auto late = std::ranges::find_if_not(files, has); late != files.end()) {
       return backup::destination_failed(
-          fmt::format("{} has not arrived at {}", late->name, policy_.to.url),
+          std::format("{} has not arrived at {}", late->name, policy_.to.url),
           "check the destination");
     }
     if (auto ok = note_copied(); !ok) return ok;
@@ -210,7 +210,7 @@ class CopyRound {
     if (done) (void)there_->remove(file.name, false);
     if (!done || there_->is_intact(file).value_or(false)) return done;
     return backup::destination_failed(
-        fmt::format("{} does not return {} as it was written", policy_.to.url, file.name),
+        std::format("{} does not return {} as it was written", policy_.to.url, file.name),
         "check the destination");
   }
 
@@ -271,7 +271,7 @@ class CopyRound {
         (void)check_backup(core_, file.id, Json::object(), Caller::daemon("backups"));
         if (!intact) return fail(intact.error());
         return backup::destination_failed(
-            fmt::format("{} is intact neither here nor at {}", file.name, policy_.to.url),
+            std::format("{} is intact neither here nor at {}", file.name, policy_.to.url),
             "make a new backup with `clusterctl cluster backup`");
       }
       if (auto ok = there_->put(file); !ok) return ok;
@@ -282,7 +282,7 @@ class CopyRound {
     // A restore must not take a set that is known to be damaged.
     if (file.id == progress().newest.id && keep() > 0) (void)there_->remove(file.name, true);
     return backup::destination_failed(
-        fmt::format("{} returns {} with other content than was written", policy_.to.url, file.name),
+        std::format("{} returns {} with other content than was written", policy_.to.url, file.name),
         "check its disks, or choose another destination");
   }
 
@@ -312,7 +312,7 @@ class CopyRound {
     const auto services = plan::services_with_former_key(*core_.fleet(), core_.catalog());
     if (services.empty()) return {};
     return fail(Code::kConflict, "backup_key_wrong",
-                fmt::format("the newest backup of {} has a former key", join(services, ", ")),
+                std::format("the newest backup of {} has a former key", join(services, ", ")),
                 "make a new one with `clusterctl cluster backup`");
   }
 
@@ -324,7 +324,7 @@ class CopyRound {
         const std::vector<std::string>& ids = copy.newest.cluster_backups;
         change.add_event(
             "backup.copied", "", "",
-            fmt::format("the controller's backup {} is at {}, {}", copy.newest.id, policy_.to.url,
+            std::format("the controller's backup {} is at {}, {}", copy.newest.id, policy_.to.url,
                         ids.empty() ? "without any of the cluster's data"
                                     : "with backup " + join(ids, ", ")));
       }

@@ -1,9 +1,9 @@
 #include "controller/backup/folder.h"
 
-#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <format>
 #include <set>
 #include <utility>
 #include <vector>
@@ -102,7 +102,7 @@ std::optional<fleet::Backup> rescanned_backup(const Core& core, const fleet::Bac
     return now;
   }
   const bool whole = now.bytes == known.bytes;
-  now.problem = whole ? "" : fmt::format("it has {} bytes instead of {}", now.bytes, known.bytes);
+  now.problem = whole ? "" : std::format("it has {} bytes instead of {}", now.bytes, known.bytes);
   now.state = whole ? fleet::BackupState::kUnchecked : fleet::BackupState::kDamaged;
   now.bytes = known.bytes;
   return now;
@@ -169,7 +169,7 @@ Status check_backup_space(const Core& core, uint64_t bytes) {
   if (ec || space.available >= needed) return {};
   return fail(
       Code::kUnavailable, "no_space",
-      fmt::format("{} has {} MiB free, and the backup needs {}",
+      std::format("{} has {} MiB free, and the backup needs {}",
                   core.settings().backups_dir.string(), space.available >> 20, (needed >> 20) + 1),
       "free some space, for example with `clusterctl cluster backups expire --keep 2`");
 }

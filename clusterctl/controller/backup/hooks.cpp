@@ -1,10 +1,10 @@
 #include "controller/backup/hooks.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <format>
 
 #include "backup/cluster_archive.h"
 #include "base/log.h"
@@ -26,12 +26,12 @@ namespace {
 
 constexpr const char* kBackupDirVariable = "clusterctl_backup_dir";
 
-tl::unexpected<Error> backup_failed(std::string message, std::string hint) {
+std::unexpected<Error> backup_failed(std::string message, std::string hint) {
   return fail(Code::kUnavailable, "backup_failed", std::move(message), std::move(hint));
 }
 
 // Gives the errors of the file system a documented reason.
-tl::unexpected<Error> backup_failed(const Error& why) {
+std::unexpected<Error> backup_failed(const Error& why) {
   if (why.reason == "no_space" || why.reason.starts_with("backup_")) return fail(why);
   return backup_failed(why.message,
                        why.hint.empty() ? "check the disk of the state directory" : why.hint);
@@ -107,7 +107,7 @@ class BackupPacker {
     }
     for (const std::string& name : stage.def.vars.only_services) {
       if (services_.contains(name) || !type_of(stage.def).copies_data) continue;
-      return backup_failed(fmt::format("the role {} has reported no files", name),
+      return backup_failed(std::format("the role {} has reported no files", name),
                            "its door `backup` must write and name them (docs/dev/run-contract.md)");
     }
     return {};
@@ -120,7 +120,7 @@ class BackupPacker {
       const bool plain = fs::path(name).lexically_normal() == name && one_line(name) == name &&
                          fs::is_regular_file(fs::symlink_status(work_ / "saved" / name, ec));
       if (!plain) {
-        return backup_failed(fmt::format("the file {} has not arrived", one_line(name)),
+        return backup_failed(std::format("the file {} has not arrived", one_line(name)),
                              "run the backup again");
       }
       if (contains(members_, name)) continue;
@@ -278,7 +278,7 @@ void note_failed_backup(Edit& edit, const job::Job& job) {
   edit.change.add_event("backup.failed", "", job.id, job.error);
   if (job.initiator != kBackupScheduleInitiator) return;
   fleet::BackupPolicy policy = fleet::backups_of(*edit.fleet()).policy;
-  policy.trouble = truncate_utf8(fmt::format("job {} failed: {}", job.id, job.error), 1000);
+  policy.trouble = truncate_utf8(std::format("job {} failed: {}", job.id, job.error), 1000);
   edit.change.backup_policy = std::move(policy);
 }
 

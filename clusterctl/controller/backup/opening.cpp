@@ -1,6 +1,6 @@
 #include "controller/backup/opening.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "backup/cluster_archive.h"
 #include "base/strings.h"
@@ -11,9 +11,9 @@
 namespace clusterctl::controller {
 namespace {
 
-tl::unexpected<Error> damaged_backup(const fleet::Backup& backup, std::string_view why) {
+std::unexpected<Error> damaged_backup(const fleet::Backup& backup, std::string_view why) {
   return fail(Code::kConflict, "backup_damaged",
-              fmt::format("backup {} is damaged: {}", backup.id, why),
+              std::format("backup {} is damaged: {}", backup.id, why),
               "copy it again, or use another backup");
 }
 
@@ -23,7 +23,7 @@ std::string_view after_file_name(std::string_view message) {
   return colon == std::string_view::npos ? message : message.substr(colon + 2);
 }
 
-tl::unexpected<Error> unreadable_backup(const fleet::Backup& backup, const Error& why) {
+std::unexpected<Error> unreadable_backup(const fleet::Backup& backup, const Error& why) {
   if (why.reason == "damaged" || why.reason == "foreign_file")
     return damaged_backup(backup, after_file_name(why.message));
   if (!contains({"needs_key", "wrong_key", "bad_identity"}, why.reason)) return fail(why);

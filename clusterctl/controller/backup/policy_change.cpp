@@ -1,10 +1,10 @@
 #include "controller/backup/policy_change.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "backup/age.h"
 #include "base/ids.h"
@@ -35,7 +35,7 @@ Status check_recipients(const std::vector<std::string>& recipients) {
     // The text is not repeated, since it may be a private key that was given by mistake.
     if (backup::check_age_recipient(recipients[i])) continue;
     return fail(Code::kInvalid, "bad_value",
-                fmt::format("recipient {} is not a public key of age", i + 1),
+                std::format("recipient {} is not a public key of age", i + 1),
                 "`age-keygen -y FILE` prints the public key, which begins with age1");
   }
   return {};
@@ -131,12 +131,12 @@ Status check_needs_of_volumes(const Core& core, const Json& patch) {
   if (policy.to.url.empty() && !patch.contains("to")) {
     problems.add(fail(Code::kInvalid, "bad_value", "the backups of volumes need a destination",
                       "name a folder on another disk, or an S3 bucket, with --to")
-                     .value());
+                     .error());
   }
   if (patch.contains("recipients"))
     policy.recipients = get_strings(patch, "recipients").value_or(policy.recipients);
   if (!fleet::encrypts_backups(policy, snapshot->globals))
-    problems.add(no_key_for_copies().value());
+    problems.add(no_key_for_copies().error());
   problems.take(check_restic(core));
   return problems.empty() ? Status() : problems.refuse("the policy is not changed");
 }

@@ -38,7 +38,7 @@ Result<backup::AgeLock> sealing_lock(Core& core) {
   Edit edit(core, Caller::daemon("backups"));
   const std::string used = used_identities(*edit.state());
   const std::string identity = backup::age::identity_text(keys.front());
-  if (used.find(identity) == std::string::npos) {
+  if (!used.contains(identity)) {
     edit.change.secrets[kUsedIdentities] = Json(used + identity + "\n");
     if (auto done = edit.commit(); !done) return fail(done.error());
   }

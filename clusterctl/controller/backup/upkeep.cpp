@@ -1,10 +1,10 @@
 #include "controller/backup/upkeep.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <format>
 #include <set>
 
 #include "controller/backup/folder.h"
@@ -29,7 +29,7 @@ Status delete_backup(Edit& edit, const fleet::Backup& backup, std::string_view w
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail(errno_error("remove", path));
   edit.change.backups[backup.id] = std::nullopt;
   edit.change.add_event("backup.removed", "", "",
-                        fmt::format("{} {}", fleet::describe_backup(backup), why));
+                        std::format("{} {}", fleet::describe_backup(backup), why));
   return edit.commit();
 }
 
@@ -121,8 +121,8 @@ Status remove_backup(Core& core, const std::string& ref, const Caller& caller) {
   if (!found) return fail(found.error());
   if (const std::string job = job_that_restores(*edit.state(), **found); !job.empty()) {
     return fail(Code::kConflict, "busy",
-                fmt::format("job {} restores backup {}", job, (*found)->id),
-                fmt::format("wait for it: clusterctl job wait {}", job));
+                std::format("job {} restores backup {}", job, (*found)->id),
+                std::format("wait for it: clusterctl job wait {}", job));
   }
   return delete_backup(edit, **found, "was removed by " + caller.name());
 }

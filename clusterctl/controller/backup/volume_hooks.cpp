@@ -1,8 +1,7 @@
 #include "controller/backup/volume_hooks.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -28,7 +27,7 @@ fs::path volume_folder(const Core& core, const job::Job& job) {
   return backup_work_dir(core, job.id) / "volumes";
 }
 
-tl::unexpected<Error> volumes_failed(std::string message, std::string hint) {
+std::unexpected<Error> volumes_failed(std::string message, std::string hint) {
   return fail(Code::kUnavailable, job::kVolumesFailed, std::move(message), std::move(hint));
 }
 
@@ -155,12 +154,12 @@ Status commit_volume_catalog(Core& core, const job::Job& job) {
   if (!saved.empty()) {
     edit.change.add_event(
         "backup.made", "", job.id,
-        fmt::format("the volumes of {} are backed up and read back", brief_names(saved)));
+        std::format("the volumes of {} are backed up and read back", brief_names(saved)));
   }
   if (const size_t removed = keys_in_store(*store, {"remove"}).size(); removed > 0) {
     edit.change.add_event(
         "backup.removed", "", job.id,
-        fmt::format("{} of the volumes' backups {} removed", removed, removed == 1 ? "is" : "are"));
+        std::format("{} of the volumes' backups {} removed", removed, removed == 1 ? "is" : "are"));
   }
   edit.change.volume_catalog = std::make_shared<fleet::VolumeCatalog>(std::move(*catalog));
   return edit.commit();
@@ -179,10 +178,10 @@ Status check_all_volumes_saved(const fleet::VolumeCatalog& catalog, const job::J
   const fleet::VolumeService& first = catalog.services.at(names[0]);
   const bool is_one = names.size() == 1;
   const std::string next =
-      is_one ? fmt::format("`clusterctl cluster backup --volumes-of {}` tries again", names[0])
+      is_one ? std::format("`clusterctl cluster backup --volumes-of {}` tries again", names[0])
              : "`clusterctl cluster backups ls --volumes` shows each cause";
   return volumes_failed(
-      fmt::format("the volumes of {} are not backed up: {}{}", brief_names(names, 400),
+      std::format("the volumes of {} are not backed up: {}{}", brief_names(names, 400),
                   is_one ? "" : names[0] + ": ", first.problem),
       first.hint.empty() ? next : first.hint + "; " + next);
 }

@@ -29,7 +29,7 @@ Status renew_volume_password(Core& core) {
   const std::string key = fleet::present_backup_key(*state->fleet);
   std::vector<std::string> lines = password_lines(*state);
   if (lines.empty() || key.empty() || lines.back().ends_with(" " + key)) return {};
-  if (lines.back().find(' ') == std::string::npos) {
+  if (!lines.back().contains(' ')) {
     const std::string& delivered = fleet::backups_of(*state->fleet).policy.copy.volume_key;
     lines.back() += " " + (delivered.empty() ? key : delivered);
   }

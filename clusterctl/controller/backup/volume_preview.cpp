@@ -1,6 +1,6 @@
 #include "controller/backup/volume_preview.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "controller/jobs/side_runs.h"
@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::seconds kVolumePreviewLimit{55};  // Clients wait 60 s for an answer.
 constexpr size_t kLongestPreviewLine = 1000;
 
-tl::unexpected<Error> no_volume_preview(std::string why) {
+std::unexpected<Error> no_volume_preview(std::string why) {
   return fail(Code::kUnavailable, "backup_failed", std::move(why));
 }
 
@@ -42,7 +42,7 @@ Result<Json> report_of_volume_preview(Core& core, const plan::Request& request, 
   }
   if (!why.empty()) return no_volume_preview(truncate_utf8(one_line(why), kLongestPreviewLine));
   return no_volume_preview(
-      fmt::format("asking the nodes failed or took more than {} s", kVolumePreviewLimit.count()));
+      std::format("asking the nodes failed or took more than {} s", kVolumePreviewLimit.count()));
 }
 
 }  // namespace
@@ -82,7 +82,7 @@ Result<Json> find_old_copies(Core& core) {
     const std::string node = one_line(get_string(one, "node").value_or("")),
                       name = one_line(get_string(one, "name").value_or(""));
     out["copies"].push_back(
-        {{"id", fmt::format("{}:{}", node, name)},
+        {{"id", std::format("{}:{}", node, name)},
          {"node", node},
          {"name", name},
          {"bytes", get_int(one, "bytes").value_or(0)},

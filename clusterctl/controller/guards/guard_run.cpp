@@ -1,8 +1,7 @@
 #include "controller/guards/guard_run.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/time.h"
@@ -68,10 +67,10 @@ job::StageStatus guard_stage(const State& state, const catalog::Catalog& catalog
 std::string why_guards_failed(const ansible::RunResult& result, const GuardHosts& hosts) {
   for (const fleet::Node* node : hosts.targets) {
     if (const auto cause = result.cause(node->name); cause && !cause->unreachable)
-      return fmt::format("{}: {}", node->name, cause->message);
+      return std::format("{}: {}", node->name, cause->message);
   }
   if (const auto cause = result.cause(hosts.peer->name))
-    return fmt::format("{}: {}", hosts.peer->name, cause->message);
+    return std::format("{}: {}", hosts.peer->name, cause->message);
   if (const std::string& peer = hosts.peer->name; result.answered(peer) == false)
     return peer + " does not answer";
   return result.complete() ? "guards.yml has reported nothing" : "guards.yml broke off";
@@ -127,7 +126,7 @@ Result<Json> run_guards(Core& core, const State& state, const GuardHosts& hosts,
   return fail(Code::kUnavailable, "guards_failed",
               std::chrono::steady_clock::now() < deadline
                   ? why_guards_failed(*result, hosts)
-                  : fmt::format("guards.yml did not end within {}", format_duration(limit)));
+                  : std::format("guards.yml did not end within {}", format_duration(limit)));
 }
 
 }  // namespace clusterctl::controller

@@ -1,7 +1,6 @@
 #include "controller/health/dismissals.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -12,10 +11,10 @@
 namespace clusterctl::controller {
 namespace {
 
-tl::unexpected<Error> nothing_to_dismiss(const fleet::Snapshot& fleet, const std::string& code) {
+std::unexpected<Error> nothing_to_dismiss(const fleet::Snapshot& fleet, const std::string& code) {
   if (const std::string command = command_to_silence(fleet, code); !command.empty()) {
     return fail(Code::kConflict, "counts_for_health",
-                fmt::format("{} belongs to a health check, so it can only be muted for a while",
+                std::format("{} belongs to a health check, so it can only be muted for a while",
                             fleet::shown(code)),
                 command);
   }
@@ -51,7 +50,7 @@ Result<std::vector<std::string>> set_dismissed(Core& core, const std::string& co
     changed.status.warnings = std::move(warnings);
     ++changed.resource_version;
     edit.change.what =
-        fmt::format("the warning {} is {}", code, dismissed ? "dismissed" : "shown again");
+        std::format("the warning {} is {}", code, dismissed ? "dismissed" : "shown again");
     edit.change.add_event("node.updated", node->name, "", edit.change.what);
   }
   if (names.empty()) return nothing_to_dismiss(*fleet, code);
@@ -66,7 +65,7 @@ std::string command_to_silence(const fleet::Snapshot& fleet, const std::string& 
       if (w.code != code) continue;
       const std::string_view check = health::check_of_warning(w);
       return check.empty() ? "clusterctl health dismiss " + code
-                           : fmt::format("clusterctl health mute {} --for 7d --reason TEXT", check);
+                           : std::format("clusterctl health mute {} --for 7d --reason TEXT", check);
     }
   }
   return "";

@@ -1,8 +1,7 @@
 #include "controller/health/health.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/log.h"
 #include "base/pause.h"
@@ -31,7 +30,7 @@ Result<health::Mute> read_mute(const Json& body, Time now) {
   if (!reason) return fail(reason.error());
   if (trim(*reason).empty() || reason->size() > kMaxMuteReason || one_line(*reason) != *reason) {
     return fail(Code::kInvalid, "bad_reason", "the \"reason\" of the mute is missing or invalid",
-                fmt::format("give at most {} bytes on one line", kMaxMuteReason));
+                std::format("give at most {} bytes on one line", kMaxMuteReason));
   }
   health::Mute out;
   out.reason = *reason;
@@ -43,21 +42,21 @@ Result<health::Mute> read_mute(const Json& body, Time now) {
 Error nothing_to_mute(const health::Report& report, const health::Check& check) {
   if (check.level == health::Level::kOk) {
     return fail(Code::kConflict, "not_failing",
-                fmt::format("{} is only a note, so there is nothing to mute", check.code),
+                std::format("{} is only a note, so there is nothing to mute", check.code),
                 std::string(check.advice))
-        .value();
+        .error();
   }
   for (const health::Row& row : report.rows) {
     if (std::ranges::count(row.folded, &check, &health::Row::check) == 0) continue;
     return fail(Code::kConflict, "not_failing",
-                fmt::format("{} is folded under {}", check.code, row.check->code),
-                fmt::format("mute {} instead", row.check->code))
-        .value();
+                std::format("{} is folded under {}", check.code, row.check->code),
+                std::format("mute {} instead", row.check->code))
+        .error();
   }
   return fail(Code::kConflict, "not_failing",
-              fmt::format("{} does not fail, so there is nothing to mute", check.code),
+              std::format("{} does not fail, so there is nothing to mute", check.code),
               "clusterctl health lists what fails; planned work belongs in node maintenance")
-      .value();
+      .error();
 }
 
 std::vector<health::Switch> switches_of(const State& state) {
@@ -91,7 +90,7 @@ std::string outline_of(const health::Report& report) {
   for (const health::Row& row : report.rows) {
     const bool counts = row.check->code != health::code::kNotSeen;
     out +=
-        fmt::format(" {}:{}:{}", row.key(), row.mute.has_value(), counts ? row.findings.size() : 0);
+        std::format(" {}:{}:{}", row.key(), row.mute.has_value(), counts ? row.findings.size() : 0);
     for (const health::DownService& one : row.down) out += "," + one.name;
   }
   for (const health::Row& note : report.notes) out += " " + note.key();
@@ -145,13 +144,13 @@ std::vector<job::Trouble> Health::outages() const {
     if (row.mute || !row.check->outage || row.level == health::Level::kUnknown) continue;
     for (const health::Finding& f : row.findings) {
       const std::string node = f.node ? f.node->id : "";
-      out.push_back({fmt::format("{}/{}/{}", row.key(), node, f.item), node, row.line(), !f.kept});
+      out.push_back({std::format("{}/{}/{}", row.key(), node, f.item), node, row.line(), !f.kept});
     }
   }
   // A shortage that is too young for a row is no doing of a job that starts now.
   for (const auto& [name, shortage] : assessment->looked->shortages) {
     if (shortage.failing && !shortage.paused && !shortage.waiting)
-      out.push_back({fmt::format("{}//{}", health::code::kReplicasMissing, name), "", "", false});
+      out.push_back({std::format("{}//{}", health::code::kReplicasMissing, name), "", "", false});
   }
   return out;
 }
@@ -180,7 +179,7 @@ Result<health::Mute> Health::mute(const std::string& code, const Json& body, con
   std::erase_if(memory.mutes, [&](const health::Mute& old) { return old.code == mute->code; });
   memory.mutes.push_back(*mute);
   edit.change.add_event(health::event::kMuted, "", "",
-                        fmt::format("{} until {} by {}: {}", mute->code, format_time(mute->until),
+                        std::format("{} until {} by {}: {}", mute->code, format_time(mute->until),
                                     caller.name(), mute->reason));
   if (auto done = edit.commit(); !done) return fail(done.error());
   return mute;
@@ -195,9 +194,9 @@ Status Health::unmute(const std::string& code, const Caller& caller) {
     return mute.code == (*check)->code && mute.until > edit.now();
   };
   if (std::erase_if(memory.mutes, is_it) == 0)
-    return fail(Code::kNotFound, "not_muted", fmt::format("{} is not muted", (*check)->code));
+    return fail(Code::kNotFound, "not_muted", std::format("{} is not muted", (*check)->code));
   edit.change.add_event(health::event::kUnmuted, "", "",
-                        fmt::format("{} by {}", (*check)->code, caller.name()));
+                        std::format("{} by {}", (*check)->code, caller.name()));
   return edit.commit();
 }
 
@@ -237,7 +236,7 @@ void Health::watch(bool starting, std::string& told) {
   if (memory != stored) edit.change.health = std::move(memory);
   if (outline != told) {
     edit.change.add_event(health::event::kChanged, "", "",
-                          fmt::format("{}: {}", word(now->report.verdict), now->report.summary));
+                          std::format("{}: {}", word(now->report.verdict), now->report.summary));
   }
   for (const health::News& one : news) {
     edit.change.add_event(one.type, "", "", one.message);

@@ -1,6 +1,6 @@
 #include "controller/health/look_requests.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "controller/health/under_work.h"
@@ -31,7 +31,7 @@ bool is_watched(const fleet::Node& node, const catalog::Catalog& catalog) {
 
 std::string login_digest(const fleet::Node& node) {
   const fleet::Ssh& ssh = node.spec.ssh;
-  return fmt::format("{} {} {} {} {} {} {}", node.spec.addr, ssh.user, ssh.port, ssh.host_key,
+  return std::format("{} {} {} {} {} {} {}", node.spec.addr, ssh.user, ssh.port, ssh.host_key,
                      ssh.jump, join(ssh.extra_args, " "), join(node.status.applied->services, " "));
 }
 
@@ -224,7 +224,7 @@ Result<Json> disk_usage(Core& core, const std::string& node_ref) {
   const fleet::Node& node = **found;
   const auto cannot = [&](std::string_view why, std::string hint) {
     return fail(Code::kConflict, "look_failed",
-                fmt::format("the disks of {} cannot be examined: {}", node.name, why),
+                std::format("the disks of {} cannot be examined: {}", node.name, why),
                 std::move(hint));
   };
   const std::string by_hand = "run df -h and docker system df on the node";

@@ -1,7 +1,6 @@
 #include "controller/jobs/confirmations.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <vector>
 
 #include "controller/jobs/continuation.h"
@@ -72,7 +71,7 @@ Status QueuedConfirmations::check(Edit& edit, const job::Job& job, const plan::P
   Status covered = plan::check_covered(job.request.confirmation,
                                        plan::risks_of(*fleet, core_.catalog(), job.request, left));
   if (covered) return {};
-  const std::string hint = fmt::format(
+  const std::string hint = std::format(
       "`clusterctl job retry {} --untouched` shows the new plan and asks again", job.id);
   covered.error().hint = hint;
   for (Problem& problem : covered.error().problems) problem.hint = hint;

@@ -1,7 +1,6 @@
 #include "controller/jobs/continuation.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 #include <set>
 #include <string_view>
@@ -19,22 +18,22 @@
 namespace clusterctl::controller {
 namespace {
 
-tl::unexpected<Error> nothing_matches(const job::Job& job, const job::Selection& what) {
+std::unexpected<Error> nothing_matches(const job::Job& job, const job::Selection& what) {
   std::map<std::string, int> counts;
   for (const job::NodeOutcome& n : job.nodes)
     ++counts[job.continuation.taken.count(n.node) ? "continued" : std::string(to_word(n.state))];
   std::string have;
   for (const auto& [word, n] : counts)
-    have += fmt::format("{}{} {}", have.empty() ? "" : ", ", n, word);
+    have += std::format("{}{} {}", have.empty() ? "" : ", ", n, word);
   const std::string_view wanted = what.resume      ? "is left to do"
                                   : !what.failed   ? "was left untouched"
                                   : what.untouched ? "failed or was left untouched"
                                                    : "failed";
   const bool can_resume = !job::nodes_to_continue(job, {.resume = true}).empty();
   return fail(Code::kConflict, "no_match",
-              fmt::format("no node of job {} {}: {}", job.id, wanted, have),
-              can_resume ? fmt::format("`clusterctl job resume {}` does what is left", job.id)
-                         : fmt::format("clusterctl job inspect {}", job.id));
+              std::format("no node of job {} {}: {}", job.id, wanted, have),
+              can_resume ? std::format("`clusterctl job resume {}` does what is left", job.id)
+                         : std::format("clusterctl job inspect {}", job.id));
 }
 
 Status check_in_no_other_job(const State& now, const job::Job& old,
@@ -48,8 +47,8 @@ Status check_in_no_other_job(const State& now, const job::Job& old,
       const job::NodeOutcome* n = job->outcome(node);
       return fail(
           Code::kConflict, "busy",
-          fmt::format("node {} is in job {} ({}, {})", n->name, id, job->kind, to_word(job->state)),
-          fmt::format("wait for it: clusterctl job wait {}", id));
+          std::format("node {} is in job {} ({}, {})", n->name, id, job->kind, to_word(job->state)),
+          std::format("wait for it: clusterctl job wait {}", id));
     }
   }
   return {};
@@ -102,7 +101,7 @@ Result<plan::Request> continuation_request(const State& now, const job::Job& old
   }
   if (auto vars = resolve_secrets(request.vars, now.secrets); !vars) {
     return fail(Code::kConflict, "secrets_gone",
-                fmt::format("a variable of job {} is no longer available: {}", old.id,
+                std::format("a variable of job {} is no longer available: {}", old.id,
                             vars.error().message),
                 "run the original command again with that variable");
   }

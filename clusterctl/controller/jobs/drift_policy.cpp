@@ -1,8 +1,7 @@
 #include "controller/jobs/drift_policy.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -115,7 +114,7 @@ void DriftPolicy::queue_due_jobs(Edit& edit) {
     if (plan::is_shut_down(*now->fleet)) return;
     auto plan = plan::make_plan(*now->fleet, edit.core().catalog(), request);
     if (!plan) {
-      refused = fmt::format("{} of {}: {}", request.kind, request.nodes.at(0), plan.error().line());
+      refused = std::format("{} of {}: {}", request.kind, request.nodes.at(0), plan.error().line());
       // A refusal for the managers need not block the workers.
       const fleet::NameIndex index(*now->fleet);
       std::erase_if(request.nodes.edit(), [&](const std::string& name) {

@@ -1,9 +1,8 @@
 #include "controller/jobs/job_control.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
+#include <format>
 
 #include "controller/jobs/confirmations.h"
 #include "controller/jobs/continuation.h"
@@ -29,9 +28,9 @@ namespace {
 
 using std::chrono::seconds;
 
-tl::unexpected<Error> already_ended(const job::Job& job) {
+std::unexpected<Error> already_ended(const job::Job& job) {
   return fail(Code::kConflict, "ended",
-              fmt::format("job {} has ended: {}", job.id, to_word(job.state)));
+              std::format("job {} has ended: {}", job.id, to_word(job.state)));
 }
 
 Status check_may_steer(const Core& core, const Caller& caller, const job::Job& job) {
@@ -67,11 +66,11 @@ Result<Accepted> withdraw_pause(Edit& edit, job::Job job, bool dry_run, const Or
   const bool waits = job.state == job::State::kPaused && !job.pause.requested;
   if (!waits && !job.pause.requested) {
     return fail(Code::kConflict, "not_paused",
-                fmt::format("job {} is not paused: it is {}", job.id, to_word(job.state)));
+                std::format("job {} is not paused: it is {}", job.id, to_word(job.state)));
   }
   if (job::must_wait_for_start(job, *edit.fleet())) {
     return fail(Code::kConflict, job::kShutDown,
-                fmt::format("job {} cannot go on while the cluster is shut down", job.id),
+                std::format("job {} cannot go on while the cluster is shut down", job.id),
                 "run `clusterctl cluster start` first");
   }
   if (dry_run)
@@ -95,7 +94,7 @@ std::string digest_of_continuation(std::string_view ref, const job::Selection& w
             {"timeout", what.limits.timeout.value_or(seconds(0)).count()},
             {"silence_timeout", what.limits.silence_timeout.value_or(seconds(0)).count()}};
   body.update(what.consents);
-  return request_digest(fmt::format("POST /v1/jobs/{}/{}", ref, what.resume ? "resume" : "retry"),
+  return request_digest(std::format("POST /v1/jobs/{}/{}", ref, what.resume ? "resume" : "retry"),
                         body);
 }
 
@@ -107,7 +106,7 @@ Error naming_paused_job(Error refusal, const State& now, std::string_view ref) {
     const job::Job& job = *it->second;
     if (job.state != job::State::kPaused) continue;
     refusal.hint =
-        fmt::format("an earlier job is paused ({}): `clusterctl job resume {}`", job.title, job.id);
+        std::format("an earlier job is paused ({}): `clusterctl job resume {}`", job.title, job.id);
     break;
   }
   return refusal;
@@ -158,20 +157,20 @@ Result<job::Job> JobControl::pause(std::string_view ref, const Caller& caller) {
   if (job::is_final(job.state)) return already_ended(job);
   if (job.state == job::State::kQueued) {
     return fail(Code::kConflict, "not_started",
-                fmt::format("job {} has not started: there is nothing to pause", job.id),
-                fmt::format("clusterctl job cancel {}", job.id));
+                std::format("job {} has not started: there is nothing to pause", job.id),
+                std::format("clusterctl job cancel {}", job.id));
   }
   if (job.pause.requested) return job;
   if (job.cancel_requested) {
-    return fail(Code::kConflict, "cancelling", fmt::format("job {} is being cancelled", job.id));
+    return fail(Code::kConflict, "cancelling", std::format("job {} is being cancelled", job.id));
   }
   if (!has_gate(job)) {
     const bool rolling = std::any_of(job.stages.begin(), job.stages.end(),
                                      [](const job::StageStatus& s) { return s.def.batch > 0; });
     return fail(Code::kConflict, "no_gate",
-                fmt::format("job {} is in its last {}: it ends before it could pause", job.id,
+                std::format("job {} is in its last {}: it ends before it could pause", job.id,
                             rolling ? "batch" : "stage"),
-                fmt::format("clusterctl job wait {0}, or clusterctl job cancel {0}", job.id));
+                std::format("clusterctl job wait {0}, or clusterctl job cancel {0}", job.id));
   }
   job.pause.requested = true;
   ++job.resource_version;
@@ -202,7 +201,7 @@ Result<Accepted> JobControl::continue_job(std::string_view ref, const job::Selec
   if (what.resume && !job::is_final(old.state)) {
     if (what.limits.any() || !what.consents.empty())
       return fail(Code::kConflict, "not_ended",
-                  fmt::format("job {} has not ended: it keeps its {}", old.id,
+                  std::format("job {} has not ended: it keeps its {}", old.id,
                               what.limits.any() ? "time limits" : "options"),
                   "resume it without them");
     auto resumed = withdraw_pause(edit, old, dry_run, origin);

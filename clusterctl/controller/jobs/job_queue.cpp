@@ -1,8 +1,7 @@
 #include "controller/jobs/job_queue.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -65,10 +64,10 @@ bool returns_by_itself(const job::Job& job, const fleet::Node& node) {
 std::string duplicate_hint(const job::Job& job, const plan::Request& request) {
   // That job waits for a machine that, according to this request, will never answer.
   if (request.leaves_off() && !job.request.leaves_off())
-    return fmt::format("clusterctl job cancel {}, then the same command again", job.id);
+    return std::format("clusterctl job cancel {}, then the same command again", job.id);
   return job.state == job::State::kPaused
-             ? fmt::format("it is paused: clusterctl job resume {}", job.id)
-             : fmt::format("follow it: clusterctl job logs -f {}", job.id);
+             ? std::format("it is paused: clusterctl job resume {}", job.id)
+             : std::format("follow it: clusterctl job logs -f {}", job.id);
 }
 
 }  // namespace
@@ -106,21 +105,21 @@ Status check_busy(const State& now, const plan::Request& request) {
       if (job.kind == request.kind && (!plan::kind_of(job.kind).moves_one_service ||
                                        job.request.workloads == request.workloads)) {
         return fail(Code::kConflict, "duplicate",
-                    fmt::format("node {} is already in job {} ({}, {})", (*node)->name, job.id,
+                    std::format("node {} is already in job {} ({}, {})", (*node)->name, job.id,
                                 job.kind, to_word(job.state)),
                     duplicate_hint(job, request));
       }
       if (plan::kind_of(request.kind).maintenance == plan::MaintenanceAction::kExit &&
           returns_by_itself(job, **node)) {
         return fail(Code::kConflict, "busy",
-                    fmt::format("job {} ({}) works on {}, and returns it to service by itself",
+                    std::format("job {} ({}) works on {}, and returns it to service by itself",
                                 job.id, job.kind, (*node)->name),
                     busy_hint(job));
       }
       if (request.if_busy == "refuse") {
         return fail(Code::kConflict, "busy",
-                    fmt::format("node {} is held by job {} ({})", (*node)->name, job.id, job.kind),
-                    fmt::format("wait for it: clusterctl job wait {}", job.id));
+                    std::format("node {} is held by job {} ({})", (*node)->name, job.id, job.kind),
+                    std::format("wait for it: clusterctl job wait {}", job.id));
       }
     }
   }

@@ -1,6 +1,6 @@
 #include "controller/jobs/jobs.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -73,7 +73,7 @@ Result<Accepted> Jobs::create(const Json& body, const Caller& caller, const std:
   if (*made) return repeated_answer(**made);
   if (request->until && *request->until <= edit.now()) {
     return fail(Code::kInvalid, "until_past",
-                fmt::format("\"until\" has passed: {}", format_time(*request->until)),
+                std::format("\"until\" has passed: {}", format_time(*request->until)),
                 "give a time in the future");
   }
   const auto now = edit.state();
@@ -107,7 +107,7 @@ Result<JobPtr> Jobs::find(std::string_view ref) const {
                    (ref.size() >= 4 || first->first == ref);
   if (!hit)
     return fail(Code::kNotFound, "no_such_job",
-                fmt::format("there is no job \"{}\"", one_line(ref)),
+                std::format("there is no job \"{}\"", one_line(ref)),
                 "clusterctl job ls lists them");
   if (const auto second = std::next(first);
       first->first != ref && second != jobs.end() && second->first.starts_with(ref)) {

@@ -1,7 +1,5 @@
 #include "controller/jobs/log_keeper.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/log.h"

@@ -1,8 +1,7 @@
 #include "controller/jobs/move_source.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -35,7 +34,7 @@ std::vector<std::string> nodes_of_workload(const fleet::Snapshot& fleet,
   return out;
 }
 
-tl::unexpected<Error> unknown_source(std::string why) {
+std::unexpected<Error> unknown_source(std::string why) {
   return fail(Code::kConflict, "source_unknown", std::move(why),
               "name the node whose data should move with --from");
 }
@@ -47,7 +46,7 @@ Status check_workload_seen(const fleet::Looked& looked, const std::string& servi
       std::ranges::count(looked.workloads->services, service, &fleet::Workload::name) > 0)
     return {};
   return fail(Code::kNotFound, "no_such_workload",
-              fmt::format("the daemon has not seen a service \"{}\"", service),
+              std::format("the daemon has not seen a service \"{}\"", service),
               "`clusterctl workload ls` lists the services");
 }
 
@@ -56,12 +55,12 @@ Result<plan::Request> with_source_of_move(const fleet::Snapshot& fleet, const fl
   if (!request.from.empty()) return request;
   const std::string& service = request.workloads.at(0);
   if (!looked.workloads)
-    return unknown_source(fmt::format("the daemon has not seen where {} runs", service));
+    return unknown_source(std::format("the daemon has not seen where {} runs", service));
   if (auto ok = check_workload_seen(looked, service); !ok) return fail(ok.error());
   const auto nodes = nodes_of_workload(fleet, *looked.workloads, service);
   if (nodes.empty()) return unknown_source(service + " has no task on a node of the fleet");
   if (nodes.size() > 1)
-    return unknown_source(fmt::format("{} has tasks on {}", service, brief_names(nodes)));
+    return unknown_source(std::format("{} has tasks on {}", service, brief_names(nodes)));
   request.from = nodes[0];
   return request;
 }

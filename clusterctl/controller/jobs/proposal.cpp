@@ -1,7 +1,6 @@
 #include "controller/jobs/proposal.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <optional>
 #include <set>
 #include <vector>
@@ -131,7 +130,7 @@ void recognize_machines(Edit& edit, const job::Proposal& proposal) {
     if (was.empty() || was == is) continue;
     edit.change.add_event(
         "node.identity", fleet.nodes.at(id).name, proposal.job.id,
-        fmt::format("calls itself {} now, it was {}", fleet::shown(is), fleet::shown(was)));
+        std::format("calls itself {} now, it was {}", fleet::shown(is), fleet::shown(was)));
   }
   fleet::settle_conflicts(fleet, reported, edit.now(), changed);
   for (const std::string& id : changed) edit.change.nodes[id] = fleet.nodes.at(id);
@@ -202,7 +201,7 @@ Status commit_proposal(Edit& edit, const job::Proposal& proposal) {
   // A job that has work left keeps its secrets for a resume or retry.
   if (job.state == job::State::kSucceeded && !job::continuable(job))
     forget_job_secrets(job, edit.change);
-  const std::string end = fmt::format("job {} {}: {}", job.id, to_word(job.state),
+  const std::string end = std::format("job {} {}: {}", job.id, to_word(job.state),
                                       job.error.empty() ? job.title : job.error);
   const bool ended = job::is_final(job.state);
   if (ended) note_generations(edit, job);

@@ -1,8 +1,7 @@
 #include "controller/jobs/resumable.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "job/continue.h"
@@ -29,7 +28,7 @@ Status check_nodes_exist(const job::Job& job, const std::vector<const job::NodeO
   }
   if (removed.empty()) return {};
   return fail(Code::kConflict, "removed",
-              fmt::format("the remaining nodes of job {} have been removed: {}", job.id,
+              std::format("the remaining nodes of job {} have been removed: {}", job.id,
                           brief_names(removed)),
               "`clusterctl node ls` shows the nodes");
 }
@@ -66,9 +65,9 @@ Status Resumable::check(const job::Job& job) {
     const std::string since(it->second.second);
     return fail(
         Code::kConflict, "superseded",
-        fmt::format("job {} cannot be resumed, because job {} ({}) has worked on {} since", job.id,
+        std::format("job {} cannot be resumed, because job {} ({}) has worked on {} since", job.id,
                     since, now_.jobs.at(since)->kind, n->name),
-        fmt::format("run the original command again, or `clusterctl job retry {}`", job.id));
+        std::format("run the original command again, or `clusterctl job retry {}`", job.id));
   }
   return {};
 }
@@ -81,7 +80,7 @@ Json Resumable::view(const job::Job& job, const std::optional<job::Conflict>& wa
   if (can) return out;
   out["resumable"] = false;
   out["resumable_until"] = nullptr;
-  if (job.hint.find("clusterctl job resume") != std::string::npos) out["hint"] = can.error().hint;
+  if (job.hint.contains("clusterctl job resume")) out["hint"] = can.error().hint;
   return out;
 }
 

@@ -1,8 +1,7 @@
 #include "controller/jobs/service_version.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/operation.h"
@@ -84,7 +83,7 @@ void settle_version(const State& now, const catalog::Catalog& catalog, const job
   if (after.globals == now.fleet->globals) return;
   change.globals = std::move(after.globals);
   change.add_event("globals.updated", "", job.id,
-                   fmt::format("{} is {}", variable, job.request.version));
+                   std::format("{} is {}", variable, job.request.version));
 }
 
 }  // namespace clusterctl::controller

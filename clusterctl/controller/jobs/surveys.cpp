@@ -1,8 +1,7 @@
 #include "controller/jobs/surveys.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "controller/jobs/side_runs.h"
@@ -202,7 +201,7 @@ plan::Survey take_survey(Core& core, const plan::Questions& questions,
   for (const std::string& id : stage.nodes) hosts.push_back(now->fleet->nodes.at(id).name);
   plan::Survey out = job::read_survey(*result, hosts, stage.def.vars.peer);
   if (!result->complete())
-    out.trouble = fmt::format("asking the nodes failed or took more than {} s", limit.count());
+    out.trouble = std::format("asking the nodes failed or took more than {} s", limit.count());
   return out;
 }
 

@@ -1,6 +1,6 @@
 #include "controller/nodes/busy_hint.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "job/locks.h"
@@ -35,8 +35,8 @@ const job::Job* adding_managers(const State& now) {
 
 std::string busy_hint(const job::Job& job) {
   return job.state == job::State::kPaused
-             ? fmt::format("clusterctl job resume {0}, or clusterctl job cancel {0}", job.id)
-             : fmt::format("wait for it: clusterctl job wait {}", job.id);
+             ? std::format("clusterctl job resume {0}, or clusterctl job cancel {0}", job.id)
+             : std::format("wait for it: clusterctl job wait {}", job.id);
 }
 
 Error name_blocking_jobs(Error refusal, const State& now) {
@@ -45,7 +45,7 @@ Error name_blocking_jobs(Error refusal, const State& now) {
     const job::Job* job = node ? changing(now, *node) : nullptr;
     if (p.code == "no_manager") job = adding_managers(now);
     if (!job) continue;
-    const std::string names = fmt::format(": job {} ({}, {}) works on {}", job->id, job->kind,
+    const std::string names = std::format(": job {} ({}, {}) works on {}", job->id, job->kind,
                                           to_word(job->state), node ? "it" : "the first managers");
     if (refusal.message.ends_with(p.message)) {  // the headline is this problem
       refusal.message += names;

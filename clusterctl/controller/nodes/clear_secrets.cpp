@@ -1,8 +1,7 @@
 #include "controller/nodes/clear_secrets.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/log.h"
 #include "controller/nodes/secret_records.h"
@@ -79,7 +78,7 @@ void point_to_new_secrets(Json& vars, const std::map<std::string, Json>& values,
     const auto value = values.find(*name);
     if (value == values.end()) return;
     const std::string current =
-        fmt::format("{}@{}", name->substr(0, name->rfind('@')), next_revision(*edit.state()) - 1);
+        std::format("{}@{}", name->substr(0, name->rfind('@')), next_revision(*edit.state()) - 1);
     const auto kept = edit.change.secrets.find(current);
     if (kept != edit.change.secrets.end() && kept->second == value->second)
       vars["secret"] = current;

@@ -1,8 +1,7 @@
 #include "controller/nodes/discoveries.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/time.h"
 #include "controller/nodes/discovery_records.h"
@@ -38,7 +37,7 @@ Result<Json> Discoveries::start(const Json& body, const Caller& caller) {
   const auto runs = [](const Entry& entry) { return entry.view["state"] == "running"; };
   if (stop_.stop_requested() || std::ranges::count_if(entries_, runs) >= kMaxRunningDiscoveries) {
     return fail(Code::kTooMany, "too_many",
-                fmt::format("{} discoveries are running already", kMaxRunningDiscoveries),
+                std::format("{} discoveries are running already", kMaxRunningDiscoveries),
                 "try again when one has ended");
   }
   if (entries_.size() >= kKeptDiscoveries) entries_.erase(std::ranges::find_if_not(entries_, runs));
@@ -84,8 +83,8 @@ Result<Json> Discoveries::get(const std::string& id, std::chrono::seconds patien
   }
   return fail(
       Code::kNotFound, "no_such_discovery",
-      fmt::format("there is no discovery {}", fleet::shown(id)),
-      fmt::format("the daemon keeps the last {} until it restarts; it is safe to repeat one",
+      std::format("there is no discovery {}", fleet::shown(id)),
+      std::format("the daemon keeps the last {} until it restarts; it is safe to repeat one",
                   kKeptDiscoveries));
 }
 

@@ -1,8 +1,7 @@
 #include "controller/nodes/discovery_records.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -119,7 +118,7 @@ class SightRecorder {
   Status commit() {
     if (changed_.empty()) return {};
     edit_.change.what = changed_.size() == 1 ? "discover " + fleet_.nodes.at(*changed_.begin()).name
-                                             : fmt::format("discover {} nodes", changed_.size());
+                                             : std::format("discover {} nodes", changed_.size());
     put_changed_nodes(edit_, fleet_, changed_);
     return edit_.commit();
   }
@@ -138,7 +137,7 @@ class SightRecorder {
   Status record(Sight& sight, Json& row) {
     if (const fleet::Node* node = seen_before(sight.machine)) {
       row.update({{"node", node->name},
-                  {"message", fmt::format("it also answers at {}", sight.machine.spec.addr)}});
+                  {"message", std::format("it also answers at {}", sight.machine.spec.addr)}});
       return {};
     }
     sight.machine.suggested = suggestion_for(sight, core_.catalog(), fleet_, edit_.now());

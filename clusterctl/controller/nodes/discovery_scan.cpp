@@ -1,9 +1,8 @@
 #include "controller/nodes/discovery_scan.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 #include <set>
 
 #include "ansible/ssh_args.h"
@@ -24,8 +23,8 @@ constexpr size_t kParallelKeyScans = 64, kParallelLogins = 8;
 std::string series_of(const std::string& vendor, std::string model) {
   model = lower(model);
   std::erase_if(model, [](char c) { return c == ' ' || c == '-'; });
-  const bool is_ucs = lower(vendor).find("cisco") != std::string::npos &&
-                      (model.starts_with("ucsb") || model.starts_with("ucsc"));
+  const bool is_ucs =
+      lower(vendor).contains("cisco") && (model.starts_with("ucsb") || model.starts_with("ucsc"));
   return is_ucs ? model.substr(3, 1) + "-series" : "other";
 }
 
@@ -125,10 +124,10 @@ class Scanner {
       return true;
     give_up(sight,
             fail(Code::kConflict, "host_key_changed",
-                 fmt::format("node {} has this address, but another host key", node->name),
-                 fmt::format("if it was reinstalled, run `clusterctl node forget-hostkey {}`",
+                 std::format("node {} has this address, but another host key", node->name),
+                 std::format("if it was reinstalled, run `clusterctl node forget-hostkey {}`",
                              node->name))
-                .value());
+                .error());
     return true;
   }
 
@@ -156,23 +155,23 @@ class Scanner {
   Error explained(Error error, const discover::Destination& to, bool confirmed) const {
     const bool lacks_root = error.reason == "no_root" || error.reason == "password_missing";
     if (error.reason == "login_refused") {
-      error.message = fmt::format("the controller's key is refused for {}", to.user);
+      error.message = std::format("the controller's key is refused for {}", to.user);
     } else {
-      error.message = fmt::format("the controller cannot {}: {}",
+      error.message = std::format("the controller cannot {}: {}",
                                   lacks_root ? "become root" : "log in", error.message);
     }
     const std::string key = defaults_.private_key + ".pub";
     if (!to.proxy.empty() && error.reason != "no_root") {
-      error.hint = fmt::format("the jump host {} must also accept the key in {}", to.proxy, key);
+      error.hint = std::format("the jump host {} must also accept the key in {}", to.proxy, key);
     } else if (error.reason == "no_connection" || error.reason == "host_key_changed") {
       error.hint = "check that the controller reaches this machine at this address";
     } else if (!confirmed) {
-      error.hint = fmt::format(
+      error.hint = std::format(
           "`clusterctl discover USER@ADDRESS` installs the key in {} through your own login", key);
     } else if (lacks_root) {
       error.hint = "check that /etc/sudoers includes /etc/sudoers.d and does not say requiretty";
     } else {
-      error.hint = fmt::format(
+      error.hint = std::format(
           "allow {} in the machine's sshd_config (AllowUsers, AllowGroups, PermitRootLogin, "
           "AuthorizedKeysFile), or name another account with --controller-user",
           to.user);

@@ -1,6 +1,6 @@
 #include "controller/nodes/globals.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "ansible/render.h"
 #include "base/log.h"
@@ -50,7 +50,7 @@ Result<std::vector<Problem>> Globals::set(const Json& given, bool merge, const I
   forget_secrets(*now, gone, "", edit.change);
   edit.change.globals = std::move(next);
   edit.change.add_event("globals.updated", "", "",
-                        fmt::format("{} variables", edit.change.globals->size()));
+                        std::format("{} variables", edit.change.globals->size()));
   if (auto done = edit.commit(); !done) return fail(done.error());
   auto warnings = plan::newly_broken_rules(*now->fleet, *edit.fleet(), core_.catalog());
   // contiv's routes cannot return warnings.

@@ -1,7 +1,6 @@
 #include "controller/nodes/join_requests.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "access/join_token.h"
@@ -58,7 +57,7 @@ bool has_joined_by(const fleet::Snapshot& fleet, const std::string& id, const st
 void report_refusal(Edit& edit, const fleet::Announcement& machine, const Error& refusal,
                     bool dry_run) {
   const std::string fingerprint = ssh_fingerprint(machine.identity.host_key);
-  const std::string message = fmt::format("{} at {} with host key {} may not join: {}",
+  const std::string message = std::format("{} at {} with host key {} may not join: {}",
                                           machine.name, machine.addr, fingerprint, refusal.line());
   log::warn("{}", message);
   if (dry_run) return;
@@ -70,7 +69,7 @@ void report_refusal(Edit& edit, const fleet::Announcement& machine, const Error&
     fleet::Node& node = fleet.nodes.edit(id);
     fleet::set_condition(
         node, fleet::condition::kHostKeyChanged,
-        fmt::format("a machine at {} tried to join as {} with another host key, {}; if that is "
+        std::format("a machine at {} tried to join as {} with another host key, {}; if that is "
                     "the node's new key, forget the old one and join again",
                     machine.addr, node.name, fingerprint),
         "", edit.now());
@@ -124,7 +123,7 @@ Result<Joined> JoinRequests::join(const Json& body, const Trace& trace) {
   put_changed_nodes(edit, fleet, std::move(changed));
   out.node = fleet.nodes.at(out.admission.node);
   edit.change.add_event("node.joined", out.node.name, "",
-                        fmt::format("by token {}: {}", token->id, out.admission.message));
+                        std::format("by token {}: {}", token->id, out.admission.message));
   if (!has_joined_by(*before->fleet, out.node.id, token->id)) {
     ++token->used;
     edit.change.join_tokens[token->id] = *token;
@@ -172,7 +171,7 @@ Result<bool> JoinRequests::leave(const Json& body, const Trace& trace) {
   fleet::set_condition(
       node, fleet::condition::kLeaveRequested,
       // This text must still be true after the node is decommissioned.
-      fmt::format("the machine asks to be taken out: clusterctl node rm {}{}", node.name,
+      std::format("the machine asks to be taken out: clusterctl node rm {}{}", node.name,
                   fleet::is_commissioned(node) ? ", once it is decommissioned" : ""),
       "", edit.now());
   put_changed_nodes(edit, fleet, {*id});

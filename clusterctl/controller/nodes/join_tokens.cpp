@@ -1,10 +1,9 @@
 #include "controller/nodes/join_tokens.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <map>
 #include <utility>
 #include <vector>
@@ -69,7 +68,7 @@ Result<NewJoinToken> JoinTokens::create(const Json& body, const Caller& caller) 
   if (!uses) return fail(uses.error());
   if (*uses < 1 || *uses > kMaxUses)
     return fail(Code::kInvalid, "out_of_range",
-                fmt::format("\"uses\" is how many machines may join with it: 1 to {}", kMaxUses));
+                std::format("\"uses\" is how many machines may join with it: 1 to {}", kMaxUses));
   Edit edit(core_, caller);
   const auto now = edit.state();
   const Time time = edit.now();
@@ -78,7 +77,7 @@ Result<NewJoinToken> JoinTokens::create(const Json& body, const Caller& caller) 
                     [&](const auto& t) { return state_word(t.second, time) == "active"; });
   if (static_cast<size_t>(active) >= kMaxActive)
     return fail(Code::kConflict, "too_many_tokens",
-                fmt::format("{} join tokens are active", active),
+                std::format("{} join tokens are active", active),
                 "clusterctl cluster token revoke ID ends those that nobody needs");
   NewJoinToken made;
   JoinToken& t = made.token;
@@ -96,12 +95,12 @@ Result<NewJoinToken> JoinTokens::create(const Json& body, const Caller& caller) 
   const std::string& ca = core_.settings().ca_fingerprint;
   made.text = access::format({ca.empty() ? access::no_authority() : ca, t.id, secret});
   edit.change.what =
-      fmt::format("make join token {} (uses={} expires={})", t.id, t.uses, format_time(t.expires));
+      std::format("make join token {} (uses={} expires={})", t.id, t.uses, format_time(t.expires));
   drop_old(now->join_tokens, time, edit.change);
   edit.change.join_tokens[t.id] = t;
   edit.change.add_event(
       "cluster.updated", "", "",
-      fmt::format("join token {} for {} machines until {}", t.id, t.uses, format_time(t.expires)));
+      std::format("join token {} for {} machines until {}", t.id, t.uses, format_time(t.expires)));
   if (auto done = edit.commit(); !done) return fail(done.error());
   return made;
 }
@@ -113,7 +112,7 @@ Result<JoinToken> JoinTokens::revoke(std::string_view id, const Caller& caller) 
   if (it == now->join_tokens.end())
     return fail(
         Code::kNotFound, "no_such_token",
-        fmt::format("there is no join token \"{}\"", truncate_utf8(one_line(mask_tokens(id)), 40)),
+        std::format("there is no join token \"{}\"", truncate_utf8(one_line(mask_tokens(id)), 40)),
         "clusterctl cluster token ls --join lists them");
   JoinToken token = it->second;
   if (state_word(token, edit.now()) != "active") return token;
@@ -121,7 +120,7 @@ Result<JoinToken> JoinTokens::revoke(std::string_view id, const Caller& caller) 
   token.revoked_by = caller.name();
   edit.change.what = "revoke join token " + token.id;
   edit.change.join_tokens[token.id] = token;
-  edit.change.add_event("cluster.updated", "", "", fmt::format("join token {} revoked", token.id));
+  edit.change.add_event("cluster.updated", "", "", std::format("join token {} revoked", token.id));
   if (auto done = edit.commit(); !done) return fail(done.error());
   return token;
 }
@@ -146,15 +145,15 @@ Result<JoinToken> JoinTokens::authenticate(const Json& body) const {
   const JoinToken& token = it->second;
   const std::string_view word = state_word(token, core_.clock().now());
   if (word == "revoked")
-    return refuse("join_token_revoked", fmt::format("join token {} was revoked at {}", token.id,
+    return refuse("join_token_revoked", std::format("join token {} was revoked at {}", token.id,
                                                     format_time(*token.revoked)));
   if (word == "used")
-    return refuse("join_token_used", fmt::format("join token {} is used up: {} of {} machines have "
+    return refuse("join_token_used", std::format("join token {} is used up: {} of {} machines have "
                                                  "joined with it",
                                                  token.id, token.used, token.uses));
   if (word == "expired")
     return refuse("join_token_expired",
-                  fmt::format("join token {} expired at {}", token.id, format_time(token.expires)));
+                  std::format("join token {} expired at {}", token.id, format_time(token.expires)));
   return token;
 }
 

@@ -1,6 +1,6 @@
 #include "controller/nodes/monitor_report.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "fleet/identity/evidence.h"
 #include "fleet/input_checks.h"
@@ -36,7 +36,7 @@ Result<Report> parse_report(const Json& body, const catalog::Catalog& catalog) {
   const std::string name = problems.take(get_string(body, "name"));
   if (name != "discovered" && name != "disappeared") {
     problems.add(Code::kInvalid,
-                 Problem{"unknown_event", fmt::format("there is no event {}", fleet::shown(name)),
+                 Problem{"unknown_event", std::format("there is no event {}", fleet::shown(name)),
                          "one of: discovered, disappeared", ""});
   }
   Report report;
@@ -45,12 +45,12 @@ Result<Report> parse_report(const Json& body, const catalog::Catalog& catalog) {
   if (nodes == body.end() || !nodes->is_array() || nodes->empty() || nodes->size() > kMaxMachines) {
     problems.add(
         Code::kInvalid,
-        Problem{"bad_nodes", fmt::format("nodes must be a list of 1 to {} machines", kMaxMachines),
+        Problem{"bad_nodes", std::format("nodes must be a list of 1 to {} machines", kMaxMachines),
                 "", ""});
     return problems.refuse("nothing is recorded");
   }
   for (size_t i = 0; i < nodes->size(); ++i) {
-    const std::string place = fmt::format("nodes[{}]", i);
+    const std::string place = std::format("nodes[{}]", i);
     if (!(*nodes)[i].is_object()) {
       problems.add(Code::kInvalid, Problem{"wrong_type", place + " must be an object", "", ""});
       continue;
@@ -64,7 +64,7 @@ Result<Report> parse_report(const Json& body, const catalog::Catalog& catalog) {
     if (catalog.host_group(s.name)) {
       problems.add(
           Code::kInvalid,
-          Problem{"reserved_name", fmt::format("\"{}\" is the name of a host group", s.name),
+          Problem{"reserved_name", std::format("\"{}\" is the name of a host group", s.name),
                   "rename the machine", ""});
     }
   }

@@ -1,7 +1,5 @@
 #include "controller/nodes/node_change.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "fleet/operation.h"

@@ -1,8 +1,7 @@
 #include "controller/nodes/node_records.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <vector>
 
 #include "base/plain_names.h"
@@ -44,7 +43,7 @@ Json with_stored_names(const Core& core, Json request) {
 Status check_host_group(const catalog::Catalog& catalog, const std::string& group) {
   if (group.empty() || catalog.host_group(group)) return {};
   return fail(Code::kInvalid, "unknown_host_group",
-              fmt::format("there is no host group \"{}\"", group),
+              std::format("there is no host group \"{}\"", group),
               "known: " + join(plain_host_groups(catalog.host_group_names()), ", "));
 }
 
@@ -52,7 +51,7 @@ Status check_not_reserved(const catalog::Catalog& catalog, const std::string& na
                           std::string hint) {
   if (!catalog.host_group(name)) return {};
   return fail(Code::kInvalid, "reserved_name",
-              fmt::format("\"{}\" is the name of a host group", name), std::move(hint));
+              std::format("\"{}\" is the name of a host group", name), std::move(hint));
 }
 
 Status check_not_worked_on(const Edit& edit, const fleet::Node& node, bool also_queued) {
@@ -62,7 +61,7 @@ Status check_not_worked_on(const Edit& edit, const fleet::Node& node, bool also_
     if (job->state == job::State::kQueued && !also_queued)
       continue;  // it is planned when it starts
     return fail(Code::kConflict, "busy",
-                fmt::format("job {} ({}, {}) works on node {}", id, job->kind, to_word(job->state),
+                std::format("job {} ({}, {}) works on node {}", id, job->kind, to_word(job->state),
                             node.name),
                 busy_hint(*job));
   }
@@ -75,11 +74,11 @@ void add_node_events(Change& change, const fleet::Node& before, const fleet::Nod
     change.add_event(std::move(type), after.name, job, std::move(message));
   };
   if (before.status.lifecycle != after.status.lifecycle) {
-    add("node.lifecycle", fmt::format("{} → {}", fleet::word(before.status.lifecycle),
+    add("node.lifecycle", std::format("{} → {}", fleet::word(before.status.lifecycle),
                                       fleet::word(after.status.lifecycle)));
   }
   if (before.status.presence != after.status.presence) {
-    add("node.presence", fmt::format("{} → {}", fleet::word(before.status.presence),
+    add("node.presence", std::format("{} → {}", fleet::word(before.status.presence),
                                      fleet::word(after.status.presence)));
     if (after.status.presence == fleet::Presence::kDiscovered && !fleet::is_commissioned(after) &&
         fleet::has_condition(after.status, fleet::condition::kNotCleaned)) {

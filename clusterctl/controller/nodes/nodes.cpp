@@ -1,7 +1,6 @@
 #include "controller/nodes/nodes.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "ansible/render.h"
@@ -195,7 +194,7 @@ Result<fleet::Node> Nodes::rename(std::string_view ref, const Json& body, const 
   fleet::Node node = fleet.nodes.at(id);
   if (changed.empty() || dry_run) return node;
   edit.change.nodes[id] = node;
-  edit.change.add_event("node.renamed", name, "", fmt::format("it was {}", was));
+  edit.change.add_event("node.renamed", name, "", std::format("it was {}", was));
   if (auto done = edit.commit(); !done) return fail(done.error());
   return node;
 }

@@ -1,6 +1,6 @@
 #include "controller/nodes/overdue_maintenance.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/log.h"
 #include "base/time.h"
@@ -19,7 +19,7 @@ bool is_newly_overdue(const fleet::Node& node, Time now) {
 }
 
 std::string overdue_reason(const fleet::Maintenance& maintenance) {
-  return fmt::format("maintenance should have ended {}, asked for by {}{}{}",
+  return std::format("maintenance should have ended {}, asked for by {}{}{}",
                      format_time(*maintenance.until), maintenance.owner,
                      maintenance.reason.empty() ? "" : ": ", maintenance.reason);
 }

@@ -1,16 +1,22 @@
 #include "controller/patch/calendar.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <format>
 #include <span>
+#include <stdexcept>
 
-#include "base/files.h"
 #include "base/strings.h"
 #include "fleet/input_checks.h"
 #include "fleet/problems.h"
+
+// Some builds of libstdc++ would look beside the program, and then use rules of their own age.
+namespace __gnu_cxx {  // NOLINT(bugprone-reserved-identifier)
+const char* zoneinfo_dir_override() {
+  return "/usr/share/zoneinfo";
+}
+}  // namespace __gnu_cxx
 
 namespace clusterctl::controller {
 namespace {
@@ -21,10 +27,10 @@ constexpr std::array<std::string_view, 7> kWeekdays{"Monday", "Tuesday",  "Wedne
 constexpr std::array<std::string_view, 5> kWeeks{"first", "second", "third", "fourth", "last"};
 constexpr std::array<std::string_view, 4> kWeeksInDigits{"1st", "2nd", "3rd", "4th"};
 
-tl::unexpected<Error> bad_times(const std::string& text, std::string_view what, std::string hint) {
+std::unexpected<Error> bad_times(const std::string& text, std::string_view what, std::string hint) {
   return fail(Code::kInvalid, "bad_value",
-              text.empty() ? fmt::format("the policy needs {}", what)
-                           : fmt::format("{} is not {}", fleet::shown(text), what),
+              text.empty() ? std::format("the policy needs {}", what)
+                           : std::format("{} is not {}", fleet::shown(text), what),
               std::move(hint));
 }
 
@@ -89,7 +95,7 @@ Result<std::vector<DayRule>> read_day_rules(const std::string& text) {
 std::string day_rule_text(const DayRule& rule) {
   if (rule.weekday == 0) return rule.day == 0 ? "daily" : std::to_string(rule.day);
   const std::string_view name = kWeekdays.at(rule.weekday - 1);
-  return rule.week == 0 ? std::string(name) : fmt::format("{} {}", kWeeks.at(rule.week - 1), name);
+  return rule.week == 0 ? std::string(name) : std::format("{} {}", kWeeks.at(rule.week - 1), name);
 }
 
 // Reads HH:MM or HH:MM:SS, and returns the seconds since midnight or -1.
@@ -107,8 +113,8 @@ int read_clock_time(const std::string& text) {
 }
 
 std::string clock_time_text(int64_t seconds) {
-  return fmt::format("{:02}:{:02}{}", seconds / 3600, seconds / 60 % 60,
-                     seconds % 60 == 0 ? "" : fmt::format(":{:02}", seconds % 60));
+  return std::format("{:02}:{:02}{}", seconds / 3600, seconds / 60 % 60,
+                     seconds % 60 == 0 ? "" : std::format(":{:02}", seconds % 60));
 }
 
 Result<std::pair<int, int>> read_window_hours(const std::string& text) {
@@ -119,24 +125,14 @@ Result<std::pair<int, int>> read_window_hours(const std::string& text) {
   return bad_times(text, "a window", "give its start and its end, such as --window 02:00-05:00");
 }
 
-// The library would also open any path, and remembers each name that it has not found.
-Result<cctz::time_zone> read_time_zone(const std::string& name) {
-  if (lower(name) == "utc") return cctz::utc_time_zone();
-  const auto is_allowed = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '_' || c == '+' || c == '-';
-  };
-  const bool is_name = !name.empty() && name[0] >= 'A' && name[0] <= 'Z' &&
-                       name.find("//") == std::string::npos &&
-                       std::ranges::all_of(name, is_allowed);
-  std::error_code ignored;
-  cctz::time_zone zone;
-  if (is_name && fs::is_regular_file("/usr/share/zoneinfo/" + name, ignored) &&
-      cctz::load_time_zone(name, &zone))
-    return zone;
-  return bad_times(
-      name, "a time zone",
-      "give a name from the controller's package tzdata or tzdata-legacy, such as --time-zone "
-      "Europe/Berlin or UTC");
+Result<const std::chrono::time_zone*> read_time_zone(const std::string& name) {
+  try {
+    return std::chrono::locate_zone(name);
+  } catch (const std::runtime_error&) {
+    return bad_times(name, "a time zone",
+                     "give a name from the controller's package tzdata, such as --time-zone "
+                     "Europe/Berlin or UTC");
+  }
 }
 
 }  // namespace
@@ -146,7 +142,8 @@ Result<Calendar> Calendar::read(const fleet::PatchTimes& times) {
   Calendar out;
   out.rules_ = problems.take(read_day_rules(times.days));
   std::tie(out.from_, out.to_) = problems.take(read_window_hours(times.window));
-  out.zone_ = problems.take(read_time_zone(times.time_zone));
+  out.zone_name_ = lower(times.time_zone) == "utc" ? "UTC" : times.time_zone;
+  out.zone_ = problems.take(read_time_zone(out.zone_name_));
   if (!problems.empty()) return problems.refuse("the policy is not changed");
   return out;
 }
@@ -154,7 +151,7 @@ Result<Calendar> Calendar::read(const fleet::PatchTimes& times) {
 fleet::PatchTimes Calendar::times() const {
   std::vector<std::string> days;
   for (const DayRule& rule : rules_) days.push_back(day_rule_text(rule));
-  return {join(days, ", "), clock_time_text(from_) + "-" + clock_time_text(to_), zone_.name()};
+  return {join(days, ", "), clock_time_text(from_) + "-" + clock_time_text(to_), zone_name_};
 }
 
 std::chrono::seconds Calendar::length() const {
@@ -163,43 +160,49 @@ std::chrono::seconds Calendar::length() const {
 
 // Both searches end within two months, because each rule selects a day of every month.
 fleet::PatchWindow Calendar::next_after(Time time) const {
-  cctz::civil_day day = day_of(time) - 1;
+  std::chrono::local_days day = day_of(time) - std::chrono::days(1);
   while (!selects(day) || window_on(day).start <= time) ++day;
   return window_on(day);
 }
 
 fleet::PatchWindow Calendar::last_by(Time time) const {
-  cctz::civil_day day = day_of(time) + 1;
+  std::chrono::local_days day = day_of(time) + std::chrono::days(1);
   while (!selects(day) || window_on(day).start > time) --day;
   return window_on(day);
 }
 
-bool Calendar::selects(cctz::civil_day day) const {
-  const int last = (cctz::civil_day(cctz::civil_month(day) + 1) - 1).day();
+bool Calendar::selects(std::chrono::local_days day) const {
+  const std::chrono::year_month_day date(day);
+  const auto number = [](std::chrono::day of_month) {
+    return static_cast<int>(static_cast<unsigned>(of_month));
+  };
+  const int today = number(date.day()),
+            last = number((date.year() / date.month() / std::chrono::last).day());
   return std::ranges::any_of(rules_, [&](const DayRule& rule) {
-    if (rule.weekday == 0) return rule.day == 0 || std::min(rule.day, last) == day.day();
-    if (rule.weekday != static_cast<int>(cctz::get_weekday(day)) + 1) return false;
-    if (rule.week == DayRule::kLastWeek) return day.day() + 7 > last;
-    return rule.week == 0 || rule.week == (day.day() + 6) / 7;
+    if (rule.weekday == 0) return rule.day == 0 || std::min(rule.day, last) == today;
+    if (std::chrono::weekday(rule.weekday) != std::chrono::weekday(day)) return false;
+    if (rule.week == DayRule::kLastWeek) return today + 7 > last;
+    return rule.week == 0 || rule.week == (today + 6) / 7;
   });
 }
 
-cctz::civil_day Calendar::day_of(Time time) const {
-  return cctz::civil_day(cctz::convert(time, zone_));
+std::chrono::local_days Calendar::day_of(Time time) const {
+  return std::chrono::floor<std::chrono::days>(zone_->to_local(time));
 }
 
-// cctz::convert() takes the first of two equal times, and for a skipped one the end of the gap.
-fleet::PatchWindow Calendar::window_on(cctz::civil_day day) const {
-  const cctz::civil_second from = cctz::civil_second(day) + from_;
-  const Time start = cctz::convert(from, zone_);
-  Time end = cctz::convert(from + length().count(), zone_);
+// `earliest` takes the first of two equal times, and for a skipped one the end of the gap.
+fleet::PatchWindow Calendar::window_on(std::chrono::local_days day) const {
+  using namespace std::chrono;
+  const local_seconds from = day + seconds(from_);
+  const Time start = zone_->to_sys(from, choose::earliest);
+  Time end = zone_->to_sys(from + length(), choose::earliest);
   if (end <= start) end = start + length();  // The clocks have skipped the whole window.
   const auto hour = [&](Time time) {
-    return clock_time_text(cctz::convert(time, zone_) - cctz::civil_second(day_of(time)));
+    return clock_time_text(floor<seconds>(zone_->to_local(time) - day_of(time)).count());
   };
-  const std::string first = zone_.lookup(start).abbr, second = zone_.lookup(end).abbr;
+  const std::string first = zone_->get_info(start).abbrev, second = zone_->get_info(end).abbrev;
   return {start, end,
-          fmt::format("{} {}{}-{} {}", cctz::format("%a %Y-%m-%d", start, zone_), hour(start),
+          std::format("{:%a %F} {}{}-{} {}", day_of(start), hour(start),
                       first == second ? "" : " " + first, hour(end), second)};
 }
 

@@ -2,9 +2,8 @@
 // It reads the system's time zones, and no clock. Any thread.
 #pragma once
 
-#include <cctz/time_zone.h>
-
 #include <chrono>
+#include <string>
 #include <vector>
 
 #include "base/error.h"
@@ -35,13 +34,14 @@ class Calendar {
   fleet::PatchWindow last_by(Time time) const;
 
  private:
-  bool selects(cctz::civil_day day) const;
-  cctz::civil_day day_of(Time time) const;
-  fleet::PatchWindow window_on(cctz::civil_day day) const;
+  bool selects(std::chrono::local_days day) const;
+  std::chrono::local_days day_of(Time time) const;
+  fleet::PatchWindow window_on(std::chrono::local_days day) const;
 
   std::vector<DayRule> rules_;
   int from_ = 0, to_ = 0;  // seconds since midnight
-  cctz::time_zone zone_;
+  const std::chrono::time_zone* zone_ = nullptr;
+  std::string zone_name_;  // It may be another name of that zone.
 };
 
 }  // namespace clusterctl::controller

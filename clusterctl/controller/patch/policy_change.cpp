@@ -1,8 +1,7 @@
 #include "controller/patch/policy_change.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "controller/nodes/node_records.h"
@@ -44,7 +43,7 @@ Result<Json> changed_patch_work(const Core& core, const Json& before, const Json
   const std::string& group = request->host_group;
   if (body.contains("host_group") && !group.empty() && !core.catalog().host_group(group)) {
     return fail(Code::kInvalid, "bad_value",
-                fmt::format("there is no host group {}", fleet::shown(group)),
+                std::format("there is no host group {}", fleet::shown(group)),
                 "one of: " + join(core.catalog().host_group_names(), ", "));
   }
   // A time that was measured without reboots says nothing about work with them.

@@ -1,8 +1,7 @@
 #include "controller/patch/reports.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "controller/patch/calendar.h"
@@ -22,11 +21,11 @@ std::string sentences_of(const fleet::PatchReport& report, const fleet::PatchPol
     out += ": " + report.message;
   out += ".";
   if (!report.backup_job.empty() && !report.jobs.empty()) out += " A backup was made first.";
-  if (!volumes.empty()) out += fmt::format(" Volumes: {}.", volumes);
+  if (!volumes.empty()) out += std::format(" Volumes: {}.", volumes);
   if (policy.hold) {
     out += " Patching waits for you.";
   } else if (const auto calendar = Calendar::read(policy.times)) {
-    out += fmt::format(" The next window is {}.", calendar->next_after(policy.noticed).text);
+    out += std::format(" The next window is {}.", calendar->next_after(policy.noticed).text);
   }
   return out;
 }

@@ -1,6 +1,6 @@
 #include "controller/patch/schedule.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/log.h"
 #include "controller/patch/calendar.h"
@@ -36,7 +36,7 @@ void report_missed_window(Edit& edit, fleet::PatchPolicy& policy, const Calendar
                         policy.reports.back().ended >= window.end;
   std::string why = was_busy ? "the job of an earlier window had not ended"
                              : "the controller did not run then, or its clock has jumped";
-  if (first.start < window.start) why += fmt::format("; so were all since {}", first.text);
+  if (first.start < window.start) why += std::format("; so were all since {}", first.text);
   open_window(policy, window);
   close_window(
       edit, policy, fleet::PatchResult::kMissed,
@@ -47,7 +47,7 @@ void report_missed_window(Edit& edit, fleet::PatchPolicy& policy, const Calendar
 void hold_without_calendar(Edit& edit, fleet::PatchPolicy& policy, const Error& error) {
   if (policy.hold) return;
   policy.hold = obstacles_in(error).front();
-  policy.hold->hint += fmt::format("; then run `{}`", fleet::kResumePatching);
+  policy.hold->hint += std::format("; then run `{}`", fleet::kResumePatching);
   open_window(policy, {edit.now(), edit.now(), policy.times.window});
   close_window(edit, policy, fleet::PatchResult::kRefused, *policy.hold);
 }
@@ -113,7 +113,7 @@ void hold_patches_after_restore(Edit& edit) {
   policy.since = policy.noticed = edit.now();
   if (policy.is_on()) {
     policy.hold = {"restored", "this controller was restored from a backup",
-                   fmt::format("if it is the only controller of this cluster, run `{}`",
+                   std::format("if it is the only controller of this cluster, run `{}`",
                                fleet::kResumePatching)};
   }
   edit.change.patch_policy = std::make_shared<fleet::PatchPolicy>(std::move(policy));

@@ -1,8 +1,7 @@
 #include "controller/patch/window_run.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -26,7 +25,7 @@ const job::Job* latest_job_of(const State& state, const fleet::PatchRun& run) {
 }
 
 fleet::PatchObstacle unfinished_job_obstacle(const job::Job& job) {
-  return {"busy", fmt::format("job {} ({}) is {}", job.id, job.title, to_word(job.state)),
+  return {"busy", std::format("job {} ({}) is {}", job.id, job.title, to_word(job.state)),
           "let that job end, or cancel it, before the next window"};
 }
 
@@ -37,8 +36,8 @@ bool may_have_changed_nodes(const job::Job& job) {
 
 fleet::PatchObstacle failed_fetch_obstacle(const std::vector<std::string>& names) {
   return {
-      job::kFetchFailed, fmt::format("the updates of {} could not be fetched", brief_names(names)),
-      fmt::format("after the repair, wait for the next window or run `clusterctl node patch {}`",
+      job::kFetchFailed, std::format("the updates of {} could not be fetched", brief_names(names)),
+      std::format("after the repair, wait for the next window or run `clusterctl node patch {}`",
                   names_for_shell(names))};
 }
 
@@ -159,18 +158,18 @@ class WindowRun {
     if (!job::is_final(job.state)) return end(unfinished_job_obstacle(job));
     if (run_.jobs.empty()) {
       return end({"backup_failed", "its backup has failed: " + job.error,
-                  fmt::format("see `clusterctl job inspect {}`", job.id)});
+                  std::format("see `clusterctl job inspect {}`", job.id)});
     }
     if (!has_changed_) {
       return close(fleet::PatchResult::kFailed,
                    {job.reason, job.error, "nothing was changed, so the next window tries again"});
     }
     const std::string hint =
-        fmt::format("after the repair, {}run `{}`",
-                    job::continuable(job) ? fmt::format("resume job {}, or ", job.id) : "",
+        std::format("after the repair, {}run `{}`",
+                    job::continuable(job) ? std::format("resume job {}, or ", job.id) : "",
                     fleet::kResumePatching);
     if (policy_.is_on()) {
-      policy_.hold = {"job_failed", fmt::format("the patch of {} has failed", run_.window.text),
+      policy_.hold = {"job_failed", std::format("the patch of {} has failed", run_.window.text),
                       hint};
       policy_.failed_job = job.id;
     }
@@ -190,7 +189,7 @@ class WindowRun {
       } else if (job::was_spared_for_data(*outcome)) {
         const std::string others = spared.code.empty() ? "" : ", and " + spared.message;
         spared = {outcome->code,
-                  fmt::format("{} was not rebooted: {}{}", outcome->name, outcome->message, others),
+                  std::format("{} was not rebooted: {}{}", outcome->name, outcome->message, others),
                   outcome->hint};
       } else if (node != state_->fleet->nodes.end() && fleet::is_commissioned(node->second)) {
         (job::has_failed_in_fetch(*outcome) ? unfetched : absent).push_back(node->second.name);
@@ -222,7 +221,7 @@ class WindowRun {
     if (names.empty()) return {};
     return {
         "not_up_to_date",
-        fmt::format("{} {} not up to date", brief_names(names), names.size() == 1 ? "is" : "are"),
+        std::format("{} {} not up to date", brief_names(names), names.size() == 1 ? "is" : "are"),
         "follow the hints of the job's warnings; the next window tries again"};
   }
 

@@ -1,6 +1,6 @@
 #include "controller/patch/window_work.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -31,7 +31,7 @@ std::optional<fleet::PatchObstacle> too_short_for(const plan::Request& request,
   if (window.start + needed < window.end) return std::nullopt;
   return fleet::PatchObstacle{
       "window_too_short",
-      fmt::format("the window lasts {}, and one node may take {}",
+      std::format("the window lasts {}, and one node may take {}",
                   format_duration(window.end - window.start), format_duration(needed)),
       "give the policy a longer --window, or a --batch-time if the nodes are faster"};
 }
@@ -95,17 +95,17 @@ fleet::PatchObstacle sparing_of_nodes(const WindowWork& work) {
     if (!contains(services, service)) services.push_back(service);
   }
   return {"leaves_data",
-          fmt::format("{} {} left out, because a reboot would delete the anonymous volume of {}",
+          std::format("{} {} left out, because a reboot would delete the anonymous volume of {}",
                       brief_names(nodes), nodes.size() == 1 ? "is" : "are", brief_names(services)),
-          fmt::format("run `clusterctl workload pin {} --name-volumes`, or give the service the "
+          std::format("run `clusterctl workload pin {} --name-volumes`, or give the service the "
                       "label clusterctl.leave-data=true",
                       services.size() == 1 ? services[0] : "SERVICE")};
 }
 
 fleet::PatchObstacle absence_of_nodes(const std::vector<std::string>& names) {
   return {"left_out",
-          fmt::format("{} {} not in service", brief_names(names), names.size() == 1 ? "is" : "are"),
-          fmt::format("after the maintenance or repair, run `clusterctl node patch {}`",
+          std::format("{} {} not in service", brief_names(names), names.size() == 1 ? "is" : "are"),
+          std::format("after the maintenance or repair, run `clusterctl node patch {}`",
                       names_for_shell(names))};
 }
 
@@ -125,8 +125,8 @@ std::vector<fleet::PatchObstacle> obstacles_to(const WindowWork& work,
   std::vector<fleet::PatchObstacle> out;
   for (const health::Row& row : health.report.rows) {
     if (!holds_back_patches(row, *health.looked)) continue;
-    out.push_back({"cluster_unhealthy", fmt::format("{} ({})", row.line(), row.detail()),
-                   fmt::format("`clusterctl health` shows the fix; to patch anyway, mute {}",
+    out.push_back({"cluster_unhealthy", std::format("{} ({})", row.line(), row.detail()),
+                   std::format("`clusterctl health` shows the fix; to patch anyway, mute {}",
                                row.check->code)});
   }
   if (work.patch.nodes.empty()) {

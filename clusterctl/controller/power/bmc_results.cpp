@@ -1,8 +1,7 @@
 #include "controller/power/bmc_results.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/power/machine_index.h"
 
@@ -29,14 +28,14 @@ void put_scan(Edit& edit, const job::Scan& scan, const job::Job& job) {
   std::string message;
   if (const auto& problem = scan.problem) {
     bmc.failure = {problem->code, problem->message, problem->hint, edit.now()};
-    message = fmt::format("{} {} has failed: {}", job.nodes.empty() ? "the scan of" : "an order to",
+    message = std::format("{} {} has failed: {}", job.nodes.empty() ? "the scan of" : "an order to",
                           bmc.name, problem->message);
   } else {
     bmc.failure.reset();
     bmc.scanned = edit.now();
     fleet::Machines machines = scan.machines;
     keep_newer_power(fleet::machines_of(*fleet, bmc.name), machines);
-    message = fmt::format("{} has {} {}", bmc.name, machines.size(),
+    message = std::format("{} has {} {}", bmc.name, machines.size(),
                           machines.size() == 1 ? "machine" : "machines");
     edit.change.machines[bmc.name] = std::move(machines);
   }

@@ -1,8 +1,7 @@
 #include "controller/power/bmcs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "controller/jobs/job_queue.h"
 #include "controller/state/core.h"
@@ -27,8 +26,8 @@ Status check_bmc_unused(const State& now, const std::string& name) {
       if (const auto& machine = node->second.status.machine; !machine || machine->bmc != name)
         continue;
       return fail(Code::kConflict, "busy",
-                  fmt::format("job {} ({}) needs {} for {}", id, job->kind, name, n.name),
-                  fmt::format("wait for it: clusterctl job wait {}", id));
+                  std::format("job {} ({}) needs {} for {}", id, job->kind, name, n.name),
+                  std::format("wait for it: clusterctl job wait {}", id));
     }
   }
   return {};
@@ -54,15 +53,15 @@ Result<Json> commit_bmc(Edit& edit, fleet::BmcSettings settings, const char* eve
   for (const auto& [name, other] : fleet::bmcs_of(*now->fleet).all) {
     if (name == bmc.name || other.connection.url != bmc.connection.url) continue;
     return fail(Code::kConflict, "addr_taken",
-                fmt::format("the BMC {} has the URL {} already", name, other.connection.url),
-                fmt::format("clusterctl bmc update {} changes it", name));
+                std::format("the BMC {} has the URL {} already", name, other.connection.url),
+                std::format("clusterctl bmc update {} changes it", name));
   }
   bmc.edition = std::max<int64_t>(bmc.edition + 1, edit.now().time_since_epoch().count());
   if (settings.password) edit.change.secrets[fleet::password_secret(bmc.name)] = *settings.password;
   edit.change.bmcs[bmc.name] = bmc;
   edit.change.add_event(
       event, "", "",
-      fmt::format("{} at {} by {}", bmc.name, bmc.connection.url, edit.caller().name()));
+      std::format("{} at {} by {}", bmc.name, bmc.connection.url, edit.caller().name()));
   plan::Request scan;
   scan.kind = "scan";
   scan.bmcs = {bmc.name};
@@ -93,11 +92,11 @@ Result<Json> add_bmc(Core& core, const Json& body, const Caller& caller, Idempot
     return with_scan(*fleet, **known, **scan);
   }
   if (all.contains(name)) {
-    return fail(Code::kConflict, "name_taken", fmt::format("there is a BMC {} already", name),
-                fmt::format("clusterctl bmc update {} changes it", name));
+    return fail(Code::kConflict, "name_taken", std::format("there is a BMC {} already", name),
+                std::format("clusterctl bmc update {} changes it", name));
   }
   if (all.size() >= kMostBmcs) {
-    return fail(Code::kConflict, "too_many_bmcs", fmt::format("there are {} BMCs", all.size()),
+    return fail(Code::kConflict, "too_many_bmcs", std::format("there are {} BMCs", all.size()),
                 "remove some first");
   }
   settings->bmc.created = edit.now();
@@ -130,7 +129,7 @@ Status remove_bmc(Core& core, std::string_view name, const Caller& caller) {
   edit.change.bmcs[known] = std::nullopt;
   edit.change.machines[known] = std::nullopt;
   edit.change.secrets[fleet::password_secret(known)] = std::nullopt;
-  edit.change.add_event("bmc.removed", "", "", fmt::format("{} by {}", known, caller.name()));
+  edit.change.add_event("bmc.removed", "", "", std::format("{} by {}", known, caller.name()));
   return edit.commit();
 }
 

@@ -1,9 +1,9 @@
 #include "controller/rotate/ssh_key_hooks.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <system_error>
 
 #include "ansible/private_key.h"
@@ -37,7 +37,7 @@ Status check_new_ssh_rotation(const Settings& settings, const State& now) {
   const SshKeyRing ring = ssh_key_ring(now);
   if (ring.keys.size() >= kMostOwnSshKeys) {
     return fail(Code::kConflict, "not_rotated",
-                fmt::format("unfinished rotations have left the controller with {} SSH keys, and "
+                std::format("unfinished rotations have left the controller with {} SSH keys, and "
                             "sshd would not try many more",
                             ring.keys.size()),
                 "finish them first: bring the missing nodes back, or remove them");
@@ -45,10 +45,10 @@ Status check_new_ssh_rotation(const Settings& settings, const State& now) {
   const std::string& file = settings.run_defaults.private_key;
   if (file.empty() || !retires_configured_key(settings, ring)) return {};
   for (const auto& [id, node] : now.fleet->nodes) {
-    if (join(node.spec.ssh.extra_args, " ").find(file) == std::string::npos) continue;
+    if (!join(node.spec.ssh.extra_args, " ").contains(file)) continue;
     return fail(
         Code::kConflict, "not_rotated",
-        fmt::format("ssh.extra_args of {} names {}, which the rotation replaces", node.name, file),
+        std::format("ssh.extra_args of {} names {}, which the rotation replaces", node.name, file),
         "remove that argument, and name a jump host in ssh.jump");
   }
   return {};
@@ -66,7 +66,7 @@ Result<SshKey> generate_ssh_key(const fs::path& folder, const std::string& name)
   if (!made->status.ok()) {
     return fail(
         Code::kInternal, "run_failed",
-        fmt::format("ssh-keygen could not make {}: {}", file.string(), one_line(trim(made->text))));
+        std::format("ssh-keygen could not make {}: {}", file.string(), one_line(trim(made->text))));
   }
   // ssh-keygen does not sync, and the key must survive a power cut once a node relies on it.
   const auto content = read_file(file);
@@ -87,7 +87,7 @@ Status take_in_configured_key(const Settings& settings, const std::string& name,
   if (ring.knows(*present) && ring.knows(settings.ssh_public_key)) return {};
   if (*present != settings.ssh_public_key) {
     return fail(Code::kInternal, "run_failed",
-                fmt::format("{} has changed since the daemon started", file),
+                std::format("{} has changed since the daemon started", file),
                 "restart the daemon, then run the command again");
   }
   ring.operators_key = settings.ssh_key_is_own ? "" : *present;
@@ -129,7 +129,7 @@ Json jumps_with_key(const fleet::Snapshot& fleet, const job::StageStatus& stage,
     if (jump == words.end()) continue;
     out[node->second.name] = {
         {"host", ssh.jump},
-        {"option", fmt::format("{}-S none {}", kJump, jump->substr(kJump.size()))}};
+        {"option", std::format("{}-S none {}", kJump, jump->substr(kJump.size()))}};
   }
   return out;
 }
@@ -147,14 +147,14 @@ Status preview_ssh_rotation(const Core& core, const State& now, plan::Plan& plan
   const fs::path file = settings.run_defaults.private_key;
   const std::string folder = ssh_key_folder(settings);
   if (!file.empty() && !retires_configured_key(settings, ssh_key_ring(now))) {
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "{} counts as your own key, because `cluster init` did not make it. It stays on the nodes "
         "and on disk. The new key is kept in {}.",
         file.string(), folder));
   } else if (!file.empty() && ::access(file.parent_path().c_str(), W_OK) == 0) {
-    plan.notes.push_back(fmt::format("The new key replaces {}.", file.string()));
+    plan.notes.push_back(std::format("The new key replaces {}.", file.string()));
   } else {
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "The new key is kept in {}, because the daemon cannot write ssh.private_key.", folder));
   }
   plan.notes.emplace_back(

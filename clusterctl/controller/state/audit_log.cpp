@@ -1,8 +1,7 @@
 #include "controller/state/audit_log.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/log.h"
@@ -18,7 +17,7 @@ constexpr uint64_t kAuditPage = 1000;  // The keys of a page share all digits bu
 constexpr size_t kMaxAuditProblems = 20;
 
 std::string audit_key(uint64_t number) {
-  return fmt::format("{}{:012}", kAuditPrefix, number);
+  return std::format("{}{:012}", kAuditPrefix, number);
 }
 
 // Returns 0 for any key but that of a record.
@@ -57,7 +56,7 @@ AuditEnds stored_ends(const std::string& text) {
   const Status read = parse_record(text, [&](JsonFields& f) { ends_fields(f, ends); });
   if (!read) {
     log::warn("{} (run `clusterctl audit verify`)",
-              damaged_record(kEndsKey, read.error()).value().message);
+              damaged_record(kEndsKey, read.error()).error().message);
   }
   ends.first = std::max<uint64_t>(ends.first, 1);
   return ends;
@@ -76,9 +75,9 @@ class ChainCheck {
     const Json record = object_or_empty(text);
     const std::string hash = member_text(record, "hash");
     if (hash != audit_hash(record) || member_number(record, "number", 0) != number) {
-      note("audit_altered", fmt::format("record {} was altered", number));
+      note("audit_altered", std::format("record {} was altered", number));
     } else if (follows && member_text(record, "previous") != previous_) {
-      note("audit_altered", fmt::format("record {} does not follow the one before it", number));
+      note("audit_altered", std::format("record {} does not follow the one before it", number));
     }
     if (anchor_ && anchor_->number == number) anchored_ = anchor_->hash == hash;
     previous_ = hash;
@@ -89,13 +88,13 @@ class ChainCheck {
   AuditVerdict finish() {
     const AuditEnds& ends = verdict_.ends;
     if (!note_missing_before(ends.last + 1) && previous_ != ends.hash)
-      note("audit_altered", fmt::format("record {} is not the one that was written", ends.last));
+      note("audit_altered", std::format("record {} is not the one that was written", ends.last));
     if (!anchor_ || anchored_) return verdict_;
     if (anchor_->number + 1 == ends.first && anchor_->hash == ends.before) return verdict_;
     const char* how = anchor_->number < ends.first  ? "is no longer kept"
                       : anchor_->number > ends.last ? "does not exist"
                                                     : "has another hash than the given one";
-    note("audit_anchor", fmt::format("record {} {}", anchor_->number, how));
+    note("audit_anchor", std::format("record {} {}", anchor_->number, how));
     return verdict_;
   }
 
@@ -103,8 +102,8 @@ class ChainCheck {
   bool note_missing_before(uint64_t number) {
     if (number <= next_) return false;
     note("audit_missing", number == next_ + 1
-                              ? fmt::format("record {} is missing", next_)
-                              : fmt::format("records {} to {} are missing", next_, number - 1));
+                              ? std::format("record {} is missing", next_)
+                              : std::format("records {} to {} are missing", next_, number - 1));
     return true;
   }
   void note(std::string code, std::string message) {
@@ -124,7 +123,7 @@ class ChainCheck {
 void AuditLog::load(const std::vector<store::Record>& records, const State& state) {
   std::vector<std::string> open;  // as a record spells them
   for (const auto& [id, job] : state.jobs) {
-    if (!job::is_final(job->state)) open.push_back(fmt::format(R"("job":"{}")", id));
+    if (!job::is_final(job->state)) open.push_back(std::format(R"("job":"{}")", id));
   }
   AuditEnds ends;
   const store::Record* newest = nullptr;
@@ -132,9 +131,7 @@ void AuditLog::load(const std::vector<store::Record>& records, const State& stat
     if (record.key == kEndsKey) ends = stored_ends(record.value);
     if (number_of_audit_key(record.key) == 0) continue;
     newest = &record;
-    const auto names = [&](const std::string& job) {
-      return record.value.find(job) != std::string::npos;
-    };
+    const auto names = [&](const std::string& job) { return record.value.contains(job); };
     if (std::ranges::none_of(open, names)) continue;
     const Json first = object_or_empty(record.value);
     job_traces_.try_emplace(member_text(first, "job"), trace_of_record(first));
@@ -195,7 +192,7 @@ Status AuditLog::each(uint64_t from, bool backwards, const Take& take) const {
   if (low > high) return {};
   for (uint64_t i = 0; i <= high / kAuditPage - low / kAuditPage; ++i) {
     const uint64_t page = backwards ? high / kAuditPage - i : low / kAuditPage + i;
-    auto records = store_.load(fmt::format("{}{:09}", kAuditPrefix, page));
+    auto records = store_.load(std::format("{}{:09}", kAuditPrefix, page));
     if (!records) return fail(records.error());
     if (backwards) std::ranges::reverse(*records);
     for (const store::Record& record : *records) {

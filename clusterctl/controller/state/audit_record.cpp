@@ -1,8 +1,7 @@
 #include "controller/state/audit_record.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/digest.h"
@@ -36,7 +35,7 @@ AuditEntry entry_of_job(const job::Job& job, Trace trace, std::string what, std:
 void add_end_of_job(const job::Job& job, const Change& change, const Trace& trace,
                     std::vector<AuditEntry>& out) {
   std::string what = job.title;
-  if (job.state == job::State::kFailed) what += fmt::format(" (the job failed: {})", job.reason);
+  if (job.state == job::State::kFailed) what += std::format(" (the job failed: {})", job.reason);
   if (job.chain.removes && !change.removed_nodes.empty()) what += "; the nodes are removed";
   std::map<std::pair<std::string_view, std::string>, AuditEntry> by_outcome;
   const auto entry = [&](std::string_view outcome, const std::string& power) -> AuditEntry& {

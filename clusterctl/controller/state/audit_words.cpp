@@ -1,8 +1,7 @@
 #include "controller/state/audit_words.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/json_fields.h"
@@ -115,7 +114,7 @@ void add_differences(const std::string& path, const Json& before, const Json& af
     } else {
       const std::string old = was.is_null() ? "" : plain_text(was);
       parts.push_back(
-          fmt::format("{}{}: {}{}{}", path, key, old, old.empty() ? "" : " → ", plain_text(is)));
+          std::format("{}{}: {}{}{}", path, key, old, old.empty() ? "" : " → ", plain_text(is)));
     }
   }
 }
@@ -177,7 +176,7 @@ void add_differences_of_records(const fleet::Snapshot& fleet, const Change& chan
     const bool is_new = old == fleet.nodes.end();
     const std::string path = change.nodes.size() > 1 ? node.name + "." : "";
     if (!is_new && old->second.name != node.name)
-      parts.push_back(fmt::format("rename {} to {}", old->second.name, node.name));
+      parts.push_back(std::format("rename {} to {}", old->second.name, node.name));
     add_differences(path, fleet::to_json(is_new ? fleet::NodeSpec() : old->second.spec),
                     fleet::to_json(node.spec), parts);
   }
@@ -213,7 +212,7 @@ std::string job_with_options(const job::Job& job) {
   }
   if (!job.continuation.continues.empty())
     options.push_back("continues=" + job.continuation.continues);
-  return options.empty() ? job.title : fmt::format("{} ({})", job.title, join(options, " "));
+  return options.empty() ? job.title : std::format("{} ({})", job.title, join(options, " "));
 }
 
 std::string change_in_words(const State& before, const Change& change) {

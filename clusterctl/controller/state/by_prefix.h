@@ -1,8 +1,7 @@
 // Errors for an id prefix that matches more than one job or plan.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <format>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,19 +12,19 @@
 namespace clusterctl::controller {
 
 // Lists the first few matches, which probably include the intended one.
-inline tl::unexpected<Error> several_matches(std::string_view ref, std::vector<std::string> ids,
-                                             std::string_view what) {
+inline std::unexpected<Error> several_matches(std::string_view ref, std::vector<std::string> ids,
+                                              std::string_view what) {
   constexpr size_t kShown = 8;
   const size_t all = ids.size();
   if (all > kShown) ids.resize(kShown);
   return fail(
       Code::kInvalid, "ambiguous",
-      fmt::format("\"{}\" is ambiguous: it fits {} {}", one_line(ref), all, what),
-      fmt::format("give the id, or more of it: {}{}", join(ids, ", "), all > kShown ? ", …" : ""));
+      std::format("\"{}\" is ambiguous: it fits {} {}", one_line(ref), all, what),
+      std::format("give the id, or more of it: {}{}", join(ids, ", "), all > kShown ? ", …" : ""));
 }
 
 template <typename Map>
-tl::unexpected<Error> ambiguous(const Map& map, std::string_view ref, std::string_view what) {
+std::unexpected<Error> ambiguous(const Map& map, std::string_view ref, std::string_view what) {
   std::vector<std::string> ids;
   for (auto it = map.lower_bound(std::string(ref)); it != map.end() && it->first.starts_with(ref);
        ++it)

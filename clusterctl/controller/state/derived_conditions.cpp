@@ -1,7 +1,6 @@
 #include "controller/state/derived_conditions.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 #include <string_view>
 
@@ -114,10 +113,10 @@ void update_condition(Change& change, const fleet::Node& now, std::string_view t
   event.node = node.name;
   if (reason) {
     fleet::set_condition(node, type, *reason, "", time);
-    event.message = fmt::format("{}: {}", type, *reason);
+    event.message = std::format("{}: {}", type, *reason);
   } else {
     fleet::clear_condition(node, type);
-    event.message = fmt::format("{} cleared", type);
+    event.message = std::format("{} cleared", type);
   }
   change.nodes[node.id] = std::move(node);
   change.events.push_back(std::move(event));

@@ -1,8 +1,7 @@
 #include "controller/state/event_log.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/name_lists.h"
@@ -44,7 +43,7 @@ void fold_events(std::vector<Event>& events) {
     if (const auto many = names.find(kind_of(e)); !e.node.empty() && many != names.end()) {
       if (many->second.empty()) continue;  // The first of its kind stands for it.
       const std::string ranges = name_ranges_text(many->second, kMaxNamesBytes);
-      e.message = fmt::format("{}{} nodes: {}", many->first.second, many->second.size(), ranges);
+      e.message = std::format("{}{} nodes: {}", many->first.second, many->second.size(), ranges);
       e.node.clear();
       many->second.clear();
     }

@@ -1,8 +1,7 @@
 #include "controller/state/history.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <string_view>
 #include <unordered_map>
 
@@ -20,7 +19,7 @@ constexpr size_t kMaxMessage = 1000;
 bool is_kept(const Event& e) {
   static const std::vector<std::string> kTypes{"node.added", "node.updated", "node.lifecycle",
                                                "node.condition"};
-  if (std::find(kTypes.begin(), kTypes.end(), e.type) == kTypes.end()) return false;
+  if (!std::ranges::contains(kTypes, e.type)) return false;
   return e.type != "node.condition" || !e.message.starts_with(fleet::condition::kPending);
 }
 
@@ -40,13 +39,13 @@ std::string id_of(const State& before, const IdsByName& changed, const std::stri
 }
 
 std::string outcome_line(const job::Job& job, const job::NodeOutcome& n) {
-  std::string out = fmt::format("{} {}", job.kind, to_word(n.state));
+  std::string out = std::format("{} {}", job.kind, to_word(n.state));
   std::string where = n.service.empty() ? n.stage : n.service;
-  if (!where.empty() && !n.message.empty()) out += fmt::format(" ({})", where);
+  if (!where.empty() && !n.message.empty()) out += std::format(" ({})", where);
   if (!n.message.empty()) out += ": " + n.message;
   if (const size_t count = job::count_changed_packages(n); count > 0)
-    out += fmt::format("; {} package{} changed", count, count == 1 ? "" : "s");
-  if (!n.cleanup.empty()) out += fmt::format("; cleanup: {}", n.cleanup);
+    out += std::format("; {} package{} changed", count, count == 1 ? "" : "s");
+  if (!n.cleanup.empty()) out += std::format("; cleanup: {}", n.cleanup);
   return out;
 }
 
@@ -88,7 +87,7 @@ void convert(JsonFields& f, HistoryEntry& e) {
 }
 
 std::string history_key(const std::string& node, uint64_t number) {
-  return fmt::format("history/{}/{:010}", node, number);
+  return std::format("history/{}/{:010}", node, number);
 }
 
 std::vector<HistoryEntry> history_of(const State& before, const Change& change) {

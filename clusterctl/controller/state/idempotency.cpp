@@ -1,6 +1,6 @@
 #include "controller/state/idempotency.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/digest.h"
 #include "base/json_fields.h"
@@ -21,12 +21,12 @@ void convert(JsonFields& f, KeyRecord& record) {
 }
 
 std::string request_digest(std::string_view route, const Json& body) {
-  return sha256_hex(fmt::format("{}\n{}", route, dump_json(body)));
+  return sha256_hex(std::format("{}\n{}", route, dump_json(body)));
 }
 
-tl::unexpected<Error> created_object_gone(std::string_view made) {
+std::unexpected<Error> created_object_gone(std::string_view made) {
   return fail(Code::kConflict, "idempotency_gone",
-              fmt::format("this Idempotency-Key created {}, which no longer exists", made),
+              std::format("this Idempotency-Key created {}, which no longer exists", made),
               "use a new key to make another one");
 }
 
@@ -38,7 +38,7 @@ Result<std::optional<std::string>> KeyTable::find(const std::string& key,
   if (it->second.request != request) {
     return fail(
         Code::kConflict, "idempotency_key",
-        fmt::format("this Idempotency-Key was used at {} for another request, which made {}",
+        std::format("this Idempotency-Key was used at {} for another request, which made {}",
                     format_time(it->second.used), it->second.made),
         "use a new key for another request");
   }

@@ -37,7 +37,7 @@ void convert(JsonFields& f, KeyRecord& record);
 std::string request_digest(std::string_view route, const Json& body);
 
 // Returns the error for a key whose object no longer exists.
-tl::unexpected<Error> created_object_gone(std::string_view made);
+std::unexpected<Error> created_object_gone(std::string_view made);
 
 // Changes to the table, by digest of the key; nullopt removes a key.
 using KeyChanges = std::map<std::string, std::optional<KeyRecord>>;

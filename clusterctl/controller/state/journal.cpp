@@ -1,8 +1,7 @@
 #include "controller/state/journal.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/json_fields.h"
@@ -55,9 +54,9 @@ std::vector<std::vector<store::Operation>> cut(const std::vector<store::Operatio
 std::string chunk_text(const std::vector<store::Operation>& part) {
   std::string list;
   for (const store::Operation& op : part)
-    list += fmt::format("{}[{},{}]", list.empty() ? "" : ",", dump_json(op.key),
+    list += std::format("{}[{},{}]", list.empty() ? "" : ",", dump_json(op.key),
                         op.value ? *op.value : "null");
-  return fmt::format(R"({{"v":1,"changes":[{}]}})", list);
+  return std::format(R"({{"v":1,"changes":[{}]}})", list);
 }
 
 // Reads a change that chunk_text has written; earlier versions wrote the values as texts.
@@ -194,7 +193,7 @@ Status Journal::write_large(const std::vector<store::Operation>& operations) {
   std::vector<store::Operation> chunks;
   for (const auto& part : cut(operations, kChunkBytes)) {
     chunks.push_back(
-        {fmt::format("{}{:06}", kCommitPrefix, chunks.size()), chunk_text(part), std::nullopt});
+        {std::format("{}{:06}", kCommitPrefix, chunks.size()), chunk_text(part), std::nullopt});
   }
   if (auto done = write_in_batches(chunks); !done) return done;
   // From here on the change is valid, whatever happens to this process.

@@ -1,10 +1,9 @@
 #include "controller/state/large_value.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <format>
 
 #include "base/digest.h"
 #include "base/json_fields.h"
@@ -52,7 +51,7 @@ size_t first_part(std::string_view text) {
 }  // namespace
 
 std::string parts_prefix(std::string_view key) {
-  return fmt::format("{}{}/", kPartPrefix, key);
+  return std::format("{}{}/", kPartPrefix, key);
 }
 
 Parts cut_value(std::string_view text) {

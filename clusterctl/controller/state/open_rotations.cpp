@@ -1,8 +1,7 @@
 #include "controller/state/open_rotations.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "controller/state/core.h"
@@ -81,7 +80,7 @@ void begin_rotation(Edit& edit, const job::Job& job, const std::string& from) {
   edit.change.secrets[rotation.record()] = encode_view(OpenRotation{order_of_rotation(job), from});
   edit.change.add_event(
       "job.stage", "", job.id,
-      fmt::format("the rotation begins on {} {}", count, count == 1 ? "node" : "nodes"));
+      std::format("the rotation begins on {} {}", count, count == 1 ? "node" : "nodes"));
 }
 
 void follow_rotations(const State& before, const catalog::Catalog& catalog, Time now,

@@ -1,8 +1,7 @@
 #include "controller/state/permission.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_ranges.h"
@@ -47,7 +46,7 @@ Status check_own_host_label(const Caller& caller, const std::string& node,
   if (value(before.labels) == value(wanted)) return {};
   return fail(
       Code::kForbidden, "guarded_label",
-      fmt::format("{} cannot change the label {} of {}, which guards the controller's own machine",
+      std::format("{} cannot change the label {} of {}, which guards the controller's own machine",
                   caller.name(), fleet::kControllerHostLabel, node),
       "it takes an admin without a scope");
 }
@@ -95,9 +94,9 @@ bool Permission::covers(const fleet::Node& node) const {
          !is_manager(node);
 }
 
-tl::unexpected<Error> Permission::refuse_scoped(std::string_view what) const {
+std::unexpected<Error> Permission::refuse_scoped(std::string_view what) const {
   return fail(Code::kForbidden, "out_of_scope",
-              fmt::format("{} is limited to the workers of {} and cannot {}", caller_.name(),
+              std::format("{} is limited to the workers of {} and cannot {}", caller_.name(),
                           caller_.grant().scope.text(), what),
               "it takes a token without a scope");
 }
@@ -107,7 +106,7 @@ Status Permission::refuse_outside(std::vector<std::string> names) const {
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
   auto refusal = refuse_scoped("reach " + join(name_ranges(names), ", "));
-  refusal.value().hint =
+  refusal.error().hint =
       "name only nodes of the scope; --host-group keeps managers out of a selection";
   return refusal;
 }
@@ -170,7 +169,7 @@ Status Permission::check_reach(const plan::Plan& plan) const {
     after.spec.host_group = wanted.host_group;
     after.spec.capabilities = wanted.capabilities;
     if (wanted.labels) after.spec.labels = *wanted.labels;
-    if (!covers(after)) return refuse_scoped(fmt::format("move {} out of that scope", after.name));
+    if (!covers(after)) return refuse_scoped(std::format("move {} out of that scope", after.name));
   }
   return {};
 }
@@ -214,7 +213,7 @@ Status Permission::check_scope_of(const job::Job& job) const {
 Status Permission::check_scoped_edit(const fleet::Node* before, const fleet::Node& after) const {
   if (auto ok = before ? check_record(*before) : Status(); !ok) return ok;
   const bool is_new = !before || is_applicant(*before);
-  if (!covers(after)) return refuse_scoped(fmt::format("put {} outside that scope", after.name));
+  if (!covers(after)) return refuse_scoped(std::format("put {} outside that scope", after.name));
   if (!is_new && selector_->reads_a_change(before->spec.labels, after.spec.labels))
     return refuse_scoped("change the labels that its scope is made of");
   // The controller's key opens every node, so a chosen address could lead a job to any of them.

@@ -55,7 +55,7 @@ class Permission {
   Status check_edit(const fleet::Node* before, const fleet::Node& after) const;
   Status check_scoped_edit(const fleet::Node* before, const fleet::Node& after) const;
   Status refuse_outside(std::vector<std::string> names) const;
-  tl::unexpected<Error> refuse_scoped(std::string_view what) const;
+  std::unexpected<Error> refuse_scoped(std::string_view what) const;
 
   const Caller& caller_;
   const fleet::Snapshot& fleet_;

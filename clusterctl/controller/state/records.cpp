@@ -1,8 +1,7 @@
 #include "controller/state/records.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/json_fields.h"
@@ -44,7 +43,7 @@ void cluster_fields(JsonFields& f, fleet::Cluster& c) {
 // The daemon's own secrets have a fixed form. The others are users' variables, whose names have @.
 void secret_fields(JsonFields& f, const std::string& name, Json& value) {
   JsonFields place = f.required("value", value);
-  if (name.find('@') != std::string::npos) return;
+  if (name.contains('@')) return;
   const auto check = [&](auto form) { place.holds(form); };
   if (name == kSshKeyRing) check(SshKeyRing());
   if (name == plan::kFormerUnlockKeys) check(std::vector<std::string>());
@@ -75,7 +74,7 @@ struct Item {
 };
 
 Status wrong_field(std::string_view field, std::string_view fault) {
-  return fail(Code::kInternal, "damaged", fmt::format("\"{}\" {}", field, fault));
+  return fail(Code::kInternal, "damaged", std::format("\"{}\" {}", field, fault));
 }
 
 // With another id, the next change would write a second record.
@@ -89,7 +88,7 @@ Status read_into(T& out, const Item& item) {
 }
 
 void leave_out(Collected& r, std::string_view key, const Error& why, std::string hint) {
-  r.out.left_out.push_back(damaged_record(key, why).value());
+  r.out.left_out.push_back(damaged_record(key, why).error());
   r.out.left_out.back().hint = std::move(hint);
 }
 
@@ -144,7 +143,7 @@ Status read_health_record(Collected& r, const Item& item) {
     if (!read) {
       leave_out(
           r, "health", read.error(),
-          fmt::format("\"{}\" is left out; `clusterctl health` shows what is muted now", name));
+          std::format("\"{}\" is left out; `clusterctl health` shows what is muted now", name));
     }
   }
   r.out.state.health = std::make_shared<health::Memory>(std::move(memory));
@@ -174,7 +173,7 @@ constexpr RecordKind kRecordKinds[] = {
     // The replaced values are stored below the revision and read on demand.
     {kRevisionPrefix,
      [](Collected& r, const Item& item) {
-       if (item.id.find('/') != std::string::npos) return Status();
+       if (item.id.contains('/')) return Status();
        const auto revision = std::make_shared<Revision>();
        if (Status read = read_into(*revision, item); !read) return read;
        r.out.state.revisions[revision->number] = revision;
@@ -185,7 +184,7 @@ constexpr RecordKind kRecordKinds[] = {
      [](Collected& r, const Item& item) {
        Event event;
        Status read = read_into(event, item);
-       if (read) read = check_own_key(item, "seq", fmt::format("{:020}", event.seq));
+       if (read) read = check_own_key(item, "seq", std::format("{:020}", event.seq));
        if (read) r.out.events.push_back(std::move(event));
        return read;
      },
@@ -281,7 +280,7 @@ void put_plan(const std::string& id, const std::optional<StoredPlan>& plan, Batc
   const auto records = plan ? to_records(*plan) : std::vector<Json>();
   std::set<std::string> written;
   for (size_t i = 0; i < records.size(); ++i) {
-    const std::string part = i == 0 ? key : fmt::format("{}/{:06}", key, i);
+    const std::string part = i == 0 ? key : std::format("{}/{:06}", key, i);
     batch.put(part, records[i]);
     written.insert(part);
   }

@@ -1,9 +1,7 @@
 #include "controller/state/refusals.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/time.h"
 
@@ -15,9 +13,9 @@ void Refusals::count(AuditEntry entry, Time now) {
   Side& side = is_known ? known_ : strangers_;
   if (!is_known) entry.who = "nobody";
   std::string key =
-      fmt::format("{} {} {} {}", entry.who, entry.trace.token, entry.trace.login, entry.trace.from);
+      std::format("{} {} {} {}", entry.who, entry.trace.token, entry.trace.login, entry.trace.from);
   // A harmless attempt of a colleague must not hide a serious one that follows it.
-  if (is_known) key += fmt::format(" {} {} {}", entry.act, entry.trace.route, entry.nodes);
+  if (is_known) key += std::format(" {} {} {}", entry.act, entry.trace.route, entry.nodes);
   if (side.tallies.size() >= kAddresses && !side.tallies.contains(key)) {
     key.clear();
     entry.trace.from = "other addresses";
@@ -52,7 +50,7 @@ void Refusals::take_from(Side& side, Time now, bool all, std::vector<AuditEntry>
     side.full_at += kInterval;
     AuditEntry& entry = out.emplace_back(tally->first);
     if (entry.count > 1) {
-      entry.what = fmt::format("{} attempts since {}; the first: {}", entry.count,
+      entry.what = std::format("{} attempts since {}; the first: {}", entry.count,
                                format_time(tally->since), entry.what);
     }
     tally->first.count = 0;

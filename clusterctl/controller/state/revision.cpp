@@ -1,8 +1,7 @@
 #include "controller/state/revision.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "controller/state/change.h"
@@ -34,7 +33,7 @@ std::vector<std::string> differing(const Json& before, const Json& after) {
 }  // namespace
 
 std::string revision_key(uint64_t number) {
-  return fmt::format("{}{:020}", kRevisionPrefix, number);
+  return std::format("{}{:020}", kRevisionPrefix, number);
 }
 
 std::optional<RevisionRecord> revision_of(const fleet::Snapshot& now, const Change& change) {

@@ -1,8 +1,7 @@
 #include "controller/state/writer.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/log.h"
@@ -12,7 +11,7 @@ namespace clusterctl::controller {
 namespace {
 
 std::string event_key(uint64_t seq) {
-  return fmt::format("events/{:020}", seq);
+  return std::format("events/{:020}", seq);
 }
 
 }  // namespace

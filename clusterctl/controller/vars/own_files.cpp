@@ -1,9 +1,8 @@
 #include "controller/vars/own_files.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <system_error>
 
 #include "base/strings.h"
@@ -45,7 +44,7 @@ bool leads_to(const std::string& text, const std::vector<std::string>& places) {
   const auto is_indirect = [&](std::string_view place) { return is_within(plain, place); };
   if (std::any_of(kIndirectPaths.begin(), kIndirectPaths.end(), is_indirect)) return true;
   for (const std::string& real : {without_links(path), without_links(plain)}) {
-    if ((real + "/").find("/.ssh/") != std::string::npos) return true;
+    if ((real + "/").contains("/.ssh/")) return true;
     const bool own = std::any_of(places.begin(), places.end(), [&](const std::string& place) {
       return is_within(real, place) || (open != std::string::npos && place.starts_with(real));
     });
@@ -84,16 +83,16 @@ Status check_not_own(std::string_view what, std::string_view name, const Json& v
   const bool url = text.starts_with("http://") || text.starts_with("https://");
   if (text.empty() || (url && name == "volplugin_archive")) return {};
   const std::string shown = truncate_utf8(one_line(text), 200);
-  if (text.starts_with('~') || text.find('$') != std::string::npos) {
+  if (text.starts_with('~') || text.contains('$')) {
     return fail(Code::kInvalid, "bad_value",
-                fmt::format("{}: {} is \"{}\", which is not an absolute path", what, name, shown),
+                std::format("{}: {} is \"{}\", which is not an absolute path", what, name, shown),
                 "give a path that begins with /, without ~ and $");
   }
   // Ansible also looks for a relative path from the playbooks, which may lie beside the state.
   const bool climbs = !text.starts_with('/') && contains(split(text, '/'), "..");
   if (!climbs && !leads_to(text, places)) return {};
   return fail(Code::kInvalid, "bad_value",
-              fmt::format("{}: {} leads to files of the controller itself: {}", what, name, shown),
+              std::format("{}: {} leads to files of the controller itself: {}", what, name, shown),
               "name another file, for example one of your own in /etc/clusterctl");
 }
 

@@ -1,8 +1,7 @@
 #include "controller/vars/secrets.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/value_marks.h"
@@ -60,20 +59,20 @@ class Hider {
       // A reference to another object's secret would disclose it in the caller's own run.
       if (!own_.count(*name)) {
         return fail(Code::kInvalid, "no_such_secret",
-                    fmt::format("there is no secret \"{}\"", one_line(*name)),
+                    std::format("there is no secret \"{}\"", one_line(*name)),
                     "send the value itself: a reference is valid only where it was shown");
       }
       return value;
     }
     if (secret ? !value.is_null() : !password_in(value).empty()) {
-      std::string name = fmt::format("{}@{}", path, revision_);
+      std::string name = std::format("{}@{}", path, revision_);
       values_[name] = value;
       return Json{{"secret", name}};
     }
     if (value.is_array()) {
       Json out = Json::array();
       for (const Json& item : value) {
-        auto hidden = hide(item, fmt::format("{}.{}", path, out.size()), false);
+        auto hidden = hide(item, std::format("{}.{}", path, out.size()), false);
         if (!hidden) return hidden;
         out.push_back(std::move(*hidden));
       }
@@ -113,7 +112,7 @@ Result<Json> resolve(const Json& value, const std::map<std::string, Json>& secre
     const auto it = secrets.find(*name);
     if (it == secrets.end()) {
       return fail(Code::kInternal, "no_such_secret",
-                  fmt::format("the value of secret \"{}\" is missing", *name),
+                  std::format("the value of secret \"{}\" is missing", *name),
                   "set the variable again");
     }
     collect_strings(it->second, values);

@@ -1,8 +1,7 @@
 #include "controller/vars/unknown_words.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/edit_distance.h"
 #include "base/plain_names.h"
@@ -54,8 +53,8 @@ Status check_capabilities(const std::vector<std::string>& wanted, const catalog:
     const std::string meant = meant_by(word, known);
     if (meant.empty() || is_carried(fleet, word)) continue;
     return fail(Code::kInvalid, "unknown_capability",
-                fmt::format("there is no capability \"{}\"", truncate_utf8(one_line(word), 80)),
-                fmt::format("did you mean \"{}\"?", meant));
+                std::format("there is no capability \"{}\"", truncate_utf8(one_line(word), 80)),
+                std::format("did you mean \"{}\"?", meant));
   }
   return {};
 }
@@ -66,8 +65,8 @@ std::vector<Problem> unknown_variables(const Json& vars, const std::set<std::str
   for (const auto& [name, value] : vars.items()) {
     if (value.is_null() || known.count(name)) continue;
     const std::string near = nearest(name, {known.begin(), known.end()});
-    warnings.push_back({"unknown_variable", fmt::format("no role knows the variable \"{}\"", name),
-                        near.empty() ? "" : fmt::format("did you mean \"{}\"?", near), ""});
+    warnings.push_back({"unknown_variable", std::format("no role knows the variable \"{}\"", name),
+                        near.empty() ? "" : std::format("did you mean \"{}\"?", near), ""});
   }
   return warnings;
 }

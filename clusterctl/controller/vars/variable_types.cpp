@@ -1,10 +1,9 @@
 #include "controller/vars/variable_types.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <format>
 
 #include "access/hidden_value.h"
 #include "base/names.h"
@@ -74,11 +73,11 @@ Status wrong(std::string_view what, std::string_view name, const TypeRow& wanted
   // Ansible refuses 5.0 for an int, and a value reaches it as it was given.
   if (const auto whole = whole_number_of(value); whole && wanted.type == "int") {
     return fail(Code::kInvalid, "wrong_type",
-                fmt::format("{}: {} has to be a whole number in plain digits", what, name),
-                fmt::format("write {}", *whole));
+                std::format("{}: {} has to be a whole number in plain digits", what, name),
+                std::format("write {}", *whole));
   }
   return fail(Code::kInvalid, "wrong_type",
-              fmt::format("{}: {} has to be {}, not {}", what, name, wanted.words, word_of(value)),
+              std::format("{}: {} has to be {}, not {}", what, name, wanted.words, word_of(value)),
               std::string(wanted.hint));
 }
 
@@ -89,14 +88,14 @@ Status check_one(std::string_view what, const std::string& name, const Json& val
   if (const TypeRow* inner = row(type.elements); inner && value.is_array()) {
     for (size_t i = 0; i < value.size(); ++i) {
       if (!inner->fits(value[i]) && !is_reference(value[i]))
-        return wrong(what, fmt::format("{}[{}]", name, i), *inner, value[i]);
+        return wrong(what, std::format("{}[{}]", name, i), *inner, value[i]);
     }
   }
   if (auto ok = check_not_own(what, name, value, type.not_in); !ok) return ok;
   if (type.is_address && !plain_text(value).empty() && !is_ip(plain_text(value))) {
     // The planner refuses a stored value with the same code.
     const Problem problem{"bad_vip",
-                          fmt::format("{}: {} is \"{}\", which is not an IP address", what, name,
+                          std::format("{}: {} is \"{}\", which is not an IP address", what, name,
                                       truncate_utf8(one_line(plain_text(value)), 60)),
                           "give a free address such as 10.0.0.100", ""};
     return fail(Error{Code::kRefused, problem.code, problem.message, problem.hint, {problem}});
@@ -104,13 +103,11 @@ Status check_one(std::string_view what, const std::string& name, const Json& val
   if (type.choices.empty()) return {};
   for (const Json& one : value.is_array() ? value : Json::array({value})) {
     const std::string text = plain_text(one);  // 7 becomes "7" on its way to the role
-    if (is_reference(one) ||
-        std::find(type.choices.begin(), type.choices.end(), text) != type.choices.end())
-      continue;
+    if (is_reference(one) || std::ranges::contains(type.choices, text)) continue;
     const std::string near = nearest(text, type.choices);
     const std::string message =
-        fmt::format("{}: {} is \"{}\"", what, name, truncate_utf8(one_line(text), 60));
-    const std::string hint = (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
+        std::format("{}: {} is \"{}\"", what, name, truncate_utf8(one_line(text), 60));
+    const std::string hint = (near.empty() ? "" : std::format("did you mean \"{}\"? ", near)) +
                              "one of: " + join(type.choices, ", ");
     if (!type.is_provider) return fail(Code::kInvalid, "bad_value", message, hint);
     // The planner refuses a stored value with the same code.
@@ -132,7 +129,7 @@ Status check_not_hidden(std::string_view what, const std::string& name, const Js
   if (!value->is_string() || value->get_ref<const std::string&>() != access::kHiddenValue)
     return {};
   return fail(Code::kInvalid, "hidden_value",
-              fmt::format("{}: {} is \"{}\", which only stands for a value that was not shown",
+              std::format("{}: {} is \"{}\", which only stands for a value that was not shown",
                           what, name, access::kHiddenValue),
               "send the real value, or read it again with a role that may see variables");
 }

@@ -140,7 +140,7 @@ Json managers_view(const State& state, const catalog::Catalog& catalog) {
   const fleet::View* scheduler = scheduler_of(views, catalog);
   const auto holders = fleet::vip_holders(fleet, catalog.address_service());
   const auto row = [&](const fleet::Node& node, const std::string& status) {
-    const bool holds = std::find(holders.begin(), holders.end(), &node) != holders.end();
+    const bool holds = std::ranges::contains(holders, &node);
     return manager_json(node, status, views, holds);
   };
   std::map<std::string, Json> rows;  // by name

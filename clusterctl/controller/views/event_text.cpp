@@ -1,8 +1,7 @@
 #include "controller/views/event_text.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -86,11 +85,11 @@ std::vector<const job::Job*> jobs_of_event(const State& state, const Event& even
 
 std::string ending_of_job(const State& state, const Event& event) {
   const job::Job* job = kept_job(state, event.job);
-  if (!job) return fmt::format("{} has ended: {}", event.job, event.message);
+  if (!job) return std::format("{} has ended: {}", event.job, event.message);
   if (job->state == job::State::kSucceeded && job::ran_out_of_time(*job))
-    return fmt::format("\"{}\" has run out of time", job->title);
+    return std::format("\"{}\" has run out of time", job->title);
   const bool by_itself = job->state == job::State::kSucceeded || job->state == job::State::kFailed;
-  return fmt::format("\"{}\" {} {}", job->title, by_itself ? "has" : "was", to_word(job->state));
+  return std::format("\"{}\" {} {}", job->title, by_itself ? "has" : "was", to_word(job->state));
 }
 
 // Every text passes through here, so none can begin a line of its own.
@@ -105,7 +104,7 @@ std::vector<Problem> needs_of(const job::Summary& summary) {
   for (const auto& [problem, nodes] : summary.attention) {
     if (out.size() == kToldWarnings) {
       out.emplace_back().message =
-          fmt::format("The job has {} more", summary.attention.size() - kToldWarnings);
+          std::format("The job has {} more", summary.attention.size() - kToldWarnings);
       break;
     }
     out.push_back(problem);
@@ -118,7 +117,7 @@ std::vector<Problem> needs_of(const job::Summary& summary) {
 void add_cause_lines(const State& state, const Event& event, std::vector<std::string>& lines) {
   std::string told;
   const auto add = [&](const char* lead, const std::string& text) {
-    if (told.find(text) != std::string::npos) return;
+    if (told.contains(text)) return;
     told += text;
     lines.push_back(told_sentence(lead + text));
   };
@@ -152,7 +151,7 @@ void add_report_lines(const State& state, const Event& event, std::vector<std::s
   }
   lines.emplace_back();
   for (const job::Job* one : jobs) {
-    lines.push_back(fmt::format("`clusterctl job inspect {}` shows the details{}.", one->id,
+    lines.push_back(std::format("`clusterctl job inspect {}` shows the details{}.", one->id,
                                 one->packages.empty() ? "" : ", and each package's versions"));
   }
 }
@@ -169,10 +168,11 @@ void add_incident_lines(const State& state, const Event& event, std::vector<std:
 
 std::string statement_of(const State& state, const Event& event) {
   const EventWording wording = wording_of(event);
-  std::string statement = fmt::format(
-      fmt::runtime(wording.statement), fmt::arg("message", event.message),
-      fmt::arg("node", event.node.empty() ? "a group of nodes" : event.node),
-      fmt::arg("incident", event.incident), fmt::arg("ending", ending_of_job(state, event)));
+  std::string statement =
+      fill_in(wording.statement, {{"message", event.message},
+                                  {"node", event.node.empty() ? "a group of nodes" : event.node},
+                                  {"incident", std::to_string(event.incident)},
+                                  {"ending", ending_of_job(state, event)}});
   const job::Job* job = kept_job(state, event.job);
   if (wording.trouble == Trouble::kOfJobs && job && job->state == job::State::kSucceeded &&
       is_trouble(state, event))
@@ -198,7 +198,7 @@ bool has_failed_again(const State& state, const job::Job& job) {
 }  // namespace
 
 std::string headline_of(const fleet::Cluster& cluster, const std::string& statement) {
-  return told_sentence(fmt::format("Cluster {}: {}", cluster.shown_name(), statement));
+  return told_sentence(std::format("Cluster {}: {}", cluster.shown_name(), statement));
 }
 
 std::string event_text(const State& state, const Event& event) {
@@ -212,15 +212,15 @@ std::string event_text(const State& state, const Event& event) {
 
 std::string subject_of_trouble(const State& state, const Event& event) {
   std::string what = event.incident == 0 ? statement_of(state, event) : event.message;
-  std::string where = fmt::format("cluster {}", state.fleet->cluster.shown_name());
-  if (event.incident != 0) where += fmt::format(", incident {}", event.incident);
+  std::string where = std::format("cluster {}", state.fleet->cluster.shown_name());
+  if (event.incident != 0) where += std::format(", incident {}", event.incident);
   // The message of an alarm is "LEVEL: FAULT".
   if (const size_t colon = what.find(": ");
       event.type == health::event::kRaised && colon != std::string::npos) {
-    where = fmt::format("{}, {}", what.substr(0, colon), where);
+    where = std::format("{}, {}", what.substr(0, colon), where);
     what.erase(0, colon + 2);
   }
-  return told_sentence(fmt::format("{} ({})", what, where));
+  return told_sentence(std::format("{} ({})", what, where));
 }
 
 // A node or job that is no longer stored counts as trouble, so that no filter hides it.

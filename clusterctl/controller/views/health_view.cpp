@@ -1,7 +1,5 @@
 #include "controller/views/health_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <set>
 

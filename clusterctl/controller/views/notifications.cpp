@@ -1,6 +1,6 @@
 #include "controller/views/notifications.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/time.h"
 #include "base/time_json.h"
@@ -105,7 +105,7 @@ std::optional<Json> AuditSource::describe(uint64_t seq) const {
   if (!record) return std::nullopt;
   const auto fleet = core_.fleet();
   const auto word = [&](const char* key) { return get_string(*record, key).value_or(""); };
-  const std::string statement = fmt::format("the audit has recorded {} by {} as {}", word("act"),
+  const std::string statement = std::format("the audit has recorded {} by {} as {}", word("act"),
                                             word("who"), word("outcome"));
   return Json{{"audit", *record},
               {"cluster", about(fleet->cluster)},

@@ -1,9 +1,8 @@
 #include "controller/views/remedy_marks.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/strings.h"
 #include "job/hooks/maintenance.h"
@@ -81,7 +80,7 @@ bool FailedRemedies::was_tried(const std::string& kind, const fleet::Node& node,
 std::string step_after_failure(const job::Job& failed, const fleet::Node* node) {
   const job::NodeOutcome* outcome = node ? failed.outcome(node->id) : nullptr;
   std::string hint = outcome ? outcome->hint : failed.hint;
-  if (hint.empty()) hint = fmt::format("clusterctl job inspect {} shows it", failed.id);
+  if (hint.empty()) hint = std::format("clusterctl job inspect {} shows it", failed.id);
   return "remove what made it fail: " + hint;
 }
 

@@ -1,10 +1,9 @@
 #include "controller/views/row_remedies.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <format>
 #include <map>
 
 #include "ansible/ssh_args.h"
@@ -47,21 +46,21 @@ std::string nodes_as_arguments(const std::vector<std::string>& names) {
 std::string command_of(const RowRemedy& remedy) {
   const std::string nodes = nodes_as_arguments(remedy.nodes);
   if (remedy.offer.value("action", "") == "resume") {
-    return fmt::format("clusterctl job resume {}{}", remedy.job,
+    return std::format("clusterctl job resume {}{}", remedy.job,
                        remedy.offer.contains("accept_downtime") ? " --accept-downtime" : "");
   }
   if (!remedy.offer.contains("request"))
-    return fmt::format("clusterctl node {} {}", plain_text(remedy.offer["action"]), nodes);
+    return std::format("clusterctl node {} {}", plain_text(remedy.offer["action"]), nodes);
   if (!remedy.job.empty()) return "clusterctl job retry " + remedy.job;
   const Json& request = remedy.offer["request"];
   const std::string words = plan::command_words(plain_text(request["kind"]));
   std::string out = request.contains("services")
                         ? "clusterctl service upgrade " + plain_text(request["services"][0])
-                        : fmt::format("clusterctl node {} {}", words, nodes);
+                        : std::format("clusterctl node {} {}", words, nodes);
   for (const auto& [key, option] : kRemedyOptions) {
     const auto value = request.find(key);
     if (value == request.end()) continue;
-    out += fmt::format(" {}", option);
+    out += std::format(" {}", option);
     if (value->is_boolean()) continue;
     const auto list = get_strings(request, key);
     std::string word = list ? join(plain_capabilities(*list), ",") : plain_text(*value);
@@ -228,7 +227,7 @@ class RowRemedies {
 // A command that takes one node becomes a loop, whose words are in the order of the row's nodes.
 std::string fallback_command(const health::Row& row, const std::vector<std::string>& nodes) {
   const std::string_view pattern = row.check->fallback.command;
-  const bool by_address = pattern.find("{addr}") != std::string_view::npos;
+  const bool by_address = pattern.contains("{addr}");
   std::map<std::string, std::string> addresses;
   for (const health::Finding& finding : row.findings) {
     if (finding.node) addresses[finding.node->name] = ansible::shell_word(finding.node->spec.addr);
@@ -236,13 +235,12 @@ std::string fallback_command(const health::Row& row, const std::vector<std::stri
   std::vector<std::string> words;
   words.reserve(nodes.size());
   for (const std::string& name : nodes) words.push_back(by_address ? addresses[name] : name);
-  const bool loops =
-      words.size() > 1 && (by_address || pattern.find("{node}") != std::string_view::npos);
+  const bool loops = words.size() > 1 && (by_address || pattern.contains("{node}"));
   const std::string first = words.empty() ? "NAME" : words.front(), each = loops ? "$n" : first;
-  const std::string command =
-      fmt::format(fmt::runtime(pattern), fmt::arg("first", first), fmt::arg("node", each),
-                  fmt::arg("addr", each), fmt::arg("nodes", nodes_as_arguments(nodes)));
-  return loops ? fmt::format("for n in {}; do {}; done", join(words, " "), command) : command;
+  const std::string command = fill_in(
+      pattern,
+      {{"first", first}, {"node", each}, {"addr", each}, {"nodes", nodes_as_arguments(nodes)}});
+  return loops ? std::format("for n in {}; do {}; done", join(words, " "), command) : command;
 }
 
 Json fallback_remedy(const health::Row& row, const FailedRemedies& failed) {

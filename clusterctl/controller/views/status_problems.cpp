@@ -1,8 +1,7 @@
 #include "controller/views/status_problems.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/time.h"
@@ -49,7 +48,7 @@ Json acceptance_problem(const plan::NodeList& waiting) {
   const fleet::Fallback& remedy = health::check_with_code(health::code::kWaiting).fallback;
   const Json accept{{"label", remedy.label}, {"action", remedy.action}};
   return {{"code", health::code::kWaiting},
-          {"message", fmt::format("{} {} to be accepted", plan::some_names(waiting),
+          {"message", std::format("{} {} to be accepted", plan::some_names(waiting),
                                   waiting.size() == 1 ? "waits" : "wait")},
           {"hint", "clusterctl node accept " + name_arguments(plan::names_of(waiting))},
           {"node", ""},
@@ -142,7 +141,7 @@ Json status_problems(const State& state, const catalog::Catalog& catalog,
       if (!p.service.empty()) health::explain_cause(fleet, catalog, views, p.cause, known);
       Json item{{"code", p.code},
                 {"message", p.message},
-                {"hint", fmt::format("clusterctl node {} {}", p.verb, node->name)},
+                {"hint", std::format("clusterctl node {} {}", p.verb, node->name)},
                 {"node", node->name},
                 {"remedies", remedies_of_problem(p, known, remedies, failed, now)}};
       if (p.since) item["since"] = format_time(*p.since);

@@ -1,8 +1,7 @@
 #include "controller/views/workloads_view.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 #include <tuple>
@@ -33,7 +32,7 @@ std::string doubt_about_silent_nodes(const fleet::Snapshot& fleet, const fleet::
       silent.push_back(node.name);
   }
   if (silent.empty()) return "";
-  return fmt::format("the tasks on {} may have stopped, since {} not answer", brief_names(silent),
+  return std::format("the tasks on {} may have stopped, since {} not answer", brief_names(silent),
                      silent.size() == 1 ? "it does" : "they do");
 }
 
@@ -69,9 +68,9 @@ Error no_such_workload(const fleet::Workloads& workloads, const std::string& ser
   const std::string near = nearest(service, names);
   return {Code::kNotFound,
           "no_such_workload",
-          fmt::format("the swarm has no service \"{}\"", truncate_utf8(one_line(service), 80)),
+          std::format("the swarm has no service \"{}\"", truncate_utf8(one_line(service), 80)),
           near.empty() ? "clusterctl workload ls lists them; a new one appears with the next look"
-                       : fmt::format("did you mean \"{}\"?", near),
+                       : std::format("did you mean \"{}\"?", near),
           {}};
 }
 
@@ -110,9 +109,9 @@ std::string loss_of(const fleet::Workload& one, const fleet::Workloads& workload
   using enum fleet::DataRisk::Kind;
   for (const fleet::DataRisk& risk : workloads.risks) {
     if (!one.is_short() || risk.service != one.name) continue;
-    if (risk.kind == kLost) return fmt::format("its volume is gone, empty or new; {}", kSeeHealth);
+    if (risk.kind == kLost) return std::format("its volume is gone, empty or new; {}", kSeeHealth);
     if (risk.kind == kUnplaced)
-      return fmt::format("its pin gets no node without its data; {}", kSeeHealth);
+      return std::format("its pin gets no node without its data; {}", kSeeHealth);
   }
   return "";
 }
@@ -126,7 +125,7 @@ std::string reason_of_workload(const fleet::Workload& one, const fleet::Workload
   for (const auto& [id, node] : fleet.nodes) {
     for (const auto& [name, status] : node.status.services) {
       if (status.cause == fleet::cause::kNotMember && contains(one.waits_for, status.member_id))
-        return fmt::format("waits for {}, which is out of the swarm; {}", node.name, kSeeHealth);
+        return std::format("waits for {}, which is out of the swarm; {}", node.name, kSeeHealth);
     }
   }
   return one.reason;

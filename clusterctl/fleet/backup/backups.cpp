@@ -1,8 +1,7 @@
 #include "fleet/backup/backups.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "base/strings.h"
@@ -60,11 +59,11 @@ Result<const Backup*> find_backup(const Backups& backups, std::string_view ref) 
   }
   if (matches.size() == 1) return matches[0];
   if (matches.empty()) {
-    return fail(Code::kNotFound, "no_such_backup", fmt::format("there is no backup {}", shown(ref)),
+    return fail(Code::kNotFound, "no_such_backup", std::format("there is no backup {}", shown(ref)),
                 kBackupListHint);
   }
   return fail(Code::kInvalid, "ambiguous",
-              fmt::format("{} matches {} backups", shown(ref), matches.size()), kBackupListHint);
+              std::format("{} matches {} backups", shown(ref), matches.size()), kBackupListHint);
 }
 
 Result<const Backup*> find_usable_backup(const Snapshot& snapshot, std::string_view ref) {
@@ -74,14 +73,14 @@ Result<const Backup*> find_usable_backup(const Snapshot& snapshot, std::string_v
   if (backup.state == BackupState::kMissing) {
     return fail(
         Code::kConflict, "backup_missing",
-        fmt::format("the file of backup {} is missing", backup.id),
+        std::format("the file of backup {} is missing", backup.id),
         backup.encrypted && !backup.copied && !backups_of(snapshot).policy.to.url.empty()
-            ? fmt::format("`clusterctl cluster backups retrieve {}` fetches its copy", backup.id)
-            : fmt::format("copy {} into the folder that `clusterctl cluster backups` names",
+            ? std::format("`clusterctl cluster backups retrieve {}` fetches its copy", backup.id)
+            : std::format("copy {} into the folder that `clusterctl cluster backups` names",
                           backup.file));
   }
   return fail(Code::kConflict, "backup_damaged",
-              fmt::format("backup {} is damaged: {}", backup.id, backup.problem),
+              std::format("backup {} is damaged: {}", backup.id, backup.problem),
               "copy it again, or use another backup");
 }
 
@@ -92,7 +91,7 @@ std::string describe_backup(const Backup& backup, std::optional<Time> now) {
   const std::string time = format_time(backup.time);
   const auto age =
       std::chrono::floor<std::chrono::seconds>(now.value_or(backup.time) - backup.time);
-  return fmt::format("backup {} of {} {} UTC ({}{}{})", backup.id, time.substr(0, 10),
+  return std::format("backup {} of {} {} UTC ({}{}{})", backup.id, time.substr(0, 10),
                      time.substr(11, 5), now ? format_duration(age) + " old; " : "",
                      services.empty() ? "its services are not known yet" : join(services, ", "),
                      backup.encrypted ? "; encrypted" : "");
@@ -104,7 +103,7 @@ Status check_backup_key(const Snapshot& snapshot, const Backup& backup, const Js
   });
   if (!backup.encrypted || backup.sealed || has_key) return {};
   return fail(Code::kConflict, "backup_key_missing",
-              fmt::format("backup {} is encrypted, and no key is given", backup.id),
+              std::format("backup {} is encrypted, and no key is given", backup.id),
               "pass --identity or --passphrase-file, or set the secret variable backup_identity "
               "or backup_passphrase");
 }

@@ -1,5 +1,5 @@
 // Converts backups and their policy to and from JSON. A manifest may come from anywhere.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/names.h"
@@ -27,7 +27,7 @@ void duration_or(int64_t none, JsonFields place, std::optional<Duration>& durati
   if (place.reading() && count > none) duration = Duration(count);
 }
 
-tl::unexpected<Error> bad_manifest(std::string why) {
+std::unexpected<Error> bad_manifest(std::string why) {
   return fail(Code::kConflict, "backup_damaged", std::move(why));
 }
 
@@ -106,7 +106,7 @@ Json backup_manifest(const Backup& backup) {
 Result<Backup> backup_from_manifest(const Json& manifest) {
   const int64_t format = get_int(manifest, "format").value_or(0);
   if (format > kManifestFormat)
-    return bad_manifest(fmt::format("its format {} needs a newer clusterctl", format));
+    return bad_manifest(std::format("its format {} needs a newer clusterctl", format));
   if (format < 1) return bad_manifest("its manifest names no format");
   // The version is a role's own report, which an archive holds unchecked.
   Json known = manifest;

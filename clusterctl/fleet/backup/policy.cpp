@@ -1,10 +1,9 @@
 #include "fleet/backup/policy.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <format>
 #include <map>
 #include <set>
 
@@ -26,7 +25,7 @@ constexpr std::array kKeptByAgeFields{
     std::pair{"keep_hourly", &KeptByAge::hourly}, std::pair{"keep_daily", &KeptByAge::daily},
     std::pair{"keep_weekly", &KeptByAge::weekly}, std::pair{"keep_monthly", &KeptByAge::monthly}};
 
-tl::unexpected<Error> bad_policy(std::string message, std::string hint) {
+std::unexpected<Error> bad_policy(std::string message, std::string hint) {
   return fail(Code::kInvalid, "bad_value", std::move(message), std::move(hint));
 }
 
@@ -50,7 +49,7 @@ Result<std::optional<std::chrono::minutes>> read_time_of_day(const Json& value) 
   const bool whole =
       end - colon == 3 && *colon == ':' && std::from_chars(colon + 1, end, minute).ptr == end;
   if (whole && hour < 24 && minute < 60) return std::chrono::minutes(hour * 60 + minute);
-  return bad_policy(fmt::format("{} is not a time of day", shown(text)),
+  return bad_policy(std::format("{} is not a time of day", shown(text)),
                     "give hours and minutes in UTC, such as 02:30");
 }
 
@@ -58,16 +57,16 @@ Result<int> read_kept_backups(const Json& patch, const char* key) {
   if (patch[key] == "all") return 0;
   const auto keep = get_int(patch, key);
   if (keep && *keep >= 0 && *keep <= kMostKeptBackups) return static_cast<int>(*keep);
-  return bad_policy(fmt::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
-                    fmt::format("give a number from 1 to {}, or all", kMostKeptBackups));
+  return bad_policy(std::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
+                    std::format("give a number from 1 to {}, or all", kMostKeptBackups));
 }
 
 Result<int> read_periods(const Json& patch, const char* key) {
   if (turns_off(patch[key])) return 0;
   const auto count = get_int(patch, key);
   if (count && *count >= 0 && *count <= kMostKeptBackups) return static_cast<int>(*count);
-  return bad_policy(fmt::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
-                    fmt::format("give a number from 0 to {}", kMostKeptBackups));
+  return bad_policy(std::format("\"{}\" is {}", key, shown(plain_text(patch[key]))),
+                    std::format("give a number from 0 to {}", kMostKeptBackups));
 }
 
 // Another URL inherits no setting, so that no key is sent to a server that it was not meant for.
@@ -75,7 +74,7 @@ BackupDestination patched_destination(BackupDestination to, const Json& patch, P
   if (patch.contains("to")) {
     std::string url = turns_off(patch["to"]) ? "" : problems.take(get_string(patch, "to"));
     if (patch["to"].is_string() && patch["to"].get_ref<const std::string&>().empty())
-      problems.add(bad_policy("\"to\" is empty", "off ends the copies").value());
+      problems.add(bad_policy("\"to\" is empty", "off ends the copies").error());
     while (url.size() > 1 && url.ends_with('/')) url.pop_back();
     if (url != to.url) to = {};
     to.url = std::move(url);
@@ -85,7 +84,7 @@ BackupDestination patched_destination(BackupDestination to, const Json& patch, P
   to.ca = problems.take(get_string(patch, "ca", to.ca));
   to.allow_same_disk = problems.take(get_bool(patch, "allow_same_disk", to.allow_same_disk));
   if (to.url.empty() && (to != BackupDestination() || patch.contains("secret_key")))
-    problems.add(bad_policy("the policy has no destination", "name one with --to").value());
+    problems.add(bad_policy("the policy has no destination", "name one with --to").error());
   return to;
 }
 
@@ -121,7 +120,7 @@ Status check_whole_policy(const BackupPolicy& before, const BackupPolicy& policy
     return bad_policy("a time of day needs an interval of whole days",
                       "set the interval to 1d, or the time of day to off");
   if (policy.recipients.size() > kMostBackupRecipients)
-    return bad_policy(fmt::format("a backup can have at most {} recipients", kMostBackupRecipients),
+    return bad_policy(std::format("a backup can have at most {} recipients", kMostBackupRecipients),
                       "name fewer keys");
   return {};
 }
@@ -143,7 +142,7 @@ Status check_reach(const BackupPolicy& before, const BackupPolicy& policy) {
       (former && *reach >= *former))
     return {};
   return bad_policy(
-      fmt::format("that schedule would delete each backup after {}", format_duration(*reach)),
+      std::format("that schedule would delete each backup after {}", format_duration(*reach)),
       "give a longer interval such as 6h or 1d, or keep enough backups for an hour");
 }
 
@@ -298,7 +297,7 @@ Expiring foresee_expiry(const Snapshot& snapshot, const BackupPolicy& policy,
 
 Json backup_policy_view(const BackupPolicy& policy, const Json& globals) {
   Json at;
-  if (policy.at) at = fmt::format("{:02}:{:02}", policy.at->count() / 60, policy.at->count() % 60);
+  if (policy.at) at = std::format("{:02}:{:02}", policy.at->count() / 60, policy.at->count() % 60);
   const char* const without_recipients =
       globals.contains(kBackupPassphrase) ? "passphrase" : "none";
   Json out{{"every", policy.every ? Json(policy.every->count()) : Json()},

@@ -1,9 +1,8 @@
 #include "fleet/backup/volume_rows.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 #include <set>
 
@@ -106,7 +105,7 @@ void note_loss(const ServiceBackups& good, Time now, VolumeRow& row) {
       if (has_new_files) row.before_loss = last_of_former_files(good, volume, now);
       if (!row.before_loss) continue;
       const SavedVolume& then = *volume_in(*row.before_loss, volume.source);
-      row.loss = fmt::format(
+      row.loss = std::format(
           "{} of {} has {}: it has {}, and had {} in the backup of {}", volume.source, row.service,
           then.data == volume.data && !has_new_files ? "shrunk" : "begun anew",
           format_bytes(volume.bytes), format_bytes(then.bytes), minute_of(*row.before_loss));
@@ -190,7 +189,7 @@ class VolumeJudge {
     if (row.is_taken) judge_backups(data, row);
     if (!data.lacks.empty() && row.lack.empty()) {
       row.state = row.is_taken ? VolumeState::kPartial : VolumeState::kNone;
-      row.lack = fmt::format("no backup of {} has {}", data.service, data.lacks);
+      row.lack = std::format("no backup of {} has {}", data.service, data.lacks);
       if (row.hint.empty()) row.hint = data.hint;
     }
     if (!bad_label.empty() && row.lack.empty()) {
@@ -213,7 +212,7 @@ class VolumeJudge {
       row.every = std::max<std::chrono::seconds>(*wanted, kShortestOwnInterval);
       if (*wanted >= kShortestOwnInterval) return "";
     }
-    return fmt::format("{} has the label clusterctl.backup-every={}, which is {}", row.service,
+    return std::format("{} has the label clusterctl.backup-every={}, which is {}", row.service,
                        shown(label), row.has_own_interval ? "below 15m" : "no interval");
   }
 
@@ -236,14 +235,14 @@ class VolumeJudge {
     note_loss(good, now_, row);
     if (good.empty()) {
       row.state = VolumeState::kNone;
-      row.lack = last_is_bad ? fmt::format("the backups of {} are damaged or gone", row.service)
+      row.lack = last_is_bad ? std::format("the backups of {} are damaged or gone", row.service)
                              : row.service + " has no backup";
     } else if (!unsaved.empty()) {
       row.state = VolumeState::kPartial;
-      row.lack = fmt::format("no backup of {} has {} yet", row.service, join(unsaved, ", "));
+      row.lack = std::format("no backup of {} has {} yet", row.service, join(unsaved, ", "));
     } else if (row.every && row.time && now_ - *row.time > allowed_backup_age(*row.every)) {
       row.state = VolumeState::kLate;
-      row.lack = fmt::format("the last backup of {} is from {}Z", row.service,
+      row.lack = std::format("the last backup of {} is from {}Z", row.service,
                              format_time(*row.time).substr(0, 16));
     }
     judge_destination(row);
@@ -301,14 +300,14 @@ std::string describe_unsaved_data(const Snapshot& snapshot, const Workloads* see
   for (const VolumeRow& row : volume_rows(snapshot, seen, now)) {
     if (row.counts() && seen && seen->to_back_up) names.push_back(row.service);
   }
-  return names.empty() ? "" : fmt::format("those of {} are not backed up", brief_names(names));
+  return names.empty() ? "" : std::format("those of {} are not backed up", brief_names(names));
 }
 
 std::string summarize_volumes(const Snapshot& snapshot, const Workloads* seen, Time now) {
   if (!seen || !seen->to_back_up) return kVolumesUnseen;
   const std::vector<VolumeRow> rows = volume_rows(snapshot, seen, now);
   const auto all = std::ranges::count_if(rows, &VolumeRow::counts);
-  std::string out = fmt::format("{} of {} service{} backed up",
+  std::string out = std::format("{} of {} service{} backed up",
                                 std::ranges::count(rows, VolumeState::kGood, &VolumeRow::state),
                                 all, all == 1 ? "" : "s");
   if (all == 0) out = "no service has volumes to back up";
@@ -321,7 +320,7 @@ std::string summarize_volumes(const Snapshot& snapshot, const Workloads* seen, T
     for (const VolumeRow& row : rows) {
       if (holds(row)) names.push_back(row.service);
     }
-    if (!names.empty()) out += fmt::format("; {} {}", words, brief_names(names));
+    if (!names.empty()) out += std::format("; {} {}", words, brief_names(names));
   };
   using enum VolumeState;
   add("no good backup of", [](const VolumeRow& r) { return r.state == kNone || r.state == kLate; });

@@ -1,8 +1,7 @@
 #include "fleet/backup/volumes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/digest.h"
 #include "base/name_lists.h"
@@ -21,7 +20,7 @@ bool is_dead_or_gone(const Snapshot& snapshot, const std::string& name) {
 }
 
 std::string volume_list_hint(const std::string& service) {
-  return fmt::format("`clusterctl cluster backups ls --volumes{}` lists them",
+  return std::format("`clusterctl cluster backups ls --volumes{}` lists them",
                      service.empty() ? "" : " " + service);
 }
 
@@ -36,7 +35,7 @@ Result<std::string> node_to_restore(const Snapshot& snapshot, const VolumeBackup
   }
   if (all.size() == 1 || dead.size() == 1) return all.size() == 1 ? all[0] : dead[0];
   return fail(Code::kConflict, "source_unknown",
-              fmt::format("backup {} has the data of {} from {}", id, service, brief_names(all)),
+              std::format("backup {} has the data of {} from {}", id, service, brief_names(all)),
               "name the node whose data should come back with --from");
 }
 
@@ -62,7 +61,7 @@ Status check_may_write(const BackupPolicy& policy) {
   if (!policy.copy.foreign.empty()) {
     return fail(
         Code::kConflict, "destination_failed",
-        fmt::format("nothing is copied to {}, because this controller does not know the newest "
+        std::format("nothing is copied to {}, because this controller does not know the newest "
                     "backup there",
                     policy.to.url),
         "if this is the controller to keep, run `clusterctl cluster backups copy --take-over`");
@@ -70,13 +69,13 @@ Status check_may_write(const BackupPolicy& policy) {
   if (!policy.copy.restored) return {};
   return fail(
       Code::kConflict, "destination_failed",
-      fmt::format("nothing is copied to {}, because this controller was restored", policy.to.url),
+      std::format("nothing is copied to {}, because this controller was restored", policy.to.url),
       "unless that was a drill, run `clusterctl cluster backups copy`");
 }
 
 std::string minute_of(const VolumeBackup& backup) {
   const std::string time = format_time(backup.time());
-  return fmt::format("{} {} UTC", time.substr(0, 10), time.substr(11, 5));
+  return std::format("{} {} UTC", time.substr(0, 10), time.substr(11, 5));
 }
 
 std::string VolumeBackup::key() const {
@@ -114,7 +113,7 @@ Result<VolumeBackups> select_volume_backups(const VolumeCatalog& catalog,
   if (out.empty()) {
     return fail(
         Code::kNotFound, "no_such_backup",
-        fmt::format(
+        std::format(
             "there is no backup {}of the volumes{}", ref.empty() ? "" : shown(ref) + " ",
             services.empty() ? "" : (ref.empty() ? " of only " : " of ") + brief_names(services)),
         hint);
@@ -136,7 +135,7 @@ std::string describe_volume_backups(const VolumeBackups& backups) {
   std::set<std::string> services;
   for (const VolumeBackup* one : backups)
     services.insert(one->services.begin(), one->services.end());
-  return fmt::format("{} backup{} of {}", backups.size(), backups.size() == 1 ? "" : "s",
+  return std::format("{} backup{} of {}", backups.size(), backups.size() == 1 ? "" : "s",
                      brief_names({services.begin(), services.end()}));
 }
 
@@ -151,7 +150,7 @@ Result<const VolumeBackup*> find_volume_backup(const Snapshot& snapshot, const s
   const auto will_do = [&](const VolumeBackup* one) { return !ref.empty() || one->is_good(); };
   const auto none = [&](const std::string& from) {
     return fail(Code::kNotFound, "no_such_backup",
-                fmt::format("{} has no {}{}", service,
+                std::format("{} has no {}{}", service,
                             ref.empty() ? "good backup of its volumes" : "backup " + shown(ref),
                             from.empty() ? "" : " from " + shown(from)),
                 volume_list_hint(fitting.empty() && ref.empty() ? "" : service));
@@ -161,7 +160,7 @@ Result<const VolumeBackup*> find_volume_backup(const Snapshot& snapshot, const s
   const std::string& id = (*newest)->id;
   if (!ref.empty() && std::ranges::any_of(fitting, [&](auto* one) { return one->id != id; })) {
     return fail(Code::kInvalid, "ambiguous",
-                fmt::format("{} matches several backups of {}", shown(ref), service),
+                std::format("{} matches several backups of {}", shown(ref), service),
                 volume_list_hint(service));
   }
   const auto from = node_to_restore(snapshot, fitting, id, service);
@@ -190,14 +189,14 @@ const VolumeBackup* last_backup_from(const Snapshot& snapshot, const std::string
 }
 
 std::string node_restore_command(const std::string& from, const std::string& to) {
-  return fmt::format("clusterctl workload restore --from {} --to {}", from, to);
+  return std::format("clusterctl workload restore --from {} --to {}", from, to);
 }
 
 std::string restore_command(const Snapshot& snapshot, const std::string& service,
                             const VolumeBackup& backup, const std::string& to) {
   const bool is_default =
       find_volume_backup(snapshot, service, "", "").value_or(nullptr) == &backup;
-  return fmt::format("clusterctl workload restore {} --to {}{}", service, to,
+  return std::format("clusterctl workload restore {} --to {}{}", service, to,
                      is_default ? "" : " --from " + backup.node);
 }
 

@@ -1,7 +1,6 @@
 // Converts the catalog of the volumes' backups. A run's list has the form of the record.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/strings.h"
@@ -31,7 +30,7 @@ void tidy_volume_backup(const BackupsByKey& before, VolumeBackup& backup) {
 
 std::string loss_of(const std::vector<const VolumeBackup*>& lost) {
   if (lost.empty()) return "";
-  return fmt::format("{} {} gone from the destination, from {} back to {}",
+  return std::format("{} {} gone from the destination, from {} back to {}",
                      describe_volume_backups(lost), lost.size() == 1 ? "is" : "are",
                      minute_of(*lost.front()), minute_of(*lost.back()));
 }
@@ -79,7 +78,7 @@ void take_checks(const Json& listed, VolumeCatalog& catalog) {
     if (backup.damaged) damaged.push_back(&backup);
   }
   if (damaged.empty()) return;
-  catalog.failure += fmt::format("{}{} cannot be read", catalog.failure.empty() ? "" : "; ",
+  catalog.failure += std::format("{}{} cannot be read", catalog.failure.empty() ? "" : "; ",
                                  describe_volume_backups(damaged));
 }
 

@@ -1,6 +1,5 @@
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/strings.h"
@@ -83,7 +82,7 @@ class Discovery {
       if (same_addr(n->spec.addr, s_.addr)) seen(node(n->id));
     }
     return answer(Finding::kConflict, found[0]->id,
-                  fmt::format("{} have this identity", join(names, " and ")));
+                  std::format("{} have this identity", join(names, " and ")));
   }
 
   void seen(Node& n) {
@@ -94,7 +93,7 @@ class Discovery {
   Recognized known(const std::string& id) {
     Node& n = node(id);
     if (n.spec.acceptance == Acceptance::kRejected)
-      return answer(Finding::kIgnored, id, fmt::format("{} was rejected", n.name));
+      return answer(Finding::kIgnored, id, std::format("{} was rejected", n.name));
     if (!same_addr(n.spec.addr, s_.addr)) return elsewhere(n);
     return here(n);
   }
@@ -117,7 +116,7 @@ class Discovery {
 
   std::string name_note(const Node& n) const {
     if (s_.name.empty() || name_is_taken(fleet_, s_.name)) return "known as " + n.name;
-    return fmt::format("known as {}; `clusterctl node rename {} {}` adopts its new name", n.name,
+    return std::format("known as {}; `clusterctl node rename {} {}` adopts its new name", n.name,
                        n.name, s_.name);
   }
 
@@ -129,7 +128,7 @@ class Discovery {
       return answer(Finding::kIgnored, "", where + ": report the machine's own address");
     if (holder->spec.acceptance == Acceptance::kRejected) return known(holder->id);
     seen(node(holder->id));
-    return answer(Finding::kKnown, holder->id, fmt::format("known as {}; {}", holder->name, where));
+    return answer(Finding::kKnown, holder->id, std::format("known as {}; {}", holder->name, where));
   }
 
   // Handles a known machine that is reported at another address.
@@ -141,19 +140,19 @@ class Discovery {
       if (owner && swapped_addresses(n)) {
         return judged(
             n, Finding::kMoved,
-            fmt::format("{} is at {} now: nodes have swapped addresses", n.name, s_.addr));
+            std::format("{} is at {} now: nodes have swapped addresses", n.name, s_.addr));
       }
       return answer(
           Finding::kConflict, n.id,
-          owner ? fmt::format("this machine has the identity of {} but the address of {}", n.name,
+          owner ? std::format("this machine has the identity of {} but the address of {}", n.name,
                               owner->name)
-                : fmt::format("this machine has the identity of {}, which answers at {} as well",
+                : std::format("this machine has the identity of {}, which answers at {} as well",
                               n.name, n.spec.addr));
     }
     const std::string from = n.spec.addr;
     changed_.insert(n.id);
     move_to(n, s_.addr, now_);
-    return judged(n, Finding::kMoved, fmt::format("{} has moved from {}", n.name, from));
+    return judged(n, Finding::kMoved, std::format("{} has moved from {}", n.name, from));
   }
 
   // Detects a cycle of machines that swapped addresses, and moves them all at once. Each report
@@ -185,7 +184,7 @@ class Discovery {
     n.status.elsewhere = Elsewhere{s_.addr, s_.name, now_};
     return answer(
         Finding::kConflict, n.id,
-        fmt::format("{} is the address of {}, which is another machine", s_.addr, n.name));
+        std::format("{} is the address of {}, which is another machine", s_.addr, n.name));
   }
 
   // If another machine has the name, this derives a new one, so that no machine is dropped.
@@ -211,7 +210,7 @@ class Discovery {
     if (wanted.name.empty()) {
       return answer(
           Finding::kIgnored, "",
-          fmt::format(
+          std::format(
               "the name {} matches several nodes: report the full name or the serial number",
               s_.name));
     }
@@ -225,7 +224,7 @@ class Discovery {
     const std::string id = made->id;
     Node& n = fleet_.nodes.put(id, std::move(*made));
     return answer(Finding::kNew, id,
-                  fmt::format("new node {}, {}", n.name, word(n.spec.acceptance)));
+                  std::format("new node {}, {}", n.name, word(n.spec.acceptance)));
   }
 
   Snapshot& fleet_;
@@ -249,11 +248,11 @@ bool is_stranger(const Sighting& s, const Node& node) {
 Recognized stranger_gone(const Sighting& s, Node& node, std::set<std::string>& changed) {
   const auto& other = node.status.elsewhere;
   if (!other || !same_addr(other->addr, s.addr))
-    return {Finding::kIgnored, node.id, fmt::format("this machine is not {}", node.name)};
+    return {Finding::kIgnored, node.id, std::format("this machine is not {}", node.name)};
   node.status.elsewhere.reset();
   changed.insert(node.id);
   return {Finding::kKnown, node.id,
-          fmt::format("the other machine at the address of {} is gone", node.name)};
+          std::format("the other machine at the address of {} is gone", node.name)};
 }
 
 }  // namespace
@@ -300,11 +299,11 @@ Recognized disappeared(Snapshot& fleet, const Sighting& s, Time now,
   if (found.empty() && is_stranger(s, n)) return stranger_gone(s, n, changed);
   if (!s.addr.empty() && !same_addr(n.spec.addr, s.addr)) {
     if (!n.status.elsewhere || !same_addr(n.status.elsewhere->addr, s.addr))
-      return {Finding::kIgnored, n.id, fmt::format("{} is at {}", n.name, n.spec.addr)};
+      return {Finding::kIgnored, n.id, std::format("{} is at {}", n.name, n.spec.addr)};
     n.status.elsewhere.reset();
     changed.insert(n.id);
     return {Finding::kKnown, n.id,
-            fmt::format("the other machine with the identity of {} is gone", n.name)};
+            std::format("the other machine with the identity of {} is gone", n.name)};
   }
   record_presence(fleet, n.id, Presence::kDisappeared, now, changed);
   return {Finding::kKnown, n.id, "known as " + n.name};

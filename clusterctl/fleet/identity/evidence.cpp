@@ -1,6 +1,6 @@
 #include "fleet/identity/evidence.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/identity/identity.h"
@@ -16,7 +16,7 @@ void refuse(Problems& problems, std::string message, std::string hint) {
 std::string read_serial(const std::string& given, const std::string& place, Problems& problems) {
   if (!is_plain_evidence(given)) {
     refuse(problems,
-           fmt::format("{}.serial {} is not plain text of at most {} characters", place,
+           std::format("{}.serial {} is not plain text of at most {} characters", place,
                        shown(given), kMaxEvidence),
            "letters, digits, spaces and - _ . , : ; / + # ( ) [ ]");
   }
@@ -27,7 +27,7 @@ std::string read_serial(const std::string& given, const std::string& place, Prob
 std::string read_uuid(const std::string& given, const std::string& place, Problems& problems) {
   if (std::string uuid = normal_uuid(given); !uuid.empty()) return uuid;
   if (given.empty() || is_placeholder(given)) return lower(given);
-  refuse(problems, fmt::format("{}.uuid {} is not a UUID", place, shown(given)),
+  refuse(problems, std::format("{}.uuid {} is not a UUID", place, shown(given)),
          "32 hexadecimal digits, e.g. 4c4c4544-0031-3010-8052-b4c04f4e3132; leave it out when the "
          "machine has none");
   return "";
@@ -37,8 +37,8 @@ std::vector<std::string> read_cards(const std::vector<std::string>& given, const
                                     Problems& problems) {
   std::vector<std::string> out;
   if (given.size() > kMaxCards) {
-    refuse(problems, fmt::format("{}.macs has {} addresses", place, given.size()),
-           fmt::format("at most {}", kMaxCards));
+    refuse(problems, std::format("{}.macs has {} addresses", place, given.size()),
+           std::format("at most {}", kMaxCards));
     return out;
   }
   for (size_t i = 0; i < given.size(); ++i) {
@@ -46,7 +46,7 @@ std::vector<std::string> read_cards(const std::vector<std::string>& given, const
     std::string mac = normal_mac(given[i]);
     if (mac.empty()) {
       refuse(problems,
-             fmt::format("{}.macs[{}] {} is not a MAC address", place, i, shown(given[i])),
+             std::format("{}.macs[{}] {} is not a MAC address", place, i, shown(given[i])),
              "12 hexadecimal digits, e.g. 00:25:b5:00:00:1a");
     } else {
       out.push_back(std::move(mac));

@@ -1,8 +1,7 @@
 #include "fleet/identity/found.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "base/host_name.h"
@@ -39,8 +38,8 @@ Result<std::string> name_for(const Snapshot& fleet, const FoundMachine& m) {
     if (!has_evidence(known_identity(*other))) {
       return fail(
           Code::kConflict, "name_taken",
-          fmt::format("this machine is called {}, like the node at {}", own, other->spec.addr),
-          fmt::format("if it is that node, run `clusterctl node move {0} {1}` and repeat "
+          std::format("this machine is called {}, like the node at {}", own, other->spec.addr),
+          std::format("if it is that node, run `clusterctl node move {0} {1}` and repeat "
                       "this; if not, `clusterctl node rename {0} NAME`",
                       other->name, m.spec.addr));
     }
@@ -70,8 +69,8 @@ Result<Announcement> announcement_of(const Snapshot& fleet, const FoundMachine& 
   if (!claimed.empty()) return out;
   if (there) {
     return fail(Code::kConflict, "addr_taken",
-                fmt::format("node {} has this address, but other hardware", there->name),
-                fmt::format("`clusterctl node check {}` compares them", there->name));
+                std::format("node {} has this address, but other hardware", there->name),
+                std::format("`clusterctl node check {}` compares them", there->name));
   }
   auto name = name_for(fleet, m);
   if (!name) return fail(name.error());
@@ -102,8 +101,8 @@ std::string note_on_name(const Node& node) {
   if (own == node.name || is_commissioned(node)) return "";
   const auto sets = node.spec.vars.find(kSetHostName);
   if (sets != node.spec.vars.end() && *sets == false)
-    return fmt::format("the machine keeps its host name {} ({}=false)", shown(own), kSetHostName);
-  return fmt::format("the machine is called {}, and a commission renames it", shown(own));
+    return std::format("the machine keeps its host name {} ({}=false)", shown(own), kSetHostName);
+  return std::format("the machine is called {}, and a commission renames it", shown(own));
 }
 
 }  // namespace

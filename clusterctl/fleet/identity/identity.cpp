@@ -211,7 +211,7 @@ const LikenessRow& likeness_row(Match serial, Match uuid, Match macs, Match host
 
 bool is_placeholder(std::string_view text) {
   const std::string out = lower(trim(text));
-  return std::find(kPlaceholders.begin(), kPlaceholders.end(), out) != kPlaceholders.end();
+  return std::ranges::contains(kPlaceholders, out);
 }
 
 std::string usable_serial(std::string_view serial) {

@@ -1,9 +1,8 @@
 #include "fleet/identity/join.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/strings.h"
@@ -26,7 +25,7 @@ void read_host_keys(const Json& body, Announcement& out, Problems& problems) {
   const auto keys = problems.take(get_strings(body, "host_keys"));
   if (keys.empty() || keys.size() > kMaxHostKeys) {
     problems.add(Code::kInvalid, Problem{"bad_host_key",
-                                         fmt::format("host_keys must hold 1 to {} public keys of "
+                                         std::format("host_keys must hold 1 to {} public keys of "
                                                      "the machine's SSH server",
                                                      kMaxHostKeys),
                                          "", ""});
@@ -51,11 +50,11 @@ void read_labels(const Json& requested, Requested& out, Problems& problems) {
   if (!labels.is_object()) return;
   if (labels.size() > kMaxListItems)
     problems.add(Code::kInvalid, Problem{"too_many_labels", "too many labels",
-                                         fmt::format("at most {}", kMaxListItems), ""});
+                                         std::format("at most {}", kMaxListItems), ""});
   for (const auto& [key, value] : labels.items()) {
     if (!value.is_string()) {
       problems.add(Code::kInvalid,
-                   Problem{"wrong_type", fmt::format("label {} must be a string", shown(key)),
+                   Problem{"wrong_type", std::format("label {} must be a string", shown(key)),
                            "quote it", ""});
       continue;
     }
@@ -71,7 +70,7 @@ Requested read_join_requests(const Json& body, Problems& problems) {
   if (!is_plain_evidence(out.os))
     problems.add(
         Code::kInvalid,
-        Problem{"bad_evidence", fmt::format("os: {} is not plain text", shown(out.os)), "", ""});
+        Problem{"bad_evidence", std::format("os: {} is not plain text", shown(out.os)), "", ""});
   const Json requested = problems.take(get_object(body, "requested"));
   if (!requested.is_object()) return out;
   problems.take(check_keys(requested, {"host_group", "capabilities", "labels"}, "requested"));
@@ -80,7 +79,7 @@ Requested read_join_requests(const Json& body, Problems& problems) {
   out.capabilities = problems.take(get_strings(requested, "capabilities"));
   if (out.capabilities.size() > kMaxListItems) {
     problems.add(Code::kInvalid, Problem{"too_many_capabilities", "too many capabilities",
-                                         fmt::format("at most {}", kMaxListItems), ""});
+                                         std::format("at most {}", kMaxListItems), ""});
     out.capabilities.resize(kMaxListItems);
   }
   for (const std::string& c : out.capabilities) problems.take(check_word(c, "capability"));
@@ -101,7 +100,7 @@ class Joining {
       std::vector<std::string> names;
       for (const Node* n : found) names.push_back(n->name);
       return refuse("identity_conflict",
-                    fmt::format("this machine has the identity of {}", join(names, " and ")),
+                    std::format("this machine has the identity of {}", join(names, " and ")),
                     "an operator has to tell them apart first: clusterctl node ls");
     }
     if (found.size() == 1) return rejoin(fleet_.nodes.edit(found[0]->id));
@@ -109,7 +108,7 @@ class Joining {
   }
 
  private:
-  static tl::unexpected<Error> refuse(std::string reason, std::string message, std::string hint) {
+  static std::unexpected<Error> refuse(std::string reason, std::string message, std::string hint) {
     return fail(Code::kConflict, std::move(reason), std::move(message), std::move(hint));
   }
 
@@ -117,15 +116,14 @@ class Joining {
   Result<Admission> rejoin(Node& n) {
     if (n.spec.acceptance == Acceptance::kRejected)
       return refuse(
-          "rejected", fmt::format("{} was rejected", n.name),
-          fmt::format("an operator can still accept it: clusterctl node accept {}", n.name));
+          "rejected", std::format("{} was rejected", n.name),
+          std::format("an operator can still accept it: clusterctl node accept {}", n.name));
     const std::string& pinned = n.spec.ssh.host_key;
-    if (!pinned.empty() &&
-        std::find(a_.host_keys.begin(), a_.host_keys.end(), pinned) == a_.host_keys.end()) {
+    if (!pinned.empty() && !std::ranges::contains(a_.host_keys, pinned)) {
       return refuse(
           "host_key_changed",
-          fmt::format("this machine has the identity of node {}, but another SSH host key", n.name),
-          fmt::format(
+          std::format("this machine has the identity of node {}, but another SSH host key", n.name),
+          std::format(
               "if it was reinstalled, an operator must run: clusterctl node forget-hostkey {}",
               n.name));
     }
@@ -134,9 +132,9 @@ class Joining {
         compare(known, a_.identity, serial_is_shared(fleet_, known, a_.identity)).likeness;
     if (likeness == Likeness::kReplaced || likeness == Likeness::kDifferent) {
       return refuse("hardware_replaced",
-                    fmt::format("this is node {} on other hardware (serial {} → {})", n.name,
+                    std::format("this is node {} on other hardware (serial {} → {})", n.name,
                                 shown(known.serial), shown(a_.identity.serial)),
-                    fmt::format("an operator must confirm it: clusterctl node check {0}, then "
+                    std::format("an operator must confirm it: clusterctl node check {0}, then "
                                 "clusterctl node confirm-hardware {0}",
                                 n.name));
     }
@@ -153,7 +151,7 @@ class Joining {
     if (const Node* owner = fleet_.by_addr(a_.addr, n.id)) {
       return refuse(
           "addr_taken",
-          fmt::format("{} is the address of node {}, but this machine has the identity of node {}",
+          std::format("{} is the address of node {}, but this machine has the identity of node {}",
                       a_.addr, owner->name, n.name),
           "give this machine's own address with --addr");
     }
@@ -161,9 +159,9 @@ class Joining {
                       (n.status.presence == Presence::kUnknown && !is_commissioned(n));
     if (gone) return {};
     return refuse("identity_conflict",
-                  fmt::format("this machine has the identity of node {}, which is known at {}",
+                  std::format("this machine has the identity of node {}, which is known at {}",
                               n.name, n.spec.addr),
-                  fmt::format("if it has moved, an operator must run: clusterctl node move {} {}",
+                  std::format("if it has moved, an operator must run: clusterctl node move {} {}",
                               n.name, a_.addr));
   }
 
@@ -198,12 +196,12 @@ class Joining {
   }
 
   std::string rejoin_message(const Node& n, bool moves) const {
-    std::string out = moves ? fmt::format("this is node {}, at {} now", n.name, a_.addr)
-                            : fmt::format("this is node {} already", n.name);
+    std::string out = moves ? std::format("this is node {}, at {} now", n.name, a_.addr)
+                            : std::format("this is node {} already", n.name);
     if (same_name(n.name, a_.name)) return out;
     const Node* other = fleet_.by_name(a_.name);
-    return out + (other ? fmt::format("; {} is another node's name", a_.name)
-                        : fmt::format("; `clusterctl node rename {} {}` adopts its new name",
+    return out + (other ? std::format("; {} is another node's name", a_.name)
+                        : std::format("; `clusterctl node rename {} {}` adopts its new name",
                                       n.name, a_.name));
   }
 
@@ -224,8 +222,8 @@ class Joining {
     const Node& n = fleet_.nodes.put(id, std::move(*made));
     return Admission{Finding::kNew, id,
                      n.spec.acceptance == Acceptance::kPending
-                         ? fmt::format("new node {} waits to be accepted", n.name)
-                         : fmt::format("new node {}", n.name)};
+                         ? std::format("new node {} waits to be accepted", n.name)
+                         : std::format("new node {}", n.name)};
   }
 
   Snapshot& fleet_;
@@ -250,7 +248,7 @@ Result<Announcement> parse_announcement(const Json& body) {
   problems.take(check_addr(out.addr));
   if (is_loopback(out.addr))
     problems.add(Code::kInvalid,
-                 Problem{"bad_addr", fmt::format("{} is a loopback address", out.addr),
+                 Problem{"bad_addr", std::format("{} is a loopback address", out.addr),
                          "give the address by which the controller reaches it", ""});
   out.user = problems.take(get_string(body, "user", kManagementUser));
   if (out.user.empty()) out.user = kManagementUser;
@@ -287,7 +285,7 @@ Result<Admission> join_machine(Snapshot& fleet, const Announcement& machine,
   if (fleet.own_host.addresses.count(canonical_addr(machine.addr)) != 0) {
     return fail(
         Code::kConflict, "own_host",
-        fmt::format("{} is an address of the machine that the controller runs on", machine.addr),
+        std::format("{} is an address of the machine that the controller runs on", machine.addr),
         "give this machine's own address with --addr; to make the controller's machine a node, "
         "use `clusterctl cluster init --node NAME`");
   }

@@ -1,9 +1,8 @@
 #include "fleet/identity/recognize.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <optional>
 
 #include "base/data_loss.h"
@@ -19,7 +18,7 @@ namespace clusterctl::fleet {
 namespace {
 
 std::string verify_hint(const Node& node) {
-  return fmt::format("`clusterctl node verify {}` says whether it still works", node.name);
+  return std::format("`clusterctl node verify {}` says whether it still works", node.name);
 }
 
 // Describes the values that differ, as in "serial A → B".
@@ -27,7 +26,7 @@ std::string difference(const Identity& known, const Identity& seen) {
   std::vector<std::string> out;
   const auto add = [&](std::string_view what, const std::string& a, const std::string& b) {
     if (!a.empty() && !b.empty() && lower(a) != lower(b))
-      out.push_back(fmt::format("{} {} → {}", what, shown(a), shown(b)));
+      out.push_back(std::format("{} {} → {}", what, shown(a), shown(b)));
   };
   add("serial", known.serial, seen.serial);
   add("UUID", known.uuid, seen.uuid);
@@ -49,7 +48,7 @@ std::vector<const Node*> twins(const Snapshot& fleet, const Node& node) {
   std::vector<const Node*> out;
   for (const Identity& mine : identities(node)) {
     for (const Node* other : matching_nodes(fleet, {node.name, node.spec.addr, mine}, node.id)) {
-      if (std::find(out.begin(), out.end(), other) == out.end()) out.push_back(other);
+      if (!std::ranges::contains(out, other)) out.push_back(other);
     }
   }
   return out;
@@ -63,14 +62,14 @@ bool stranger_there(const Node& node) {
 std::string conflict_reason(const Node& node, const std::vector<const Node*>& twins) {
   if (!twins.empty()) {
     std::vector<std::string> others;
-    for (const Node* t : twins) others.push_back(fmt::format("{} ({})", t->name, t->spec.addr));
-    return fmt::format("{} ({}) and {} have the same identity: nothing is changed on any of them",
+    for (const Node* t : twins) others.push_back(std::format("{} ({})", t->name, t->spec.addr));
+    return std::format("{} ({}) and {} have the same identity: nothing is changed on any of them",
                        node.name, node.spec.addr, join(others, ", "));
   }
   const Elsewhere& e = *node.status.elsewhere;
   if (stranger_there(node))
-    return fmt::format("another machine, {}, reports its address {}", shown(e.name), e.addr);
-  return fmt::format(
+    return std::format("another machine, {}, reports its address {}", shown(e.name), e.addr);
+  return std::format(
       "its identity was reported at {}, and its address {} {}: `clusterctl node move {} "
       "ADDRESS` says which is right",
       e.addr, node.spec.addr,
@@ -104,13 +103,13 @@ bool apply_comparison(Node& node, const LikenessRow& row, const Identity& seen,
     case Likeness::kDifferent:
       return set_condition(
           node, condition::kHardwareReplaced,
-          fmt::format("{}: {}; `clusterctl node confirm-hardware {}` if that is right", row.meaning,
+          std::format("{}: {}; `clusterctl node confirm-hardware {}` if that is right", row.meaning,
                       difference(known_identity(node), seen), node.name),
           job, now);
     case Likeness::kReinstalled:
       if (is_commissioned(node)) {
         set_condition(node, condition::kNeedsVerification,
-                      fmt::format("{}: was it installed anew? {}", row.meaning, verify_hint(node)),
+                      std::format("{}: was it installed anew? {}", row.meaning, verify_hint(node)),
                       job, now);
       }
       [[fallthrough]];
@@ -213,8 +212,8 @@ Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,
   const Condition* asked = find_condition(node.status, condition::kHardwareReplaced);
   if (!asked) {
     return fail(Code::kConflict, "nothing_to_confirm",
-                fmt::format("no hardware replacement was detected on {}", node.name),
-                fmt::format("`clusterctl node check {}` inspects its hardware", node.name));
+                std::format("no hardware replacement was detected on {}", node.name),
+                std::format("`clusterctl node check {}` inspects its hardware", node.name));
   }
   const Identity known = known_identity(node);
   Identity seen{"", "", node.spec.ssh.host_key, {}};
@@ -224,7 +223,7 @@ Status confirm_hardware(Snapshot& fleet, const std::string& id, Time now,
   node.status.identity = std::move(seen);
   if (is_commissioned(node)) {
     set_condition(node, condition::kNeedsVerification,
-                  fmt::format("its hardware was replaced: {}", verify_hint(node)), "", now);
+                  std::format("its hardware was replaced: {}", verify_hint(node)), "", now);
   }
   clear_condition(node, condition::kHardwareReplaced);
   if (stranger_there(node)) node.status.elsewhere.reset();  // that machine is now the node
@@ -236,16 +235,16 @@ void note_move(Node& node, const std::string& from, Time now) {
   node.status.elsewhere.reset();
   if (!is_commissioned(node)) return;
   const std::string mend = is_only_voter(node)
-                               ? fmt::format(
+                               ? std::format(
                                      "the only manager has to keep the old one as a second "
                                      "address; then run `clusterctl node update {}`",
                                      node.name)
-                               : fmt::format(
+                               : std::format(
                                      "`clusterctl node update {}` tells the other members, and "
                                      "keeps its volumes and labels",
                                      node.name);
   set_condition(node, condition::kNeedsVerification,
-                fmt::format("its address was {} and is {}: {}", from, node.spec.addr, mend), "",
+                std::format("its address was {} and is {}: {}", from, node.spec.addr, mend), "",
                 now);
 }
 
@@ -256,9 +255,9 @@ Status rename_node(Snapshot& fleet, const std::string& id, const std::string& na
   if (node.name == name) return {};
   if (is_commissioned(node)) {
     return fail(Code::kConflict, "commissioned",
-                fmt::format("{} is {}: its name is part of the cluster", node.name,
+                std::format("{} is {}: its name is part of the cluster", node.name,
                             word(node.status.lifecycle)),
-                with_decommission_loss(fmt::format(
+                with_decommission_loss(std::format(
                     "decommission it, rename it, commission it again; or keep {}", node.name)));
   }
   if (auto ok = check_unique(fleet, name, "", id); !ok) return ok;
@@ -271,17 +270,17 @@ Status rename_node(Snapshot& fleet, const std::string& id, const std::string& na
 
 std::string conflict_hint(const Node& node) {
   if (stranger_there(node)) {
-    return fmt::format(
+    return std::format(
         "`clusterctl node check {0}` finds out which machine is there; if you know it is the right "
         "one, confirm with `clusterctl node move {0} {1}`",
         node.name, node.spec.addr);
   }
   if (const auto& other = node.status.elsewhere) {
-    return fmt::format(
+    return std::format(
         "confirm its address with `clusterctl node move {0} {1}` or `clusterctl node move {0} {2}`",
         node.name, node.spec.addr, other->addr);
   }
-  return fmt::format(
+  return std::format(
       "remove or power off the one that does not belong here, then `clusterctl node check {}`",
       node.name);
 }
@@ -331,7 +330,7 @@ Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string 
   }
   if (first) {
     return {"no_reachable_manager",
-            fmt::format("a manager whose identity is in doubt cannot be used (IdentityConflict: "
+            std::format("a manager whose identity is in doubt cannot be used (IdentityConflict: "
                         "{}), and no other one answers",
                         join(doubtful, ", ")),
             conflict_hint(*first), ""};
@@ -341,13 +340,13 @@ Problem no_manager_to_ask(const std::vector<const Node*>& managers, std::string 
 
 std::optional<Problem> identity_block(const Node& node, bool leaves) {
   if (const Condition* c = find_condition(node.status, condition::kIdentityConflict)) {
-    return Problem{"identity_conflict", fmt::format("{}: {}", node.name, c->reason),
+    return Problem{"identity_conflict", std::format("{}: {}", node.name, c->reason),
                    conflict_hint(node), node.name};
   }
   const Condition* c = find_condition(node.status, condition::kHardwareReplaced);
   if (!c || leaves) return std::nullopt;
-  return Problem{"hardware_replaced", fmt::format("{}: {}", node.name, c->reason),
-                 fmt::format("`clusterctl node confirm-hardware {}`, then `clusterctl node verify "
+  return Problem{"hardware_replaced", std::format("{}: {}", node.name, c->reason),
+                 std::format("`clusterctl node confirm-hardware {}`, then `clusterctl node verify "
                              "{}`",
                              node.name, node.name),
                  node.name};

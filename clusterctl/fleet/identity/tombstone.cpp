@@ -1,6 +1,6 @@
 #include "fleet/identity/tombstone.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/json_fields.h"
 #include "fleet/conditions.h"
@@ -55,7 +55,7 @@ bool mark_returned(const Snapshot& snapshot, Node& node, Time now) {
   if (!t) return false;
   return set_condition(
       node, condition::kNotCleaned,
-      fmt::format("it was removed as {} ({}) without a cleanup: {}", t->name, t->addr, t->reason),
+      std::format("it was removed as {} ({}) without a cleanup: {}", t->name, t->addr, t->reason),
       "", now);
 }
 

@@ -1,8 +1,7 @@
 #include "fleet/placement/host.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/identity/found.h"
@@ -56,7 +55,7 @@ bool runs_a_standby(const Standbys& standbys, const Node& node) {
 std::string own_host_hint(OwnHostMatch by, const std::string& name) {
   std::string meant = "correct the address, or confirm it with --controller-host";
   if (by != OwnHostMatch::kMachineId) return meant;
-  return fmt::format(
+  return std::format(
       "{}. If it is another machine that was made from the same image, {}, and run `clusterctl "
       "node check {}`",
       meant, new_machine_id(name), name);
@@ -70,7 +69,7 @@ void check_own_host(const Placement& p, Findings& out) {
     const OwnHostMatch by = match_own_host(p.snapshot->own_host, *c.node);
     if (c.node->status.applied || by == OwnHostMatch::kNothing) continue;
     out.refuse("own_host", c,
-               fmt::format("{} ({}) {} the machine that this controller runs on", c.node->name,
+               std::format("{} ({}) {} the machine that this controller runs on", c.node->name,
                            c.node->spec.addr,
                            by == OwnHostMatch::kMachineId ? "has the machine id of" : "is"),
                own_host_hint(by, c.node->name), {"controller_host"});
@@ -85,8 +84,8 @@ void check_first_manager(const Placement& p, Findings& out) {
     if (env != c.vars.end() && env->is_object() && env->contains(kVariable)) {
       out.refuse(
           "misplaced_variable", c,
-          fmt::format("{}: {} is inside env, where it has no effect", c.node->name, kVariable),
-          fmt::format("set {} at the top level, next to env", kVariable));
+          std::format("{}: {} is inside env, where it has no effect", c.node->name, kVariable),
+          std::format("set {} at the top level, next to env", kVariable));
     }
     const auto value = c.vars.find(kVariable);
     if (value == c.vars.end() || value->is_null()) continue;
@@ -99,7 +98,7 @@ void check_first_manager(const Placement& p, Findings& out) {
       if (const Node* other = p.snapshot->by_addr(name))
         hint = "that is the address of " + other->name + ": use the node's name";
       out.refuse("unknown_first_manager", c,
-                 fmt::format("{}: {} names {}, and there is no such node", c.node->name, kVariable,
+                 std::format("{}: {} names {}, and there is no such node", c.node->name, kVariable,
                              shown(name)),
                  hint);
     } else if (p.managers.empty() && c.role == Role::kManager) {
@@ -109,10 +108,10 @@ void check_first_manager(const Placement& p, Findings& out) {
       if (comes) continue;
       out.refuse(
           "first_manager_missing", c,
-          fmt::format(
+          std::format(
               "{} would found the cluster, but {} names {}, which is not a manager in this request",
               c.node->name, kVariable, name),
-          fmt::format("name {} as well, or change {}", name, kVariable));
+          std::format("name {} as well, or change {}", name, kVariable));
     }
   }
 }

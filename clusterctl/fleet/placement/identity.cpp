@@ -1,7 +1,6 @@
 #include "fleet/placement/identity.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 #include <set>
 #include <string_view>
@@ -62,7 +61,7 @@ bool may_be_one_machine(const Node& a, const Node& b) {
 }  // namespace
 
 std::string new_machine_id(const std::string& name) {
-  return fmt::format(
+  return std::format(
       "give {} a machine id of its own: run `rm -f /etc/machine-id /var/lib/dbus/machine-id; "
       "systemd-machine-id-setup` on it as root, then reboot",
       name);
@@ -71,15 +70,15 @@ std::string new_machine_id(const std::string& name) {
 void check_distinct(const Placement& p, Findings& out) {
   for (const Clash& clash : clashes(p, [](const Node& n) { return n.name; })) {
     const std::string& name = clash.candidate->node->name;
-    out.refuse("same_name", *clash.candidate, fmt::format("two nodes are called {}", shown(name)),
-               fmt::format("`clusterctl node rename {} NAME`", clash.candidate->node->id));
+    out.refuse("same_name", *clash.candidate, std::format("two nodes are called {}", shown(name)),
+               std::format("`clusterctl node rename {} NAME`", clash.candidate->node->id));
   }
   for (const Clash& clash : clashes(p, [](const Node& n) { return canonical_addr(n.spec.addr); })) {
     const std::string& name = clash.candidate->node->name;
     out.refuse("same_addr", *clash.candidate,
-               fmt::format("{} and {} have the same address {}", name, clash.other->name,
+               std::format("{} and {} have the same address {}", name, clash.other->name,
                            shown(clash.value)),
-               fmt::format("`clusterctl node move {0} ADDRESS` corrects it; `clusterctl node rm "
+               std::format("`clusterctl node move {0} ADDRESS` corrects it; `clusterctl node rm "
                            "{0}` if it is {1} entered twice",
                            name, clash.other->name));
   }
@@ -89,12 +88,12 @@ void check_machine_ids(const Placement& p, Findings& out) {
   for (const Clash& clash : clashes(p, machine_id_of)) {
     const std::string& name = clash.candidate->node->name;
     const std::string message =
-        fmt::format("{} {} the same machine id as {}: were they made from one image?", name,
+        std::format("{} {} the same machine id as {}: were they made from one image?", name,
                     p.just_checked ? "has" : "had, at its last check,", clash.other->name);
     if (p.just_checked) {
       out.refuse(
           "same_machine_id", *clash.candidate, message,
-          fmt::format("{0}. If {1} already has a new id, run `clusterctl node check {1}` instead",
+          std::format("{0}. If {1} already has a new id, run `clusterctl node check {1}` instead",
                       new_machine_id(name), clash.other->name));
     } else {
       out.warn("same_machine_id", name, message,
@@ -117,14 +116,14 @@ void check_serials(const Placement& p, Findings& out) {
       if (other->id != c.node->id) (may_be_one_machine(*c.node, *other) ? same : shares) = other;
     }
     const auto message = [&](const Node& other) {
-      return fmt::format("{} and {} have the same serial number {}", c.node->name, other.name,
+      return std::format("{} and {} have the same serial number {}", c.node->name, other.name,
                          shown(c.node->status.hardware->serial));
     };
     if (same) {
       const bool gone = same->status.presence == Presence::kDisappeared;
       out.refuse("same_serial", c,
                  message(*same) + (gone ? ", and " + same->name + " does not answer" : ""),
-                 with_forced_removal_loss(fmt::format(
+                 with_forced_removal_loss(std::format(
                      "if it is the same machine: `clusterctl node decommission {} --force "
                      "--i-have-powered-it-off` first",
                      same->name)));

@@ -1,8 +1,7 @@
 #include "fleet/placement/placement.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -28,17 +27,17 @@ void may_be_used(const Placement& p, Findings& out) {
     const NodeSpec& spec = c.node->spec;
     if (spec.acceptance != Acceptance::kAccepted) {
       out.refuse("not_accepted", c,
-                 fmt::format("{} is {}, not accepted", c.node->name, word(spec.acceptance)),
-                 fmt::format("`clusterctl node accept {}`", c.node->name));
+                 std::format("{} is {}, not accepted", c.node->name, word(spec.acceptance)),
+                 std::format("`clusterctl node accept {}`", c.node->name));
     }
     if (spec.allocation != Allocation::kInService) {
       out.refuse("not_in_service", c,
-                 fmt::format("{} is marked {}", c.node->name, word(spec.allocation)),
-                 fmt::format("`clusterctl node allocate {} --as in-service` first", c.node->name));
+                 std::format("{} is marked {}", c.node->name, word(spec.allocation)),
+                 std::format("`clusterctl node allocate {} --as in-service` first", c.node->name));
     }
     if (const Condition* conflict = find_condition(c.node->status, condition::kIdentityConflict)) {
       out.refuse("identity_conflict", c,
-                 fmt::format("{} has an identity conflict: {}", c.node->name, conflict->reason),
+                 std::format("{} has an identity conflict: {}", c.node->name, conflict->reason),
                  conflict_hint(*c.node));
     }
   }
@@ -51,13 +50,13 @@ void worker_needs_manager(const Placement& p, Findings& out) {
   for (const Candidate& c : p.candidates) {
     if (p.managers.empty()) {
       out.refuse("no_manager", c,
-                 fmt::format("{} would be a worker of a cluster without a manager", c.node->name),
+                 std::format("{} would be a worker of a cluster without a manager", c.node->name),
                  "commission a manager first, or name one in the same request: "
                  "`clusterctl node commission NAME --host-group=manager`");
     } else {
       const Problem why = no_manager_to_ask(
           p.managers,
-          fmt::format("{} has to join through a manager, and none of them answers", c.node->name));
+          std::format("{} has to join through a manager, and none of them answers", c.node->name));
       out.refuse(why.code, c, why.message, why.hint);
     }
   }
@@ -69,7 +68,7 @@ void memory(const Placement& p, Findings& out) {
     const int64_t there = c.node->status.hardware->memory_mb;
     if (c.memory_mb <= there) continue;
     out.refuse("too_little_memory", c,
-               fmt::format("{} has {} MB of memory, its services need at least {} MB", c.node->name,
+               std::format("{} has {} MB of memory, its services need at least {} MB", c.node->name,
                            there, c.memory_mb),
                "add memory, or choose a host group with fewer of these services: " +
                    join(c.services, ", "));
@@ -94,7 +93,7 @@ void ports(const Placement& p, Findings& out) {
       if (use.port < 1 || use.port > 65535) {
         out.refuse(
             "bad_port", c,
-            fmt::format("{}: the variable {} is not a valid port", c.node->name, use.variable),
+            std::format("{}: the variable {} is not a valid port", c.node->name, use.variable),
             "set it to a number from 1 to 65535");
         continue;
       }
@@ -102,10 +101,10 @@ void ports(const Placement& p, Findings& out) {
       if (fresh) continue;
       const std::string movable = variables_to_move(c, *it->second, use);
       out.refuse("port_conflict", c,
-                 fmt::format("{}: {} and {} both use port {}", c.node->name, name(*it->second),
+                 std::format("{}: {} and {} both use port {}", c.node->name, name(*it->second),
                              name(use), use.port),
                  movable.empty() ? "put the services on different nodes"
-                                 : fmt::format("set {} to a free port", movable));
+                                 : std::format("set {} to a free port", movable));
     }
   }
 }
@@ -117,7 +116,7 @@ void takes_tasks(const Placement& p, Findings& out) {
     if (c.needing_tasks.empty() || c.availability == Availability::kActive) continue;
     const std::string& name = c.node->name;
     const std::string message =
-        fmt::format("{} has the availability {}, but {} can only set up an active node", name,
+        std::format("{} has the availability {}, but {} can only set up an active node", name,
                     word(c.availability), c.needing_tasks[0]);
     if (!is_commissioned(*c.node) || !c.node->status.applied) {
       out.refuse("not_active", c, message,
@@ -125,7 +124,7 @@ void takes_tasks(const Placement& p, Findings& out) {
                  "own setting (Admin Settings > Scheduler)");
     } else if (c.becomes_manager) {
       out.refuse("not_active", c, message,
-                 fmt::format("`clusterctl node activate {}` first", name));
+                 std::format("`clusterctl node activate {}` first", name));
     }
   }
 }
@@ -172,14 +171,14 @@ void check_need(const Placement& p, const Candidate& c, const std::string& servi
   if (managed && is_carried(p, need)) {
     out.refuse(
         "unhealthy_service", c,
-        fmt::format("{}: {} needs {}, which is not healthy on any reachable manager", c.node->name,
+        std::format("{}: {} needs {}, which is not healthy on any reachable manager", c.node->name,
                     service, need),
-        fmt::format("`clusterctl node verify {}` says what is wrong with it", p.managers[0]->name));
+        std::format("`clusterctl node verify {}` says what is wrong with it", p.managers[0]->name));
   } else {
     out.refuse("missing_service", c,
-               fmt::format("{}: {} needs {}, which is not healthy on any node", c.node->name,
+               std::format("{}: {} needs {}, which is not healthy on any node", c.node->name,
                            service, need),
-               fmt::format("commission a node that carries {} first", need));
+               std::format("commission a node that carries {} first", need));
   }
 }
 
@@ -189,7 +188,7 @@ void together(const Placement& p, Findings& out) {
     for (const auto& [service, other] : c.forbids) {
       if (!contains(c.services, service) || !contains(c.services, other)) continue;
       out.refuse("forbidden_together", c,
-                 fmt::format("{}: {} and {} must not be on one node", c.node->name, service, other),
+                 std::format("{}: {} and {} must not be on one node", c.node->name, service, other),
                  "choose other capabilities: `clusterctl node commission NAME --capabilities=…`");
     }
     for (const auto& [service, need] : c.needs) check_need(p, c, service, need, healthy, out);
@@ -203,14 +202,14 @@ void manager_count(const Placement& p, Findings& out) {
   if (fresh == 0) return;
   if (total % 2 == 0) {
     out.warn("even_managers", "",
-             fmt::format("{} managers are no safer than {}: in both cases {} may fail", total,
-                         total - 1, total == 2 ? "none" : fmt::format("only {}", (total - 1) / 2)),
+             std::format("{} managers are no safer than {}: in both cases {} may fail", total,
+                         total - 1, total == 2 ? "none" : std::format("only {}", (total - 1) / 2)),
              "use an odd number of managers: 1, 3, 5 or 7");
   }
   if (total > 7) {
     out.warn(
         "many_managers", "",
-        fmt::format("{} managers slow the cluster down, because every change waits for {} of them",
+        std::format("{} managers slow the cluster down, because every change waits for {} of them",
                     total, total / 2 + 1),
         "3 or 5 are enough for most clusters, 7 for the largest");
   }

@@ -1,8 +1,7 @@
 #include "fleet/placement/ranges.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/versions.h"
@@ -27,7 +26,7 @@ constexpr RangeKind kServiceRange{"service", "ucp_service_cidr", "--service-clus
 std::string range_text(const Json& vars, const RangeKind& kind) {
   std::string out = var_text(vars, kind.variable);
   const auto words = var_list(vars, "ucp_install_options");
-  const std::string with_value = fmt::format("{}=", kind.option);
+  const std::string with_value = std::format("{}=", kind.option);
   for (size_t i = 0; i < words.size(); ++i) {
     if (words[i].starts_with(with_value)) out = words[i].substr(with_value.size());
     if (words[i] == kind.option && i + 1 < words.size()) out = words[i + 1];
@@ -44,7 +43,7 @@ bool has_kubernetes(const Candidate& c) {
 // Returns the first network or address of the cluster that the range would hide, or "".
 std::string hidden_by(const Subnet& range, const Node& node, const Json& vars) {
   if (range.contains(node.spec.addr))
-    return fmt::format("the address {} of {}", node.spec.addr, node.name);
+    return std::format("the address {} of {}", node.spec.addr, node.name);
   const std::string vip = var_text(vars, "service_vip"), subnet = var_text(vars, "control_subnet");
   if (range.contains(vip)) return "service_vip " + vip;
   const auto control = Subnet::parse(subnet);
@@ -67,12 +66,12 @@ void check_range(const Placement& p, const Candidate& c, const RangeKind& kind, 
   const std::string text = range_text(c.vars, kind);
   const auto range = Subnet::parse(text);
   const std::string hint =
-      fmt::format("set {} to a network that nothing else uses, such as {}", kind.variable,
+      std::format("set {} to a network that nothing else uses, such as {}", kind.variable,
                   &kind == &kPodRange ? "100.64.0.0/16" : "100.65.0.0/16");
   if (!range) {
     out.refuse(
         kRangeCode, c,
-        fmt::format("{}: UCP's {} range {} is not a network", c.node->name, kind.name, shown(text)),
+        std::format("{}: UCP's {} range {} is not a network", c.node->name, kind.name, shown(text)),
         hint);
     return;
   }
@@ -86,7 +85,7 @@ void check_range(const Placement& p, const Candidate& c, const RangeKind& kind, 
   }
   if (other.empty() || contains(var_list(c.vars, "ucp_accept_risks"), kRangeCode)) return;
   const std::string message =
-      fmt::format("{}: UCP's {} range {} overlaps {}", c.node->name, kind.name, text, other);
+      std::format("{}: UCP's {} range {} overlaps {}", c.node->name, kind.name, text, other);
   // A cluster that already lives with the overlap must be able to replace its nodes.
   const bool tolerated =
       is_commissioned(*c.node) || std::ranges::any_of(p.existing, [&](const ExistingNode& e) {

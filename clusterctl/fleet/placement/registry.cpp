@@ -1,8 +1,7 @@
 #include "fleet/placement/registry.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/plain_names.h"
 #include "base/strings.h"
@@ -73,19 +72,19 @@ void check_registry(const Placement& p, Findings& out) {
     const std::string excluded = p.registry.excluded(c.capabilities);
     if (p.registry.carried(c.capabilities) && !excluded.empty()) {
       out.refuse("ucp_with_dtr", c,
-                 fmt::format("{} cannot be {} and carry the registry", c.node->name, excluded),
-                 fmt::format("put the registry on another node: `--capabilities={}` without {}",
+                 std::format("{} cannot be {} and carry the registry", c.node->name, excluded),
+                 std::format("put the registry on another node: `--capabilities={}` without {}",
                              founder, excluded));
     }
     if (controller && replica) {
       out.refuse("dtr_twice", c,
-                 fmt::format("{} cannot be {} and {}", c.node->name, founder, further),
+                 std::format("{} cannot be {} and {}", c.node->name, founder, further),
                  "name one of the two");
     }
     if (c.group_manages && p.registry.carried(c.capabilities)) {
       out.warn(
           "joins_as_worker", c.node->name,
-          fmt::format(
+          std::format(
               "{} joins as a worker although its group is {}: a registry node cannot be a manager",
               c.node->name, plain_name(NameOf::kHostGroup, c.host_group)),
           "`--host-group=worker` makes this explicit");
@@ -94,8 +93,8 @@ void check_registry(const Placement& p, Findings& out) {
     if (!first.empty()) {
       out.refuse(
           "second_dtr_controller", c,
-          fmt::format("{} would be a second {}; {} is the first", c.node->name, founder, first),
-          fmt::format("add further registry nodes with `--capabilities={}`", further));
+          std::format("{} would be a second {}; {} is the first", c.node->name, founder, first),
+          std::format("add further registry nodes with `--capabilities={}`", further));
     }
     first = c.node->name;
   }
@@ -117,17 +116,17 @@ void check_registry_cluster(const Placement& p, Findings& out) {
       continue;
     if (existing.empty()) {
       out.refuse("no_registry", c,
-                 fmt::format("{} would be a replica, but there is no registry", c.node->name),
-                 fmt::format("commission a {0} first, or name one in the same request: `clusterctl "
+                 std::format("{} would be a replica, but there is no registry", c.node->name),
+                 std::format("commission a {0} first, or name one in the same request: `clusterctl "
                              "node commission NAME --host-group=worker --capabilities={0}`",
                              plain_name(NameOf::kCapability, p.registry.controller)));
     } else {
       const std::string& other = existing[0]->node->name;
       out.refuse(
           "registry_unhealthy", c,
-          fmt::format("{} needs a healthy registry node to join through, and none is healthy: {}",
+          std::format("{} needs a healthy registry node to join through, and none is healthy: {}",
                       c.node->name, other),
-          fmt::format("bring {0} back, then `clusterctl node verify {0}`", other));
+          std::format("bring {0} back, then `clusterctl node verify {0}`", other));
     }
   }
 }
@@ -150,12 +149,12 @@ void check_bootstrap(const Placement& p, Findings& out) {
         hint = "that is the address of " + other->name;
       if (registry) {
         out.refuse("unknown_bootstrap_node", c,
-                   fmt::format("{}: dtr_bootstrap_node_name names {}, and there is no such node",
+                   std::format("{}: dtr_bootstrap_node_name names {}, and there is no such node",
                                c.node->name, shown(name)),
                    hint);
       } else if (&c == &p.candidates.front()) {
         out.warn("unused_registry_variable", "",
-                 fmt::format("dtr_bootstrap_node_name names {}, and there is no such node; this "
+                 std::format("dtr_bootstrap_node_name names {}, and there is no such node; this "
                              "request has no registry node",
                              shown(name)),
                  hint);
@@ -164,15 +163,15 @@ void check_bootstrap(const Placement& p, Findings& out) {
     }
     if (contains(c.capabilities, p.registry.controller) && name != c.node->name) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{} has the capability {}, but dtr_bootstrap_node_name says {}",
+                 std::format("{} has the capability {}, but dtr_bootstrap_node_name says {}",
                              c.node->name, p.registry.controller, name),
-                 fmt::format("make it {}, or set dtr_bootstrap_node_name to its name",
+                 std::format("make it {}, or set dtr_bootstrap_node_name to its name",
                              p.registry.replica));
     }
     if (contains(c.capabilities, p.registry.replica) && name == c.node->name) {
       out.refuse(
           "registry_contradiction", c,
-          fmt::format(
+          std::format(
               "{} has the capability {}, but dtr_bootstrap_node_name makes it the controller",
               c.node->name, p.registry.replica),
           "remove either the variable or the capability");
@@ -190,7 +189,7 @@ void check_registry_variables(const Placement& p, Findings& out) {
     return out.refuse(
         "dtr_replica_everywhere", p.candidates.front(),
         "dtr_replica is set globally, which would make every node a registry node",
-        fmt::format("set it only on the replicas, or use `--capabilities={}`", p.registry.replica));
+        std::format("set it only on the replicas, or use `--capabilities={}`", p.registry.replica));
   }
   for (const Candidate& c : p.candidates) {
     const Json* value = find_var(c.vars, "dtr_replica");
@@ -198,17 +197,17 @@ void check_registry_variables(const Placement& p, Findings& out) {
     const bool replica = contains(c.capabilities, p.registry.replica);
     if (!value->is_boolean()) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{}: dtr_replica is {}, not true or false", c.node->name,
+                 std::format("{}: dtr_replica is {}, not true or false", c.node->name,
                              shown(dump_json(*value))),
                  "without quotes: dtr_replica: true");
     } else if (*value == true && !replica) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{} has dtr_replica: true but the capability {}", c.node->name,
+                 std::format("{} has dtr_replica: true but the capability {}", c.node->name,
                              p.registry.controller),
                  "remove either the variable or the capability");
     } else if (*value == false && replica) {
       out.refuse("registry_contradiction", c,
-                 fmt::format("{} has dtr_replica: false but the capability {}", c.node->name,
+                 std::format("{} has dtr_replica: false but the capability {}", c.node->name,
                              p.registry.replica),
                  "remove either the variable or the capability");
     }
@@ -220,7 +219,7 @@ void check_registry_provider(const Placement& p, Findings& out) {
     if (!p.registry.carried(c.capabilities) || c.registry_unmet.empty()) continue;
     const std::string provider = var_text(c.vars, kProvider);
     const bool is_chosen = contains(c.registry_unmet, kProvider);
-    std::string message = fmt::format(
+    std::string message = std::format(
         "{} would carry the registry ({}), but {}, so none would be installed", c.node->name,
         join(plain_capabilities(c.capabilities), ", "),
         is_chosen ? "registry_provider is " + shown(provider) : "DTR needs a cluster with UCP");
@@ -250,7 +249,7 @@ bool begins_image_names(std::string_view address) {
   const auto place = read_login(address);
   if (!place || !place->user.empty()) return false;
   return place->port != 0 || is_ip(place->host) || place->host == "localhost" ||
-         place->host.find('.') != std::string::npos;
+         place->host.contains('.');
 }
 
 }  // namespace
@@ -261,11 +260,11 @@ void check_registry_address(const Placement& p, Findings& out) {
     if (address.empty() && carries_registry(p, c.services)) {
       out.refuse(
           "registry_address_missing", c,
-          fmt::format("{} would carry the registry, but registry_address is not set", c.node->name),
+          std::format("{} would carry the registry, but registry_address is not set", c.node->name),
           kSetAddress);
     } else if (!address.empty() && !begins_image_names(address)) {
       out.refuse("bad_registry_address", c,
-                 fmt::format("{}: registry_address {} is not HOST.DOMAIN or HOST:PORT",
+                 std::format("{}: registry_address {} is not HOST.DOMAIN or HOST:PORT",
                              c.node->name, shown(address)),
                  kSetAddress);
     }
@@ -278,8 +277,8 @@ void check_registry_count(const Placement& p, Findings& out) {
   const int total = static_cast<int>(existing_registry(p).size()) + fresh;
   if (fresh == 0 || total % 2 != 0 || !p.registry_votes) return;
   out.warn("even_registry", "",
-           fmt::format("{} registry nodes are no safer than {}: in both cases {} may fail", total,
-                       total - 1, total == 2 ? "none" : fmt::format("only {}", (total - 1) / 2)),
+           std::format("{} registry nodes are no safer than {}: in both cases {} may fail", total,
+                       total - 1, total == 2 ? "none" : std::format("only {}", (total - 1) / 2)),
            "use an odd number: 1, 3, 5 or 7");
 }
 

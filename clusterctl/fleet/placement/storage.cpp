@@ -1,8 +1,7 @@
 #include "fleet/placement/storage.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -62,19 +61,19 @@ void check_local(const Placement& p, const Candidate& c, size_t total, Findings&
   if (is_blade(*c.node)) {
     out.refuse(
         "local_storage_on_blade", c,
-        fmt::format(
+        std::format(
             "{} is a blade and must not keep images on its own disk, but registry_storage is local",
             machine),
         std::string(kShared) + ", or choose a rack server");
   } else if (total > 1) {
     out.refuse(
         "storage_not_shared", c,
-        fmt::format("{}: {} registry nodes need shared storage, but registry_storage is local",
+        std::format("{}: {} registry nodes need shared storage, but registry_storage is local",
                     c.node->name, total),
         kShared);
   } else if (!installed) {  // An installation fixes the storage.
     out.warn("local_storage", c.node->name,
-             fmt::format("{} keeps the images on its own disk: they are lost with it, and no "
+             std::format("{} keeps the images on its own disk: they are lost with it, and no "
                          "replica can be added",
                          machine),
              kShared);
@@ -91,7 +90,7 @@ void check_unlocked(const Candidate& c, bool registry_exists, Findings& out) {
   const Json* policy = policies ? find_var(*policies, name) : nullptr;
   if (!policy || (!driver.empty() && driver != "volcontiv")) return;
   if (var_text(*policy, "unlocked") == "true") return;
-  std::string message = fmt::format(
+  std::string message = std::format(
       "{}: the policy {} of dtr_volume is not unlocked, so only one container can mount the volume",
       c.node->name, shown(name));
   std::string hint = "use an NFS policy with `unlocked: true`, or another dtr_storage";
@@ -121,11 +120,11 @@ void check_registry_storage(const Placement& p, Findings& out) {
       std::vector<std::string> words;
       for (const Storage& s : kStorage) words.emplace_back(s.word);
       out.refuse("unknown_storage", *c,
-                 fmt::format("{}: registry_storage {} is not known", c->node->name, shown(word)),
+                 std::format("{}: registry_storage {} is not known", c->node->name, shown(word)),
                  "one of: " + join(words, ", "));
     } else if (word != before) {
       out.refuse("storage_differs", *c,
-                 fmt::format("{} would keep images in {}, {} keeps them in {}", c->node->name, word,
+                 std::format("{} would keep images in {}, {} keeps them in {}", c->node->name, word,
                              other, before),
                  "set registry_storage once for all nodes of the registry, as a global");
     } else if (!storage->shared) {

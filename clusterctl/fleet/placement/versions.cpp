@@ -1,8 +1,7 @@
 #include "fleet/placement/versions.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/versions.h"
@@ -68,9 +67,9 @@ void check_upgrade_start(const Candidate& c, const MinVersion& least, Findings& 
   if (!has_been_set_up(*c.node) || !is_older(from, wanted)) return;
   out.refuse(
       "version_too_old", c,
-      fmt::format("{}: {} {} can only be reached from {} or newer, not from {}", c.node->name,
+      std::format("{}: {} {} can only be reached from {} or newer, not from {}", c.node->name,
                   least.service, shown(to), wanted, shown(from)),
-      fmt::format("`clusterctl service upgrade {} --version {}` first", least.service, wanted));
+      std::format("`clusterctl service upgrade {} --version {}` first", least.service, wanted));
 }
 
 void check_least(const Placement& p, const Candidate& c, const MinVersion& least, Findings& out) {
@@ -85,9 +84,9 @@ void check_least(const Placement& p, const Candidate& c, const MinVersion& least
   report_versions(
       p, c, breaks,
       {"version_too_old",
-       fmt::format("{}: {} {} needs {} {} or newer, not {}", c.node->name, least.service,
+       std::format("{}: {} {} needs {} {} or newer, not {}", c.node->name, least.service,
                    shown(mine), least.other, wanted, shown(there)),
-       fmt::format("choose a newer {}, or an older {}", least.other, least.service), ""},
+       std::format("choose a newer {}, or an older {}", least.other, least.service), ""},
       out);
 }
 
@@ -110,11 +109,11 @@ void check_limit(const Placement& p, const Candidate& c, const VersionLimit& lim
   const std::string with = limit.other == limit.service ? "" : " with " + limit.service;
   report_versions(p, c, breaks,
                   {"version_unsupported",
-                   fmt::format("{}: {} {} is not supported{}, because {}", c.node->name,
+                   std::format("{}: {} {} is not supported{}, because {}", c.node->name,
                                limit.other, shown(version), with, limit.because),
                    is_older(version, limit.from)
-                       ? fmt::format("choose {} {} or newer", limit.other, limit.from)
-                       : fmt::format("choose a version of {} before {}", limit.other, limit.below),
+                       ? std::format("choose {} {} or newer", limit.other, limit.from)
+                       : std::format("choose a version of {} before {}", limit.other, limit.below),
                    ""},
                   out);
 }
@@ -127,13 +126,13 @@ void check_versions(const Placement& p, Findings& out) {
       const auto it = c.vars.find(use.variable);
       if (it == c.vars.end() || !it->is_number_float()) continue;  // integers lose no digits
       out.refuse("number_as_version", c,
-                 fmt::format("{}: {} is the number {}, and numbers lose digits", c.node->name,
+                 std::format("{}: {} is the number {}, and numbers lose digits", c.node->name,
                              use.variable, dump_json(*it)),
                  "quote it, e.g. \"20.10\"");
     }
     for (const std::string& service : c.unknown_services) {
       out.refuse("unknown_service", c,
-                 fmt::format("{}: spec.versions names {}, which has no selectable version",
+                 std::format("{}: spec.versions names {}, which has no selectable version",
                              c.node->name, shown(service)),
                  "remove it from spec.versions");
     }
@@ -147,15 +146,15 @@ void check_version_compatibility(const Placement& p, Findings& out) {
       if (use.whole && !chosen.empty() && version_numbers(chosen).size() < 3 &&
           !contains(c.untouched, use.service)) {
         out.refuse("version_incomplete", c,
-                   fmt::format("{}: {} {} is not a whole version", c.node->name, use.variable,
+                   std::format("{}: {} {} is not a whole version", c.node->name, use.variable,
                                shown(chosen)),
                    "give all three numbers, as in X.Y.Z");
       }
       if (!use.required || !chosen.empty()) continue;
       out.refuse("version_missing", c,
-                 fmt::format("{} would carry {}, but {} is not set", c.node->name, use.service,
+                 std::format("{} would carry {}, but {} is not set", c.node->name, use.service,
                              use.variable),
-                 fmt::format("`clusterctl global set {}=VERSION`", use.variable));
+                 std::format("`clusterctl global set {}=VERSION`", use.variable));
     }
     // The minimums are skipped for a version that is refused anyway.
     const size_t known = out.problems.list().size();
@@ -172,8 +171,8 @@ void check_providers(const Placement& p, Findings& out) {
       if (word.empty() || contains(words, word)) continue;
       const std::string near = nearest(word, words);
       out.refuse("unknown_provider", c,
-                 fmt::format("{}: {} {} is not known", c.node->name, variable, shown(word)),
-                 (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
+                 std::format("{}: {} {} is not known", c.node->name, variable, shown(word)),
+                 (near.empty() ? "" : std::format("did you mean \"{}\"? ", near)) +
                      "one of: " + join(words, ", "));
     }
   }

@@ -1,8 +1,7 @@
 #include "fleet/placement/vip.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -27,7 +26,7 @@ const std::string kSet = "`clusterctl global set service_vip=ADDRESS`";
 const std::string kSetFree = "choose a free address: " + kSet;
 
 std::string taken(const std::string& vip, const Node& owner) {
-  return fmt::format("service_vip {} is the address of node {}", vip, owner.name);
+  return std::format("service_vip {} is the address of node {}", vip, owner.name);
 }
 
 void refuse_taken(const Candidate& c, const std::string& vip, const Node& owner, Findings& out) {
@@ -49,7 +48,7 @@ void check_address(const Placement& p, const Candidate& c, const std::string& vi
   if (!is_ip(vip)) {
     return out.refuse(
         "bad_vip", c,
-        fmt::format("{}: service_vip {} is not an IP address", c.node->name, shown(vip)), kSet);
+        std::format("{}: service_vip {} is not an IP address", c.node->name, shown(vip)), kSet);
   }
   if (is_external(c.vars)) return;
   if (const Node* owner = p.snapshot->by_addr(vip)) refuse_taken(c, vip, *owner, out);
@@ -58,16 +57,16 @@ void check_address(const Placement& p, const Candidate& c, const std::string& vi
   const auto subnet = Subnet::parse(cidr);
   if (!subnet) {
     out.refuse("bad_subnet", c,
-               fmt::format("{}: control_subnet {} is not a network", c.node->name, shown(cidr)),
+               std::format("{}: control_subnet {} is not a network", c.node->name, shown(cidr)),
                "e.g. \"10.0.0.0/24\"");
   } else if (!subnet->contains(vip)) {
     out.refuse(
         "vip_outside", c,
-        fmt::format("{}: service_vip {} is outside control_subnet {}", c.node->name, vip, cidr),
+        std::format("{}: service_vip {} is outside control_subnet {}", c.node->name, vip, cidr),
         "choose an address inside it: " + kSet);
   } else if (subnet->is_edge(vip)) {
     out.refuse("vip_outside", c,
-               fmt::format("{}: service_vip {} is the network or broadcast address of {}",
+               std::format("{}: service_vip {} is the network or broadcast address of {}",
                            c.node->name, vip, cidr),
                "choose a host address inside it: " + kSet);
   }
@@ -77,22 +76,22 @@ void check_address(const Placement& p, const Candidate& c, const std::string& vi
 void check_existing_managers(const Placement& p, const Candidate& c, Findings& out) {
   const std::string vip = var_text(c.vars, "service_vip");
   for (const ExistingNode& s : p.existing) {
-    if (std::find(p.managers.begin(), p.managers.end(), s.node) == p.managers.end()) continue;
+    if (!std::ranges::contains(p.managers, s.node)) continue;
     if (var_text(s.vars, "service_vip") != vip) {
       out.refuse(
           "vip_differs", c,
-          fmt::format("{} and {} have different values of service_vip", s.node->name, c.node->name),
+          std::format("{} and {} have different values of service_vip", s.node->name, c.node->name),
           "set it globally: " + kSet);
     }
     for (const std::string& service : c.services) {
       const auto& there = s.node->status.applied->services;
-      const bool missing = std::find(there.begin(), there.end(), service) == there.end();
+      const bool missing = !std::ranges::contains(there, service);
       if (vip.empty() || !missing || !p.vip_services.count(service)) continue;
       out.warn("vip_not_carried", s.node->name,
-               fmt::format(
+               std::format(
                    "{} cannot hold the virtual address {} yet, because {} is not installed there",
                    s.node->name, vip, service),
-               fmt::format("`clusterctl node update {}`", s.node->name));
+               std::format("`clusterctl node update {}`", s.node->name));
     }
   }
 }
@@ -120,7 +119,7 @@ void check_vip(const Placement& p, Findings& out) {
       check_address(p, c, var_text(c.vars, "service_vip"), out);
     } else if (managers > 1 && !is_external(c.vars) && !runs_without_address(p, c)) {
       out.refuse("vip_required", c,
-                 fmt::format("{}: {} managers need a shared address, but service_vip is not set",
+                 std::format("{}: {} managers need a shared address, but service_vip is not set",
                              c.node->name, managers),
                  kSet +
                      ", or `clusterctl global set vip_provider=external` if they are behind a load "
@@ -130,7 +129,7 @@ void check_vip(const Placement& p, Findings& out) {
     if (!first) first = &c;
     if (var_text(c.vars, "service_vip") != var_text(first->vars, "service_vip")) {
       out.refuse("vip_differs", c,
-                 fmt::format("{} and {} have different values of service_vip", first->node->name,
+                 std::format("{} and {} have different values of service_vip", first->node->name,
                              c.node->name),
                  "set it globally: " + kSet);
     }
@@ -181,7 +180,7 @@ std::vector<const Node*> vip_holders(const Snapshot& fleet, const std::string& s
 Status check_own_addr(const std::set<std::string>& virtual_addrs, const std::string& addr) {
   if (!virtual_addrs.count(canonical_addr(addr))) return {};
   return fail(Code::kConflict, "addr_taken",
-              fmt::format("{} is the virtual address of the cluster (service_vip)", addr),
+              std::format("{} is the virtual address of the cluster (service_vip)", addr),
               "it moves between managers: give the machine's own address");
 }
 

@@ -1,8 +1,7 @@
 #include "fleet/power/bmc_settings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -64,7 +63,7 @@ class BmcSettingsReader {
     const std::string scheme = lower(url.substr(0, end));
     std::string place = url.substr(std::min(end + 3, url.size()));
     if (place.ends_with('/')) place.pop_back();
-    const auto login = place.find('@') == std::string::npos ? read_login(place) : std::nullopt;
+    const auto login = !place.contains('@') ? read_login(place) : std::nullopt;
     if (!contains({"ucsm", "redfish", "ipmi"}, scheme) || !login || !is_addr(login->host)) {
       connection().url.clear();
       return refuse("the URL of the BMC is missing or not valid",
@@ -72,14 +71,14 @@ class BmcSettingsReader {
                     "without user, password or path");
     }
     std::string host = canonical_addr(login->host);
-    if (host.find(':') != std::string::npos) host = "[" + host + "]";
-    connection().url = scheme + "://" + host + (login->port ? fmt::format(":{}", login->port) : "");
+    if (host.contains(':')) host = "[" + host + "]";
+    connection().url = scheme + "://" + host + (login->port ? std::format(":{}", login->port) : "");
   }
 
   void read_user() {
     const std::string& user = out_.bmc.user = text("user");
     if (!user.empty() && user.size() <= kLongestBmcUser && is_printable_line(user) &&
-        !user.starts_with('-') && user.find(':') == std::string::npos)
+        !user.starts_with('-') && !user.contains(':'))
       return;
     refuse("the user of the BMC is missing or not valid",
            "give one line without a colon that does not begin with a dash");
@@ -114,9 +113,8 @@ class BmcSettingsReader {
     if (!pin.empty() &&
         (pin.size() != 64 || pin.find_first_not_of("0123456789abcdef") != std::string::npos))
       refuse("the fingerprint is not a SHA-256 digest", "give 64 hexadecimal digits");
-    if (!ca.empty() &&
-        (ca.size() > kLongestCa || ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
-         ca.find("PRIVATE KEY") != std::string::npos))
+    if (!ca.empty() && (ca.size() > kLongestCa || !ca.contains("-----BEGIN CERTIFICATE-----") ||
+                        ca.contains("PRIVATE KEY")))
       refuse("the CA is not a certificate in PEM form", "give at most 64 KiB, and no private key");
   }
 
@@ -136,7 +134,7 @@ class BmcSettingsReader {
     if (trim(password).size() < kShortestPassword || password.size() > longest ||
         !is_printable_line(password)) {
       refuse(
-          fmt::format("the password is not one line of {} to {} bytes", kShortestPassword, longest),
+          std::format("the password is not one line of {} to {} bytes", kShortestPassword, longest),
           "check the file, or set another password on the BMC");
     }
     out_.password = password;

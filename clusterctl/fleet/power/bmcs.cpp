@@ -1,8 +1,7 @@
 #include "fleet/power/bmcs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/json_fields.h"
 #include "base/strings.h"
@@ -78,8 +77,8 @@ Result<const Bmc*> find_bmc(const Snapshot& snapshot, std::string_view name) {
   }
   const std::string near = nearest(name.substr(0, 64), names);
   return fail(
-      Code::kNotFound, "no_such_bmc", fmt::format("there is no BMC {}", shown(name)),
-      near.empty() ? "clusterctl bmc ls lists them" : fmt::format("did you mean \"{}\"?", near));
+      Code::kNotFound, "no_such_bmc", std::format("there is no BMC {}", shown(name)),
+      near.empty() ? "clusterctl bmc ls lists them" : std::format("did you mean \"{}\"?", near));
 }
 
 static void convert(JsonFields& f, ScanFailure& failure) {

@@ -1,7 +1,6 @@
 #include "fleet/power/machine_index.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "fleet/identity/identity.h"
@@ -36,14 +35,14 @@ std::string doubt_about(const Node& node, const std::vector<const Machine*>& cla
   const Machine& first = *claims.front();
   if (const Machine& last = *claims.back(); claims.size() > 1) {
     return first.found.bmc == last.found.bmc
-               ? fmt::format("{} reports several machines that could be {}", first.found.bmc,
+               ? std::format("{} reports several machines that could be {}", first.found.bmc,
                              node.name)
-               : fmt::format("the BMCs {} and {} both claim {}", first.found.bmc, last.found.bmc,
+               : std::format("the BMCs {} and {} both claim {}", first.found.bmc, last.found.bmc,
                              node.name);
   }
   const std::string ours = key_of_uuid(known_identity(node).uuid), theirs = key_of_uuid(first.uuid);
   if (ours.empty() || theirs.empty() || ours == theirs) return "";
-  return fmt::format("{} reports the serial of {} with another UUID, so its profile may have moved",
+  return std::format("{} reports the serial of {} with another UUID, so its profile may have moved",
                      first.found.bmc, node.name);
 }
 
@@ -110,7 +109,7 @@ MachineMatch MachineIndex::of(const Node& node) const {
     out.claims.insert(out.claims.end(), found.begin(), found.end());
     for (const Node* other : holders->second) {
       if (other->id == node.id) continue;
-      out.doubt = fmt::format("{} and {} have the same {}", node.name, other->name,
+      out.doubt = std::format("{} and {} have the same {}", node.name, other->name,
                               key.substr(0, key.find(' ')));
       break;
     }
@@ -119,25 +118,25 @@ MachineMatch MachineIndex::of(const Node& node) const {
   return out;
 }
 
-tl::expected<const Machine*, Problem> MachineIndex::require(const Node& node) const {
+std::expected<const Machine*, Problem> MachineIndex::require(const Node& node) const {
   const MachineMatch match = of(node);
   if (const Machine* machine = match.machine()) return machine;
   if (!match.doubt.empty()) {
-    return tl::unexpected(Problem{"wrong_machine", match.doubt,
-                                  "`clusterctl bmc machines` shows what the last scans have found",
-                                  node.name});
+    return std::unexpected(Problem{"wrong_machine", match.doubt,
+                                   "`clusterctl bmc machines` shows what the last scans have found",
+                                   node.name});
   }
   const Identity identity = known_identity(node);
-  Problem none{"no_bmc", fmt::format("no BMC has reported the machine of {}", node.name),
+  Problem none{"no_bmc", std::format("no BMC has reported the machine of {}", node.name),
                "add its BMC with `clusterctl bmc add`, or run `clusterctl bmc scan`", node.name};
   if (node.spec.acceptance != Acceptance::kAccepted) {
-    none.message = fmt::format("{} is not accepted, so no machine is matched to it", node.name);
-    none.hint = fmt::format("`clusterctl node accept {}`", node.name);
+    none.message = std::format("{} is not accepted, so no machine is matched to it", node.name);
+    none.hint = std::format("`clusterctl node accept {}`", node.name);
   } else if (usable_serial(identity.serial).empty() && usable_uuid(identity.uuid).empty()) {
-    none.message = fmt::format("neither a serial number nor a UUID of {} is known", node.name);
-    none.hint = fmt::format("`clusterctl node check {}` reads them", node.name);
+    none.message = std::format("neither a serial number nor a UUID of {} is known", node.name);
+    none.hint = std::format("`clusterctl node check {}` reads them", node.name);
   }
-  return tl::unexpected(std::move(none));
+  return std::unexpected(std::move(none));
 }
 
 Json machines_view(const Snapshot& snapshot) {
@@ -153,7 +152,7 @@ Json machines_view(const Snapshot& snapshot) {
     for (size_t i = 0; i < machines->size(); ++i) {
       const Machine& machine = (*machines)[i];
       Json one = to_json(machine);
-      one["id"] = fmt::format("{}/{}", bmc, i + 1);
+      one["id"] = std::format("{}/{}", bmc, i + 1);
       one["node"] = nodes[&machine].first;
       one["doubt"] = nodes[&machine].second;
       out.push_back(std::move(one));

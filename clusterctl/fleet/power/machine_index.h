@@ -28,7 +28,7 @@ class MachineIndex {
   MachineMatch of(const Node& node) const;
 
   // Returns the node's machine, or the problem "no_bmc" or "wrong_machine".
-  tl::expected<const Machine*, Problem> require(const Node& node) const;
+  std::expected<const Machine*, Problem> require(const Node& node) const;
 
  private:
   // A key is a usable serial or UUID. Only machines without a serial are listed by their UUID.

@@ -1,8 +1,7 @@
 #include "inventory/lists/csv_guesses.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -127,7 +126,7 @@ class ColumnGuesses {
   // "Address" may also be that of a building.
   void doubt_address(size_t i) {
     if (columns_[i].kind != Kind::kAddress) return;
-    const auto has_words = [](const std::string& v) { return v.find(' ') != std::string::npos; };
+    const auto has_words = [](const std::string& v) { return v.contains(' '); };
     const bool postal = is_one_of(columns_[i].letters, "address adresse") &&
                         std::ranges::all_of(samples_[i], has_words) &&
                         count_readable(i, Kind::kAddress) == 0;
@@ -157,7 +156,7 @@ class ColumnGuesses {
                                : std::ranges::none_of(samples_[i], is_number) ||
                                      (i > 0 && holds_any_of(columns_[i - 1].letters, kCabledWords));
     if (!of_bmc && !of_other) return;
-    out_.note(fmt::format("{} does not seem to hold the {}; if it does, add {}",
+    out_.note(std::format("{} does not seem to hold the {}; if it does, add {}",
                           quoted_value(column.title), column.guessed,
                           column_option(column, user ? "user" : "port")));
     make_label(column);
@@ -221,13 +220,13 @@ class ColumnGuesses {
       return take_as(found[0], Kind::kAddress, "address");
     std::vector<std::string> options;
     for (const size_t i : found) options.push_back(column_option(columns_[i], "address"));
-    out_.note(fmt::format("it is unclear which address is the one for SSH; to choose, add {}{}",
+    out_.note(std::format("it is unclear which address is the one for SSH; to choose, add {}{}",
                           found.size() == 1 ? "" : "one of ", first_few(options)));
   }
 
   // Twelve digits without separators may be anything.
   void find_macs(size_t i) {
-    const bool titled = columns_[i].letters.find("mac") != std::string::npos;
+    const bool titled = columns_[i].letters.contains("mac");
     const auto has_colons = [](const std::string& v) { return std::ranges::count(v, ':') >= 5; };
     if (columns_[i].kind == Kind::kLabel && !is_foreign(i) && !may_be_of_bmc(i) && is_distinct(i) &&
         (titled || std::ranges::all_of(samples_[i], has_colons)) &&

@@ -1,8 +1,7 @@
 #include "inventory/lists/csv_header.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -160,13 +159,11 @@ bool can_be_header(const CsvHeader& header, std::string_view text,
   const char separator = header.rest.separator();
   const std::string_view above = text.substr(0, static_cast<size_t>(raw.data() - text.data()));
   const bool indented = raw.starts_with(' ') || raw.starts_with("- ");
-  if (raw.find_first_of("={}") != std::string_view::npos ||
-      raw.find(": ") != std::string_view::npos ||
-      (indented && above.find(':') != std::string_view::npos))
+  if (raw.find_first_of("={}") != std::string_view::npos || raw.contains(": ") ||
+      (indented && above.contains(':')))
     return false;
   const bool comment = header.row.cells[0].starts_with('#') || trim(raw).starts_with(';');
-  if (header_score(header.columns) < 2 &&
-      (comment || (separator == '\t' && raw.find('#') != std::string_view::npos)))
+  if (header_score(header.columns) < 2 && (comment || (separator == '\t' && raw.contains('#'))))
     return false;
   if (!comment) return true;
   CsvReader rest = header.rest;
@@ -174,7 +171,7 @@ bool can_be_header(const CsvHeader& header, std::string_view text,
   while (first && first->raw.starts_with('#')) first = rest.next();
   const bool is_data = first && first->cells.size() > 1 &&
                        first->raw.find_first_of("=#{") == std::string_view::npos &&
-                       first->raw.find(": ") == std::string_view::npos;
+                       !first->raw.contains(": ");
   const auto is_comment = [](const std::string& line) {
     return line.starts_with(';') || line.starts_with('#');
   };
@@ -185,8 +182,7 @@ bool can_be_header(const CsvHeader& header, std::string_view text,
 bool is_single_column(const CsvHeader& header, bool named_csv) {
   CsvReader rest = header.rest;
   const auto first = rest.next();
-  if (!first || first->cells.size() > 1 || header.row.raw.find(':') != std::string_view::npos)
-    return false;
+  if (!first || first->cells.size() > 1 || header.row.raw.contains(':')) return false;
   return named_csv || (header.columns[0].kind == ColumnKind::kAddress && is_ip(first->cells[0]));
 }
 
@@ -199,9 +195,8 @@ std::string separators_of(const std::vector<std::string>& lines) {
 }  // namespace
 
 bool holds_any_of(std::string_view text, std::string_view words) {
-  return std::ranges::any_of(split(words, ' '), [&](const std::string& word) {
-    return text.find(word) != std::string_view::npos;
-  });
+  return std::ranges::any_of(split(words, ' '),
+                             [&](const std::string& word) { return text.contains(word); });
 }
 
 void make_label(CsvColumn& column) {
@@ -262,11 +257,11 @@ std::optional<size_t> find_column(const std::vector<CsvColumn>& columns, const s
   }
   if (found.size() == 1) return found[0];
   if (found.empty()) {
-    out.problem("", fmt::format("{}: the sheet has no column {}", option, quoted_value(title)),
+    out.problem("", std::format("{}: the sheet has no column {}", option, quoted_value(title)),
                 "it has " + first_few(titles, 20));
   } else {
     out.problem("",
-                fmt::format("{}: {} fits the columns {} and {}", option, quoted_value(title),
+                std::format("{}: {} fits the columns {} and {}", option, quoted_value(title),
                             found[0] + 1, found[1] + 1),
                 "give the column's number instead");
   }
@@ -312,8 +307,7 @@ bool is_csv_without_header(std::string_view text, bool named_csv) {
   size_t rows = 0;
   for (const std::string& line : lines) {
     const std::string code = line.substr(0, line.find('#'));
-    if (code.find_first_of("={") != std::string::npos || code.find(": ") != std::string::npos ||
-        code.ends_with(':'))
+    if (code.find_first_of("={") != std::string::npos || code.contains(": ") || code.ends_with(':'))
       return false;
     rows += code.find_first_of(",;") != std::string::npos;
   }

@@ -1,8 +1,7 @@
 #include "inventory/lists/csv_machines.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/host_name.h"
@@ -61,9 +60,7 @@ class CsvMachines {
 
   // A cell may hold a list, such as of labels or MAC addresses.
   size_t count_values(const CsvRow& row) const {
-    const auto separates = [](char c) {
-      return std::string_view(",;/| \n").find(c) != std::string_view::npos;
-    };
+    const auto separates = [](char c) { return std::string_view(",;/| \n").contains(c); };
     size_t values = 0;
     for (size_t i = 0; i < std::min(row.cells.size(), columns_.size()); ++i) {
       if (row.cells[i].empty() || columns_[i].kind > Kind::kLabel) continue;
@@ -80,7 +77,7 @@ class CsvMachines {
     CsvReader reader = header_.rest;
     for (std::optional<CsvRow> row = header_.row; row; row = reader.next()) {
       const auto refuse = [&](size_t limit, std::string_view unit) {
-        out_.problem(place_of(*row), fmt::format("the sheet has more than {} {}", limit, unit),
+        out_.problem(place_of(*row), std::format("the sheet has more than {} {}", limit, unit),
                      "export only the rows and columns that you need");
         return false;
       };
@@ -97,12 +94,12 @@ class CsvMachines {
     if (!found) return;
     CsvColumn& column = columns_[*found];
     if (column.named)
-      return out_.problem("", fmt::format("--column names {} twice", quoted_value(given.title)),
+      return out_.problem("", std::format("--column names {} twice", quoted_value(given.title)),
                           "give it one meaning");
     give_meaning(column, given);
     if (given.meaning == "label" && column.label.empty())
       out_.problem("",
-                   fmt::format("--column: {} cannot be a label key", quoted_value(column.title)),
+                   std::format("--column: {} cannot be a label key", quoted_value(column.title)),
                    "give the key, as in " + column_option(column, "label:KEY"));
   }
 
@@ -116,9 +113,9 @@ class CsvMachines {
           seen.try_emplace({c.kind, c.kind == Kind::kLabel ? c.label : ""}, i);
       if (fresh) continue;
       out_.problem(place_of(header_.row),
-                   fmt::format("columns {} and {} both mean {}", first->second + 1, i + 1,
+                   std::format("columns {} and {} both mean {}", first->second + 1, i + 1,
                                quoted_value(c.title)),
-                   fmt::format("leave one out, as with --column {}=ignore", i + 1));
+                   std::format("leave one out, as with --column {}=ignore", i + 1));
       return false;
     }
     return true;
@@ -147,7 +144,7 @@ class CsvMachines {
     }
   }
 
-  static std::string place_of(const CsvRow& row) { return fmt::format("line {}", row.line); }
+  static std::string place_of(const CsvRow& row) { return std::format("line {}", row.line); }
 
   bool has(Kind kind) const {
     return std::ranges::any_of(columns_, [&](const CsvColumn& c) { return c.kind == kind; });
@@ -186,8 +183,7 @@ class CsvMachines {
 
   // A heading or a footnote fills a single cell with several words.
   bool is_remark(const CsvRow& row) const {
-    return row.has_one_value() && header_.row.cells.size() > 1 &&
-           row.cells.back().find(' ') != std::string::npos;
+    return row.has_one_value() && header_.row.cells.size() > 1 && row.cells.back().contains(' ');
   }
 
   // A serial number or a MAC address is enough for a machine, and looks like no other.
@@ -203,7 +199,7 @@ class CsvMachines {
     if (row.cells.size() <= columns_.size() && !short_row) return true;
     out_.problem(
         place_of(row),
-        fmt::format("the row has {} cells, but the header has {}", row.width, header_.row.width),
+        std::format("the row has {} cells, but the header has {}", row.width, header_.row.width),
         short_row ? "keep the separators of empty cells"
                   : "put a value that contains the separator in double quotes");
     return false;
@@ -228,12 +224,12 @@ class CsvMachines {
 
   std::string shown_row(const CsvRow& row) const {
     const std::string name = cell_of(row, Kind::kName);
-    if (means_no_value(name) || name.find('@') != std::string::npos) return place_of(row);
+    if (means_no_value(name) || name.contains('@')) return place_of(row);
     return is_name(lower(name)) ? name : quoted_value(name);
   }
 
   std::string shown_row(const CsvRow& row, const std::string& detail) const {
-    return fmt::format("{} ({})", shown_row(row), one_line(truncate_utf8(detail, 40)));
+    return std::format("{} ({})", shown_row(row), one_line(truncate_utf8(detail, 40)));
   }
 
   void choose(const CsvRow& row, RowChoice& choice) {
@@ -268,7 +264,7 @@ class CsvMachines {
     machine.name.clear();
     machine.name_if_new = host_name_from(given);
     if (machine.name_if_new.empty() || means_no_value(cell_of(row, Kind::kAddress))) return false;
-    found_.renamed.push_back(fmt::format("{} as {}", quoted_value(given), machine.name_if_new));
+    found_.renamed.push_back(std::format("{} as {}", quoted_value(given), machine.name_if_new));
     return true;
   }
 
@@ -279,11 +275,11 @@ class CsvMachines {
       const Status ok = read_csv_value(column, value, machine);
       if (!ok && (column.kind != Kind::kName || !takes_other_name(row, machine))) {
         // A mistyped login may hold a password.
-        const bool hidden = value.find('@') != std::string::npos || column.kind == Kind::kUser ||
-                            column.kind == Kind::kHostKey;
+        const bool hidden =
+            value.contains('@') || column.kind == Kind::kUser || column.kind == Kind::kHostKey;
         out_.problem(
             machine.place,
-            fmt::format("{} in the column {} {}", hidden ? "the value" : quoted_value(value),
+            std::format("{} in the column {} {}", hidden ? "the value" : quoted_value(value),
                         quoted_value(column.title), ok.error().message),
             ok.error().hint);
         return false;
@@ -292,7 +288,7 @@ class CsvMachines {
       if (column.kind == Kind::kName && !value.empty() && (!ok || !column.guessed.empty()))
         machine.guessed.insert({"addr", "ssh.user", "ssh.port", "ssh.jump", "ssh.host_key"});
       if (column.kind == Kind::kLabel && found_.spoilt.empty() && is_spoilt_value(value))
-        found_.spoilt = fmt::format(
+        found_.spoilt = std::format(
             "line {}: the label {} is taken as it stands, but {} looks spoilt by a spreadsheet",
             row.line, column.label, quoted_value(value));
     }
@@ -301,7 +297,7 @@ class CsvMachines {
 
   // NetBox's "IP Address" is the IPv6 address if a device has both.
   void prefer_ipv4(const CsvRow& row, ListedMachine& machine) const {
-    if (machine.spec.value("addr", "").find(':') == std::string::npos) return;
+    if (!machine.spec.value("addr", "").contains(':')) return;
     const auto address = std::ranges::find(columns_, Kind::kAddress, &CsvColumn::kind);
     for (size_t i = 0; i < row.cells.size() && !address->named; ++i) {
       const CsvColumn& c = columns_[i];

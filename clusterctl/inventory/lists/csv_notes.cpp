@@ -1,6 +1,6 @@
 #include "inventory/lists/csv_notes.h"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace clusterctl::inventory {
 namespace {
@@ -8,7 +8,7 @@ namespace {
 constexpr size_t kMostNamedInNote = 20;
 
 void note_items(ListedMachines& out, std::string_view lead, const std::vector<std::string>& items) {
-  if (!items.empty()) out.note(fmt::format("{}: {}", lead, first_few(items, kMostNamedInNote)));
+  if (!items.empty()) out.note(std::format("{}: {}", lead, first_few(items, kMostNamedInNote)));
 }
 
 }  // namespace
@@ -21,13 +21,13 @@ void note_columns(const std::vector<CsvColumn>& columns,
     const CsvColumn& c = columns[i];
     if (samples[i].empty()) continue;
     const std::string title =
-        c.title.empty() ? fmt::format("column {}", i + 1) : quoted_value(c.title);
+        c.title.empty() ? std::format("column {}", i + 1) : quoted_value(c.title);
     if (c.kind == kLabel || c.also_label) labels.push_back(c.label);
     if (c.kind == kSecret) secrets.push_back(title);
     if (c.kind == kUnusable) unusable.push_back(title);
     if (c.kind == kRecordKeeping)
       (c.is_status || c.letters == "id" ? of_record : records).push_back(title);
-    if (!c.guessed.empty()) guesses.push_back(fmt::format("{} as the {}", title, c.guessed));
+    if (!c.guessed.empty()) guesses.push_back(std::format("{} as the {}", title, c.guessed));
   }
   note_items(out, "these columns become labels", labels);
   note_items(out, "these columns are read by a guess, which --column overrules", guesses);
@@ -54,18 +54,18 @@ void note_rows(const RowFindings& rows, ListedMachines& out) {
              rows.several_addresses);
   if (!rows.spoilt.empty()) out.note(rows.spoilt);
   if (!rows.remarks.empty())
-    out.leave_out(fmt::format("line {} of {}", first_few(rows.remarks), out.file()),
+    out.leave_out(std::format("line {} of {}", first_few(rows.remarks), out.file()),
                   "it has no name, address, serial or MAC address");
   if (!rows.subheadings.empty())
     out.leave_out(
-        fmt::format("{} of {}", first_few(rows.subheadings, kMostNamedInNote), out.file()),
+        std::format("{} of {}", first_few(rows.subheadings, kMostNamedInNote), out.file()),
         "it looks like a subheading; if it is a machine, give its address or role");
   if (rows.inactive.empty()) return;
   const std::string condition = rows.active_status.empty()
                                     ? rows.status_title + "!=" + rows.other_status
                                     : rows.status_title + "=" + rows.active_status;
   out.warn(
-      fmt::format("these rows are taken although their status is not active: {}; to leave "
+      std::format("these rows are taken although their status is not active: {}; to leave "
                   "them out, add {}",
                   first_few(rows.inactive, kMostNamedInNote), typed_option("--where", condition)));
 }

@@ -1,8 +1,7 @@
 #include "inventory/lists/csv_rivals.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <set>
 
@@ -42,7 +41,7 @@ class RivalColumns {
         is_second_name ? first_difference(*name, *address, Kind::kName) : nullptr;
     if (is_second_name && !differing) return;  // It is the machine's own name in the DNS.
     if (settle(*address) && differing)
-      ask_about(*address, fmt::format("differs from {} in line {}, so it may name another machine",
+      ask_about(*address, std::format("differs from {} in line {}, so it may name another machine",
                                       title(*name), differing->line));
   }
 
@@ -85,7 +84,7 @@ class RivalColumns {
 
   // A machine may have an address of each family, and a cell may list several.
   const CsvRow* first_difference(size_t one, size_t other, Kind kind) const {
-    const auto is_ipv6 = [](const std::string& v) { return v.find(':') != std::string::npos; };
+    const auto is_ipv6 = [](const std::string& v) { return v.contains(':'); };
     for (const CsvRow& row : rows_) {
       const std::string a = value_as(kind, row.cell(one)), b = value_as(kind, row.cell(other));
       if (a.empty() || b.empty() || a == b) continue;
@@ -99,8 +98,8 @@ class RivalColumns {
 
   void ask_about(size_t i, const std::string& doubt) {
     out_.problem(
-        "", fmt::format("the column {} {}", title(i), doubt),
-        fmt::format("add {} if it is the node's own, or else {}",
+        "", std::format("the column {} {}", title(i), doubt),
+        std::format("add {} if it is the node's own, or else {}",
                     column_option(columns_[i], meaning(i)), column_option(columns_[i], "ignore")));
   }
 
@@ -118,15 +117,15 @@ class RivalColumns {
       confirmed = confirmed || (!row && could_give(taken, ours.kind));
       if (!row) continue;
       const std::string both =
-          fmt::format("the columns {} and {} could both give the {}, and they differ", title(taken),
+          std::format("the columns {} and {} could both give the {}, and they differ", title(taken),
                       title(i), meaning(taken));
       const std::string other = column_option(rival, meaning(taken));
       if (!contains(split(kPlainTitles, ' '), ours.letters) || is_about_guest(rival)) {
-        out_.problem(fmt::format("line {}", row->line), both,
-                     fmt::format("add {} or {}", other, column_option(ours, meaning(taken))));
+        out_.problem(std::format("line {}", row->line), both,
+                     std::format("add {} or {}", other, column_option(ours, meaning(taken))));
         return false;
       }
-      out_.note(fmt::format("{}; the first is taken, unless you add {}", both, other));
+      out_.note(std::format("{}; the first is taken, unless you add {}", both, other));
     }
     if (!doubtful || confirmed) return true;
     ask_about(taken, "may describe the hypervisor, since the sheet lists virtual machines");

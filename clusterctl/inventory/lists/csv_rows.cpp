@@ -1,10 +1,10 @@
 #include "inventory/lists/csv_rows.h"
 
-#include <fmt/format.h>
 #include <fnmatch.h>
 
 #include <algorithm>
 #include <cctype>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/lists/csv_values.h"
@@ -129,8 +129,7 @@ void RowChoice::remember(const CsvRow& row) {
   constexpr size_t kMostValues = 100;
   for (Condition& c : conditions_) {
     const std::string value = row.cell(c.column);
-    const bool hidden =
-        columns_[c.column].kind == CsvColumn::Kind::kSecret || value.find('@') != std::string::npos;
+    const bool hidden = columns_[c.column].kind == CsvColumn::Kind::kSecret || value.contains('@');
     if (!value.empty() && !hidden && c.seen.size() < kMostValues)
       c.seen.insert(quoted_value(value));
   }
@@ -140,7 +139,7 @@ std::string RowChoice::remembered_values() const {
   std::vector<std::string> parts;
   for (const Condition& c : conditions_) {
     if (c.seen.empty()) continue;
-    parts.push_back(fmt::format("{} holds {}", quoted_value(columns_[c.column].title),
+    parts.push_back(std::format("{} holds {}", quoted_value(columns_[c.column].title),
                                 first_few({c.seen.begin(), c.seen.end()}, 8)));
   }
   return join(parts, "; ");

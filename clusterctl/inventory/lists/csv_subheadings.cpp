@@ -72,7 +72,7 @@ bool Subheadings::has(const CsvRow& whole) const {
   if (column >= columns_.size() || columns_[column].stems.empty()) return false;
   const std::string& value = row.cells.back();
   const Values& others = columns_[column];
-  const bool has_domain = value.find('.') != std::string::npos && is_addr(value);
+  const bool has_domain = value.contains('.') && is_addr(value);
   if (has_domain || holds_ip_addresses(value) || is_spoilt_value(value) ||
       others.stems.contains(stem_of_value(value)))
     return false;

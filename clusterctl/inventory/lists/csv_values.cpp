@@ -1,7 +1,5 @@
 #include "inventory/lists/csv_values.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/host_name.h"
@@ -37,7 +35,7 @@ bool has_thousands_separators(const std::string& value) {
                      [](const std::string& g) { return g.size() == 3; });
 }
 
-tl::unexpected<Error> bad_cell(std::string message, std::string hint = "") {
+std::unexpected<Error> bad_cell(std::string message, std::string hint = "") {
   return fail(Code::kRefused, "bad_machine_list", std::move(message), std::move(hint));
 }
 

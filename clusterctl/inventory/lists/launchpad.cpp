@@ -1,10 +1,9 @@
 #include "inventory/lists/launchpad.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <format>
 #include <set>
 
 #include "base/host_name.h"
@@ -20,7 +19,7 @@ namespace {
 bool names_launchpad_api(std::string_view text) {
   return std::ranges::any_of(
       std::array{"launchpad.mirantis.com/", "mke.mirantis.com/", "k0sctl.k0sproject.io/"},
-      [&](const char* api) { return text.find(api) != std::string_view::npos; });
+      [&](const char* api) { return text.contains(api); });
 }
 
 struct LaunchpadDocument {
@@ -92,7 +91,7 @@ Result<std::string> environment_value(std::string_view expression) {
   if (value && !(also_if_empty && *value == '\0')) return value;
   if (has_default) return std::string(fallback.substr(1));
   return fail(Code::kRefused, "bad_machine_list",
-              fmt::format("needs the environment variable {}, which is not set", name),
+              std::format("needs the environment variable {}, which is not set", name),
               "export it, or write its value into the file");
 }
 
@@ -123,7 +122,7 @@ class LaunchpadHosts {
     const Json hosts = take_member(spec, "hosts");
     if (!hosts.is_array()) return out_.problem("", "spec.hosts is not a list of hosts");
     for (size_t i = 0; i < hosts.size() && !out_.has_given_up(); ++i) {
-      place_ = fmt::format("host {}", i + 1);
+      place_ = std::format("host {}", i + 1);
       read_host(with_merged_keys(hosts[i]));
     }
     for (const auto& [why, places] : skipped_) out_.leave_out(first_few(places), why);
@@ -135,7 +134,7 @@ class LaunchpadHosts {
     const bool has_keys = not_taken_.contains("keyPath") || not_taken_.contains("sshKeyPath");
     const bool has_interface =
         not_taken_.contains("privateInterface") || not_taken_.contains("privateAddress");
-    out_.note(fmt::format(
+    out_.note(std::format(
         "only the hosts' roles, addresses and logins are taken, and not {}{}{}",
         first_few(parts, 20), has_keys ? "; the controller logs in with its own key" : "",
         has_interface ? "; the variable control_interface names the interface for cluster traffic"
@@ -154,8 +153,8 @@ class LaunchpadHosts {
     failed_ = true;
     // The message shows no value from the environment.
     out_.problem(place_,
-                 fmt::format("{} {}", key,
-                             text ? fmt::format("{} is not {}", quoted_value(written), what)
+                 std::format("{} {}", key,
+                             text ? std::format("{} is not {}", quoted_value(written), what)
                                   : text.error().message),
                  text ? "" : text.error().hint);
     return "";
@@ -181,10 +180,10 @@ class LaunchpadHosts {
     if (!failed_ && (login.host.empty() || bastion.contains("bastion")))
       out_.problem(place_, "the bastion needs an address, and cannot have a bastion itself");
     name_the_rest(bastion);
-    const bool v6 = login.host.find(':') != std::string::npos;
+    const bool v6 = login.host.contains(':');
     return (login.user.empty() ? "" : login.user + "@") +
            (v6 ? "[" + login.host + "]" : login.host) +
-           (login.port == 0 ? "" : fmt::format(":{}", login.port));
+           (login.port == 0 ? "" : std::format(":{}", login.port));
   }
 
   static std::string reason_to_skip(Json& host) {
@@ -245,7 +244,7 @@ void report_launchpad_syntax(const Error& error, ListedMachines& out) {
       error.message.substr(error.message.starts_with(out.file()) ? out.file().size() : 0);
   if (why.starts_with(':')) why = why[1] == ' ' ? why.substr(2) : "line " + why.substr(1);
   const size_t place_end = why.find(": ");
-  const auto mentions = [&](const char* word) { return why.find(word) != std::string::npos; };
+  const auto mentions = [&](const char* word) { return why.contains(word); };
   if (place_end == std::string::npos ||
       !(mentions("tag") || mentions("anchor") || mentions("alias")))
     return out.problem("", trim(why), error.hint);

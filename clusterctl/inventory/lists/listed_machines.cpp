@@ -1,8 +1,7 @@
 #include "inventory/lists/listed_machines.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/names.h"
@@ -59,7 +58,7 @@ std::vector<std::string> machine_keys(const std::string& name, const Json& spec,
 
 std::string first_few(const std::vector<std::string>& items, size_t most) {
   if (items.size() <= most) return join(items, ", ");
-  return fmt::format("{} and {} more",
+  return std::format("{} and {} more",
                      join({items.begin(), items.begin() + static_cast<std::ptrdiff_t>(most)}, ", "),
                      items.size() - most);
 }
@@ -68,7 +67,7 @@ void ListedMachines::problem(const std::string& place, const std::string& messag
                              std::string hint) {
   if (has_given_up()) return;
   problems_.push_back({"bad_machine_list",
-                       place.empty() ? message : fmt::format("{}: {}", place, message),
+                       place.empty() ? message : std::format("{}: {}", place, message),
                        std::move(hint), ""});
 }
 
@@ -110,7 +109,7 @@ void ListedMachines::note_unknown_groups() {
   const std::string first = trim(unknown_groups_[0].substr(0, unknown_groups_[0].find(',')));
   const std::string ours =
       contains(host_groups_, "service-worker") ? "service-worker" : host_groups_.back();
-  note(fmt::format("the machines of {} get no host group; map each to one of {}, as in {}",
+  note(std::format("the machines of {} get no host group; map each to one of {}, as in {}",
                    first_few(shown), join(host_groups_, ", "),
                    typed_option("-g", first + "=" + ours)));
 }
@@ -127,7 +126,7 @@ void ListedMachines::check_once(const ListedMachine& machine, const std::string&
   if (value.empty()) return;
   const auto [first, fresh] = places_.try_emplace(what + value, machine.place);
   if (!fresh)
-    problem(machine.place, fmt::format("the {} {} is also that of {}", what, value, first->second),
+    problem(machine.place, std::format("the {} {} is also that of {}", what, value, first->second),
             "each machine needs its own");
 }
 
@@ -167,27 +166,27 @@ void ListedMachines::add(ListedMachine machine) {
 Result<Inventory> ListedMachines::finish() {
   if (out_.nodes.size() > kMostListedMachines) {
     return fail(Code::kRefused, "too_many_nodes",
-                fmt::format("{} lists more than {} machines", file_, kMostListedMachines),
+                std::format("{} lists more than {} machines", file_, kMostListedMachines),
                 "split it into several files");
   }
   if (problems_.size() == 1)
     return fail(Code::kRefused, problems_[0].code,
-                fmt::format("{}: {}", file_, problems_[0].message), problems_[0].hint);
+                std::format("{}: {}", file_, problems_[0].message), problems_[0].hint);
   if (!problems_.empty()) {
     return fail(Error{Code::kRefused, "bad_machine_list",
-                      fmt::format("{} has mistakes; nothing was changed", file_), "",
+                      std::format("{} has mistakes; nothing was changed", file_), "",
                       std::move(problems_)});
   }
   if (out_.nodes.empty()) {
     const std::string why =
         out_.left_out.empty()
             ? ""
-            : fmt::format("; {} is left out: {}", out_.left_out[0].file, out_.left_out[0].why);
-    return fail(Code::kRefused, "no_machines", fmt::format("{} lists no machines{}", file_, why));
+            : std::format("; {} is left out: {}", out_.left_out[0].file, out_.left_out[0].why);
+    return fail(Code::kRefused, "no_machines", std::format("{} lists no machines{}", file_, why));
   }
   note_unknown_groups();
   if (!without_address_.empty())
-    note(fmt::format("no address is given for {}; a new node is reached by its name",
+    note(std::format("no address is given for {}; a new node is reached by its name",
                      first_few(without_address_)));
   // Machines without names keep their order, in which they are numbered.
   std::ranges::stable_sort(out_.nodes, {}, &NodeDraft::name);

@@ -1,6 +1,6 @@
 #include "inventory/lists/machine_list.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "base/text_file.h"
@@ -13,9 +13,7 @@ namespace {
 
 // An .xlsx or .ods is a ZIP archive, and an .xls a compound file.
 bool is_workbook(std::string_view bytes) {
-  const auto has = [&](std::string_view text) {
-    return bytes.find(text) != std::string_view::npos;
-  };
+  const auto has = [&](std::string_view text) { return bytes.contains(text); };
   return bytes.starts_with("\xd0\xcf\x11\xe0") ||
          (bytes.starts_with("PK\x03\x04") &&
           (has("xl/workbook") || has("opendocument.spreadsheet")));
@@ -34,7 +32,7 @@ std::optional<Result<Inventory>> read_machine_list(
   if (is_workbook(*bytes)) {
     return fail(
         Code::kRefused, "workbook",
-        fmt::format("{} is a spreadsheet's workbook; save the sheet as CSV and use that", shown));
+        std::format("{} is a spreadsheet's workbook; save the sheet as CSV and use that", shown));
   }
   const bool named_csv = extension == ".csv" || extension == ".tsv";
   const auto decoded = decode_text(*bytes, shown);

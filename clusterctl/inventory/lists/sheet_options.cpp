@@ -1,9 +1,8 @@
 #include "inventory/lists/sheet_options.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -21,12 +20,12 @@ Result<SheetOptions::Column> read_column_option(const std::string& given) {
   if (has_key) out.label = meaning.substr(meaning.find(':') + 1);
   if (out.title.empty() || !contains(kColumnMeanings, out.meaning)) {
     return fail(Code::kInvalid, "usage",
-                fmt::format("--column {} is not TITLE=MEANING", quoted_value(given)),
-                fmt::format("the meanings are {} and label:KEY", join(kColumnMeanings, ", ")));
+                std::format("--column {} is not TITLE=MEANING", quoted_value(given)),
+                std::format("the meanings are {} and label:KEY", join(kColumnMeanings, ", ")));
   }
   if (!has_key || is_label_key(out.label)) return out;
   return fail(Code::kInvalid, "usage",
-              fmt::format("--column: {} is not a label key", quoted_value(out.label)),
+              std::format("--column: {} is not a label key", quoted_value(out.label)),
               "use letters from a to z, digits, dots, dashes and underscores");
 }
 
@@ -42,7 +41,7 @@ Result<SheetOptions::Condition> read_where_option(const std::string& given) {
   }
   if (!out.title.empty() && !contains(out.values, "")) return out;
   return fail(Code::kInvalid, "usage",
-              fmt::format("--where {} needs a title and a value", quoted_value(given)),
+              std::format("--where {} needs a title and a value", quoted_value(given)),
               "write it like Role=Server, Rack=R1,R2 or Status!=Offline");
 }
 
@@ -86,11 +85,10 @@ std::string typed_option(std::string_view name, std::string_view value) {
   constexpr size_t kLongest = 120;
   const std::string text = one_line(truncate_utf8(value, kLongest));
   const bool plain = std::ranges::all_of(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("=,.:_-/").find(static_cast<char>(c)) != std::string_view::npos;
+    return std::isalnum(c) != 0 || std::string_view("=,.:_-/").contains(static_cast<char>(c));
   });
-  if (plain) return fmt::format("{} {}", name, text);
-  return fmt::format("{} '{}'", name, join(split(text, '\''), "'\\''"));
+  if (plain) return std::format("{} {}", name, text);
+  return std::format("{} '{}'", name, join(split(text, '\''), "'\\''"));
 }
 
 }  // namespace clusterctl::inventory

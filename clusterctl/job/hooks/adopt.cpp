@@ -1,8 +1,7 @@
 #include "job/hooks/adopt.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "plan/kinds.h"
@@ -25,7 +24,7 @@ void tolerate_unhealthy_members(const Job& job, const StageStatus& stage, StageO
     if (!node || !reported.contains(failure.node)) return false;
     outcome.warnings.push_back(
         {"adopted_unhealthy", "it is adopted, but not healthy: " + failure.message,
-         fmt::format("`clusterctl node update {}` repairs it", node->name), node->name});
+         std::format("`clusterctl node update {}` repairs it", node->name), node->name});
     return true;
   });
   if (outcome.failures.empty()) outcome.state = StageState::kSucceeded;

@@ -1,8 +1,7 @@
 #include "job/hooks/backup.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "job/causes.h"
 #include "plan/kinds.h"
@@ -53,9 +52,9 @@ std::optional<Stop> stop_before_backup(const Job& job, const StageStatus& next) 
 void explain_failed_backup(Job& job) {
   const plan::Kind& kind = plan::kind_of(job.kind);
   if (!kind.takes.has(&plan::Request::skip_backup) || !backup_has_failed(job)) return;
-  job.error = fmt::format("the backup failed, so nothing was {}: {}", kind.done, job.error);
+  job.error = std::format("the backup failed, so nothing was {}: {}", kind.done, job.error);
   job.hint += job.hint.empty() ? "" : "; ";
-  job.hint += fmt::format("--skip-backup {} without a backup", kind.does);
+  job.hint += std::format("--skip-backup {} without a backup", kind.does);
 }
 
 }  // namespace clusterctl::job

@@ -1,8 +1,7 @@
 #include "job/hooks/early_activation.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "job/early_verify.h"
 #include "job/hooks/moved_tasks.h"
@@ -97,8 +96,8 @@ void warn_of_active_maintenance(Job& job, const fleet::Snapshot& fleet,
       continue;
     job.warnings.push_back(
         {"runs_tasks",
-         fmt::format("{} runs its tasks again, since the fault does not harm them", node.name),
-         fmt::format("`clusterctl node maintenance enter {}` drains it, if the repair needs that",
+         std::format("{} runs its tasks again, since the fault does not harm them", node.name),
+         std::format("`clusterctl node maintenance enter {}` drains it, if the repair needs that",
                      node.name),
          node.name});
   }

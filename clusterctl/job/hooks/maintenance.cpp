@@ -1,8 +1,7 @@
 #include "job/hooks/maintenance.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
@@ -28,7 +27,7 @@ bool was_verified(const Job& job, const NodeOutcome& n) {
   return std::any_of(job.stages.begin(), job.stages.end(), [&](const StageStatus& s) {
     const bool ran = s.state == StageState::kSucceeded || s.state == StageState::kFailed;
     return verifies(s.def) && ran && n.stage != s.def.name &&
-           std::find(s.nodes.begin(), s.nodes.end(), n.node) != s.nodes.end();
+           std::ranges::contains(s.nodes, n.node);
   });
 }
 
@@ -173,15 +172,15 @@ void tell_way_out_of_maintenance(Job& job, const fleet::Snapshot& fleet,
   const bool is_off = left_off != job.warnings.end();
   const std::string hint =
       is_off ? left_off->hint
-             : fmt::format("{}`{}` puts {} back into service",
+             : std::format("{}`{}` puts {} back into service",
                            are_faulty ? "after the repair, " : "", command, one ? "it" : "them");
   if (job.hint.empty()) job.hint = hint;
-  const bool told = is_off || job.hint.find(command) != std::string::npos;
+  const bool told = is_off || job.hint.contains(command);
   const std::string_view work = plan::kind_of(job.kind).switches ? "the power cycle" : "the reboot";
-  const std::string cause = are_faulty ? fmt::format("the verification after {} failed", work)
-                                       : fmt::format("{} did not finish", work);
+  const std::string cause = are_faulty ? std::format("the verification after {} failed", work)
+                                       : std::format("{} did not finish", work);
   job.warnings.push_back({"stays_in_maintenance",
-                          fmt::format("{} {} in maintenance, because {}", brief_names(names),
+                          std::format("{} {} in maintenance, because {}", brief_names(names),
                                       one ? "stays" : "stay", cause),
                           told ? "" : hint, one ? names[0] : ""});
 }

@@ -1,8 +1,7 @@
 #include "job/hooks/node_warnings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -152,7 +151,7 @@ void add_node_warnings(Job& job, const fleet::Snapshot& fleet) {
   if (count <= kMaxWarningsOfJob) return;
   job.warnings.push_back(
       {"more_warnings",
-       fmt::format("the nodes have {} warnings, of which {} are shown", count, kMaxWarningsOfJob),
+       std::format("the nodes have {} warnings, of which {} are shown", count, kMaxWarningsOfJob),
        "clusterctl status lists them", ""});
 }
 

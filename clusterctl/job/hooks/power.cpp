@@ -1,8 +1,7 @@
 #include "job/hooks/power.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/names.h"
@@ -25,22 +24,22 @@ Problem problem_of_bmc(const std::string& bmc, const Json& told) {
     out.message.resize(out.message.size() - end.size());
   if (out.code == "bmc_refused" && out.hint.empty()) {
     out.hint = text("http_status") == "404"
-                   ? fmt::format(
+                   ? std::format(
                          "check the scheme and the port of the URL; "
                          "`clusterctl bmc update {} --url URL` corrects them",
                          bmc)
-                   : fmt::format(
+                   : std::format(
                          "check that the account may do this on the BMC; "
                          "`clusterctl bmc update {} --user USER` takes another",
                          bmc);
   }
   if (out.code == "bmc_login") {
-    out.hint = fmt::format(
+    out.hint = std::format(
         "`clusterctl bmc update {} --user USER --password @FILE` corrects the login", bmc);
   }
   const std::string pin = text("fingerprint");
   if (!pin.empty() && pin.find_first_not_of("0123456789abcdefABCDEF:") == std::string::npos) {
-    out.hint = fmt::format(
+    out.hint = std::format(
         "if the BMC's own console shows this fingerprint, accept it: "
         "`clusterctl bmc update {} --fingerprint {} --password @FILE`",
         bmc, pin);
@@ -81,7 +80,7 @@ class BmcAnswers {
     const auto cause = result_.cause(ansible::host_of_bmc(bmc));
     std::string why = cause ? cause->message : run_error_;
     if (why.empty()) why = "the run has no result";
-    return {"bmc_no_result", fmt::format("nothing is known from {}: {}", bmc, why), out_.hint, ""};
+    return {"bmc_no_result", std::format("nothing is known from {}: {}", bmc, why), out_.hint, ""};
   }
 
   void read_scan(const std::string& bmc, const Json* fact) {
@@ -146,7 +145,7 @@ class BmcAnswers {
       problem = problem_of_bmc(
           bmc,
           {{"code", "power_unconfirmed"},
-           {"message", fmt::format("{} reports the power of {} as {}", bmc, node.name, power)}});
+           {"message", std::format("{} reports the power of {} as {}", bmc, node.name, power)}});
     }
     out_.reports[node.id] = {{"v", 1}, {"power", power}, {"sent", sent}, {"proven", !problem}};
     if (problem && problem->code == "power_unconfirmed" && type.bmc_action == "shutdown" && sent)
@@ -198,9 +197,9 @@ void warn_of_cut_machines(Job& job) {
   for (const auto& [note, some] : names) {
     job.warnings.push_back(
         {"left_off",
-         fmt::format("{} of {} {}", some.size() == 1 ? "the machine" : "each machine",
+         std::format("{} of {} {}", some.size() == 1 ? "the machine" : "each machine",
                      brief_names(some), note),
-         fmt::format("leave it off; `clusterctl job resume {}` goes on", job.id),
+         std::format("leave it off; `clusterctl job resume {}` goes on", job.id),
          some.size() == 1 ? some[0] : ""});
   }
 }
@@ -260,7 +259,7 @@ Result<ansible::RunInput> make_bmc_input(const Context& context, const Job&,
     // A password that was given for another URL must not go to this one.
     if (const auto now = environment.fleet();
         !fleet::find_bmc(*now, name) || (*fleet::find_bmc(*now, name))->edition != (*bmc)->edition)
-      return fail(Code::kStale, "stale", fmt::format("{} was changed meanwhile", name));
+      return fail(Code::kStale, "stale", std::format("{} was changed meanwhile", name));
     const fleet::BmcConnection& c = (*bmc)->connection;
     in.bmcs[name] = {{"clusterctl_bmc",
                       {{"name", name},
@@ -320,8 +319,8 @@ void warn_of_machines_left_off(Job& job) {
     if (n.touched && !n.settled && !was_proven(job, n.node, false)) names.push_back(n.name);
   }
   if (names.empty()) return;
-  job.warnings.push_back({"left_off", fmt::format("{} may be switched off", brief_names(names)),
-                          fmt::format("`clusterctl job resume {}` finishes the cycle", job.id),
+  job.warnings.push_back({"left_off", std::format("{} may be switched off", brief_names(names)),
+                          std::format("`clusterctl job resume {}` finishes the cycle", job.id),
                           names.size() == 1 ? names[0] : ""});
 }
 

@@ -1,8 +1,7 @@
 #include "job/hooks/release.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "plan/kinds.h"
@@ -44,7 +43,7 @@ void record_releases(Job& job, const EndedRun& run, StageOutcome& outcome) {
   outcome.reports.clear();
   if (unseen.empty()) return;
   job.warnings.push_back({"release_unseen",
-                          fmt::format("the controller could not log in to {}, so its account, key "
+                          std::format("the controller could not log in to {}, so its account, key "
                                       "and files may still be there",
                                       brief_names(unseen)),
                           "docs/release.md lists what to remove by hand", ""});

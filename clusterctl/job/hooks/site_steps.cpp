@@ -1,8 +1,7 @@
 #include "job/hooks/site_steps.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -74,16 +73,16 @@ void record_returns(Job& job, const EndedRun& run, StageOutcome& outcome) {
     }
     const std::string& name = node->second.name;
     const std::string why =
-        fmt::format("after-return.yml has failed{}: {}",
+        std::format("after-return.yml has failed{}: {}",
                     has_own && !failure->task.empty()
-                        ? fmt::format(" in \"{}\"", truncate_utf8(failure->task, 100))
+                        ? std::format(" in \"{}\"", truncate_utf8(failure->task, 100))
                         : "",
                     truncate_utf8(has_own ? failure->message : outcome.error, 500));
     change.set_condition(fleet::condition::kNotReturned, why, job.id, run.now);
     if (std::ranges::count(job.warnings, plan::kNotReturned, &Problem::code) >= kMostReturnWarnings)
       continue;
     job.warnings.push_back(
-        {plan::kNotReturned, fmt::format("{}: {}", name, why),
+        {plan::kNotReturned, std::format("{}: {}", name, why),
          (has_own && !failure->hint.empty() ? failure->hint + "; " : "") +
              plan::hint_to_repeat_steps(name, availability_during(job, stage, node->second)),
          name});
@@ -99,7 +98,7 @@ std::optional<Stop> stop_for_site_steps(const Job& job) {
   });
   return Stop{
       first->code, "the site's steps have not returned " + first->node,
-      has_more ? fmt::format("once they have, `clusterctl job resume {}` goes on", job.id) : ""};
+      has_more ? std::format("once they have, `clusterctl job resume {}` goes on", job.id) : ""};
 }
 
 std::optional<StageStatus> undo_of_site_steps(const Job& job, const fleet::Snapshot& fleet,

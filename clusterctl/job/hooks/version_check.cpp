@@ -1,8 +1,7 @@
 #include "job/hooks/version_check.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "base/strings.h"
@@ -21,7 +20,7 @@ std::optional<Failure> differs_from_request(const Job& job, const NodeChange& se
   const std::string& version = it->second.version;
   if (!is_older(version, wanted) && !is_older(wanted, version)) return std::nullopt;
   return Failure{seen.id, service, "verify",
-                 fmt::format("{} has version {}, not {}", service, version, wanted),
+                 std::format("{} has version {}, not {}", service, version, wanted),
                  "check that the node's repository or registry offers this version"};
 }
 

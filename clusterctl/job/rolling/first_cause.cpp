@@ -1,9 +1,8 @@
 #include "job/rolling/first_cause.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "job/causes.h"
 #include "job/gate.h"
@@ -59,7 +58,7 @@ void hint_at_resume(Job& job) {
                                 : advises_options(*first)
                                     ? "` takes such options and finishes the job"
                                     : "` finishes the job";
-  job.hint = fmt::format("{}{}`clusterctl job resume {}{}", first->hint,
+  job.hint = std::format("{}{}`clusterctl job resume {}{}", first->hint,
                          first->hint.empty() ? "" : "; ", job.id, rest);
 }
 

@@ -195,8 +195,7 @@ Status plan_next_batches(Job& job, const fleet::Snapshot& fleet, const catalog::
     job.stages.emplace_back().def = def;
   }
   for (Problem& w : plan->warnings) {
-    if (std::find(job.warnings.begin(), job.warnings.end(), w) == job.warnings.end())
-      job.warnings.push_back(std::move(w));
+    if (!std::ranges::contains(job.warnings, w)) job.warnings.push_back(std::move(w));
   }
   if (!job.work.basis.empty()) {
     // The stages that came before the plan's first batch are part of it now.

@@ -1,8 +1,7 @@
 #include "job/rolling/rolling.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -76,7 +75,7 @@ void split(Job& job, int batch, const std::set<std::string>& first,
 
 std::string hint_to_continue(const Job& job, const NodeOutcome& first) {
   if ((is_maintenance(job) || was_refused(first)) && !first.hint.empty()) return first.hint;
-  return fmt::format("`clusterctl job resume {}` continues once the cause is fixed", job.id);
+  return std::format("`clusterctl job resume {}` continues once the cause is fixed", job.id);
 }
 
 // A restore may reuse the machine of the only manager. Its record then becomes that of a node that
@@ -175,7 +174,7 @@ std::optional<Stop> pass_gate(Job& job, const StageStatus& stage, FleetCache& ca
     const auto failed = std::find_if(job.nodes.begin(), job.nodes.end(), counts_as_failure);
     const std::string why = plan::budget_used_up(budget, fleet).message;
     return Stop{"budget", failed == job.nodes.end() ? why : cause_line(*failed) + "; " + why,
-                fmt::format("run `clusterctl job retry {} --untouched` once more workers are "
+                std::format("run `clusterctl job retry {} --untouched` once more workers are "
                             "available, or repeat the command with --max-unavailable {}",
                             job.id, budget.away.size() + 1)};
   }
@@ -350,7 +349,7 @@ std::string outcome_counts(const Job& job) {
     done += n.state == OutcomeState::kSucceeded;
     failed += has_failed(n);
   }
-  return fmt::format("{} done, {} failed, {} untouched", done, failed,
+  return std::format("{} done, {} failed, {} untouched", done, failed,
                      job.nodes.size() - done - failed);
 }
 

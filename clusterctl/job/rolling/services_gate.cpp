@@ -1,8 +1,7 @@
 #include "job/rolling/services_gate.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "job/hooks/end_check.h"
@@ -81,7 +80,7 @@ Stop first_not_back(const Job& job) {
   const Problem& first = job.not_back[0];
   Stop out{kNotBack, first.message, first.hint};
   if (job.not_back.size() > 1)
-    out.error += fmt::format("; the warnings name {} more", job.not_back.size() - 1);
+    out.error += std::format("; the warnings name {} more", job.not_back.size() - 1);
   return out;
 }
 
@@ -93,7 +92,7 @@ Stop stop_for_first(const Job& job) {
     return n.state != OutcomeState::kSucceeded && !is_left_out(n);
   };
   if (std::ranges::any_of(job.nodes, is_left))
-    out.hint += fmt::format("{}`clusterctl job resume {}` goes on",
+    out.hint += std::format("{}`clusterctl job resume {}` goes on",
                             out.hint.empty() ? "" : "; then ", job.id);
   return out;
 }

@@ -1,8 +1,7 @@
 #include "job/rolling/shutdown_gate.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "fleet/conditions.h"
@@ -14,7 +13,7 @@ namespace clusterctl::job {
 namespace {
 
 std::string resume_after_start(const Job& job) {
-  return fmt::format("`clusterctl job resume {}` goes on after the start", job.id);
+  return std::format("`clusterctl job resume {}` goes on after the start", job.id);
 }
 
 }  // namespace
@@ -45,7 +44,7 @@ std::optional<Stop> stop_for_halted_nodes(const Job& job) {
   if (names.empty()) return std::nullopt;
   return Stop{
       kShutDown, "the cluster was shut down before the job reached " + brief_names(names),
-      fmt::format("run `clusterctl cluster start`, then `clusterctl job retry {} --untouched`",
+      std::format("run `clusterctl cluster start`, then `clusterctl job retry {} --untouched`",
                   job.id)};
 }
 
@@ -57,7 +56,7 @@ std::optional<Problem> warning_of_rolling_work(const plan::Plan& plan, const Job
       !(paused && plan::kind_of(plan.kind).ends_shutdown))
     return std::nullopt;
   return Problem{"job_unfinished",
-                 fmt::format("job {} ({}) {}", other.id, other.title,
+                 std::format("job {} ({}) {}", other.id, other.title,
                              paused ? "stays paused" : "pauses after its current batch"),
                  resume_after_start(other), ""};
 }

@@ -1,8 +1,7 @@
 #include "job/rolling/time_gate.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/name_lists.h"
@@ -59,12 +58,12 @@ bool was_begun_by_lost_leader(const Job& job, const NodeOutcome& n, const fleet:
 
 Problem out_of_time_warning(const Job& job, int batch, const std::vector<std::string>& names) {
   return {kOutOfTime,
-          fmt::format("the job has not begun {}, because a batch may take {} and would not "
+          std::format("the job has not begun {}, because a batch may take {} and would not "
                       "finish by its end time",
                       brief_names(names), format_duration(expected_batch_time(job, batch))),
           job.initiator == fleet::kPatchPolicyInitiator
               ? ""
-              : fmt::format("`clusterctl job resume {}` goes on without an end time", job.id),
+              : std::format("`clusterctl job resume {}` goes on without an end time", job.id),
           ""};
 }
 

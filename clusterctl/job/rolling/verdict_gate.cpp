@@ -1,8 +1,7 @@
 #include "job/rolling/verdict_gate.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 
@@ -20,7 +19,7 @@ std::vector<Trouble> new_troubles(const Job& job, std::vector<Trouble> now) {
 Stop stop_for_troubles(const Job& job, const std::vector<Trouble>& troubles) {
   return {
       "cluster_unhealthy", "the cluster has got worse since the job began: " + troubles[0].line,
-      fmt::format("`clusterctl health` shows the fix; `clusterctl job resume {}` goes on", job.id)};
+      std::format("`clusterctl health` shows the fix; `clusterctl job resume {}` goes on", job.id)};
 }
 
 bool ends_canaries(Job& job) {
@@ -32,8 +31,8 @@ bool ends_canaries(Job& job) {
   }
   if (std::ssize(names) < job.request.canary) return false;
   job.warnings.push_back(
-      {"canary", fmt::format("the job has paused after {}", brief_names(names)),
-       fmt::format("`clusterctl job resume {0}` goes on, and `clusterctl job cancel {0}` ends it",
+      {"canary", std::format("the job has paused after {}", brief_names(names)),
+       std::format("`clusterctl job resume {0}` goes on, and `clusterctl job cancel {0}` ends it",
                    job.id),
        ""});
   return true;

@@ -1,8 +1,7 @@
 // adopt: adopt → verify, on the records that the accepting commit has made (adoption.h).
 // It changes no membership and no service, so neither the placement nor the quorum rules apply.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/lifecycle.h"
 #include "plan/context.h"
@@ -20,7 +19,7 @@ void check_described(const Context& context, const Node& node, fleet::Problems& 
     return;
   problems.add(
       Code::kConflict,
-      Problem{"not_described", fmt::format("{} is no longer recorded as it was found", node.name),
+      Problem{"not_described", std::format("{} is no longer recorded as it was found", node.name),
               "run `clusterctl cluster adopt` again", node.name});
 }
 
@@ -44,8 +43,8 @@ Result<Plan> plan_adopt(const Context& context) {
                 "run `clusterctl cluster adopt` with the address of a manager");
   }
   plan.kind = context.request().kind;
-  plan.title = targets.size() == 1 ? fmt::format("adopt {}", targets[0]->name)
-                                   : fmt::format("adopt {} nodes", targets.size());
+  plan.title = targets.size() == 1 ? std::format("adopt {}", targets[0]->name)
+                                   : std::format("adopt {} nodes", targets.size());
   RunVars vars = context.run_vars(managers, context.peer({}),
                                   effective_vars(context.snapshot(), context.catalog(),
                                                  *managers[0], managers[0]->spec.host_group));

@@ -1,8 +1,7 @@
 #include "plan/adopt/adoption.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/strings.h"
@@ -32,12 +31,12 @@ Problem answers_as_other(const SwarmMember& member, const AskedMachine& machine)
       report.member_id.empty() ? "is in no swarm" : "answers as the member " + report.member_id;
   if (member.state == "down") {
     return {"stale_member",
-            fmt::format("the entry is down, and the machine at {} {}", machine.addr, now),
-            fmt::format("`docker node rm {}` on a manager removes the entry", member.id), ""};
+            std::format("the entry is down, and the machine at {} {}", machine.addr, now),
+            std::format("`docker node rm {}` on a manager removes the entry", member.id), ""};
   }
   return {
-      "other_member", fmt::format("the machine at {} {}", machine.addr, now),
-      fmt::format("add the right machine with `clusterctl discover USER@ADDRESS`, {}", kAdoptAgain),
+      "other_member", std::format("the machine at {} {}", machine.addr, now),
+      std::format("add the right machine with `clusterctl discover USER@ADDRESS`, {}", kAdoptAgain),
       ""};
 }
 
@@ -101,10 +100,10 @@ class AdoptionProposal {
     }
     if (address_of_member(member, findings_.manager).empty()) {
       return {"no_address", "the swarm knows no address at which it can be reached",
-              fmt::format("add it with `clusterctl discover USER@ADDRESS`, {}", kAdoptAgain), ""};
+              std::format("add it with `clusterctl discover USER@ADDRESS`, {}", kAdoptAgain), ""};
     }
     return {"not_asked", "the controller has no login there",
-            fmt::format("make sure that you can log in there, {}", kAdoptAgain), ""};
+            std::format("make sure that you can log in there, {}", kAdoptAgain), ""};
   }
 
   // Returns why the member cannot be adopted, or else records it.
@@ -117,7 +116,7 @@ class AdoptionProposal {
     if (!report.problems.empty()) return report.problems[0];
     if (report.manager != (member.role == fleet::Role::kManager)) {
       return Problem{"role_changes", "it is being promoted or demoted",
-                     fmt::format("wait until that has ended, {}", kAdoptAgain), ""};
+                     std::format("wait until that has ended, {}", kAdoptAgain), ""};
     }
     for (const Json* vars : {&report.vars, &report.cluster_vars}) {
       if (auto ok = rules_.check_vars(*vars); !ok) return left_out_for(ok.error());
@@ -149,8 +148,8 @@ class AdoptionProposal {
     const fleet::Node& node = after.nodes.at(admission->node);
     if (fleet::is_commissioned(node) || !taken_.insert(node.id).second) {
       return fail(Code::kConflict, "commissioned",
-                  fmt::format("its machine is node {}, which is another member", node.name),
-                  fmt::format("`clusterctl node verify {}` says what is wrong", node.name));
+                  std::format("its machine is node {}, which is another member", node.name),
+                  std::format("`clusterctl node verify {}` says what is wrong", node.name));
     }
     if (const auto doubt = fleet::identity_block(node, false))
       return fail(Code::kConflict, doubt->code, doubt->message, doubt->hint);
@@ -167,7 +166,7 @@ class AdoptionProposal {
     if (name.empty() || name == now || catalog_.host_group(name)) return;
     if (auto ok = fleet::rename_node(out_.after, id, name, out_.changed); !ok) {
       out_.warnings.push_back({"other_name",
-                               fmt::format("it cannot get its former name: {}", ok.error().message),
+                               std::format("it cannot get its former name: {}", ok.error().message),
                                ok.error().hint, now});
     }
   }
@@ -205,7 +204,7 @@ class AdoptionProposal {
     if (!asked || *asked == role) return;
     out_.warnings.push_back(
         {"capability_overruled",
-         fmt::format("its capabilities ask for a {}, but it stays a {}, as in the swarm",
+         std::format("its capabilities ask for a {}, but it stays a {}, as in the swarm",
                      fleet::word(*asked), fleet::word(role)),
          "promote or demote it after the adoption", node.name});
   }
@@ -219,7 +218,7 @@ class AdoptionProposal {
       }
       out_.warnings.push_back(
           {"label_skipped",
-           fmt::format("the label {} cannot be a label of the node", fleet::shown(key)),
+           std::format("the label {} cannot be a label of the node", fleet::shown(key)),
            "it stays in the swarm", node});
     }
   }

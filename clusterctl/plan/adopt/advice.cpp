@@ -1,7 +1,6 @@
 // Says what an adopted cluster lacks, and describes the proposal for clients.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/names.h"
@@ -43,7 +42,7 @@ void advise_on_address(const fleet::Snapshot& before, Adoption& adoption) {
   const std::string wanted = fleet::var_text(before.globals, "service_vip");
   adoption.later.push_back(
       {"no_vip", "the managers share no virtual address",
-       fmt::format("`clusterctl global set {}service_vip={}`, then `clusterctl node update`",
+       std::format("`clusterctl global set {}service_vip={}`, then `clusterctl node update`",
                    fleet::var_text(globals, "vip_provider") == "none" ? "vip_provider=ucarp " : "",
                    wanted.empty() ? "ADDRESS" : wanted),
        ""});
@@ -64,9 +63,9 @@ void advise_on_missing_services(const catalog::Catalog& catalog, Adoption& adopt
   for (const auto& [service, names] : lacking) {
     adoption.later.push_back(
         {"service_missing",
-         fmt::format("the variables ask for {} on {}, where it is not set up", service,
+         std::format("the variables ask for {} on {}, where it is not set up", service,
                      brief_names(names)),
-         fmt::format("`clusterctl node update {} --service {}`", names_for_shell(names), service),
+         std::format("`clusterctl node update {} --service {}`", names_for_shell(names), service),
          ""});
   }
 }
@@ -85,10 +84,10 @@ void advise_on_docker_users(Adoption& adoption) {
   if (!common || common->empty()) return;
   adoption.later.push_back(
       {"docker_users",
-       fmt::format("{} may use Docker on these managers; docker_users allows that on all nodes, "
+       std::format("{} may use Docker on these managers; docker_users allows that on all nodes, "
                    "also on new ones, and `docker-context` reads it",
                    brief_names(*common)),
-       fmt::format("`clusterctl global set docker_users={}`, then `clusterctl node update "
+       std::format("`clusterctl global set docker_users={}`, then `clusterctl node update "
                    "--service docker_users`",
                    join(*common, ",")),
        ""});
@@ -113,7 +112,7 @@ void advise_on_unattended_upgrades(const catalog::Catalog& catalog, Adoption& ad
       {"unattended_upgrades",
        "nothing keeps unattended upgrades from restarting Docker or containerd on " +
            brief_names(names),
-       fmt::format("`clusterctl node update {} --service base`, which restarts nothing",
+       std::format("`clusterctl node update {} --service base`, which restarts nothing",
                    names_for_shell(names)),
        ""});
 }
@@ -217,7 +216,7 @@ std::vector<Problem> lasting_warnings(const Adoption& adoption) {
   for (const MemberOutcome& outcome : adoption.members) {
     if (!outcome.left_out || warnings.size() >= kMostLeftOutWarnings) continue;
     warnings.push_back({"not_adopted",
-                        fmt::format("{} ({}) is not adopted: {}", outcome.member->host_name,
+                        std::format("{} ({}) is not adopted: {}", outcome.member->host_name,
                                     outcome.member->addr, outcome.left_out->message),
                         outcome.left_out->hint, ""});
   }

@@ -1,8 +1,7 @@
 // release: check-release on all nodes → release on the workers → release on the managers.
 // It changes no membership and no service, so neither the placement nor the quorum rules apply.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/time.h"
 #include "fleet/conditions.h"
@@ -21,10 +20,10 @@ std::optional<Problem> unfinished_before_release(const Node& node) {
   if (is_commissioned(node) && node.status.lifecycle != fleet::Lifecycle::kAllocated) {
     return Problem{
         "transition",
-        fmt::format("{} is in the state {}, and would stay out of service", node.name,
+        std::format("{} is in the state {}, and would stay out of service", node.name,
                     fleet::word(node.status.lifecycle)),
         serves(node)
-            ? fmt::format("`clusterctl node {} {}` returns it",
+            ? std::format("`clusterctl node {} {}` returns it",
                           node.status.maintenance ? "maintenance exit" : "update", node.name)
             : into_service_hint(node),
         node.name};
@@ -32,12 +31,12 @@ std::optional<Problem> unfinished_before_release(const Node& node) {
   for (const auto type : {is::kDirty, is::kNotCleaned, is::kNotReturned, is::kOldUnlockKey}) {
     if (!has_condition(node.status, type)) continue;
     const fleet::ConditionType& row = fleet::condition_type(type);
-    return Problem{"transition", fmt::format("{}: {}", node.name, row.title),
+    return Problem{"transition", std::format("{}: {}", node.name, row.title),
                    std::string(row.advice), node.name};
   }
   const auto* unsure = find_condition(node.status, is::kNeedsVerification);
   if (!unsure || unsure->code != fleet::kUnsureAvailability) return std::nullopt;
-  return Problem{"transition", fmt::format("{}: {}", node.name, unsure->reason), "", node.name};
+  return Problem{"transition", std::format("{}: {}", node.name, unsure->reason), "", node.name};
 }
 
 class ReleasePlanner {
@@ -90,7 +89,7 @@ class ReleasePlanner {
           Code::kConflict,
           Problem{
               "still_needed",
-              fmt::format(
+              std::format(
                   "clusterctl cannot manage {} without {}, which is a manager or runs a registry",
                   some_names(staying_), name),
               "release all nodes with --all, or make it a plain worker first", name});
@@ -144,12 +143,12 @@ class ReleasePlanner {
       if (serves(*node) && last_availability(*node) != fleet::Availability::kActive)
         idle.push_back(node);
       if (!runs_this_controller(context_.snapshot().own_host, *node)) continue;
-      plan_.notes.push_back(fmt::format(
+      plan_.notes.push_back(std::format(
           "The controller on {} keeps running until you remove its package.", node->name));
     }
     if (!idle.empty()) {
       plan_.warnings.push_back(
-          {"stays_inactive", fmt::format("{} will stay drained or paused", some_names(idle)),
+          {"stays_inactive", std::format("{} will stay drained or paused", some_names(idle)),
            "if that is not meant, run `clusterctl node activate NAME` first", ""});
     }
     if (staying_.empty()) return;
@@ -176,7 +175,7 @@ class ReleasePlanner {
       }
     }
     for (const auto& [service, end] : ends) {
-      plan_.notes.push_back(fmt::format(
+      plan_.notes.push_back(std::format(
           "clusterctl will no longer renew the certificates of {}; the first ends on {}.", service,
           format_time(end).substr(0, 10)));
     }

@@ -1,9 +1,8 @@
 // Stores the variables of an adoption so that each node gets the values with which it was found.
 #include "fleet/vars.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "base/strings.h"
@@ -176,7 +175,7 @@ class FoundVariables {
       if (!is_of_engine(name) || wanted.contains(name)) continue;
       adoption_.warnings.push_back(
           {"not_as_found",
-           fmt::format("it gets the variable {}, with which it was not found, so an update may "
+           std::format("it gets the variable {}, with which it was not found, so an update may "
                        "change its engine",
                        name),
            "unset the variable before an update, unless you want that", node.name});

@@ -1,8 +1,7 @@
 #include "plan/apply/desired_node.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/identity/recognize.h"
@@ -50,15 +49,15 @@ Status check_listed_identity(const fleet::Node& node, const fleet::Identity& lis
     b.*member = listed.*member;
     if (fleet::compare_nodes(a, b) != fleet::Likeness::kDifferent) continue;
     return fail(Code::kConflict, "other_machine",
-                fmt::format("has the {} {}, but is listed with {}", what, fleet::shown(a.*member),
+                std::format("has the {} {}, but is listed with {}", what, fleet::shown(a.*member),
                             fleet::shown(b.*member)),
-                fmt::format("correct the list; after a change of hardware, run `clusterctl node "
+                std::format("correct the list; after a change of hardware, run `clusterctl node "
                             "check {0}` and `clusterctl node confirm-hardware {0}`",
                             node.name));
   }
   if (likeness_of_macs(known, listed) == fleet::Likeness::kDifferent) {
     warnings.push_back({"other_macs",
-                        fmt::format("has no network card with the listed MAC address {}",
+                        std::format("has no network card with the listed MAC address {}",
                                     join(listed.macs, " or ")),
                         "its recorded addresses stay", node.name});
   }

@@ -1,7 +1,6 @@
 // Computes the record changes of a fleet plan. jobs.cpp plans its jobs.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <utility>
 
 #include "base/data_loss.h"
@@ -92,9 +91,9 @@ class Differ {
       if (!is_older(given, stored) || std::ranges::none_of(around_.snapshot.nodes, runs_it))
         continue;
       problem(Code::kConflict, "older_version", "",
-              fmt::format("{} is {} in the file, which would take {} back from {}", name, given,
+              std::format("{} is {} in the file, which would take {} back from {}", name, given,
                           service.name, stored),
-              fmt::format("write {1} there; to go back, first run `clusterctl global set {0}={2}`",
+              std::format("write {1} there; to go back, first run `clusterctl global set {0}={2}`",
                           name, stored, given));
     }
   }
@@ -144,7 +143,7 @@ class Differ {
     fleet::note_move(after, before.spec.addr, around_.now);
     if (!is_commissioned(before)) return;
     out_.warnings.push_back({"address_changed",
-                             fmt::format("is in service at {} and will be contacted at {}",
+                             std::format("is in service at {} and will be contacted at {}",
                                          before.spec.addr, after.spec.addr),
                              "if the machine has not moved, correct its address first",
                              before.name});
@@ -236,14 +235,14 @@ class Differ {
     const auto it = around_.busy.find(node.id);
     if (it == around_.busy.end()) return;
     problem(Code::kConflict, "busy", node.name,
-            fmt::format("job {} ({}) is working on it", it->second.job, it->second.kind),
-            fmt::format("wait for it: clusterctl job wait {}", it->second.job));
+            std::format("job {} ({}) is working on it", it->second.job, it->second.kind),
+            std::format("wait for it: clusterctl job wait {}", it->second.job));
   }
 
   bool known_group(const fleet::NodeSpec& spec, const std::string& name) {
     if (spec.host_group.empty() || around_.catalog.host_group(spec.host_group)) return true;
     problem(Code::kInvalid, "unknown_host_group", name,
-            fmt::format("there is no host group \"{}\"", spec.host_group),
+            std::format("there is no host group \"{}\"", spec.host_group),
             "known: " + join(plain_host_groups(around_.catalog.host_group_names()), ", "));
     return false;
   }
@@ -261,7 +260,7 @@ class Differ {
       const auto [it, fresh] = owners.try_emplace(addr, &node);
       if (fresh) continue;
       problem(Code::kConflict, "addr_taken", std::max(node.name, it->second->name),
-              fmt::format("{} is the address of node {}", node.spec.addr,
+              std::format("{} is the address of node {}", node.spec.addr,
                           std::min(node.name, it->second->name)),
               "give each node its own address");
     }
@@ -272,7 +271,7 @@ class Differ {
       const auto it = out_.after.nodes.find(node.name);
       if (it == out_.after.nodes.end() || it->first == id) continue;
       problem(Code::kConflict, "name_taken", node.name,
-              fmt::format("is the id of node {}", it->second.name), "choose another name");
+              std::format("is the id of node {}", it->second.name), "choose another name");
     }
     std::set<std::string_view> names;
     for (const auto& [id, node] : out_.after.nodes) names.insert(node.name);
@@ -280,7 +279,7 @@ class Differ {
       const std::string whole(name), label = fleet::first_label(whole);
       if (label == whole || !names.contains(label)) continue;
       problem(Code::kConflict, "name_taken", whole,
-              fmt::format("is another spelling of node {}", label), "keep one of them");
+              std::format("is another spelling of node {}", label), "keep one of them");
     }
   }
 
@@ -293,9 +292,9 @@ class Differ {
       const Node& node = it->second;
       if (t.leaves) {
         problem(Code::kConflict, "commissioned", node.name,
-                fmt::format("is {} and cannot be removed", word(node.status.lifecycle)),
+                std::format("is {} and cannot be removed", word(node.status.lifecycle)),
                 with_decommission_loss(
-                    fmt::format("`clusterctl node decommission {}` first", node.name)));
+                    std::format("`clusterctl node decommission {}` first", node.name)));
       } else if (record_part(node, t.spec) != t.spec ||
                  (t.spec.allocation != node.spec.allocation &&
                   t.spec.allocation != fleet::Allocation::kInService)) {

@@ -1,8 +1,7 @@
 #include "plan/apply/jobs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/plain_names.h"
@@ -45,7 +44,7 @@ class Steps {
       return problem(
           Code::kConflict, "needs_job", node.name,
           "its acceptance cannot be changed while it is commissioned",
-          with_decommission_loss(fmt::format("run `clusterctl node decommission {}`", node.name)));
+          with_decommission_loss(std::format("run `clusterctl node decommission {}`", node.name)));
     }
     const bool out_of_service = t.spec.allocation != fleet::Allocation::kInService;
     if (out_of_service && (t.spec.allocation != node.spec.allocation ||
@@ -55,7 +54,7 @@ class Steps {
     if (node.status.lifecycle == Lifecycle::kCancelled) {
       return warn(
           "unfinished", node, "its decommission was started but has not succeeded",
-          with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name)));
+          with_decommission_loss(std::format("`clusterctl node decommission {}`", node.name)));
     }
     add_in_service(node, t);
   }
@@ -111,8 +110,8 @@ class Steps {
     if (spec.allocation != fleet::Allocation::kInService) return set_aside_.push_back(&node);
     if (spec.acceptance != fleet::Acceptance::kAccepted) {
       return warn("not_accepted", node,
-                  fmt::format("is not commissioned, because it is {}", word(spec.acceptance)),
-                  fmt::format("`clusterctl node accept {}`, or set clusterctl_acceptance: accepted",
+                  std::format("is not commissioned, because it is {}", word(spec.acceptance)),
+                  std::format("`clusterctl node accept {}`, or set clusterctl_acceptance: accepted",
                               node.name));
     }
     if (placed_group(around_.catalog, spec).empty()) {
@@ -121,8 +120,8 @@ class Steps {
                       join(plain_host_groups(around_.catalog.host_group_names()), ", "));
     }
     if (const auto* gone = find_condition(node.status, fleet::condition::kReplaced)) {
-      return warn("left_out", node, fmt::format("is not commissioned again: {}", gone->reason),
-                  fmt::format("`clusterctl node rm {0}` removes its record, `clusterctl node "
+      return warn("left_out", node, std::format("is not commissioned again: {}", gone->reason),
+                  std::format("`clusterctl node rm {0}` removes its record, `clusterctl node "
                               "commission {0}` adds it as an extra node",
                               node.name));
     }
@@ -179,11 +178,11 @@ class Steps {
     if (!node.status.applied) {
       return warn(
           "unfinished", node, "has no verified services",
-          with_decommission_loss(fmt::format("`clusterctl node decommission {}`", node.name)));
+          with_decommission_loss(std::format("`clusterctl node decommission {}`", node.name)));
     }
     if (node.status.presence == fleet::Presence::kDisappeared) {
       return warn("left_out", node, "does not answer and is not updated",
-                  fmt::format("`clusterctl node check {}`, then apply again", node.name));
+                  std::format("`clusterctl node check {}`, then apply again", node.name));
     }
     add_to_step(kUpdate, node, {{"kind", kind_name::kUpdate}});
   }
@@ -197,9 +196,9 @@ class Steps {
   void warn_of_job(const Node& node) {
     const Busy& busy = around_.busy.at(node.id);
     warn("busy", node,
-         fmt::format("job {} ({}) is working on it: nothing further is planned for it", busy.job,
+         std::format("job {} ({}) is working on it: nothing further is planned for it", busy.job,
                      busy.kind),
-         fmt::format("clusterctl job wait {}, then apply again", busy.job));
+         std::format("clusterctl job wait {}, then apply again", busy.job));
   }
 
   void add_to_step(Rank rank, const Node& node, Json body, bool removes = false) {
@@ -208,7 +207,7 @@ class Steps {
       return warn(
           "left_out", node, "is in maintenance and left out",
           serves(node)
-              ? fmt::format("`clusterctl node maintenance exit {}`, then apply again", node.name)
+              ? std::format("`clusterctl node maintenance exit {}`, then apply again", node.name)
               : into_service_hint(node));
     }
     Group& group = groups_[{rank, dump_json(body) + (removes ? "-" : "")}];
@@ -237,10 +236,10 @@ class Steps {
     for (const std::string& name : group.names) {
       problem(
           Code::kConflict, "needs_job", name,
-          fmt::format("is commissioned, and {} cannot make the change that the document asks for",
+          std::format("is commissioned, and {} cannot make the change that the document asks for",
                       body["kind"].get<std::string>()),
           with_decommission_loss(
-              fmt::format("`clusterctl node decommission {}`, then apply again", name)));
+              std::format("`clusterctl node decommission {}`, then apply again", name)));
     }
   }
 

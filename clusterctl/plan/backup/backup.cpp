@@ -2,9 +2,8 @@
 // that has to stop: observe → [drain] → offline-backup → verify → [restore].
 #include "plan/backup/backup.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <tuple>
 
 #include "base/name_lists.h"
@@ -67,7 +66,7 @@ class BackupPlanner {
     const Node* node = choose(service, holders);
     if (!node) {
       return Problem{"no_healthy_member",
-                     fmt::format("{} is not healthy on {}", service.name, some_names(holders)),
+                     std::format("{} is not healthy on {}", service.name, some_names(holders)),
                      "`clusterctl node verify` checks again, and `clusterctl health` names the fix",
                      ""};
     }
@@ -101,7 +100,7 @@ class BackupPlanner {
     std::vector<std::string> parts;
     parts.reserve(sources_.size());
     for (const BackupSource& source : sources_)
-      parts.push_back(fmt::format("{} from {}", join(source.services, ", "), source.node->name));
+      parts.push_back(std::format("{} from {}", join(source.services, ", "), source.node->name));
     return join(parts, " and ");
   }
 
@@ -112,7 +111,7 @@ class BackupPlanner {
     const bool locked = !fleet::backups_of(snapshot).policy.recipients.empty() ||
                         snapshot.globals.contains(fleet::kBackupPassphrase) ||
                         request_.vars.contains(fleet::kBackupPassphrase);
-    out.push_back(fmt::format("{}The archive holds the cluster's secrets, and it is {}.",
+    out.push_back(std::format("{}The archive holds the cluster's secrets, and it is {}.",
                               with_volumes ? "" : "Volumes are not included. ",
                               locked ? "encrypted" : "only as safe as the sealing key"));
     return out;
@@ -129,7 +128,7 @@ class BackupPlanner {
     const fleet::View* view = view_of(service);
     if (!view || view->members.empty() || view->count().margin() >= 0) return std::nullopt;
     return Problem{"quorum",
-                   fmt::format("{} has lost its majority, because it does not reach {}",
+                   std::format("{} has lost its majority, because it does not reach {}",
                                service.name, brief_names(view->missing())),
                    missing_hint(context_, view->missing()), ""};
   }
@@ -163,9 +162,9 @@ class BackupPlanner {
     if (!source.stops) return std::nullopt;
     const Node& node = *source.node;
     if (service.backup == BackupMode::kStopsService) {
-      if (auto problem = outage(fmt::format("{} stops during its backup", service.name), node))
+      if (auto problem = outage(std::format("{} stops during its backup", service.name), node))
         return problem;
-      notes_.push_back(fmt::format("This is an outage: {} stops during its backup.", service.name));
+      notes_.push_back(std::format("This is an outage: {} stops during its backup.", service.name));
       return std::nullopt;
     }
     auto views = quorum_;
@@ -177,14 +176,14 @@ class BackupPlanner {
                     context_.others_take_work({node.id});
     if (has_tasks && !source.drains && request_.drain != "never") {
       if (auto problem =
-              outage(fmt::format("the tasks on {} cannot move, and stop", node.name), node))
+              outage(std::format("the tasks on {} cannot move, and stop", node.name), node))
         return problem;
     }
     const bool keeps_majority = std::ranges::all_of(
         views, [](const auto& entry) { return entry.second.lowest_margin >= 0; });
     quorum_ = std::move(views);
     notes_.push_back(
-        fmt::format("{} on {} stops for a moment{}. {}",
+        std::format("{} on {} stops for a moment{}. {}",
                     service.schedules ? "The engine" : service.name, node.name,
                     !service.schedules ? ""
                     : source.drains    ? ", and with it the containers that the drain does not move"
@@ -251,7 +250,7 @@ std::vector<std::string> requested_backup_services(const Context& context,
   for (const std::string& name : named) {
     if (contains(out, name)) continue;
     problems.add(Code::kInvalid, Problem{"unknown_service",
-                                         fmt::format("this cluster has no data of a service {}",
+                                         std::format("this cluster has no data of a service {}",
                                                      fleet::shown(name)),
                                          "the services with data are: " + join(out, ", "), ""});
   }
@@ -270,7 +269,7 @@ NodeList requested_backup_nodes(const Context& context, const std::vector<std::s
   };
   const auto refuse = [&](const std::string& who, const std::string& node) {
     problems.add(Code::kConflict,
-                 Problem{"not_carried", fmt::format("{} data of {}", who, join(services, " or ")),
+                 Problem{"not_carried", std::format("{} data of {}", who, join(services, " or ")),
                          "name a commissioned manager, or no node at all", node});
   };
   if (services.empty()) return out;
@@ -328,7 +327,7 @@ Status back_up_before_upgrade(const Context& context, Plan& plan) {
     if (!problem) continue;
     problems.add(Code::kConflict,
                  Problem{"no_backup",
-                         fmt::format("{} cannot be backed up first: {}", name, problem->message),
+                         std::format("{} cannot be backed up first: {}", name, problem->message),
                          problem->hint + "; --skip-backup upgrades without a backup", "",
                          problem->lifted_by.empty() ? std::vector<std::string>{"skip_backup"}
                                                     : problem->lifted_by});
@@ -340,7 +339,7 @@ Status back_up_before_upgrade(const Context& context, Plan& plan) {
   const auto first = std::ranges::find_if(
       plan.stages, [](const Stage& s) { return s.batch > 0 || counts_members(s); });
   plan.stages.insert(first, stages.begin(), stages.end());
-  plan.notes.push_back(fmt::format("The job first backs up {}; --skip-backup skips that. {}",
+  plan.notes.push_back(std::format("The job first backs up {}; --skip-backup skips that. {}",
                                    planner.what(), join(planner.notes(), " ")));
   return {};
 }
@@ -354,7 +353,7 @@ Result<Plan> plan_backup(const Context& context) {
   for (const std::string& name : services) {
     auto problem = planner.take(*context.catalog().service(name));
     if (!problem) continue;
-    problem->message = fmt::format("{} cannot be backed up: {}", name, problem->message);
+    problem->message = std::format("{} cannot be backed up: {}", name, problem->message);
     problems.add(Code::kConflict, std::move(*problem));
   }
   if (!problems.empty()) return problems.refuse("no backup is made");
@@ -363,7 +362,7 @@ Result<Plan> plan_backup(const Context& context) {
   plan.stages = planner.stages();
   const bool with_volumes = add_volume_backup(context, plan);
   plan.title =
-      fmt::format("back up {}, {} volumes", planner.what(), with_volumes ? "and the" : "without");
+      std::format("back up {}, {} volumes", planner.what(), with_volumes ? "and the" : "without");
   plan.quorum = planner.quorum();
   const std::vector<std::string> notes = planner.notes(with_volumes);
   plan.notes.insert(plan.notes.begin(), notes.begin(), notes.end());

@@ -1,8 +1,7 @@
 #include "plan/backup/good_backups.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/time.h"
@@ -20,7 +19,7 @@ Json no_good_backup(const fleet::Snapshot& snapshot, const std::string& service,
   if (newest) {
     const char* const doubt =
         newest->state == fleet::BackupState::kOk ? "is not verified" : "is unchecked";
-    problem = fmt::format("the newest backup of {}, from {}Z, {}", service,
+    problem = std::format("the newest backup of {}, from {}Z, {}", service,
                           format_time(newest->time).substr(0, 16),
                           former_key ? "has a former key" : doubt);
   }

@@ -1,6 +1,6 @@
 #include "plan/backup/node_records.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "fleet/words.h"
 #include "plan/plan.h"
@@ -30,7 +30,7 @@ Json records_variable(const fleet::Snapshot& snapshot, const catalog::Catalog& c
                                    : node.spec.labels},
                  {"availability", fleet::word(last_availability(node))}};
   }
-  return {{"term", fmt::format("{}/{}", snapshot.cluster.id, snapshot.cluster.term)},
+  return {{"term", std::format("{}/{}", snapshot.cluster.id, snapshot.cluster.term)},
           {"nodes", std::move(nodes)}};
 }
 

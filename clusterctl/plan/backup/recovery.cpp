@@ -2,9 +2,8 @@
 // verify → [repair].
 #include "plan/backup/recovery.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/identity/recognize.h"
@@ -45,7 +44,7 @@ class RecoveryPlanner {
     if (survivor_ && std::ranges::count(context_.managers(), survivor_) == 0) {
       problems_.add(
           Code::kConflict,
-          Problem{"no_survivor", fmt::format("{} is not a manager in service", survivor_->name),
+          Problem{"no_survivor", std::format("{} is not a manager in service", survivor_->name),
                   "`clusterctl cluster recover` shows the survivors", survivor_->name});
     }
     if (request_.leaves_off() || request_.dry_run) return;
@@ -67,7 +66,7 @@ class RecoveryPlanner {
         continue;
       }
       problems_.add(Code::kInvalid,
-                    Problem{"not_lost", fmt::format("{} is not a dead manager", node->name),
+                    Problem{"not_lost", std::format("{} is not a dead manager", node->name),
                             "leave \"nodes\" out, and the dead managers are found", node->name});
     }
     for (const Node* node : managers) {
@@ -161,7 +160,7 @@ class RecoveryPlanner {
     }
     plan_.stages.push_back(std::move(stage));
     plan_.notes.push_back(
-        fmt::format("The stores of {} have lost their majority too, so the vendor's tool saves it "
+        std::format("The stores of {} have lost their majority too, so the vendor's tool saves it "
                     "on {} and restores it there. If it cannot be saved, {}.",
                     service, survivor_->name, otherwise));
     note_reinstall(service, plan_);
@@ -208,7 +207,7 @@ class RecoveryPlanner {
 
   void add_remarks() {
     plan_.notes.push_back(
-        fmt::format("Services, secrets, keys and the workers' containers stay. "
+        std::format("Services, secrets, keys and the workers' containers stay. "
                     "If the swarm has lost its majority, Docker restarts on {}, and removes the "
                     "containers that were started there with --rm.",
                     survivor_->name));
@@ -216,7 +215,7 @@ class RecoveryPlanner {
     if (!lost_.empty()) {
       plan_.warnings.push_back(
           {"wipe_first",
-           fmt::format("{} may only be switched on again one at a time: dead managers that "
+           std::format("{} may only be switched on again one at a time: dead managers that "
                        "return together are the old majority",
                        some_names(lost_)),
            "run `clusterctl node commission NAME --keep-existing` for each before you start the "
@@ -226,7 +225,7 @@ class RecoveryPlanner {
     if (context_.others_take_work(ids_of(lost_))) return;
     plan_.warnings.push_back(
         {"gets_no_work", "no remaining node is active, so no task will run afterwards",
-         fmt::format("`clusterctl node {} {}` after the recovery",
+         std::format("`clusterctl node {} {}` after the recovery",
                      survivor_->status.maintenance ? "maintenance exit" : "activate",
                      survivor_->name),
          survivor_->name});

@@ -1,7 +1,6 @@
 // This file judges and describes a recovery by what the managers have just reported.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/name_lists.h"
@@ -126,7 +125,7 @@ class RecoveryJudge {
   Status judge(bool continues) {
     const std::vector<std::string> lost = seen_.without_majority();
     if (seen_.services().empty() || std::ranges::count(seen_.living(), &survivor_) == 0) {
-      refuse({"no_survivor", fmt::format("{} does not answer, or cannot be assessed", name()),
+      refuse({"no_survivor", std::format("{} does not answer, or cannot be assessed", name()),
               "`clusterctl cluster recover` shows the survivors", name()});
     } else if (lost.empty() && !continues && !was_rebuilt()) {
       refuse({"majority_answers", "the majority of the managers answers, so nothing is rebuilt",
@@ -173,12 +172,12 @@ class RecoveryJudge {
 
   std::string hint_with_majority() const {
     if (const NodeList hidden = cut_off(); !hidden.empty()) {
-      return fmt::format("{} reaches {}, so check the controller's network and logins", name(),
+      return std::format("{} reaches {}, so check the controller's network and logins", name(),
                          some_names(hidden));
     }
     if (seen_.silent().empty()) return "`clusterctl status` shows what else is wrong";
     return with_forced_removal_loss(
-        fmt::format("a dead manager is removed by `clusterctl node decommission {} --force "
+        std::format("a dead manager is removed by `clusterctl node decommission {} --force "
                     "--i-have-powered-it-off`",
                     name_arguments(names_of(seen_.silent()))));
   }
@@ -192,7 +191,7 @@ class RecoveryJudge {
       if (std::ranges::count(seen_.living(), node) > 0) alive.push_back(node);
     }
     for (const Node* node : alive) {
-      refuse({"still_running", fmt::format("{} is not powered off: it still answers", node->name),
+      refuse({"still_running", std::format("{} is not powered off: it still answers", node->name),
               "power it off, or let the controller reach it again", node->name});
     }
     for (const Node* node : seen_.silent()) {
@@ -222,7 +221,7 @@ class RecoveryJudge {
     if (!stopped.empty()) remedy = fleet::start_hint(names_of(stopped));
     if (!locked.empty()) remedy = "`clusterctl node unlock` unlocks " + some_names(locked);
     refuse({"majority_alive",
-            fmt::format("{} has no leader, but {} of its {} members are alive and have their data",
+            std::format("{} has no leader, but {} of its {} members are alive and have their data",
                         service, able, total),
             remedy + "; if that cannot be done, --force rebuilds it",
             "",
@@ -236,16 +235,16 @@ class RecoveryJudge {
         if (own.leader) continue;
         refuse(
             {"bad_survivor",
-             fmt::format("{} has its majority without {}, which would split it", service, name()),
-             fmt::format("recover from another manager, or run `clusterctl node update {}`",
+             std::format("{} has its majority without {}, which would split it", service, name()),
+             std::format("recover from another manager, or run `clusterctl node update {}`",
                          name()),
              name()});
       } else if (!own.has_data) {
-        refuse({"bad_survivor", fmt::format("{} holds no data of {}", name(), service),
+        refuse({"bad_survivor", std::format("{} holds no data of {}", name(), service),
                 "recover from another manager, or with --from-backup", name()});
       } else if (!own.problem.empty()) {
         refuse({"bad_survivor",
-                fmt::format("{} cannot be rebuilt from {}: {}", service, name(), own.problem),
+                std::format("{} cannot be rebuilt from {}: {}", service, name(), own.problem),
                 own.hint, name()});
       }
     }
@@ -263,11 +262,11 @@ std::string assessment_line(const ManagerReports& seen, const Node& node) {
     const Assessment& s = seen.of(node, service);
     std::string state = s.leader ? "" : s.state == "running" ? "no leader" : s.state;
     if (state == "expired") state = "its certificate has expired";
-    parts.push_back(!s.has_data ? fmt::format("no data of {}", service)
-                                : fmt::format("{} term {}, index {}{}", service, s.term, s.index,
+    parts.push_back(!s.has_data ? std::format("no data of {}", service)
+                                : std::format("{} term {}, index {}{}", service, s.term, s.index,
                                               state.empty() ? "" : " (" + state + ")"));
   }
-  return fmt::format("{}{}: {}", node.name, &node == seen.newest() ? " has the newest data" : "",
+  return std::format("{}{}: {}", node.name, &node == seen.newest() ? " has the newest data" : "",
                      join(parts, "; "));
 }
 
@@ -279,15 +278,15 @@ void warn_of_service_losses(const ManagerReports& seen, const Node& survivor,
   if (log_position(seen.of(*ahead, service)) > log_position(own)) {
     plan.warnings.push_back(
         {"older_data",
-         fmt::format("{} has newer data of {} than {}, and loses it when it rejoins", ahead->name,
+         std::format("{} has newer data of {} than {}, and loses it when it rejoins", ahead->name,
                      service, survivor.name),
-         fmt::format("--from {} keeps it", ahead->name), survivor.name});
+         std::format("--from {} keeps it", ahead->name), survivor.name});
   }
   const std::vector<std::string> strangers = seen.strangers(service, own);
   if (strangers.empty()) return;
   plan.warnings.push_back(
       {"unknown_members",
-       fmt::format("{} has members that were never adopted, which lose their vote: {}", service,
+       std::format("{} has members that were never adopted, which lose their vote: {}", service,
                    join(strangers, ", ")),
        "wipe the dead ones; adopt the living ones afterwards", ""});
 }
@@ -351,7 +350,7 @@ void describe_recovery(const Context& context, const std::optional<Assessments>&
   for (const Node* node : seen.living()) notes.push_back(assessment_line(seen, *node));
   const std::vector<std::string> lost = seen.without_majority();
   notes.push_back(lost.empty() ? "Nothing has to be rebuilt; the job finishes an earlier recovery."
-                               : fmt::format("The job rebuilds {}.", join(lost, " and ")));
+                               : std::format("The job rebuilds {}.", join(lost, " and ")));
   plan.notes.insert(plan.notes.begin(), notes.begin(), notes.end());
   for (const std::string& service : lost)
     warn_of_service_losses(seen, *context.snapshot().by_name(context.request().from), service,

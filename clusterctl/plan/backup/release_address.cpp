@@ -1,6 +1,6 @@
 // release-address: one stage on managers that a recovery has given up and that answer again. It
 // stops only the services that hold an address, so that their data stays for the operator to judge.
-#include <fmt/format.h>
+#include <format>
 
 #include "fleet/former_manager.h"
 #include "plan/context.h"
@@ -22,7 +22,7 @@ Result<Plan> plan_release_address(const Context& context) {
     problems.add(
         Code::kConflict,
         Problem{"transition",
-                fmt::format("{} is no manager that a recovery has given up", node->name),
+                std::format("{} is no manager that a recovery has given up", node->name),
                 "`clusterctl node maintenance enter NAME` moves the address away from a manager",
                 node->name});
   }

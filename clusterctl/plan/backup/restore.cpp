@@ -1,9 +1,8 @@
 // A restore gives up all managers, and starts new ones from a backup:
 // [save] → check → engine → [redirect] → load-backup → [scheduler → reinstall] → site → verify,
 // and then on the surviving workers reconnect → site → [repair → site] → verify.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/backup/backups.h"
@@ -58,7 +57,7 @@ class RestorePlanner {
   }
 
   static bool contains_node(const NodeList& nodes, const Node* node) {
-    return std::ranges::find(nodes, node) != nodes.end();
+    return std::ranges::contains(nodes, node);
   }
 
   // A machine keeps its own group only if all named ones are meant to be managers.
@@ -94,7 +93,7 @@ class RestorePlanner {
       if (in_.work.roles.at(node->id) == fleet::Role::kManager) continue;
       problems_.add(
           Code::kConflict,
-          Problem{"not_a_manager", fmt::format("{} would become a worker", node->name),
+          Problem{"not_a_manager", std::format("{} would become a worker", node->name),
                   "name only the new managers, and give --host-group a group of managers; "
                   "machines for the registry get a command of their own afterwards",
                   node->name});
@@ -170,7 +169,7 @@ class RestorePlanner {
     }
     if (vars.only_services.empty()) return;
     plan_.notes.push_back(
-        fmt::format("The present data of {} is {}.", join(vars.only_services, " and "),
+        std::format("The present data of {} is {}.", join(vars.only_services, " and "),
                     request_.skip_backup ? "not saved" : "saved first, as a backup of its own"));
     vars.own["clusterctl_backup_cold"] = true;
     if (!request_.skip_backup) add(context_.stage("save", {&node}, std::move(vars)), 0);
@@ -243,7 +242,7 @@ class RestorePlanner {
       if (is_reinstalled(service)) add_reinstall(site, service);
       if (!lacks(service)) continue;
       plan_.warnings.push_back(
-          {"starts_empty", fmt::format("the backup holds no data of {}, which starts empty", name),
+          {"starts_empty", std::format("the backup holds no data of {}, which starts empty", name),
            advise_backup_with(
                context_, name,
                "restore a backup that holds it, or create its keys or volumes again afterwards"),
@@ -264,7 +263,7 @@ class RestorePlanner {
     }
     add(std::move(reinstall), 2);
     const auto saved = parties_.backup->services.find(service.name);
-    plan_.notes.push_back(fmt::format(
+    plan_.notes.push_back(std::format(
         "The vendor's tool restores {}{} on {}, before the other managers join. Its users, its "
         "settings and the administrator's password are then those of the backup.",
         service.name, saved == parties_.backup->services.end() ? "" : " " + saved->second.version,

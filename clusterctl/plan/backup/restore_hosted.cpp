@@ -1,8 +1,7 @@
 #include "plan/backup/restore_hosted.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/identity/recognize.h"
@@ -115,8 +114,8 @@ class RegistryRestorePlanner {
     add("repair", repaired);
     add(stage_name::kSite, services(all, false));
     add(stage_name::kVerify, {});
-    plan_.title = fmt::format("restore {} on {}", join(repaired, ", "), some_names(all));
-    plan_.notes.push_back(fmt::format("The managers stay as they are. The job has {}.",
+    plan_.title = std::format("restore {} on {}", join(repaired, ", "), some_names(all));
+    plan_.notes.push_back(std::format("The managers stay as they are. The job has {}.",
                                       fleet::describe_backup(*backup_)));
     for (const std::string& name : repaired) note_repair(name, plan_);
   }
@@ -172,7 +171,7 @@ Json saved_variables(const fleet::Backup& backup) {
 void note_reinstall(const std::string& service, Plan& plan) {
   plan.warnings.push_back(
       {"reinstalled",
-       fmt::format("{} is removed from all nodes first, which stops the pods of Kubernetes and its "
+       std::format("{} is removed from all nodes first, which stops the pods of Kubernetes and its "
                    "layer 7 routing",
                    service),
        "afterwards switch that routing on again, and give Kubernetes its volumes and node labels",
@@ -180,7 +179,7 @@ void note_reinstall(const std::string& service, Plan& plan) {
 }
 
 void note_repair(const std::string& service, Plan& plan) {
-  plan.notes.push_back(fmt::format(
+  plan.notes.push_back(std::format(
       "{} keeps its data if a replica works or still has its volumes. Only otherwise does it "
       "return to the backup, which holds no images.",
       service));

@@ -1,8 +1,7 @@
 #include "plan/backup/restore_rules.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/name_lists.h"
@@ -89,9 +88,9 @@ void sort_named_for_restore(const Context& context, RestoreParties& out,
       problems.add(
           Code::kConflict,
           Problem{"in_use",
-                  fmt::format("{} is {}: a new manager must not be commissioned yet", node->name,
+                  std::format("{} is {}: a new manager must not be commissioned yet", node->name,
                               fleet::word(node->status.lifecycle)),
-                  with_forced_removal_loss(fmt::format(
+                  with_forced_removal_loss(std::format(
                       "name a free machine; to reuse this one, run `clusterctl node decommission "
                       "{} --force --i-have-powered-it-off` first",
                       nodes_to_remove(context, *node))),
@@ -119,7 +118,7 @@ std::optional<Problem> check_lost_are_gone(const Context& context, const Restore
       std::ranges::find(context.views(), scheduler_of_restore(context), &fleet::View::service);
   if (view != context.views().end() && !view->members.empty() && view->count().margin() >= 0) {
     return Problem{"majority_answers",
-                   fmt::format("the majority of the managers answers ({}), so a restore would "
+                   std::format("the majority of the managers answers ({}), so a restore would "
                                "start a second cluster",
                                some_names(answering)),
                    "if they have only just failed, run `clusterctl manager ls --refresh`; to go "
@@ -127,9 +126,9 @@ std::optional<Problem> check_lost_are_gone(const Context& context, const Restore
                    ""};
   }
   return Problem{"manager_answers",
-                 fmt::format("{} still {}, and may have newer data than the backup",
+                 std::format("{} still {}, and may have newer data than the backup",
                              some_names(answering), answering.size() == 1 ? "answers" : "answer"),
-                 fmt::format("use `clusterctl cluster recover --from {}`, or switch {} off",
+                 std::format("use `clusterctl cluster recover --from {}`, or switch {} off",
                              answering[0]->name, answering.size() == 1 ? "it" : "them"),
                  ""};
 }
@@ -158,7 +157,7 @@ void check_backup_fits(const Context& context, const fleet::Backup& backup,
     problems.add(
         Code::kConflict,
         Problem{"backup_incomplete",
-                fmt::format("backup {} has no data of {}", backup.id, scheduler),
+                std::format("backup {} has no data of {}", backup.id, scheduler),
                 advise_backup_with(context, scheduler,
                                    "`clusterctl cluster backups` shows what each backup holds"),
                 ""});
@@ -178,9 +177,9 @@ void check_no_other_try(const Context& context, const RestoreParties& parties,
     problems.add(
         Code::kConflict,
         Problem{"unfinished_manager",
-                fmt::format("a failed job has left {} half made, so it may run a cluster already",
+                std::format("a failed job has left {} half made, so it may run a cluster already",
                             node.name),
-                with_decommission_loss(fmt::format(
+                with_decommission_loss(std::format(
                     "name it first, or run `clusterctl node decommission {}`", node.name)),
                 node.name,
                 {"force"}});
@@ -191,16 +190,16 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
   const fleet::Backup& backup = *parties.backup;
   const auto saved = backup.services.find(scheduler_of_restore(context));
   if (parties.reused) {
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "The cluster returns to {}. All later changes are lost, because {} first leaves its swarm "
         "and deletes its data of etcd. It keeps its volumes, and its tasks restart.",
         fleet::describe_backup(backup), parties.reused->name));
   } else {
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "The cluster returns to {}. All later changes are lost. The volumes of an old manager are "
         "not in it, and stay on that machine unless it returns with --wipe.",
         fleet::describe_backup(backup)));
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "{} takes the place of {}, and the join tokens are replaced. Each old manager gets its "
         "node labels back when it joins again, and services that need them or its volumes wait "
         "until then.",
@@ -208,13 +207,13 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
         saved == backup.services.end() ? "the manager that was saved" : saved->second.node));
   }
   if (saved != backup.services.end() && get_bool(saved->second.facts, "autolock").value_or(false)) {
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "The unlock key is again the one from the time of the backup. If it was rotated since, set "
         "{}_unlock_key to what `docker swarm unlock-key -q` prints afterwards.",
         saved->first));
   }
   if (parties.lost.empty()) return;
-  plan.notes.push_back(fmt::format(
+  plan.notes.push_back(std::format(
       "The records of {} end as Decommissioned and NotCleaned. Start these machines only one at a "
       "time and commission each at once, or wipe them, because together they are a second cluster.",
       some_names(parties.lost)));
@@ -222,7 +221,7 @@ void note_restored_data(const Context& context, const RestoreParties& parties, P
 
 void note_restored_workers(const RestoreParties& parties, Plan& plan) {
   if (!parties.workers.empty()) {
-    plan.notes.push_back(fmt::format(
+    plan.notes.push_back(std::format(
         "On {}, the engine and the tasks that the backup knows keep running. A worker joins anew "
         "if it is newer than the backup, if the swarm's authority was rotated since, or if it does "
         "not connect. Its tasks then restart, and it keeps its volumes, its availability and the "
@@ -236,7 +235,7 @@ void note_restored_workers(const RestoreParties& parties, Plan& plan) {
   if (parties.absent.empty()) return;
   plan.warnings.push_back(
       {"not_seen",
-       fmt::format("{} cannot be reached, and will not find the new managers",
+       std::format("{} cannot be reached, and will not find the new managers",
                    some_names(parties.absent)),
        "once it is back, run `clusterctl node verify` on it, and then this command again", ""});
 }
@@ -282,7 +281,7 @@ void check_backup_is_ours(const Context& context, const fleet::Backup& backup,
   problems.add(
       Code::kConflict,
       Problem{"other_cluster",
-              fmt::format("backup {} comes from another cluster ({})", backup.id,
+              std::format("backup {} comes from another cluster ({})", backup.id,
                           fleet::shown(backup.cluster_name)),
               "--force restores it anyway; with its managers, all workers lose their tasks",
               "",
@@ -301,7 +300,7 @@ void check_restore(const Context& context, const RestoreParties& parties,
     problems.add(
         Code::kConflict,
         Problem{"majority_answers",
-                fmt::format("the cluster runs on {}, so there is nothing to restore",
+                std::format("the cluster runs on {}, so there is nothing to restore",
                             some_names(context.managers())),
                 "to go back to the backup, switch all managers off and name free machines", ""});
     return;
@@ -312,7 +311,7 @@ void check_restore(const Context& context, const RestoreParties& parties,
              !context.request().dry_run) {
     problems.add(Code::kConflict,
                  Problem{"unreachable",
-                         fmt::format("{} must be powered off for good before a restore",
+                         std::format("{} must be powered off for good before a restore",
                                      some_names(parties.lost)),
                          "make sure of that, and add --i-have-powered-it-off",
                          "",
@@ -321,7 +320,7 @@ void check_restore(const Context& context, const RestoreParties& parties,
   if (parties.reused && !context.request().keep_existing) {
     problems.add(Code::kConflict,
                  Problem{"in_use",
-                         fmt::format("{} has the volumes of its services", parties.reused->name),
+                         std::format("{} has the volumes of its services", parties.reused->name),
                          "add --keep-existing, which keeps them",
                          parties.reused->name,
                          {"keep_existing"}});
@@ -334,18 +333,18 @@ void explain_restore(const Context& context, const RestoreParties& parties,
                      const std::set<std::string>& left_out, Plan& plan) {
   if (parties.restores()) {
     plan.title =
-        fmt::format("restore backup {} on {}", parties.backup->id, some_names(parties.fresh));
+        std::format("restore backup {} on {}", parties.backup->id, some_names(parties.fresh));
     note_restored_data(context, parties, plan);
   } else {
-    plan.title = fmt::format("finish the restore on {}", some_names(parties.serving));
-    plan.notes.push_back(fmt::format("The cluster runs on {} already, and keeps its data.",
+    plan.title = std::format("finish the restore on {}", some_names(parties.serving));
+    plan.notes.push_back(std::format("The cluster runs on {} already, and keeps its data.",
                                      some_names(parties.serving)));
   }
   note_restored_workers(parties, plan);
   if (left_out.empty()) return;
   plan.warnings.push_back(
       {"restore_by_hand",
-       fmt::format("the backup holds no data of {}, so the new managers do not get it",
+       std::format("the backup holds no data of {}, so the new managers do not get it",
                    join(std::vector<std::string>(left_out.begin(), left_out.end()), ", ")),
        "restore a backup that holds it; or afterwards uninstall it with the vendor's tool, and run "
        "`clusterctl node update` on all nodes for an empty one",

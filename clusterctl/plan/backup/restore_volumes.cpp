@@ -1,8 +1,7 @@
 #include "plan/backup/restore_volumes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/byte_size.h"
 #include "base/name_lists.h"
@@ -45,10 +44,10 @@ void warn_of_better_backup(const fleet::Snapshot& snapshot, const std::string& s
     if (!anew && older.bytes / 2 <= chosen.bytes) continue;
     plan.warnings.push_back(
         {"older_backup",
-         fmt::format("the data of {} has {} since the backup of {}, which has {} from {}", service,
+         std::format("the data of {} has {} since the backup of {}, which has {} from {}", service,
                      anew ? "begun anew" : "shrunk", minute_of(older), format_bytes(older.bytes),
                      older.node),
-         fmt::format("to restore that one, add --backup {} --from {}", older.id, older.node), ""});
+         std::format("to restore that one, add --backup {} --from {}", older.id, older.node), ""});
     return;
   }
 }
@@ -103,8 +102,8 @@ std::string former_name(const fleet::Snapshot& snapshot, const fleet::Workloads&
 std::string restore_title(const Request& request, const RestoredService& one, const Node& to) {
   const char* drill = request.drill ? ", as a drill" : "";
   if (request.workloads.empty())
-    return fmt::format("restore the services of {} on {}{}", request.from, to.name, drill);
-  return fmt::format("restore {}{}{} on {} from its backup of {}{}",
+    return std::format("restore the services of {} on {}{}", request.from, to.name, drill);
+  return std::format("restore {}{}{} on {} from its backup of {}{}",
                      request.restore_path.empty() ? "" : request.restore_path + " of ", one.service,
                      request.restore_as.empty() ? "" : " as " + request.restore_as, to.name,
                      minute_of(*one.backup), drill);
@@ -114,13 +113,13 @@ std::vector<std::string> restore_notes(const Request& request, const RestoredSer
                                        const Node& to) {
   if (request.drill) {
     return {
-        fmt::format("The data goes into new volumes NAME.restored-… on {}, and no service is "
+        std::format("The data goes into new volumes NAME.restored-… on {}, and no service is "
                     "touched. Remove them when you have looked at them.",
                     to.name)};
   }
   const std::string& service = request.restore_as.empty() ? one.service : request.restore_as;
   if (!request.restore_path.empty()) {
-    return {fmt::format("{} goes on running, and finds the restored file or folder in its place.",
+    return {std::format("{} goes on running, and finds the restored file or folder in its place.",
                         service),
             "Nothing is overwritten: if something is there now, the job keeps it and says where."};
   }
@@ -129,16 +128,16 @@ std::vector<std::string> restore_notes(const Request& request, const RestoredSer
   if (request.workloads.empty()) {
     out.emplace_back("A service that is removed, or has its data on another node, stays as it is.");
   } else if (!request.restore_as.empty()) {
-    out.push_back(fmt::format("The data goes into the volumes of {}.", service));
+    out.push_back(std::format("The data goes into the volumes of {}.", service));
   } else if (!others.empty()) {
-    out.push_back(fmt::format(
+    out.push_back(std::format(
         "It was saved with {}. Those that write to its volumes, or have lost their node, go back "
         "too; those that read its volumes restart.",
         join(others, ", ")));
   }
   out.emplace_back("Nothing is overwritten: a present copy is kept as NAME.old-DATE.");
   out.push_back(
-      fmt::format("{} restarts on {} without what it has written since, and is pinned there.",
+      std::format("{} restarts on {} without what it has written since, and is pinned there.",
                   request.workloads.empty() ? "Each service" : service, to.name));
   return out;
 }
@@ -148,7 +147,7 @@ void warn_of_restored(const fleet::Snapshot& snapshot, const RestoredService& on
     const char* why = one.backup->missing   ? "is gone from the destination"
                       : one.backup->damaged ? "is damaged"
                                             : "was not read back";
-    plan.warnings.push_back({"backup_in_doubt", fmt::format("backup {} {}", one.backup->id, why),
+    plan.warnings.push_back({"backup_in_doubt", std::format("backup {} {}", one.backup->id, why),
                              "without --backup, the newest good one is restored", ""});
   }
   if (const auto lack = one.backup->lacks.find(one.service); lack != one.backup->lacks.end()) {
@@ -160,9 +159,9 @@ void warn_of_restored(const fleet::Snapshot& snapshot, const RestoredService& on
     });
     plan.warnings.push_back(
         {"not_restored",
-         fmt::format("{} has data that does not come back: {}", one.service, lack->second),
+         std::format("{} has data that does not come back: {}", one.service, lack->second),
          whole == all.end() ? "check that the restored volumes still fit it"
-                            : fmt::format("to restore all of it as of {}, add --backup {}",
+                            : std::format("to restore all of it as of {}, add --backup {}",
                                           minute_of(*whole), whole->id),
          ""});
   }
@@ -178,7 +177,7 @@ void warn_of_second_writer(const Context& context, const std::string& from, Plan
     return;
   plan.warnings.push_back(
       {"may_still_run",
-       fmt::format("{} does not answer; if it is only cut off, its containers go on writing", from),
+       std::format("{} does not answer; if it is only cut off, its containers go on writing", from),
        "make sure that it is off, or that no client reaches it", ""});
 }
 
@@ -204,7 +203,7 @@ Result<std::vector<RestoredService>> services_to_restore(const fleet::Snapshot& 
   if (!request.workloads.empty()) {
     const std::string& service = request.workloads[0];
     return fleet::find_volume_backup(snapshot, service, request.volume_backup, request.from)
-        .map([&](const VolumeBackup* backup) {
+        .transform([&](const VolumeBackup* backup) {
           return std::vector{RestoredService{service, backup}};
         });
   }
@@ -297,13 +296,13 @@ void note_restored_ages(const fleet::Snapshot& snapshot, const Request& request,
   std::vector<std::string> notes;
   for (const auto& [service, backup] : *restored) {
     if (notes.size() == kMostNotedRestores) {
-      notes.push_back(fmt::format("{} more services follow.", restored->size() - notes.size()));
+      notes.push_back(std::format("{} more services follow.", restored->size() - notes.size()));
       break;
     }
     std::vector<std::string> sources;
     sources.reserve(backup->volumes.size());
     for (const fleet::SavedVolume& volume : backup->volumes) sources.push_back(volume.source);
-    notes.push_back(fmt::format("The data{} is {} old. Backup {} has {} from {}: {}.",
+    notes.push_back(std::format("The data{} is {} old. Backup {} has {} from {}: {}.",
                                 request.workloads.empty() ? " of " + service : "",
                                 age_of_volumes(*backup, now), backup->id,
                                 format_bytes(backup->bytes), backup->node, join(sources, ", ")));

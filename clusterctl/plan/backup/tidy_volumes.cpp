@@ -1,9 +1,8 @@
 #include "plan/backup/tidy_volumes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <set>
 
 #include "base/byte_size.h"
@@ -32,11 +31,11 @@ Result<Plan> plan_tidying(const Context& context, const char* stage_name, const 
 void name_backups(const ChosenBackups& backups, Plan& plan) {
   for (size_t i = 0; i < std::min(backups.size(), kMostNamedBackups); ++i) {
     const fleet::VolumeBackup& one = *backups[i];
-    plan.notes.push_back(fmt::format("{} of {}: {} from {}, {}.", one.id, minute_of(one),
+    plan.notes.push_back(std::format("{} of {}: {} from {}, {}.", one.id, minute_of(one),
                                      join(one.services, ", "), one.node, format_bytes(one.bytes)));
   }
   if (backups.size() > kMostNamedBackups)
-    plan.notes.push_back(fmt::format("And {} older ones.", backups.size() - kMostNamedBackups));
+    plan.notes.push_back(std::format("And {} older ones.", backups.size() - kMostNamedBackups));
 }
 
 void warn_of_last_backups(const fleet::VolumeCatalog& catalog, const ChosenBackups& going,
@@ -61,7 +60,7 @@ constexpr std::array kMarksOfCopies{".old-", ".restored-", ".replaced-", ".clust
 Result<Plan> plan_copy_removal(const Context& context) {
   const std::string& id = context.request().volume_backup;
   const std::string name = id.substr(id.find(':') + 1);
-  const auto is_in_name = [&](const char* mark) { return name.find(mark) != std::string::npos; };
+  const auto is_in_name = [&](const char* mark) { return name.contains(mark); };
   const auto node = context.snapshot().find(id.substr(0, id.find(':')));
   if (!node) return fail(node.error());
   if (!context.request().workloads.empty() || name != one_line(name) ||
@@ -78,7 +77,7 @@ Result<Plan> plan_copy_removal(const Context& context) {
                 "repeat this when it is back");
   }
   plan->stages[0].vars.own["clusterctl_old_copy"] = {{"node", (*node)->name}, {"name", name}};
-  plan->title = fmt::format("delete {} on {}", name, (*node)->name);
+  plan->title = std::format("delete {} on {}", name, (*node)->name);
   plan->notes.emplace_back("Its data cannot be brought back. It stays if a container uses it.");
   return plan;
 }
@@ -104,7 +103,7 @@ Result<Plan> plan_volume_check(const Context& context) {
 
 Result<Plan> plan_volume_removal(const Context& context) {
   const Request& request = context.request();
-  if (request.volume_backup.find(':') != std::string::npos) return plan_copy_removal(context);
+  if (request.volume_backup.contains(':')) return plan_copy_removal(context);
   // The latest may be another one by the time that the job runs.
   if (request.volume_backup.empty() ? request.workloads.empty()
                                     : request.volume_backup == "latest") {

@@ -1,8 +1,7 @@
 #include "plan/backup/volumes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -23,7 +22,7 @@ using fleet::VolumeBackup;
 constexpr long kMostOfferedRestores = 20;
 
 std::string pause_note(const fleet::BackupPolicy& policy) {
-  return fmt::format(
+  return std::format(
       "Each service with volumes is paused for at most {}. They go to {}, encrypted.",
       format_duration(policy.max_pause), policy.to.url);
 }
@@ -65,17 +64,17 @@ void offer_restores(const fleet::Snapshot& snapshot, const Request& request, con
     offered.insert(backup->services.begin(), backup->services.end());
     plan.warnings.push_back(
         {"can_restore",
-         fmt::format("the data of {} from {} has a backup of {}, which is {} old",
+         std::format("the data of {} from {} has a backup of {}, which is {} old",
                      join(backup->services, ", "), dead.name, minute_of(*backup),
                      age_of_volumes(*backup, now)),
-         fmt::format("after this job, `{}` brings it back",
+         std::format("after this job, `{}` brings it back",
                      restore_command(snapshot, service, *backup, to)),
          ""});
   }
   if (offers < 2) return;
   plan.warnings.push_back(
       {"can_restore", "one command restores all services of " + dead.name,
-       fmt::format("after this job, run `{}`", fleet::node_restore_command(dead.name, to)), ""});
+       std::format("after this job, run `{}`", fleet::node_restore_command(dead.name, to)), ""});
 }
 
 }  // namespace

@@ -1,8 +1,7 @@
 #include "plan/drift/drift.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/digest.h"
@@ -82,7 +81,7 @@ class Comparison {
     if (labels_drift(node_) && takes_labels(catalog_, applied_.services))
       items_.emplace_back("labels");
     for (const std::string& name : applied_.moved_managers)
-      items_.push_back(fmt::format("address of {} in /etc/hosts", name));
+      items_.push_back(std::format("address of {} in /etc/hosts", name));
     return std::move(items_);
   }
 
@@ -93,17 +92,17 @@ class Comparison {
     wanted_.insert(wanted.begin(), wanted.end());
     const std::set<std::string> have(applied_.services.begin(), applied_.services.end());
     for (const std::string& name : wanted_) {
-      if (!have.count(name)) items_.push_back(fmt::format("service {} is not there yet", name));
+      if (!have.count(name)) items_.push_back(std::format("service {} is not there yet", name));
     }
     for (const std::string& name : have) {
       if (!wanted_.count(name))
-        items_.push_back(fmt::format("service {} is not wanted any more", name));
+        items_.push_back(std::format("service {} is not wanted any more", name));
     }
     for (const auto& [name, digest] : applied_.catalog) {
       const catalog::Service* service = catalog_.service(name);
       if (service && wanted_.count(name) && entry_digest(*service) != digest &&
           !contains(service->formerly, digest))
-        items_.push_back(fmt::format("service {} has another entry in the catalog", name));
+        items_.push_back(std::format("service {} has another entry in the catalog", name));
     }
   }
 
@@ -126,9 +125,7 @@ class Comparison {
     if (name == unlock_key_variable(catalog_)) return;  // It is written to no node.
     const std::string owner = owner_among(catalog_, name, applied_.services);
     const auto carries = [&](const std::string& service) {
-      return wanted_.count(service) != 0 ||
-             std::find(applied_.services.begin(), applied_.services.end(), service) !=
-                 applied_.services.end();
+      return wanted_.count(service) != 0 || std::ranges::contains(applied_.services, service);
     };
     if (!owner.empty() && !carries(owner)) return;
     if (name == followed_variable(owner)) {
@@ -138,10 +135,10 @@ class Comparison {
     }
     for (const catalog::Service& service : catalog_.services()) {
       if (service.version_variable != name) continue;
-      items_.push_back(fmt::format("version of service {}", service.name));
+      items_.push_back(std::format("version of service {}", service.name));
       return;
     }
-    items_.push_back(fmt::format("variable {}", name));
+    items_.push_back(std::format("variable {}", name));
   }
 
   const fleet::Snapshot& snapshot_;
@@ -250,7 +247,7 @@ std::string drift_reason(const std::vector<std::string>& items) {
   std::vector<std::string> shown(
       items.begin(), items.begin() + static_cast<ptrdiff_t>(std::min(items.size(), kShownItems)));
   std::string out = join(shown, ", ");
-  if (items.size() > shown.size()) out += fmt::format(" and {} more", items.size() - shown.size());
+  if (items.size() > shown.size()) out += std::format(" and {} more", items.size() - shown.size());
   return "differs from what was applied: " + out;
 }
 

@@ -1,8 +1,7 @@
 // drain, pause, activate: a stage that sets the availability in the scheduler, through a manager.
 // A drained worker is also out of the load balancers until it is activated.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/words.h"
 #include "plan/context.h"
@@ -28,7 +27,7 @@ class SetAvailability {
     for (const Node* node : targets_) check(*node);
     if (problems_.empty()) check_manager_access();
     if (!problems_.empty())
-      return problems_.refuse(fmt::format("nothing is {}", kind_of(kind_).done));
+      return problems_.refuse(std::format("nothing is {}", kind_of(kind_).done));
     fill();
     return std::move(plan_);
   }
@@ -42,7 +41,7 @@ class SetAvailability {
     }
     if (r.selector.empty() && r.host_group.empty() && !r.all) {
       problems_.add(Code::kInvalid, Problem{"no_nodes", "no nodes are named",
-                                            fmt::format("`clusterctl node {} NAME…`", kind_), ""});
+                                            std::format("`clusterctl node {} NAME…`", kind_), ""});
       return;
     }
     for (const Node* node : context_.selected(problems_)) {
@@ -62,19 +61,19 @@ class SetAvailability {
     if (!serves(node)) {
       problems_.add(Code::kConflict,
                     Problem{"transition",
-                            fmt::format("{} is {}, and only nodes in service can be {}", node.name,
+                            std::format("{} is {}, and only nodes in service can be {}", node.name,
                                         fleet::word(node.status.lifecycle), kind_of(kind_).done),
                             into_service_hint(node), node.name});
     } else if (!context_.is_scheduled(node)) {
       problems_.add(
           Code::kConflict,
           Problem{"no_scheduler",
-                  fmt::format("{} has no scheduler such as swarm, so it runs no tasks", node.name),
+                  std::format("{} has no scheduler such as swarm, so it runs no tasks", node.name),
                   "`clusterctl node ls -o wide` shows the services", node.name});
     } else if (node.status.presence == fleet::Presence::kDisappeared &&
                to_ == Availability::kDrain) {
       plan_.warnings.push_back({"not_seen",
-                                fmt::format("{} did not answer the last probe: it may be "
+                                std::format("{} did not answer the last probe: it may be "
                                             "impossible to confirm that its tasks have stopped",
                                             node.name),
                                 "", node.name});
@@ -118,15 +117,15 @@ class SetAvailability {
         const catalog::Service* service = context_.catalog().service(name);
         if (!service || !service->hands_over || seen.role != "holder") continue;
         plan_.notes.push_back(
-            fmt::format("The virtual address moves from {} to an active manager.", node->name));
+            std::format("The virtual address moves from {} to an active manager.", node->name));
       }
     }
   }
 
   void fill() {
     plan_.kind = kind_;
-    plan_.title = targets_.size() == 1 ? fmt::format("{} {}", kind_, targets_[0]->name)
-                                       : fmt::format("{} {} nodes", kind_, targets_.size());
+    plan_.title = targets_.size() == 1 ? std::format("{} {}", kind_, targets_[0]->name)
+                                       : std::format("{} {} nodes", kind_, targets_.size());
     std::map<std::string, Availability> availability;
     for (const Node* node : targets_) {
       plan_.targets.push_back(node->id);

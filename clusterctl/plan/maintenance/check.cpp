@@ -1,7 +1,6 @@
 // Plans the read-only jobs check (any accepted node) and verify (commissioned nodes).
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/plain_names.h"
 #include "base/strings.h"
@@ -32,7 +31,7 @@ NodeList find(const Context& context, fleet::Problems& problems, bool (*may)(con
     if (out.empty() && problems.empty()) {
       problems.add(
           Code::kNotFound,
-          Problem{"no_nodes", fmt::format("there is no node to {}", context.request().kind),
+          Problem{"no_nodes", std::format("there is no node to {}", context.request().kind),
                   "`clusterctl node ls` shows the nodes", ""});
     }
   }
@@ -44,8 +43,8 @@ NodeList find(const Context& context, fleet::Problems& problems, bool (*may)(con
 
 void fill(const Context& context, const NodeList& targets, Plan& plan) {
   plan.kind = context.request().kind;
-  plan.title = targets.size() == 1 ? fmt::format("{} {}", plan.kind, targets[0]->name)
-                                   : fmt::format("{} {} nodes", plan.kind, targets.size());
+  plan.title = targets.size() == 1 ? std::format("{} {}", plan.kind, targets[0]->name)
+                                   : std::format("{} {} nodes", plan.kind, targets.size());
   for (const Node* node : targets) {
     plan.targets.push_back(node->id);
     plan.work.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);
@@ -80,7 +79,7 @@ void assign_desired_services(const Context& context, fleet::Problems& problems,
   if (!r.host_group.empty() && !context.catalog().host_group(r.host_group)) {
     problems.add(
         Code::kInvalid,
-        Problem{"unknown_group", fmt::format("there is no host group \"{}\"", r.host_group),
+        Problem{"unknown_group", std::format("there is no host group \"{}\"", r.host_group),
                 "one of: " + join(plain_host_groups(context.catalog().host_group_names()), ", "),
                 ""});
     return;
@@ -114,9 +113,9 @@ Result<Plan> plan_check(const Context& context) {
     if (accepted(*node)) continue;
     problems.add(Code::kRefused,
                  Problem{"not_accepted",
-                         fmt::format("{} is {}, not accepted", node->name,
+                         std::format("{} is {}, not accepted", node->name,
                                      fleet::word(node->spec.acceptance)),
-                         fmt::format("`clusterctl node accept {}`", node->name), node->name});
+                         std::format("`clusterctl node accept {}`", node->name), node->name});
   }
   if (problems.empty()) {
     fill(context, targets, plan);
@@ -136,13 +135,13 @@ Result<Plan> plan_one_playbook(const Context& context) {
     if (verifiable(*node)) continue;
     problems.add(Code::kConflict,
                  Problem{"transition",
-                         fmt::format("{} is {}, and only nodes in service can be {}", node->name,
+                         std::format("{} is {}, and only nodes in service can be {}", node->name,
                                      fleet::word(node->status.lifecycle),
                                      kind_of(context.request().kind).done),
                          into_service_hint(*node), node->name});
   }
   if (!problems.empty())
-    return problems.refuse(fmt::format("nothing is {}", kind_of(context.request().kind).done));
+    return problems.refuse(std::format("nothing is {}", kind_of(context.request().kind).done));
   fill(context, targets, plan);
   return plan;
 }

@@ -1,8 +1,7 @@
 #include "plan/maintenance/drain_again.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "plan/maintenance/maintenance.h"
 #include "plan/rules/majority.h"
@@ -34,8 +33,8 @@ void check_drained(const Context& context, const Node& node, fleet::Problems& pr
       context.request().cut_power || !can_drain(context, node))
     return;
   problems.add(Code::kConflict,
-               Problem{"in_service", fmt::format("{} is in maintenance, but runs tasks", node.name),
-                       fmt::format("`clusterctl node maintenance enter {}` drains it", node.name),
+               Problem{"in_service", std::format("{} is in maintenance, but runs tasks", node.name),
+                       std::format("`clusterctl node maintenance enter {}` drains it", node.name),
                        node.name});
 }
 

@@ -1,8 +1,7 @@
 // maintenance-enter: [observe] → [pause all] → batches that take the way out of service.
 // maintenance-exit: [unlock] → verify → the way back, whose last stage is called return.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/conditions.h"
 #include "fleet/lifecycle.h"
@@ -43,7 +42,7 @@ Result<Plan> plan_maintenance_enter(const Context& context) {
   }
   if (!problems.empty()) {
     return fail(with_shutdown_hint(context, targets,
-                                   problems.refuse("nothing goes into maintenance").value()));
+                                   problems.refuse("nothing goes into maintenance").error()));
   }
 
   Plan plan = maintenance_plan(context, targets, "maintenance of");
@@ -77,7 +76,7 @@ void check_returning(const NodeList& targets, fleet::Problems& problems) {
     if (node->status.lifecycle != Lifecycle::kMaintenance) {
       problems.add(Code::kConflict,
                    Problem{"transition",
-                           fmt::format("{} is {} and not in maintenance", node->name,
+                           std::format("{} is {} and not in maintenance", node->name,
                                        fleet::word(node->status.lifecycle)),
                            node->status.lifecycle == Lifecycle::kCancelled
                                ? into_service_hint(*node)
@@ -87,8 +86,8 @@ void check_returning(const NodeList& targets, fleet::Problems& problems) {
       problems.add(Code::kConflict, nothing_verified(*node));
     } else if (const auto* dirty = find_condition(node->status, fleet::condition::kDirty)) {
       problems.add(Code::kConflict,
-                   Problem{"transition", fmt::format("{}: {}", node->name, dirty->reason),
-                           fmt::format("repair it with `clusterctl node update {0}`, then run "
+                   Problem{"transition", std::format("{}: {}", node->name, dirty->reason),
+                           std::format("repair it with `clusterctl node update {0}`, then run "
                                        "`clusterctl node maintenance exit {0}`",
                                        node->name),
                            node->name});

@@ -1,8 +1,7 @@
 #include "plan/maintenance/maintenance.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/time.h"
@@ -38,11 +37,11 @@ std::vector<Problem> check_maintenance(const Context& context, const Plan& plan)
     const auto& stay = node.status.maintenance;
     if (!stay) continue;
     out.push_back({"in_maintenance",
-                   fmt::format("{} has been in maintenance since {} for {}{}{}", node.name,
+                   std::format("{} has been in maintenance since {} for {}{}{}", node.name,
                                format_time(stay->since), stay->owner,
                                stay->reason.empty() ? "" : ": ", stay->reason),
                    serves(node)
-                       ? fmt::format("`clusterctl node maintenance exit {}` first", node.name)
+                       ? std::format("`clusterctl node maintenance exit {}` first", node.name)
                        : into_service_hint(node),
                    node.name});
   }
@@ -59,7 +58,7 @@ NodeList maintenance_targets(const Context& context, const std::set<Lifecycle>& 
              !kind_of(r.kind).defaults_to_all) {
     problems.add(Code::kInvalid,
                  Problem{"no_nodes", "no nodes are named",
-                         fmt::format("`clusterctl node {} NAME…`", command_words(r.kind)), ""});
+                         std::format("`clusterctl node {} NAME…`", command_words(r.kind)), ""});
   } else {
     for (const Node* node : context.selected(problems)) {
       const auto& applied = node->status.applied;
@@ -115,7 +114,7 @@ void OutagePlanner::check_states(fleet::Problems& problems) const {
       problems.add(
           Code::kConflict,
           Problem{"no_scheduler",
-                  fmt::format("{} has no scheduler such as swarm, so it runs no tasks", node->name),
+                  std::format("{} has no scheduler such as swarm, so it runs no tasks", node->name),
                   "`clusterctl node ls -o wide` shows the services", node->name});
     }
   }
@@ -159,17 +158,17 @@ void OutagePlanner::check_risks(fleet::Problems& problems, std::vector<Problem>&
     if (!at_once_ || !is_lost(*node)) continue;
     report_risk(r.force,
                 {"not_seen",
-                 fmt::format("{} does not answer: it cannot hand over its services, and its tasks "
+                 std::format("{} does not answer: it cannot hand over its services, and its tasks "
                              "may still be running",
                              node->name),
-                 fmt::format("`clusterctl node check {}` tries again", node->name), node->name},
+                 std::format("`clusterctl node check {}` tries again", node->name), node->name},
                 problems, warnings);
   }
   if (const NodeList stuck = without_takeover(); !stuck.empty()) {
     report_risk(
         r.force,
         {"no_place",
-         fmt::format("no other active node could take over what runs on {}", some_names(stuck)),
+         std::format("no other active node could take over what runs on {}", some_names(stuck)),
          "activate another node: `clusterctl node activate NAME`", ""},
         problems, warnings);
   }
@@ -236,8 +235,8 @@ Stage handover_stage(const fleet::Snapshot& snapshot, const catalog::Catalog& ca
 Plan maintenance_plan(const Context& context, const NodeList& targets, const std::string& doing) {
   Plan plan;
   plan.kind = context.request().kind;
-  plan.title = targets.size() == 1 ? fmt::format("{} {}", doing, targets[0]->name)
-                                   : fmt::format("{} {} nodes", doing, targets.size());
+  plan.title = targets.size() == 1 ? std::format("{} {}", doing, targets[0]->name)
+                                   : std::format("{} {} nodes", doing, targets.size());
   for (const Node* node : targets) {
     plan.targets.push_back(node->id);
     plan.work.roles[node->id] = role_of(context.catalog(), *node).value_or(fleet::Role::kWorker);

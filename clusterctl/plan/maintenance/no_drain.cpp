@@ -1,6 +1,6 @@
 #include "plan/maintenance/no_drain.h"
 
-#include <fmt/format.h>
+#include <format>
 
 namespace clusterctl::plan {
 namespace {
@@ -19,7 +19,7 @@ std::optional<Problem> stays_undrained(const Context& context, const Node& node)
   const std::string service = service_against_drain(context, node);
   if (service.empty()) return std::nullopt;
   return Problem{"not_drained",
-                 fmt::format("{} is not drained, because {} does not start on a drained node; its "
+                 std::format("{} is not drained, because {} does not start on a drained node; its "
                              "tasks stop during the restart",
                              node.name, service),
                  "", node.name};
@@ -30,9 +30,9 @@ std::optional<Problem> needs_start_by_update(const Context& context, const Node&
   if (service.empty()) return std::nullopt;
   return Problem{
       "stays_down",
-      fmt::format("{} does not start by itself if {} or its engine restarts while it is not active",
+      std::format("{} does not start by itself if {} or its engine restarts while it is not active",
                   service, node.name),
-      fmt::format("after such a restart, run `clusterctl node update {}`", node.name), node.name};
+      std::format("after such a restart, run `clusterctl node update {}`", node.name), node.name};
 }
 
 }  // namespace clusterctl::plan

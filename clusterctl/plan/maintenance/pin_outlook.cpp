@@ -1,8 +1,7 @@
 #include "plan/maintenance/pin_outlook.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -42,8 +41,8 @@ class PlacedService {
     if (!to_ || !service_.data || service_.data->homes.empty() || !chosen_member().empty() ||
         std::ranges::any_of(service_.mounts, is_bind) || !has_reported(*to_))
       return {};
-    return fail(Code::kConflict, "no_copy", fmt::format("{} has no data of {}", to_->name, name()),
-                fmt::format("`clusterctl workload move {} --to {}` copies the data there", name(),
+    return fail(Code::kConflict, "no_copy", std::format("{} has no data of {}", to_->name, name()),
+                std::format("`clusterctl workload move {} --to {}` copies the data there", name(),
                             to_->name));
   }
 
@@ -52,7 +51,7 @@ class PlacedService {
         !has_risk(fleet::DataRisk::Kind::kSplit))
       return {};
     return fail(Code::kConflict, "several_copies",
-                fmt::format("{} has several copies: {}", name(), copies_on(members_with_data())),
+                std::format("{} has several copies: {}", name(), copies_on(members_with_data())),
                 "name the one that counts with --to");
   }
 
@@ -69,12 +68,12 @@ class PlacedService {
     };
     if (!homes.empty() && service_.waits_for.empty() && std::ranges::all_of(homes, is_in_service)) {
       return fail(Code::kConflict, "has_data",
-                  fmt::format("{} has its data on {}, which is in service", name(), names(homes)),
+                  std::format("{} has its data on {}, which is in service", name(), names(homes)),
                   "to start over, remove its volume there while it has no task");
     }
     if (to_ || service_.waits_for.empty() || !fleet::has_own_constraint(service_)) return {};
     return fail(Code::kConflict, "no_place",
-                fmt::format("the constraints of {} allow no node but {}", name(),
+                std::format("the constraints of {} allow no node but {}", name(),
                             names(service_.waits_for)),
                 "name another node with --to");
   }
@@ -86,13 +85,13 @@ class PlacedService {
     std::erase_if(left, [&](const std::string& one) { return one == chosen || is_aside(one); });
     if (left.empty()) return;
     plan.notes.push_back(
-        fmt::format("{} restarts with {}, and leaves behind {}.", name(),
+        std::format("{} restarts with {}, and leaves behind {}.", name(),
                     chosen.empty() ? "the data that is on " + to_->name : copies_on({chosen}),
                     copies_on(left)));
     std::vector<std::string> used = fleet::members_in_use(seen_, service_);
     if (used.empty() || contains(used, chosen)) return;
     plan.warnings.push_back({"older_data",
-                             fmt::format("on {}, {} lacks what it has written only on {}",
+                             std::format("on {}, {} lacks what it has written only on {}",
                                          to_->name, name(), names(used)),
                              "the copy there is kept under a new name, and is not merged",
                              to_->name});
@@ -100,7 +99,7 @@ class PlacedService {
 
   void note_left(std::string_view verb, Plan& plan) const {
     if (!service_.data || service_.data->lost || service_.data->homes.empty()) return;
-    plan.notes.push_back(fmt::format("{} {}.", verb, copies_on(service_.data->homes)));
+    plan.notes.push_back(std::format("{} {}.", verb, copies_on(service_.data->homes)));
   }
 
   void note_sharers(std::string_view effect, Plan& plan) const {
@@ -110,7 +109,7 @@ class PlacedService {
                   [&](const auto& one) { return contains(context_.request().workloads, one); });
     if (others.empty()) return;
     plan.notes.push_back(
-        fmt::format("{} shares its data with {}, {}.", name(), join(others, ", "), effect));
+        std::format("{} shares its data with {}, {}.", name(), join(others, ", "), effect));
   }
 
  private:
@@ -169,7 +168,7 @@ class PlacedService {
 
   std::string copies_on(std::vector<std::string> members) const {
     for (std::string& member : members) {
-      member = fmt::format("the copy on {} ({})", name_of(member),
+      member = std::format("the copy on {} ({})", name_of(member),
                            fleet::size_and_age(seen_, service_, member));
     }
     return join(members, " and ");
@@ -204,7 +203,7 @@ void note_stack_files(const Context& context, const fleet::Looked& looked, Plan&
       stacks.insert(service->stack);
   }
   if (stacks.empty()) return;
-  plan.notes.push_back(fmt::format(
+  plan.notes.push_back(std::format(
       "`docker stack deploy` drops a pin that its files lack. `clusterctl workload pin {} "
       "--override` prints a second file with the pins.",
       stacks.size() == 1 ? *stacks.begin() : "STACK"));
@@ -262,16 +261,16 @@ Status foresee_lost_guards(const Context& context, const fleet::Looked& looked, 
     if (!fleet::lacks_pin_in_file(service) || ++count > kMostPinLines) continue;
     plan.warnings.push_back(
         {"not_pinned",
-         fmt::format("{} loses its guards, so a deploy without its pin can start it empty",
+         std::format("{} loses its guards, so a deploy without its pin can start it empty",
                      service.name),
-         fmt::format("first run `clusterctl workload pin {}`, and add this under deploy in its "
+         std::format("first run `clusterctl workload pin {}`, and add this under deploy in its "
                      "stack file: {}",
                      service.name, fleet::lines_of_pin(*service.data)),
          ""});
   }
   if (count > kMostPinLines) {
     plan.warnings.push_back({"not_pinned",
-                             fmt::format("so do {} more services", count - kMostPinLines),
+                             std::format("so do {} more services", count - kMostPinLines),
                              "`clusterctl workload pin --all` pins them", ""});
   }
   return {};

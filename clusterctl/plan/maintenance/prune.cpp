@@ -1,7 +1,6 @@
 // prune: prune → verify, on all targets at once. It stops no task and no member.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/input_checks.h"
@@ -30,7 +29,7 @@ NodeList nodes_to_prune(const Context& context, fleet::Problems& problems) {
   for (const Node* node : out) {
     if (serves(*node)) continue;
     problems.add(Code::kConflict,
-                 Problem{"transition", fmt::format("{} is not in service", node->name),
+                 Problem{"transition", std::format("{} is not in service", node->name),
                          into_service_hint(*node), node->name});
   }
   std::erase_if(out, [&](const Node* node) { return pruned_services(context, *node).empty(); });

@@ -1,8 +1,7 @@
 #include "plan/maintenance/reboot.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/placement/host.h"
 #include "plan/kinds.h"
@@ -68,10 +67,10 @@ void Reboot::check_reachable() {
     if (!OutagePlanner::is_lost(*node)) continue;
     problems_.add(
         Code::kConflict,
-        Problem{"unreachable", fmt::format("{} does not answer", node->name),
+        Problem{"unreachable", std::format("{} does not answer", node->name),
                 node->status.machine
-                    ? fmt::format("`clusterctl node power cycle {}`", node->name)
-                    : fmt::format("power-cycle it, then `clusterctl node verify {}`", node->name),
+                    ? std::format("`clusterctl node power cycle {}`", node->name)
+                    : std::format("power-cycle it, then `clusterctl node verify {}`", node->name),
                 node->name});
   }
 }
@@ -109,7 +108,7 @@ void Reboot::explain_own_machine() {
   const std::string& name = (*node)->name;
   plan_.warnings.push_back(
       {"own_machine",
-       fmt::format(
+       std::format(
            "{} runs this controller{}; {}", name, targets_.size() > 1 ? " and goes last" : "",
            own.standbys ? "another controller takes the lead before its reboot"
                         : "clusterctl is away during its reboot, and the job goes on after it"),

@@ -1,8 +1,7 @@
 #include "plan/maintenance/site_steps.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/conditions.h"
 #include "fleet/identity/recognize.h"
@@ -86,7 +85,7 @@ std::optional<Problem> check_all_returned(const Context& context, const Plan& pl
     if (!answers_in_service(node) || !is_not_returned(node)) continue;
     return Problem{
         kNotReturned,
-        fmt::format("the site's steps have not returned {}, so no other node may leave service",
+        std::format("the site's steps have not returned {}, so no other node may leave service",
                     node.name),
         hint_to_repeat_steps(node.name, last_availability(node)),
         "",
@@ -97,7 +96,7 @@ std::optional<Problem> check_all_returned(const Context& context, const Plan& pl
 
 std::string hint_to_repeat_steps(const std::string& node, fleet::Availability availability) {
   const bool active = availability == fleet::Availability::kActive;
-  return fmt::format("remove the cause; `clusterctl node {} {}` then repeats the steps",
+  return std::format("remove the cause; `clusterctl node {} {}` then repeats the steps",
                      active ? "activate" : fleet::word(availability), node);
 }
 

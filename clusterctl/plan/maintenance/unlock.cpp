@@ -1,7 +1,6 @@
 // unlock: unlock → verify, on all targets at once. It stops nothing, so it needs no quorum.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/vars.h"
 #include "plan/context.h"
@@ -40,8 +39,8 @@ Result<Plan> plan_unlock(const Context& context) {
     if (has_unlock_key(context, node)) continue;
     const std::string variable = unlock_variable(context, node);
     problems.add(Code::kConflict,
-                 Problem{"autolock", fmt::format("{} is not set for {}", variable, node.name),
-                         fmt::format("`clusterctl global set {}=KEY`", variable), node.name});
+                 Problem{"autolock", std::format("{} is not set for {}", variable, node.name),
+                         std::format("`clusterctl global set {}=KEY`", variable), node.name});
   }
   if (!problems.empty()) return problems.refuse("nothing is unlocked");
   Stage verify = plan->stages[0];

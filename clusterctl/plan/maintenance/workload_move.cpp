@@ -1,5 +1,5 @@
 // Plans the move of one of the swarm's services, with its data, from one node to another.
-#include <fmt/format.h>
+#include <format>
 
 #include "plan/kinds.h"
 #include "plan/maintenance/maintenance.h"
@@ -43,14 +43,14 @@ Result<Plan> plan_workload_move(const Context& context) {
   const std::string& service = request.workloads[0];
   if (*from == *to) {
     return fail(Code::kInvalid, "same_node",
-                fmt::format("{} would move from {} to the same node", service, (*to)->name),
+                std::format("{} would move from {} to the same node", service, (*to)->name),
                 "name another node with --to, or the one that has its data with --from");
   }
   fleet::Problems problems;
   check_ends_of_move(context, **from, **to, problems);
   if (!problems.empty()) return problems.refuse("nothing is moved");
   Plan plan = maintenance_plan(context, {*from, *to}, "move");
-  plan.title = fmt::format("move {} from {} to {}", service, (*from)->name, (*to)->name);
+  plan.title = std::format("move {} from {} to {}", service, (*from)->name, (*to)->name);
   plan.stages.push_back(move_data_stage(context, {*from}, {*to}, true));
   plan.stages.back().vars.own["clusterctl_workloads"] = request.workloads;
   return plan;

@@ -1,7 +1,7 @@
 // Plans the two jobs that say where a service belongs: with its data, or on empty volumes.
 #include "plan/maintenance/workload_pin.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "fleet/identity/recognize.h"
@@ -88,16 +88,16 @@ Result<Plan> plan_workload_pin(const Context& context) {
   if (!plan) return plan;
   const std::vector<std::string>& services = context.request().workloads;
   const bool is_one = services.size() == 1;
-  plan->title = fmt::format("pin {} to {}", brief_names(services),
+  plan->title = std::format("pin {} to {}", brief_names(services),
                             *to      ? (*to)->name
                             : is_one ? "its data"
                                      : "their data");
   plan->notes = {
-      fmt::format("{} then runs only on {}, and is down whenever that node is away.",
+      std::format("{} then runs only on {}, and is down whenever that node is away.",
                   is_one ? services[0] : "Each", *to ? (*to)->name : "the node that has its data"),
       "No copy of its data is deleted. A copy on another node is kept under a new name."};
   if (*to && !can_receive_data(context, **to)) {
-    plan->notes.push_back(fmt::format("It stays down until {} takes tasks again.", (*to)->name));
+    plan->notes.push_back(std::format("It stays down until {} takes tasks again.", (*to)->name));
   }
   if (context.request().name_volumes) add_naming(*plan);
   return plan;
@@ -115,11 +115,11 @@ Result<Plan> plan_workload_start_empty(const Context& context) {
   if (!plan) return plan;
   const std::string& service = context.request().workloads[0];
   plan->stages[0].vars.own["clusterctl_start_empty"] = true;
-  plan->title = fmt::format("start {} empty{}", service, *to ? " on " + (*to)->name : "");
+  plan->title = std::format("start {} empty{}", service, *to ? " on " + (*to)->name : "");
   plan->notes = {
-      fmt::format("{} stops waiting for its data and starts on an empty volume{}.", service,
-                  *to ? fmt::format(" on {}, to which it is then pinned", (*to)->name) : ""),
-      fmt::format("No copy of its data is deleted. If the old one comes back, `clusterctl workload "
+      std::format("{} stops waiting for its data and starts on an empty volume{}.", service,
+                  *to ? std::format(" on {}, to which it is then pinned", (*to)->name) : ""),
+      std::format("No copy of its data is deleted. If the old one comes back, `clusterctl workload "
                   "pin {} --to NODE` returns to it.",
                   service)};
   return plan;

@@ -1,8 +1,7 @@
 #include "plan/membership/bystanders.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <vector>
 
 #include "base/names.h"
@@ -31,9 +30,9 @@ bool is_plain_worker(const catalog::Catalog& catalog, const Node& node) {
 
 std::string services_and_health_of(const Node& node) {
   std::string out =
-      fmt::format("{} {}", word(node.status.presence), join(node.status.applied->services, ","));
+      std::format("{} {}", word(node.status.presence), join(node.status.applied->services, ","));
   for (const auto& [name, status] : node.status.services)
-    out += fmt::format(" {} {}", name, status.healthy);
+    out += std::format(" {} {}", name, status.healthy);
   return out;
 }
 

@@ -1,8 +1,7 @@
 // commission: check → [observe] → site → verify, managers first, after a cleanup of nodes that
 // still owe one.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 #include <string_view>
 
@@ -104,13 +103,13 @@ void Commission::find_targets() {
   problems_.add(
       known ? Code::kNotFound : Code::kInvalid,
       Problem{known ? "no_nodes" : "unknown_group",
-              known ? fmt::format("no accepted, uncommissioned node {}",
+              known ? std::format("no accepted, uncommissioned node {}",
                                   request_.all ? "has a host group"
                                   : request_.host_group.empty()
                                       ? "matches the selector"
                                       : "has the host group " +
                                             plain_name(NameOf::kHostGroup, request_.host_group))
-                    : fmt::format("there is no host group {}", fleet::shown(request_.host_group)),
+                    : std::format("there is no host group {}", fleet::shown(request_.host_group)),
               known ? hint_for_empty_commission(context_)
                     : "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
               ""});
@@ -121,10 +120,10 @@ bool Commission::check_group(const Node& node, const std::string& group) {
     // `node accept --host-group` solves both problems at once.
     const bool accepted = node.spec.acceptance == fleet::Acceptance::kAccepted;
     const std::string first =
-        accepted ? "" : fmt::format("is {}, not accepted, and ", fleet::word(node.spec.acceptance));
+        accepted ? "" : std::format("is {}, not accepted, and ", fleet::word(node.spec.acceptance));
     problems_.add(Code::kInvalid,
-                  Problem{"no_group", fmt::format("{} {}has no host group", node.name, first),
-                          fmt::format("`clusterctl node {} {} --host-group=GROUP`, with one of: {}",
+                  Problem{"no_group", std::format("{} {}has no host group", node.name, first),
+                          std::format("`clusterctl node {} {} --host-group=GROUP`, with one of: {}",
                                       accepted ? kind_name::kCommission : "accept", node.name,
                                       join(plain_host_groups(catalog_.host_group_names()), ", ")),
                           node.name});
@@ -135,8 +134,8 @@ bool Commission::check_group(const Node& node, const std::string& group) {
     problems_.add(
         Code::kInvalid,
         Problem{"unknown_group",
-                fmt::format("{}: there is no host group {}", node.name, fleet::shown(group)),
-                (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
+                std::format("{}: there is no host group {}", node.name, fleet::shown(group)),
+                (near.empty() ? "" : std::format("did you mean \"{}\"? ", near)) +
                     "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
                 node.name});
     return false;
@@ -204,8 +203,8 @@ void Commission::check_nodes() {
       problems_.add(to.error(), node->name);
     if (node->status.presence == fleet::Presence::kDisappeared) {
       plan_.warnings.push_back(
-          {"not_seen", fmt::format("{} did not answer the last probe", node->name),
-           fmt::format("`clusterctl node check {}` tries again", node->name), node->name});
+          {"not_seen", std::format("{} did not answer the last probe", node->name),
+           std::format("`clusterctl node check {}` tries again", node->name), node->name});
     }
   }
 }
@@ -243,7 +242,7 @@ void Commission::check_cluster() {
   problems_.add(
       Code::kConflict,
       Problem{"no_reachable_manager",
-              fmt::format("a cluster exists ({}), and none of its managers is in service",
+              std::format("a cluster exists ({}), and none of its managers is in service",
                           brief_names({outside.begin(), outside.end()})),
               with_decommission_loss(
                   "`clusterctl status` shows its members; name them as well, or decommission "
@@ -258,10 +257,10 @@ void Commission::check_unfinished() {
     problems_.add(
         Code::kConflict,
         Problem{"unfinished_manager",
-                fmt::format("{} is {} and may have founded a cluster already; this request would "
+                std::format("{} is {} and may have founded a cluster already; this request would "
                             "found a second one",
                             node->name, word(node->status.lifecycle)),
-                with_decommission_loss(fmt::format(
+                with_decommission_loss(std::format(
                     "wait for its job, name it as well, or `clusterctl node decommission {}` first",
                     node->name)),
                 node->name});
@@ -282,14 +281,14 @@ void Commission::check_rules() {
 
 std::string Commission::title() const {
   if (candidates_.size() == 1)
-    return fmt::format("commission {} as {}", candidates_[0].node->name, candidates_[0].host_group);
+    return std::format("commission {} as {}", candidates_[0].node->name, candidates_[0].host_group);
   std::map<std::string, int> groups;
   for (const Candidate& c : candidates_) ++groups[c.host_group];
   if (groups.size() == 1)
-    return fmt::format("commission {} nodes as {}", candidates_.size(), groups.begin()->first);
+    return std::format("commission {} nodes as {}", candidates_.size(), groups.begin()->first);
   std::vector<std::string> parts;
-  for (const auto& [group, n] : groups) parts.push_back(fmt::format("{} {}", n, group));
-  return fmt::format("commission {} nodes ({})", candidates_.size(), join(parts, ", "));
+  for (const auto& [group, n] : groups) parts.push_back(std::format("{} {}", n, group));
+  return std::format("commission {} nodes ({})", candidates_.size(), join(parts, ", "));
 }
 
 Stage Commission::stage(const std::string& name, const RunVars& vars) const {

@@ -1,8 +1,7 @@
 // decommission: [observe] → move-data → the way out of service → cleanup → [observe]. Of nodes that
 // are powered off for good: [observe] → [cut-power] → forget on a survivor → [observe].
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/strings.h"
@@ -122,8 +121,8 @@ void Decommission::check_state() {
       problems_.add(
           Code::kConflict,
           Problem{"unreachable",
-                  fmt::format("{} does not answer, so it cannot be cleaned", node->name),
-                  with_forced_removal_loss(fmt::format(
+                  std::format("{} does not answer, so it cannot be cleaned", node->name),
+                  with_forced_removal_loss(std::format(
                       "bring it back and run `clusterctl node check {0}`; if it will never "
                       "answer, power it off: "
                       "`clusterctl node decommission {0} --force {1}`",
@@ -134,10 +133,10 @@ void Decommission::check_state() {
     if (node->status.presence == fleet::Presence::kDiscovered && dead_) {
       plan_.warnings.push_back(
           {"was_seen",
-           fmt::format("{} answered the last probe; {}", node->name,
+           std::format("{} answered the last probe; {}", node->name,
                        request_.cut_power ? "it loses its power without a drain or a shutdown"
                                           : "it must be powered off before this job starts"),
-           with_decommission_loss(fmt::format(
+           with_decommission_loss(std::format(
                "without --force it is cleaned as well: `clusterctl node decommission {}`",
                node->name)),
            node->name});
@@ -179,7 +178,7 @@ void Decommission::check_managers() {
         Code::kConflict,
         no_usable_manager(
             context_, staying_,
-            fmt::format("{} {} to be removed from the cluster through a manager, and none answers",
+            std::format("{} {} to be removed from the cluster through a manager, and none answers",
                         some_names(targets_), targets_.size() == 1 ? "has" : "have")));
   }
 }
@@ -187,8 +186,8 @@ void Decommission::check_managers() {
 void Decommission::fill() {
   plan_.kind = kind_name::kDecommission;
   plan_.powered_off = dead_;
-  plan_.title = targets_.size() == 1 ? fmt::format("decommission {}", targets_[0]->name)
-                                     : fmt::format("decommission {} nodes", targets_.size());
+  plan_.title = targets_.size() == 1 ? std::format("decommission {}", targets_[0]->name)
+                                     : std::format("decommission {} nodes", targets_.size());
   if (dead_) plan_.title += request_.cut_power ? " (cut power)" : " (powered off)";
   const NodeList& known = staying_.empty() ? leaving_managers_ : staying_;
   const Json vars =
@@ -290,7 +289,7 @@ Status check_forced(const Request& request, std::string_view field, std::string 
   if (request.force || kind_of(request.kind).needs_no_force) return {};
   fleet::Problems problems;
   problems.add(Code::kInvalid, Problem{"needs_force",
-                                       fmt::format("\"{}\" needs \"force\" as well", field),
+                                       std::format("\"{}\" needs \"force\" as well", field),
                                        std::move(hint),
                                        "",
                                        {"force"}});
@@ -331,9 +330,9 @@ Status check_removable(const fleet::Snapshot& snapshot, const catalog::Catalog& 
   if (!needs_decommission(snapshot, catalog, node)) return {};
   if (is_commissioned(node)) return fleet::check_removable(node);
   return fail(Code::kConflict, "commissioned",
-              fmt::format("{} was never in service, but is a member of the cluster", node.name),
+              std::format("{} was never in service, but is a member of the cluster", node.name),
               with_decommission_loss(
-                  fmt::format("`clusterctl node decommission {0}` takes it out; if it will never "
+                  std::format("`clusterctl node decommission {0}` takes it out; if it will never "
                               "answer: `clusterctl node decommission {0} --force "
                               "--i-have-powered-it-off`",
                               node.name)));

@@ -1,7 +1,6 @@
 #include "plan/membership/pending.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "fleet/conditions.h"
@@ -33,7 +32,7 @@ std::optional<std::string> why_pending(const fleet::Snapshot& snapshot,
   if (error.problems.empty()) return error.message;
   const std::string& first = error.problems.front().message;
   const size_t more = error.problems.size() - 1;
-  return more == 0 ? first : fmt::format("{} (and {} more)", first, more);
+  return more == 0 ? first : std::format("{} (and {} more)", first, more);
 }
 
 namespace {
@@ -76,12 +75,12 @@ std::string pending_key(const fleet::Snapshot& snapshot, const catalog::Catalog&
   std::string key;
   for (const auto& [id, node] : snapshot.nodes) {
     if (!is_commissioned(node) || role_of(catalog, node) != fleet::Role::kManager) continue;
-    key += fmt::format("{} {} {} {};", id, word(node.status.lifecycle), word(node.status.presence),
+    key += std::format("{} {} {} {};", id, word(node.status.lifecycle), word(node.status.presence),
                        node.status.applied.has_value());
     for (const auto& [name, status] : node.status.services) {
-      key += fmt::format("{} {}", name, status.healthy);
+      key += std::format("{} {}", name, status.healthy);
       for (const fleet::Member& m : status.members)
-        key += fmt::format(" {} {} {}", m.id, m.role, m.reachable);
+        key += std::format(" {} {} {}", m.id, m.role, m.reachable);
       key += ';';
     }
   }

@@ -2,9 +2,8 @@
 // The stages are check → observe, then for one node at a time [observe] → [step-down] → [cleanup] →
 // site → verify, and a last observe if members changed. Lost services are cleaned up under the old
 // role, and new ones are installed under the new role.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/plain_names.h"
 #include "base/strings.h"
@@ -39,7 +38,7 @@ class Reassign {
     if (targets_.empty() && problems_.empty()) {
       problems_.add(Code::kInvalid,
                     Problem{"no_nodes", "no nodes are named",
-                            fmt::format("`clusterctl node {} NAME…`", request_.kind), ""});
+                            std::format("`clusterctl node {} NAME…`", request_.kind), ""});
     }
     find_group();
     if (problems_.empty()) {
@@ -53,7 +52,7 @@ class Reassign {
       }
     }
     if (!problems_.empty())
-      return problems_.refuse(fmt::format("nothing is {}", kind_of(request_.kind).done));
+      return problems_.refuse(std::format("nothing is {}", kind_of(request_.kind).done));
     fill();
     return std::move(plan_);
   }
@@ -88,8 +87,8 @@ void Reassign::find_group() {
     const std::string near = nearest(group_, plain_host_groups(catalog_.host_group_names()));
     problems_.add(
         Code::kInvalid,
-        Problem{"unknown_group", fmt::format("there is no host group {}", fleet::shown(group_)),
-                (near.empty() ? "" : fmt::format("did you mean \"{}\"? ", near)) +
+        Problem{"unknown_group", std::format("there is no host group {}", fleet::shown(group_)),
+                (near.empty() ? "" : std::format("did you mean \"{}\"? ", near)) +
                     "one of: " + join(plain_host_groups(catalog_.host_group_names()), ", "),
                 ""});
     return;
@@ -109,8 +108,8 @@ void Reassign::find_group() {
       Code::kInvalid,
       Problem{
           "wrong_role",
-          group_.empty() ? fmt::format("no host group has the role {}", fleet::word(wanted))
-                         : fmt::format("{} with these capabilities does not have the role {}",
+          group_.empty() ? std::format("no host group has the role {}", fleet::word(wanted))
+                         : std::format("{} with these capabilities does not have the role {}",
                                        group_, fleet::word(wanted)),
           "`clusterctl node update NAME --host-group=GROUP` changes the group without regard to "
           "the role",
@@ -121,10 +120,10 @@ void Reassign::check_node(const Node& node) {
   if (auto to = next(node, fleet::Event::kMaintain); !to) {
     Problem problem{"transition", to.error().message, to.error().hint, node.name};
     if (!is_commissioned(node)) {
-      problem.message = fmt::format("{} is {} and has no role in the cluster", node.name,
+      problem.message = std::format("{} is {} and has no role in the cluster", node.name,
                                     fleet::word(node.status.lifecycle));
       problem.hint =
-          fmt::format("`clusterctl node commission {} --host-group={}` gives it one", node.name,
+          std::format("`clusterctl node commission {} --host-group={}` gives it one", node.name,
                       group_.empty() ? "GROUP" : plain_name(NameOf::kHostGroup, group_));
     }
     problems_.add(Code::kConflict, std::move(problem));
@@ -142,9 +141,9 @@ void Reassign::check_node(const Node& node) {
   if (makes_ == role) {
     problems_.add(
         Code::kConflict,
-        Problem{"has_role", fmt::format("{} is a {} already", node.name, fleet::word(role)),
+        Problem{"has_role", std::format("{} is a {} already", node.name, fleet::word(role)),
                 node.status.lifecycle == fleet::Lifecycle::kMaintenance
-                    ? fmt::format("`clusterctl node update {}` repairs it", node.name)
+                    ? std::format("`clusterctl node update {}` repairs it", node.name)
                     : "`clusterctl node ls` shows the roles",
                 node.name});
     return;
@@ -154,7 +153,7 @@ void Reassign::check_node(const Node& node) {
       request_.capabilities.empty()) {
     problems_.add(Code::kRefused,
                   Problem{"carries_registry",
-                          fmt::format("{} carries the registry ({}), which makes it a worker",
+                          std::format("{} carries the registry ({}), which makes it a worker",
                                       node.name, join(now, ", ")),
                           "promote another node, or give its new capabilities with --capabilities",
                           node.name});
@@ -207,7 +206,7 @@ bool Reassign::check_manager_access() {
     problems_.add(
         Code::kConflict,
         Problem{"last_manager",
-                fmt::format("no manager would be left without {}", some_names(context_.managers())),
+                std::format("no manager would be left without {}", some_names(context_.managers())),
                 "promote another node first: `clusterctl node promote NAME`", ""});
     return false;
   }
@@ -249,9 +248,9 @@ void Reassign::check_members() {
 
 std::string Reassign::title() const {
   const std::string who =
-      moves_.size() == 1 ? moves_[0].node->name : fmt::format("{} nodes", moves_.size());
+      moves_.size() == 1 ? moves_[0].node->name : std::format("{} nodes", moves_.size());
   const std::string to = group_.empty() ? "with other capabilities" : "to " + group_;
-  return fmt::format("{} {} {}", request_.kind, who, to);
+  return std::format("{} {} {}", request_.kind, who, to);
 }
 
 void Reassign::fill() {

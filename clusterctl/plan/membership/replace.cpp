@@ -2,9 +2,8 @@
 // first.
 // A running node is removed after its replacement is verified. A powered-off node is removed first,
 // because no member should be added while another is missing.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/plain_names.h"
@@ -83,7 +82,7 @@ void Replace::find() {
   new_ = taken(fleet.find(request_.with));
   if (old_ && old_ == new_) {
     problems_.add(Code::kInvalid,
-                  Problem{"same_node", fmt::format("{} cannot replace itself", old_->name),
+                  Problem{"same_node", std::format("{} cannot replace itself", old_->name),
                           "`clusterctl node replace OLD --with NEW`", old_->name});
   }
 }
@@ -101,39 +100,39 @@ void Replace::check_pair() {
   if (inherited_spec(*old_).host_group.empty()) {
     problems_.add(
         Code::kConflict,
-        Problem{"no_group", fmt::format("{} has no host group to take over", old_->name),
-                fmt::format("`clusterctl node commission {} --host-group=GROUP`", new_->name),
+        Problem{"no_group", std::format("{} has no host group to take over", old_->name),
+                std::format("`clusterctl node commission {} --host-group=GROUP`", new_->name),
                 old_->name});
   } else if (!leaves_ && old_->status.lifecycle != Lifecycle::kDecommissioned) {
     problems_.add(
         Code::kConflict,
         Problem{"transition",
-                fmt::format("{} is {}: there is nothing to replace", old_->name,
+                std::format("{} is {}: there is nothing to replace", old_->name,
                             fleet::word(old_->status.lifecycle)),
-                fmt::format("`clusterctl node commission {} --host-group={}`", new_->name,
+                std::format("`clusterctl node commission {} --host-group={}`", new_->name,
                             plain_name(NameOf::kHostGroup, inherited_spec(*old_).host_group)),
                 old_->name});
   } else if (!leaves_ && !joins_) {
     problems_.add(
         Code::kConflict,
         Problem{"replaced",
-                fmt::format("{} has left and {} is in its place", old_->name, new_->name),
-                fmt::format("`clusterctl node rm {}` removes its record", old_->name), old_->name});
+                std::format("{} has left and {} is in its place", old_->name, new_->name),
+                std::format("`clusterctl node rm {}` removes its record", old_->name), old_->name});
   } else if (leaves_ && joins_ && successor()) {
     problems_.add(
         Code::kConflict,
         Problem{
             "replaced",
-            fmt::format("{} has already replaced {}, which only needs to be decommissioned",
+            std::format("{} has already replaced {}, which only needs to be decommissioned",
                         successor()->name, old_->name),
-            with_decommission_loss(fmt::format("`clusterctl node decommission {}`", old_->name)),
+            with_decommission_loss(std::format("`clusterctl node decommission {}`", old_->name)),
             old_->name});
   } else if (const auto* gone = find_condition(old_->status, fleet::condition::kReplaced);
              gone && !leaves_) {
     problems_.add(
         Code::kConflict,
-        Problem{"replaced", fmt::format("{} has left, and {}", old_->name, gone->reason),
-                fmt::format("name the node that {0} should replace, or add it as an extra node: "
+        Problem{"replaced", std::format("{} has left, and {}", old_->name, gone->reason),
+                std::format("name the node that {0} should replace, or add it as an extra node: "
                             "`clusterctl node commission {0} --host-group={1}`",
                             new_->name,
                             plain_name(NameOf::kHostGroup, inherited_spec(*old_).host_group)),
@@ -143,8 +142,8 @@ void Replace::check_pair() {
     problems_.add(
         Code::kConflict,
         Problem{"unreachable",
-                fmt::format("{} does not answer, so it cannot be cleaned", old_->name),
-                with_forced_removal_loss(fmt::format(
+                std::format("{} does not answer, so it cannot be cleaned", old_->name),
+                with_forced_removal_loss(std::format(
                     "bring it back and run `clusterctl node check {0}`; if it will never "
                     "answer, power it off: `clusterctl node replace {0} --with {1} --force "
                     "{2}`",
@@ -155,7 +154,7 @@ void Replace::check_pair() {
   if (joins_ && is_commissioned(*new_) && new_->status.lifecycle != Lifecycle::kProvisioning) {
     problems_.add(Code::kConflict,
                   Problem{"in_use",
-                          fmt::format("{} is {}: the new node must not be commissioned yet",
+                          std::format("{} is {}: the new node must not be commissioned yet",
                                       new_->name, fleet::word(new_->status.lifecycle)),
                           "`clusterctl node ls` shows the nodes that are free", new_->name});
   }
@@ -216,12 +215,12 @@ void Replace::plan_halves() {
     if (problems_.empty() && std::ranges::none_of(out_.stages, forgets)) {
       problems_.add(Code::kConflict,
                     Problem{"no_survivor",
-                            fmt::format("no manager is left that could remove {} and admit {}",
+                            std::format("no manager is left that could remove {} and admit {}",
                                         old_->name, new_->name),
-                            fmt::format("`clusterctl cluster recover --from-backup latest {}` "
+                            std::format("`clusterctl cluster recover --from-backup latest {}` "
                                         "restores the cluster. Without a backup, run ",
                                         new_->name) +
-                                with_forced_removal_loss(fmt::format(
+                                with_forced_removal_loss(std::format(
                                     "`clusterctl node decommission {} --force "
                                     "--i-have-powered-it-off`, then commission a new cluster",
                                     old_->name)),
@@ -264,7 +263,7 @@ void Replace::add(std::vector<Stage> stages, int batch) {
 
 void Replace::join_halves() {
   plan_.kind = context_.request().kind;
-  plan_.title = fmt::format("replace {} with {}", old_->name, new_->name);
+  plan_.title = std::format("replace {} with {}", old_->name, new_->name);
   if (dead_ && leaves_) plan_.title += request_.cut_power ? " (cut power)" : " (powered off)";
   if (joins_) {
     plan_.targets.push_back(new_->id);

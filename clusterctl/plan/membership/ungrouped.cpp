@@ -1,8 +1,7 @@
 #include "plan/membership/ungrouped.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
@@ -59,14 +58,14 @@ std::string keep_managers(const Context& context, const std::string& group, Node
 
 std::string commission_advice(const Context& context, NodeList nodes) {
   const std::string group = group_to_advise(context);
-  const std::string all = fmt::format("{} {} no host group yet", name_ranges_text(names_of(nodes)),
+  const std::string all = std::format("{} {} no host group yet", name_ranges_text(names_of(nodes)),
                                       nodes.size() == 1 ? "has" : "have");
   const auto* known = context.catalog().host_group(group);
   const std::string more = known && known->manager ? keep_managers(context, group, nodes) : "";
   const bool own = std::ranges::any_of(nodes, [&](const Node* node) {
     return match_own_host(context.snapshot().own_host, *node) == fleet::OwnHostMatch::kAddress;
   });
-  return fmt::format("{}: `clusterctl node commission {} --host-group={}{}`{}", all,
+  return std::format("{}: `clusterctl node commission {} --host-group={}{}`{}", all,
                      name_arguments(names_of(nodes)), plain_name(NameOf::kHostGroup, group),
                      own ? " --controller-host" : "", more);
 }
@@ -78,7 +77,7 @@ std::string hint_for_empty_commission(const Context& context) {
   if (!accepted.empty()) return commission_advice(context, accepted);
   const NodeList pending = uncommissioned_nodes(context, fleet::Acceptance::kPending);
   if (!pending.empty()) {
-    return fmt::format(
+    return std::format(
         "{} {} for acceptance: run `clusterctl node accept {}`, then this command again",
         name_ranges_text(names_of(pending)), pending.size() == 1 ? "waits" : "wait",
         name_arguments(names_of(pending)));

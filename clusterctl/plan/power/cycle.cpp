@@ -1,7 +1,7 @@
 // Plans a power cycle: a reboot with shutdown or power-off → power-on → boot in its middle.
 // It also takes nodes that do not answer, and does not drain those, so it needs no manager for
 // them.
-#include <fmt/format.h>
+#include <format>
 
 #include "fleet/words.h"
 #include "plan/maintenance/reboot.h"
@@ -38,8 +38,8 @@ class PowerCycle final : public Reboot {
       problems().add(
           Code::kConflict,
           Problem{"transition",
-                  fmt::format("{} is not commissioned, and its machine is off", node->name),
-                  fmt::format("`clusterctl node power on {}`", node->name), node->name});
+                  std::format("{} is not commissioned, and its machine is off", node->name),
+                  std::format("`clusterctl node power on {}`", node->name), node->name});
     }
     return any;
   }

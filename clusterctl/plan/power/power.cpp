@@ -2,9 +2,8 @@
 // power-off.
 #include "plan/power/power.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -30,7 +29,7 @@ std::optional<Problem> check_standbys(const fleet::Snapshot& snapshot, NodeList 
   const std::string& name = nodes.back()->name;
   return Problem{
       "standby_needed",
-      fmt::format("{} runs a standby controller, which the group needs for its majority", name),
+      std::format("{} runs a standby controller, which the group needs for its majority", name),
       standbys.spare > 0 ? "switch the machines of controllers one at a time"
                          : "clusterctl controller ls shows which one to repair first",
       name};
@@ -54,8 +53,8 @@ void require_maintenance(const Node& node, fleet::Problems& problems) {
   if (!is_commissioned(node) || node.status.maintenance || is_shut_down(node)) return;
   const auto rests = next(node, fleet::Event::kMaintain);
   problems.add(Code::kConflict,
-               Problem{"in_service", fmt::format("{} is not in maintenance", node.name),
-                       rests ? fmt::format("run `clusterctl node maintenance enter {}` first, "
+               Problem{"in_service", std::format("{} is not in maintenance", node.name),
+                       rests ? std::format("run `clusterctl node maintenance enter {}` first, "
                                            "which moves its work away",
                                            node.name)
                              : rests.error().hint,
@@ -74,14 +73,14 @@ std::optional<Problem> check_switch(const fleet::Snapshot& snapshot, const Reque
                                     const StageType& type, const Node& node) {
   if (runs_this_controller(snapshot.own_host, node)) {
     return Problem{"own_host",
-                   fmt::format("{} is the machine that this controller runs on", node.name),
+                   std::format("{} is the machine that this controller runs on", node.name),
                    "let another controller lead, or use the BMC's own console", node.name};
   }
   if (!type.cuts_power) return std::nullopt;
   if (auto needed = check_standbys(snapshot, {&node})) return needed;
   if (const Node* witness = witness_of_other_controller(snapshot, node)) {
     return Problem{"other_controller",
-                   fmt::format("{} serves another controller, so this one switches nothing off",
+                   std::format("{} serves another controller, so this one switches nothing off",
                                witness->name),
                    "use the other controller; see \"Two controllers\" in docs/backup.md",
                    node.name};
@@ -90,7 +89,7 @@ std::optional<Problem> check_switch(const fleet::Snapshot& snapshot, const Reque
   if (!snapshot.isolated_since || kind_of(request.kind).asks_managers_first) return std::nullopt;
   return Problem{
       "isolated",
-      fmt::format("most nodes stopped answering at once, so {} may well be running", node.name),
+      std::format("most nodes stopped answering at once, so {} may well be running", node.name),
       "check the controller's own network first", node.name};
 }
 
@@ -148,7 +147,7 @@ std::vector<Problem> check_cutting_silent(const Context& context, const NodeList
       const auto others = std::ranges::count_if(view.members, is_sure);
       if (others >= fleet::majority(total)) continue;
       out.push_back({"quorum",
-                     fmt::format("{} may still vote, and without it only {} of {} members of {} "
+                     std::format("{} may still vote, and without it only {} of {} members of {} "
                                  "would answer, but a majority is {}",
                                  node->name, others, total, view.service, fleet::majority(total)),
                      "add --allow-outage to accept that",
@@ -211,7 +210,7 @@ Result<Plan> plan_power_off(const Context& context) {
   }
   if (!problems.empty()) {
     return fail(
-        with_shutdown_hint(context, targets, problems.refuse("nothing is switched off").value()));
+        with_shutdown_hint(context, targets, problems.refuse("nothing is switched off").error()));
   }
   if (std::ranges::any_of(targets, [&](const Node* node) { return context.is_member(*node); }))
     plan.stages.push_back(observe_managers(context));
@@ -235,7 +234,7 @@ Result<Plan> plan_power_on(const Context& context) {
       continue;
     problems.add(Code::kConflict,
                  Problem{"not_cleaned",
-                         fmt::format("{} was removed without a cleanup, and would start with its "
+                         std::format("{} was removed without a cleanup, and would start with its "
                                      "old data and addresses",
                                      node->name),
                          "wipe it first, or add --force and clean it as soon as it answers",

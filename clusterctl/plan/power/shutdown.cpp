@@ -3,9 +3,8 @@
 // start: managers, then workers: [power-on] → boot; start-tasks → verify.
 #include "plan/power/shutdown.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "fleet/conditions.h"
 #include "fleet/identity/recognize.h"
@@ -46,7 +45,7 @@ class WholeCluster {
     if (!context_.request().nodes.empty() || !context_.request().selector.empty()) {
       return fail(
           Code::kInvalid, "not_for_kind",
-          fmt::format("a {} is for the whole cluster, and takes no nodes", context_.request().kind),
+          std::format("a {} is for the whole cluster, and takes no nodes", context_.request().kind),
           "`clusterctl node power` switches single nodes");
     }
     if (!nodes_.empty()) return {};
@@ -151,7 +150,7 @@ void add_halts(const Context& context, const WholeCluster& cluster, const NodeLi
   plan.stages.back().vars.own["clusterctl_halts_later"] = true;
   plan.warnings.push_back(
       {"own_machine",
-       fmt::format("clusterctl {} on {}, which will switch off just after the job has ended",
+       std::format("clusterctl {} on {}, which will switch off just after the job has ended",
                    is_unknown ? "may run" : "runs", some_names(last)),
        "you will have to switch that on yourself before the start", ""});
 }
@@ -192,7 +191,7 @@ Result<Plan> plan_shutdown(const Context& context) {
   if (!missed.empty()) {
     plan.warnings.push_back(
         {"not_seen",
-         fmt::format("the job cannot reach {}, so it switches nothing off there, and the start "
+         std::format("the job cannot reach {}, so it switches nothing off there, and the start "
                      "will not wait for that",
                      some_names(missed)),
          "check the power yourself", ""});
@@ -230,7 +229,7 @@ Result<Plan> plan_start(const Context& context) {
   if (!in_service.empty()) plan.stages.push_back(cluster.stage(stage_name::kVerify, in_service));
   if (!by_hand.empty()) {
     plan.warnings.push_back({"switch_on",
-                             fmt::format("no BMC can switch on {}", some_names(by_hand)),
+                             std::format("no BMC can switch on {}", some_names(by_hand)),
                              "switch the machines on yourself; the job waits for them", ""});
   }
   return plan;

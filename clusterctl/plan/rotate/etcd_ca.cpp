@@ -1,9 +1,8 @@
 // Plans the rotation of etcd's authority. The plan is the same for an unfinished rotation, because
 // the role skips what is done: ca-create → each member: observe, ca-trust → each member: ca-issue →
 // [each member: observe, ca-drop] → ca-finish.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/name_lists.h"
@@ -42,12 +41,12 @@ std::vector<Problem> check_etcd_rotation(const Context& context, const NodeList&
   if (absent.size() == 1 && context.snapshot().by_name(absent[0]) &&
       !contains(slow_members(context), absent[0])) {
     hint = with_forced_removal_loss(
-        fmt::format("{0}. If {1} is gone for good, run `clusterctl node decommission {1} --force "
+        std::format("{0}. If {1} is gone for good, run `clusterctl node decommission {1} --force "
                     "--i-have-powered-it-off`",
                     hint, absent[0]));
   }
   return {Problem{"unreachable",
-                  fmt::format("the rotation needs every member of etcd, and {} {} not answer",
+                  std::format("the rotation needs every member of etcd, and {} {} not answer",
                               brief_names(absent), absent.size() == 1 ? "does" : "do"),
                   std::move(hint), absent.size() == 1 ? absent[0] : ""}};
 }
@@ -113,7 +112,7 @@ class EtcdAuthorityRotation {
     if (is_unfinished())
       plan_.notes.emplace_back(
           "This finishes the earlier rotation, with the authority that it made.");
-    plan_.notes.push_back(fmt::format(
+    plan_.notes.push_back(std::format(
         "Each member of etcd gets a new key and certificate, and restarts {}. {}",
         keeps_old_ ? "once" : "twice",
         members_.size() > 2 ? "The others go on serving, and no container restarts."
@@ -121,13 +120,13 @@ class EtcdAuthorityRotation {
     if (keeps_old_) {
       plan_.warnings.push_back(
           {"old_authority_kept", "etcd will go on accepting all certificates of the old authority",
-           fmt::format("a later rotation without {} ends that", kKeepOldAuthority), ""});
+           std::format("a later rotation without {} ends that", kKeepOldAuthority), ""});
       return;
     }
     plan_.warnings.push_back(
         {"client_certificates",
          "your own client certificates for etcd, and copies of its ca.crt, will stop working",
-         fmt::format("--var {}=true keeps the old authority trusted; clients still need the new "
+         std::format("--var {}=true keeps the old authority trusted; clients still need the new "
                      "/etc/etcd/ca.crt",
                      kKeepOldAuthority),
          ""});

@@ -1,9 +1,8 @@
 // Plans the rotations of the controller's SSH key and of the swarm's tokens, CA and unlock key.
 // None of them stops anything, so no quorum rule applies beyond a swarm that has a leader.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "fleet/conditions.h"
 #include "fleet/identity/recognize.h"
@@ -39,7 +38,7 @@ Result<NodeList> nodes_named_for_rotation(const Context& context, const NodeList
   for (const Node* node : named) {
     if (ids.contains(node->id) && node->spec.acceptance == fleet::Acceptance::kAccepted) continue;
     problems.add(Code::kConflict,
-                 Problem{"not_rotated", fmt::format("{} has no part in this rotation", node->name),
+                 Problem{"not_rotated", std::format("{} has no part in this rotation", node->name),
                          "request the rotation without naming nodes", node->name});
   }
   if (!problems.empty()) return problems.refuse("nothing is rotated");
@@ -50,11 +49,11 @@ Status check_rotation_scope(const RotationScope& scope, const KeyRotation& rotat
   if (!scope.targets.empty()) return {};
   if (scope.left_out.empty()) {
     return fail(Code::kNotFound, "no_nodes",
-                fmt::format("there is no node on which to rotate the {}", rotation.what),
+                std::format("there is no node on which to rotate the {}", rotation.what),
                 "`clusterctl node ls` shows the nodes");
   }
   return fail(Code::kConflict, "not_rotated",
-              fmt::format("the rotation cannot work on {}: not accepted, or identity in doubt",
+              std::format("the rotation cannot work on {}: not accepted, or identity in doubt",
                           some_names(scope.left_out)),
               "`clusterctl status` says what to do about each");
 }
@@ -75,7 +74,7 @@ Result<RotationScope> scope_of_rotation(const Context& context) {
   if (scope.starts && !covers_all) {
     return fail(Code::kConflict, "not_rotated",
                 "no rotation is unfinished, and a new one has to cover all nodes",
-                fmt::format("`{}` begins one", rotation.command()));
+                std::format("`{}` begins one", rotation.command()));
   }
   for (const Node* node : all) {
     const bool due = scope.starts || owes(node);
@@ -107,8 +106,8 @@ Plan plan_for_rotation(const Context& context, const NodeList& targets, std::str
 Plan plan_for_scope(const Context& context, const RotationScope& scope, std::string_view subject,
                     std::string_view meanwhile) {
   Plan plan = plan_for_rotation(context, scope.targets,
-                                scope.starts ? fmt::format("rotate {}", subject)
-                                             : fmt::format("finish the rotation of {}", subject));
+                                scope.starts ? std::format("rotate {}", subject)
+                                             : std::format("finish the rotation of {}", subject));
   const std::string again = key_rotation_of(plan.kind)->command();
   NodeList down = scope.targets;
   std::erase_if(down,
@@ -116,16 +115,16 @@ Plan plan_for_scope(const Context& context, const RotationScope& scope, std::str
   if (!down.empty()) {
     plan.warnings.push_back(
         {"rotation_waits",
-         fmt::format("the rotation cannot finish while {} {} not answer; {}", some_names(down),
+         std::format("the rotation cannot finish while {} {} not answer; {}", some_names(down),
                      down.size() == 1 ? "does" : "do", meanwhile),
-         fmt::format("run `{}` again when every node is back or removed", again), ""});
+         std::format("run `{}` again when every node is back or removed", again), ""});
   }
   if (!scope.left_out.empty()) {
     plan.warnings.push_back(
         {"rotation_waits",
-         fmt::format("the rotation leaves out {} (not accepted, or identity in doubt); {}",
+         std::format("the rotation leaves out {} (not accepted, or identity in doubt); {}",
                      some_names(scope.left_out), meanwhile),
-         fmt::format("settle that as `clusterctl status` says, then run `{}` again", again), ""});
+         std::format("settle that as `clusterctl status` says, then run `{}` again", again), ""});
   }
   return plan;
 }
@@ -234,7 +233,7 @@ Result<Plan> plan_rotate_unlock_key(const Context& context) {
   const std::string variable = unlock_key_variable(context.catalog());
   if (context.request().vars.contains(variable)) {
     return fail(Code::kInvalid, "not_for_kind",
-                fmt::format("this job reads {} from a manager and stores it", variable),
+                std::format("this job reads {} from a manager and stores it", variable),
                 "leave the variable out");
   }
   const auto scope = scope_of_rotation(context);
@@ -246,7 +245,7 @@ Result<Plan> plan_rotate_unlock_key(const Context& context) {
       !ok)
     return fail(ok.error());
   plan.notes = {
-      fmt::format("Autolock must be on. The new key is stored as the secret {} and is "
+      std::format("Autolock must be on. The new key is stored as the secret {} and is "
                   "never shown; for your own safe, run `docker swarm unlock-key -q` on "
                   "a manager afterwards.",
                   variable)};

@@ -1,8 +1,7 @@
 #include "plan/rules/adopted.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -50,7 +49,7 @@ std::vector<std::string> notes_on_adopted(const fleet::Snapshot& snapshot, const
   const auto say = [&out](const NodeList& nodes, std::string_view rest) {
     if (nodes.empty()) return;
     out.push_back(
-        fmt::format("{} {} {}", some_names(nodes), nodes.size() == 1 ? "was" : "were", rest));
+        std::format("{} {} {}", some_names(nodes), nodes.size() == 1 ? "was" : "were", rest));
   };
   say(kept,
       "adopted, so the cleanup ends the membership and leaves the engine, its settings and all "

@@ -1,8 +1,7 @@
 #include "plan/rules/adoption_report.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/name_lists.h"
@@ -62,7 +61,7 @@ Status refuse_worker_address(const AskedMachine& machine) {
   std::vector<std::string> managers = machine.report->managers;
   std::erase_if(managers, [](const std::string& addr) { return !is_addr(addr); });
   return fail(Code::kConflict, "not_a_manager",
-              fmt::format("{} is a worker, and only a manager knows the members", machine.addr),
+              std::format("{} is a worker, and only a manager knows the members", machine.addr),
               managers.empty()
                   ? "give the address of a manager"
                   : "give the address of one of its managers: " + join(managers, ", "));
@@ -134,16 +133,16 @@ Status check_asked_manager(const AskedMachine& machine) {
   const std::string& addr = machine.addr;
   if (!machine.report) {
     const Problem& why = machine.failure;
-    return fail(Code::kConflict, why.code, fmt::format("{}: {}", addr, why.message), why.hint);
+    return fail(Code::kConflict, why.code, std::format("{}: {}", addr, why.message), why.hint);
   }
   const MachineReport& report = *machine.report;
   if (report.state == "locked") {
     return fail(Code::kConflict, "swarm_locked",
-                fmt::format("{} is a manager that autolock has locked", addr),
+                std::format("{} is a manager that autolock has locked", addr),
                 "run `docker swarm unlock` there, or give the address of another manager");
   }
   if (report.state == "inactive") {
-    return fail(Code::kConflict, "not_in_swarm", fmt::format("{} is in no swarm", addr),
+    return fail(Code::kConflict, "not_in_swarm", std::format("{} is in no swarm", addr),
                 "give the address of a manager; `clusterctl discover` adds machines for a new "
                 "cluster");
   }
@@ -151,7 +150,7 @@ Status check_asked_manager(const AskedMachine& machine) {
   if (!report.members.empty()) return {};
   const std::string why = report.problems.empty() ? report.error : report.problems[0].message;
   return fail(Code::kConflict, "no_members",
-              fmt::format("{} cannot list the members of its swarm: {}", addr,
+              std::format("{} cannot list the members of its swarm: {}", addr,
                           why.empty() ? "it gave no reason" : why),
               "`docker node ls` has to work there, which needs a majority of the managers");
 }
@@ -178,7 +177,7 @@ Status check_same_swarm(const fleet::Snapshot& fleet, const AskedMachine& manage
   }
   if (names.empty()) return {};
   return fail(Code::kConflict, "other_swarm",
-              fmt::format("{} is in another swarm than the commissioned nodes ({})", manager.addr,
+              std::format("{} is in another swarm than the commissioned nodes ({})", manager.addr,
                           brief_names(names)),
               "a controller manages one cluster, so set up another one with `clusterctl cluster "
               "init`");

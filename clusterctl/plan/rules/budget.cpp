@@ -1,8 +1,7 @@
 // Computes how many workers may be unavailable at once, and which ones are.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
+#include <format>
 
 #include "fleet/member_reports.h"
 #include "fleet/words.h"
@@ -46,16 +45,16 @@ std::string names_for_ids(const std::set<std::string>& ids, const fleet::Snapsho
 }
 
 std::string already_away(const Budget& budget, const fleet::Snapshot& snapshot) {
-  return fmt::format("{} {} already unavailable", names_for_ids(budget.away, snapshot),
+  return std::format("{} {} already unavailable", names_for_ids(budget.away, snapshot),
                      budget.away.size() == 1 ? "is" : "are");
 }
 
 // Returns a hint on how `more` further workers may go down.
 std::string way_to_room(const Budget& budget, size_t more, const fleet::Snapshot& snapshot) {
   const std::string first = budget.room() > 0 ? "name fewer nodes"
-                                              : fmt::format("bring {} back into service first",
+                                              : std::format("bring {} back into service first",
                                                             names_for_ids(budget.away, snapshot));
-  return fmt::format("{}, or pass --max-unavailable {}", first, budget.away.size() + more);
+  return std::format("{}, or pass --max-unavailable {}", first, budget.away.size() + more);
 }
 
 }  // namespace
@@ -118,7 +117,7 @@ Problem over_budget(const Budget& budget, const fleet::Snapshot& snapshot) {
   const bool none_away = budget.away.empty();
   return {
       "budget",
-      fmt::format("{} {} would go down {}, but max_unavailable is {}",
+      std::format("{} {} would go down {}, but max_unavailable is {}",
                   budget.costing.size() == 1 ? "worker" : "workers",
                   names_for_ids(budget.costing, snapshot),
                   none_away ? "at once" : "while " + already_away(budget, snapshot), budget.wanted),
@@ -127,7 +126,7 @@ Problem over_budget(const Budget& budget, const fleet::Snapshot& snapshot) {
 
 Problem budget_used_up(const Budget& budget, const fleet::Snapshot& snapshot) {
   return {"budget",
-          fmt::format("no further worker may go down: {}, and max_unavailable is {}",
+          std::format("no further worker may go down: {}, and max_unavailable is {}",
                       already_away(budget, snapshot), budget.wanted),
           way_to_room(budget, 1, snapshot), ""};
 }

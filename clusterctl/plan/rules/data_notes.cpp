@@ -1,8 +1,7 @@
 #include "plan/rules/data_notes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/pins.h"
@@ -20,7 +19,7 @@ std::string named_volumes_of(const fleet::Workloads& workloads, const std::strin
   if (found == workloads.services.end()) return "data";
   std::vector<std::string> names;
   for (const std::string& mount : found->mounts) {
-    if (!mount.starts_with('/') && mount.find(':') != std::string::npos)
+    if (!mount.starts_with('/') && mount.contains(':'))
       names.push_back(mount.substr(0, mount.find(':')));
   }
   if (names.empty()) return "data";
@@ -41,7 +40,7 @@ std::string ages_of_copies(const fleet::Workloads& seen, const std::string& name
   }
   const std::vector<std::string> used = fleet::members_in_use(seen, *service);
   if (ages.empty() || used.empty()) return "";
-  return fmt::format(" ({}; the other one: {})", ages[0],
+  return std::format(" ({}; the other one: {})", ages[0],
                      fleet::size_and_age(seen, *service, used[0]));
 }
 
@@ -79,7 +78,7 @@ std::vector<Problem> note_data_moves(const fleet::Snapshot& snapshot, const Surv
     if (answer == survey.data_moves.end()) {
       plan.warnings.push_back(
           {"preview_failed",
-           fmt::format("it is not known whether the data of {} can move: {}", node,
+           std::format("it is not known whether the data of {} can move: {}", node,
                        survey.trouble.empty() ? "it gave no answer" : survey.trouble),
            "the job checks this before it stops a service", node});
       continue;
@@ -95,7 +94,7 @@ std::vector<Problem> note_data_moves(const fleet::Snapshot& snapshot, const Surv
     }
   }
   if (lines > kMostDataLines)
-    plan.notes.push_back(fmt::format("{} more moves of data follow.", lines - kMostDataLines));
+    plan.notes.push_back(std::format("{} more moves of data follow.", lines - kMostDataLines));
   return refusals;
 }
 
@@ -109,9 +108,9 @@ void note_left_copies(const fleet::Snapshot& snapshot, const fleet::Workloads& l
       if (!has_copy_on(risk, node) || ++lines > kMostDataLines) continue;
       const Problem warning{
           "copy_stays",
-          fmt::format("{} keeps its copy of the {} of {}: {}", node.name,
+          std::format("{} keeps its copy of the {} of {}: {}", node.name,
                       named_volumes_of(last_look, risk.service), risk.service, risk.message),
-          fmt::format("do not wipe that machine; to use its copy{}, keep it in the cluster and run "
+          std::format("do not wipe that machine; to use its copy{}, keep it in the cluster and run "
                       "`clusterctl workload pin {} --to {}`",
                       ages_of_copies(last_look, risk.service, node), risk.service, node.name),
           node.name};

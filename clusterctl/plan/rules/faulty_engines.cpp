@@ -1,8 +1,7 @@
 #include "plan/rules/faulty_engines.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/backup/backups.h"
@@ -52,7 +51,7 @@ class EngineJudge {
     const std::string version = fault.only_mixed ? mixed_version(fault) : new_version(fault, false);
     if (version.empty() || fault.mended.empty()) return;
     const Problem warning{fault.code, fault.describe(version),
-                          fmt::format("that ends when all nodes run {} or later", fault.mended),
+                          std::format("that ends when all nodes run {} or later", fault.mended),
                           ""};
     // A plan that is built on another one has its warnings already.
     if (std::ranges::count(plan_.warnings, fault.code, &Problem::code) == 0)
@@ -69,20 +68,20 @@ class EngineJudge {
     if (const Node* leader = leader_of_new_manager();
         leader && fault.affects(fleet::engine_version(*leader))) {
       return refusal(fault, fleet::engine_version(*leader), bytes,
-                     fmt::format("before you add a manager, bring {} to {} or later with "
+                     std::format("before you add a manager, bring {} to {} or later with "
                                  "`clusterctl service upgrade docker`",
                                  leader->name, fault.mended));
     }
     const std::string version = new_version(fault, true);
     if (version.empty() || swarm->second.total_after < 2) return std::nullopt;
-    return refusal(fault, version, bytes, fmt::format("choose {} or later", fault.mended));
+    return refusal(fault, version, bytes, std::format("choose {} or later", fault.mended));
   }
 
  private:
   static Problem refusal(const EngineFault& fault, const std::string& version, int64_t bytes,
                          std::string hint) {
     return {"faulty_engine",
-            fmt::format("the swarm has {:.1f} MiB of data, and {}",
+            std::format("the swarm has {:.1f} MiB of data, and {}",
                         static_cast<double>(bytes) / (1 << 20), fault.describe(version)),
             std::move(hint), ""};
   }
@@ -97,7 +96,7 @@ class EngineJudge {
     const std::string version = new_version(fault, true);
     if (version.empty() || !fault.loses_data_at(bytes)) return std::nullopt;
     return refusal(fault, version, bytes,
-                   fmt::format("set docker_version to {} or later, or restore on one manager only",
+                   std::format("set docker_version to {} or later, or restore on one manager only",
                                fault.mended));
   }
 

@@ -1,7 +1,6 @@
 #include "plan/rules/host_names.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "base/names.h"
@@ -60,11 +59,11 @@ std::optional<Problem> warn_of_renames(const fleet::Snapshot& snapshot,
   const Node& first = *renamed[0];
   const bool one = renamed.size() == 1;
   return Problem{"renamed",
-                 one ? fmt::format("the machine is called {} and gets the host name {}",
+                 one ? std::format("the machine is called {} and gets the host name {}",
                                    one_line(first.status.hardware->host_name), first.name)
-                     : fmt::format("{} machines get the names of their nodes as host names: {}",
+                     : std::format("{} machines get the names of their nodes as host names: {}",
                                    renamed.size(), some_names(renamed)),
-                 fmt::format("set {}=false to keep the current host names", kVariable),
+                 std::format("set {}=false to keep the current host names", kVariable),
                  one ? first.name : ""};
 }
 

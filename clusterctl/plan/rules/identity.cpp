@@ -1,7 +1,6 @@
 // Refuses plans that would change a node whose identity is in doubt.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/time.h"
 #include "fleet/identity/recognize.h"
@@ -58,14 +57,14 @@ Error with_identity_problems(const Context& context, Error refusal) {
   }
   if (problems.empty()) return refusal;
   problems.add(refusal);
-  return problems.refuse("nothing is changed").value();
+  return problems.refuse("nothing is changed").error();
 }
 
 void warn_of_isolation(const fleet::Snapshot& snapshot, Plan& plan) {
   if (!snapshot.isolated_since) return;
   plan.warnings.push_back(
       {"CONTROLLER_ISOLATED",
-       fmt::format("most nodes have not answered since {}: their presence may be out of date",
+       std::format("most nodes have not answered since {}: their presence may be out of date",
                    format_time(*snapshot.isolated_since)),
        "check the controller's own network first", ""});
 }

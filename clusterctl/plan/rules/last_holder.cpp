@@ -1,8 +1,7 @@
 #include "plan/rules/last_holder.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/vars.h"
@@ -78,7 +77,7 @@ Problem last_holder_problem(const Context& context, const NodeList& holders, boo
   const std::string vip = fleet::var_text(vars_of_manager(context, *holders[0]), "service_vip");
   const bool one = holders.size() == 1;
   return {"last_holder",
-          fmt::format("{} {} that can hold the virtual address{}{}, which {}", some_names(holders),
+          std::format("{} {} that can hold the virtual address{}{}, which {}", some_names(holders),
                       one ? "is the last node" : "are the last nodes", vip.empty() ? "" : " ", vip,
                       for_good ? "will be gone" : "will not answer while no holder runs"),
           "", one ? holders[0]->name : ""};
@@ -100,7 +99,7 @@ std::optional<Problem> check_last_holder(const Context& context, Plan& plan) {
     Problem problem = last_holder_problem(context, holders, !changes.removed.empty());
     const Node* next = next_holder(context, plan, service.name);
     if (next) {
-      problem.hint = fmt::format("run `clusterctl node update {}` first, so that it can take over",
+      problem.hint = std::format("run `clusterctl node update {}` first, so that it can take over",
                                  next->name);
     }
     // A handover fails if nobody takes over, so --force would not help there.

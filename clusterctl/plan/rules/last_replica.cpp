@@ -1,6 +1,6 @@
 #include "plan/rules/last_replica.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "plan/kinds.h"
@@ -46,7 +46,7 @@ void warn_of_last_replica(const Context& context, Plan& plan) {
     const bool one = replicas.size() == 1;
     plan.warnings.push_back(
         {"last_replica",
-         fmt::format("{} {} of the registry, so no node can pull its images afterwards",
+         std::format("{} {} of the registry, so no node can pull its images afterwards",
                      some_names(replicas), one ? "is the last replica" : "are the last replicas"),
          "if services still need them, copy them to another registry first",
          one ? replicas[0]->name : ""});

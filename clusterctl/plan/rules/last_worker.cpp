@@ -1,7 +1,6 @@
 // Warns of a plan that leaves no worker to run tasks.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "plan/context.h"
 #include "plan/kinds.h"
@@ -52,7 +51,7 @@ void warn_of_last_worker(const fleet::Snapshot& snapshot, const catalog::Catalog
   sort_by_name(active);
   plan.warnings.push_back(
       {"last_worker",
-       fmt::format("{} {}, so only active managers can run tasks {}", some_names(active),
+       std::format("{} {}, so only active managers can run tasks {}", some_names(active),
                    active.size() == 1 ? "is the last active worker" : "are the last active workers",
                    kind.leaves ? "afterwards" : "during the drain"),
        "commission or activate another worker first", ""});

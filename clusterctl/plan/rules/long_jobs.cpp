@@ -1,8 +1,7 @@
 #include "plan/rules/long_jobs.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/digest.h"
@@ -29,7 +28,7 @@ std::string state_of_node(const Context& context, const Node& node) {
   const bool converges = kind_of(request.kind).maintenance == MaintenanceAction::kNone;
   // A power cycle cuts the power of a silent node without a drain.
   const bool silence_matters = skips_dead(request) || kind_of(request.kind).switches;
-  return fmt::format(
+  return std::format(
       "{} {} {} {} {} {}", is_in_operators_maintenance(node), fleet::word(applied.availability),
       applied.host_group, join(applied.services, ","), silence_matters && is_dead(node),
       converges ? vars_fingerprint(context.snapshot(), context.catalog(), node, applied.host_group)
@@ -41,7 +40,7 @@ std::string roughly(int64_t seconds) {
   constexpr int64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
   const int64_t unit = seconds >= 2 * kDay ? kDay : seconds >= 2 * kHour ? kHour : kMinute;
   const int64_t count = std::max<int64_t>(1, (seconds + unit / 2) / unit);
-  return fmt::format("{} {}{}", count,
+  return std::format("{} {}{}", count,
                      unit == kDay    ? "day"
                      : unit == kHour ? "hour"
                                      : "minute",
@@ -91,8 +90,8 @@ bool skips_dead(const Request& request) {
 }
 
 Problem left_out_as_dead(const Request& request, const Node& node) {
-  return {kLeftOut, fmt::format("{} does not answer and is left out", node.name),
-          fmt::format("`clusterctl node check {0}`, then `clusterctl node {1} {0}`", node.name,
+  return {kLeftOut, std::format("{} does not answer and is left out", node.name),
+          std::format("`clusterctl node check {0}`, then `clusterctl node {1} {0}`", node.name,
                       request.version.empty() ? command_words(request.kind) : kind_name::kUpdate),
           node.name};
 }
@@ -122,7 +121,7 @@ std::string basis_of(const Context& context, const std::string& key) {
   std::string text;
   if (key == kBasisOfManagers) {
     for (const Node* node : context.managers())
-      text += fmt::format("{} {} {} {} ", node->id, node->name, node->spec.addr,
+      text += std::format("{} {} {} {} ", node->id, node->name, node->spec.addr,
                           is_in_operators_maintenance(*node));
   } else if (const auto node = context.snapshot().nodes.find(key);
              node != context.snapshot().nodes.end()) {
@@ -147,7 +146,7 @@ void estimate_time(const Context& context, Plan& plan) {
   const Request& request = context.request();
   if (request.until) {
     plan.notes.push_back(
-        fmt::format("No batch begins that is unlikely to finish by {} UTC.",
+        std::format("No batch begins that is unlikely to finish by {} UTC.",
                     format_time(*request.until).substr(0, 16).replace(10, 1, " ")));
   }
   const Tally time = tally(plan, request.batch_wait ? request.batch_wait->count() : 0);
@@ -156,7 +155,7 @@ void estimate_time(const Context& context, Plan& plan) {
   const bool may_skip =
       compares_first(plan) ||
       std::ranges::any_of(plan.stages, [](const Stage& s) { return !s.only_if.empty(); });
-  std::string note = fmt::format("At usual speeds this takes about {}{}.", roughly(time.seconds),
+  std::string note = std::format("At usual speeds this takes about {}{}.", roughly(time.seconds),
                                  may_skip ? " if every node needs all stages" : "");
   // A tenth of the workers at once, but at least two.
   const auto all = std::ssize(worker_state(context.snapshot(), context.catalog()).all);
@@ -165,7 +164,7 @@ void estimate_time(const Context& context, Plan& plan) {
   if (time.workers >= 4 && fewer * 3 <= time.worker_batches * 2) {
     const int64_t shorter =
         time.seconds - time.of_workers + time.of_workers * fewer / time.worker_batches;
-    note += fmt::format(" --max-unavailable {} would make it about {}.", at_once, roughly(shorter));
+    note += std::format(" --max-unavailable {} would make it about {}.", at_once, roughly(shorter));
   }
   plan.notes.push_back(std::move(note));
 }

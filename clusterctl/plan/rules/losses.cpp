@@ -1,8 +1,7 @@
 #include "plan/rules/losses.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -91,12 +90,12 @@ void add_options_of_drains(const Request& request, const Plan& plan, Questions& 
 // Returns a text such as "2 volumes (a, b)".
 std::string counted_names(const std::vector<std::string>& names, size_t total,
                           std::string_view noun) {
-  if (total == 0) return fmt::format("no {}s", noun);
+  if (total == 0) return std::format("no {}s", noun);
   std::vector<std::string> shown = names;
   shown.resize(std::min(names.size(), kNamesInWarning));
   const std::string more =
-      total > shown.size() ? fmt::format(" and {} more", total - shown.size()) : "";
-  return fmt::format("{} {}{} ({}{})", total, noun, total == 1 ? "" : "s", join(shown, ", "), more);
+      total > shown.size() ? std::format(" and {} more", total - shown.size()) : "";
+  return std::format("{} {}{} ({}{})", total, noun, total == 1 ? "" : "s", join(shown, ", "), more);
 }
 
 class Foresight {
@@ -133,12 +132,12 @@ class Foresight {
     if (warnings_ > kMostWarnings) {
       plan_.warnings.push_back(
           {"more_losses",
-           fmt::format("{} more warnings of this kind are left out", warnings_ - kMostWarnings),
+           std::format("{} more warnings of this kind are left out", warnings_ - kMostWarnings),
            "plan for fewer nodes to see them", ""});
     }
     if (problems_.empty()) return {};
     auto refusal = problems_.refuse("nothing is done");
-    refusal.value().plan = dump_json(to_json(plan_, snapshot_));
+    refusal.error().plan = dump_json(to_json(plan_, snapshot_));
     return refusal;
   }
 
@@ -172,13 +171,13 @@ class Foresight {
     if (contents && !(wipes && kind_of(plan_.kind).leaves)) contents->may_keep_volumes = false;
     if (!contents && (survey_ || request_.dry_run)) {
       warn({"data_unknown",
-            fmt::format("the cleanup (level {}) deletes the containers and {}volumes of {}, and "
+            std::format("the cleanup (level {}) deletes the containers and {}volumes of {}, and "
                         "their names are not known: {}",
                         level, wipes ? "" : "empty ", node, why_unknown(node)),
             hint, node});
     } else if (contents && contents->container_count + contents->volume_count > 0) {
       warn({"data_loss",
-            fmt::format(
+            std::format(
                 "the cleanup (level {}) of {} deletes {}{} and {}{}", level, node,
                 contents->may_keep_volumes ? "up to " : "",
                 counted_names(contents->volumes, contents->volume_count,
@@ -191,7 +190,7 @@ class Foresight {
     }
     if (level != "images" || !survey_ || !survey_->images.contains(node)) return;
     for (const std::string& images : survey_->images.at(node)) {
-      warn({"data_loss", fmt::format("the cleanup (level images) of {} deletes {}", node, images),
+      warn({"data_loss", std::format("the cleanup (level images) of {} deletes {}", node, images),
             "a lower level keeps them", node});
     }
   }
@@ -202,10 +201,10 @@ class Foresight {
         warn({"wiped", node + ": " + sentence, "", node});
     } else if (survey_ || request_.dry_run) {
       warn({"data_unknown",
-            fmt::format("the commission deletes the containers, volumes, etcd data and swarm "
+            std::format("the commission deletes the containers, volumes, etcd data and swarm "
                         "membership of {}, and it is not known what they are: {}",
                         node, why_unknown(node)),
-            fmt::format("`clusterctl node check {}` lists them", node), node});
+            std::format("`clusterctl node check {}` lists them", node), node});
     }
   }
 
@@ -222,7 +221,7 @@ class Foresight {
     }
     if (unknown.empty()) return;
     warn({"firewall_unknown",
-          fmt::format("it is not known whether the commission opens ports in a firewall of {}",
+          std::format("it is not known whether the commission opens ports in a firewall of {}",
                       brief_names(unknown)),
           "`clusterctl node check` names the ports", ""});
   }
@@ -288,8 +287,8 @@ class Foresight {
     const char* fate = std::ranges::any_of(plan_.stages, carries_data) ? "moves or keeps" : "keeps";
     plan_.notes.push_back(
         plan_.cleanup->wipes
-            ? fmt::format("Services use {}, which the job {}.", volumes, fate)
-            : fmt::format("The job {} {} with content. To commission a machine that has any, pass "
+            ? std::format("Services use {}, which the job {}.", volumes, fate)
+            : std::format("The job {} {} with content. To commission a machine that has any, pass "
                           "--keep-existing, or --wipe, which deletes them.",
                           fate, volumes));
   }

@@ -1,8 +1,7 @@
 #include "plan/rules/majority.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -26,7 +25,7 @@ const fleet::View* scheduler_without_majority(const Context& context) {
 
 std::string lost_majority_text(const fleet::View& view) {
   const std::vector<std::string> down = view.missing();
-  return fmt::format("the {} has lost its majority ({} {} down)", view.service, brief_names(down),
+  return std::format("the {} has lost its majority ({} {} down)", view.service, brief_names(down),
                      down.size() == 1 ? "is" : "are");
 }
 
@@ -86,7 +85,7 @@ std::optional<Problem> check_scheduling(const Context& context, const Plan& plan
   std::string hint = fleet::with_recovery(missing_hint(context, lost->missing()));
   if (kind.takes.has(&Request::drain)) hint += ". --no-drain goes ahead without a drain";
   return Problem{"quorum",
-                 fmt::format("{}, so {} cannot be {}", lost_majority_text(*lost), some_names(nodes),
+                 std::format("{}, so {} cannot be {}", lost_majority_text(*lost), some_names(nodes),
                              kind.sets ? kind.done : "drained"),
                  std::move(hint), nodes.size() == 1 ? nodes[0]->name : ""};
 }

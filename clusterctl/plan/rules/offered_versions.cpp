@@ -1,8 +1,7 @@
 #include "plan/rules/offered_versions.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -65,17 +64,17 @@ TaskVerdict judge_offers(const fleet::Snapshot& snapshot, const Request& request
       doubtful.push_back(node.name);
     }
   }
-  const std::string wanted = fmt::format("{} {}", request.services[0], request.version);
+  const std::string wanted = std::format("{} {}", request.services[0], request.version);
   for (const auto& [offers, names] : lacking) {
     out.refusals.push_back({"version_not_offered",
-                            fmt::format("no repository of {} has {}; on offer: {}",
+                            std::format("no repository of {} has {}; on offer: {}",
                                         brief_names(names), wanted, offers),
                             kOtherVersionHint, ""});
   }
   if (request.dry_run && lacking.empty() && !doubtful.empty()) {
     out.warnings.push_back(
         {"version_unknown",
-         fmt::format("the last known package lists of {} lack {}", brief_names(doubtful), wanted),
+         std::format("the last known package lists of {} lack {}", brief_names(doubtful), wanted),
          "`clusterctl service ls --refresh` shows the versions on offer", ""});
   }
   return out;

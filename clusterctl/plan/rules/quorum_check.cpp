@@ -1,8 +1,7 @@
 // Simulates a plan's membership changes on each quorum service and checks each step
 // (fleet/quorum.h).
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "fleet/vars.h"
@@ -164,8 +163,7 @@ class QuorumSimulation {
 bool carries(const std::map<std::string, std::vector<std::string>>& services, const Node& node,
              const std::string& service) {
   const auto it = services.find(node.id);
-  return it != services.end() &&
-         std::find(it->second.begin(), it->second.end(), service) != it->second.end();
+  return it != services.end() && std::ranges::contains(it->second, service);
 }
 
 // Records in the plan's counts that a member stops for a while.
@@ -181,7 +179,7 @@ std::string way_to_add_member(const catalog::Catalog& catalog, const std::string
     return "`clusterctl node promote NAME` or commission another manager";
   const auto& placing = service->on[0].capabilities;
   const std::string& replica = catalog.registry().replica;
-  return fmt::format("`clusterctl node commission NAME --capability {}`",
+  return std::format("`clusterctl node commission NAME --capability {}`",
                      contains(placing, replica) ? replica : placing[0]);
 }
 
@@ -267,10 +265,10 @@ std::vector<Problem> check_last_members(const Context& context, const NodeList& 
     std::erase_if(members, [&](const Node* one) { return !view.of(one->id); });
     problems.push_back(
         {"last_member",
-         fmt::format("{} {} of {}, whose data would be lost", some_names(members),
+         std::format("{} {} of {}, whose data would be lost", some_names(members),
                      members.size() == 1 ? "is the last member" : "are the last members",
                      view.service),
-         fmt::format("commission another member first, or accept the loss: `clusterctl node "
+         std::format("commission another member first, or accept the loss: `clusterctl node "
                      "decommission` with --force --var {}=true",
                      service->keeps_last),
          ""});
@@ -341,9 +339,8 @@ std::vector<Problem> check_reassigning(const Context& context, const std::vector
       const fleet::SeenMember* member = view.of(r.node->id);
       const catalog::Service* service = context.catalog().service(view.service);
       const bool by_capability = service && service->members_by_capability();
-      const bool stays =
-          (r.after == fleet::Role::kManager || by_capability) &&
-          std::find(r.services.begin(), r.services.end(), view.service) != r.services.end();
+      const bool stays = (r.after == fleet::Role::kManager || by_capability) &&
+                         std::ranges::contains(r.services, view.service);
       if (!member && !stays) continue;
       touched = true;
       if (!stays) {
@@ -367,7 +364,7 @@ void warn_about_loss(const catalog::Catalog& catalog, Plan& plan) {
     if (q.total_after == 0) {
       plan.warnings.push_back(
           {"ends_cluster",
-           fmt::format("no member of {} will be left, so its data is lost", service),
+           std::format("no member of {} will be left, so its data is lost", service),
            "keep one of its members if you need the data", ""});
       continue;
     }
@@ -375,7 +372,7 @@ void warn_about_loss(const catalog::Catalog& catalog, Plan& plan) {
     if (q.tolerates_after >= before.tolerates()) continue;
     plan.warnings.push_back(
         {"less_tolerance",
-         fmt::format("{} goes from {} members to {}: afterwards {} may fail instead of {}", service,
+         std::format("{} goes from {} members to {}: afterwards {} may fail instead of {}", service,
                      q.total_before, q.total_after,
                      q.tolerates_after == 0 ? "none" : std::to_string(q.tolerates_after),
                      before.tolerates()),

@@ -1,8 +1,7 @@
 #include "plan/rules/repair.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -126,7 +125,7 @@ std::vector<Problem> warn_of_short_repair(const Context& context, const NodeList
     });
     if (repaired == 0 || repaired >= shortfall(context, view)) continue;
     out.push_back({"no_majority",
-                   fmt::format("{} will still lack its majority, so the update will fail after it "
+                   std::format("{} will still lack its majority, so the update will fail after it "
                                "has started the members; these are down: {}",
                                view.service, brief_names(view.missing())),
                    fleet::with_recovery("name more of them in the same update"), ""});

@@ -1,8 +1,7 @@
 #include "plan/rules/shared_chassis.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -39,14 +38,14 @@ std::string names_on(const PlannedNodes& nodes) {
 
 std::string node_command(std::string_view verb, const PlannedNodes& nodes,
                          const std::string& more = "") {
-  return fmt::format("`clusterctl node {} {}{}`", verb, names_for_shell(names_of(nodes_on(nodes))),
+  return std::format("`clusterctl node {} {}{}`", verb, names_for_shell(names_of(nodes_on(nodes))),
                      more);
 }
 
 // A node of an unknown domain may turn out to be in the shared one.
 std::string doubt_about(PlannedNodes nodes) {
   std::erase_if(nodes, [](const PlannedNode* planned) { return !planned->domain().empty(); });
-  return nodes.empty() ? "" : fmt::format(" (no domain is known for {})", names_on(nodes));
+  return nodes.empty() ? "" : std::format(" (no domain is known for {})", names_on(nodes));
 }
 
 // With fewer than three managers every failure is fatal, and other warnings say so.
@@ -124,7 +123,7 @@ class ManagerSpread {
       SharedDomain& one = out.emplace_back();
       one.who = "managers";
       one.nodes = nodes_on(nodes);
-      one.message = fmt::format(
+      one.message = std::format(
           "the failure domain {} holds {} of {} managers ({}), so the majority fails "
           "with it",
           one_line(nodes[0]->domain()), nodes.size(), total_, names_on(nodes));
@@ -138,7 +137,7 @@ class ManagerSpread {
     const PlannedNodes replacements = take_replacements(needed), spare = surplus(shared);
     // A remedy begins with a promotion. What is left of it afterwards is the demotion.
     if (!spare.empty() && (grows_ || total_ % 2 == 0 || replacements.size() < needed)) {
-      out.advice = fmt::format("demote {}, and no domain holds the majority", names_on(spare));
+      out.advice = std::format("demote {}, and no domain holds the majority", names_on(spare));
       out.commands = node_command(kind_name::kDemote, spare);
       out.request = {{"kind", kind_name::kDemote}, {"nodes", names_of(nodes_on(spare))}};
     } else if (replacements.empty()) {
@@ -165,7 +164,7 @@ class ManagerSpread {
       steps.push_back(node_command(kind_name::kCommission, unused,
                                    " --host-group=" + plain_name(NameOf::kHostGroup, group)));
     out.advice =
-        fmt::format("make {} {} instead of {}", names_on(replacements),
+        std::format("make {} {} instead of {}", names_on(replacements),
                     replacements.size() == 1 ? "a manager" : "managers", names_on(replaced));
     out.advice += doubt_about(replacements);
     out.commands = join(steps, ", ") + ", then " + node_command(kind_name::kDemote, replaced);
@@ -216,7 +215,7 @@ std::string replica_command(const PlannedNode& planned, const std::string& regis
   const std::string replica = plain_name(NameOf::kCapability, catalog.registry().replica);
   if (!planned.in_cluster) {
     return node_command(kind_name::kCommission, {&planned},
-                        fmt::format(" --host-group={} --capabilities={}",
+                        std::format(" --host-group={} --capabilities={}",
                                     plain_name(NameOf::kHostGroup, registry_group), replica));
   }
   auto capabilities = catalog.capabilities_for(
@@ -238,7 +237,7 @@ void find_shared_registry(const PlannedFleet& planned_fleet, const catalog::Cata
   };
   if (key.empty() || std::ranges::any_of(all, is_elsewhere)) return;
   SharedDomain one{"registry nodes", nodes_on(all),
-                   fmt::format("the failure domain {} holds all registry nodes ({}), so the "
+                   std::format("the failure domain {} holds all registry nodes ({}), so the "
                                "registry fails with it",
                                one_line(all[0]->domain()), names_on(all)),
                    "there is no node in another domain that could carry a replica"};

@@ -1,9 +1,8 @@
 #include "plan/rules/task_findings.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/time.h"
 #include "plan/kinds.h"
@@ -62,7 +61,7 @@ class TaskJudge {
   void warn_of_silence() {
     out_.warnings.push_back(
         {"tasks_unknown",
-         fmt::format("it is not known {}: {}",
+         std::format("it is not known {}: {}",
                      drained_.empty() ? "what this does to the services and their data"
                                       : "whether all tasks can move",
                      survey_.trouble.empty() ? "no manager answered" : survey_.trouble),
@@ -77,7 +76,7 @@ class TaskJudge {
       if (!row.nodes.empty()) plan_.services.push_back(std::move(row));
     }
     if (plan_.services.empty()) return;
-    out_.warnings.back().message += fmt::format(
+    out_.warnings.back().message += std::format(
         "; the table of services is from {} ago, and assumes a reboot of each node in turn",
         format_duration(survey_.last_look_age));
   }

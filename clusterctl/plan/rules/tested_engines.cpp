@@ -1,10 +1,8 @@
 #include "plan/rules/tested_engines.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 
 #include "base/strings.h"
 #include "base/versions.h"
@@ -26,8 +24,8 @@ bool warn_of_engine(const std::string& subject, const std::string& version, cons
   if (std::ranges::any_of(kTestedEngines, fits)) return false;
   plan.warnings.push_back(
       {"untested_engine",
-       fmt::format("{} Docker {}, but saving and restoring a swarm is tested only on {}", subject,
-                   one_line(version), fmt::join(kTestedEngines, ", ")),
+       std::format("{} Docker {}, but saving and restoring a swarm is tested only on {}", subject,
+                   one_line(version), join({std::from_range, kTestedEngines}, ", ")),
        "try a restore on spare machines before you rely on it", node});
   return true;
 }

@@ -1,8 +1,7 @@
 #include "plan/rules/update_notes.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -16,13 +15,13 @@ std::string updates_in_words(const Updates& updates) {
   const std::string_view stale =
       updates.fresh ? "" : " The package lists could not be read anew, so the job may find more.";
   if (updates.count == 0)
-    return fmt::format("no updates{}.{}", updates.reboot ? ", but a reboot is due" : "", stale);
+    return std::format("no updates{}.{}", updates.reboot ? ", but a reboot is due" : "", stale);
   const size_t unnamed = updates.count - std::min(updates.count, updates.packages.size());
-  return fmt::format(
+  return std::format(
       "{} {} ({} for security), {}: {}{}.{}", updates.count,
       updates.count == 1 ? "update" : "updates", updates.security,
       updates.reboot ? "with a reboot" : "with a reboot only if one of them needs it",
-      join(updates.packages, ", "), unnamed > 0 ? fmt::format(" and {} more", unnamed) : "", stale);
+      join(updates.packages, ", "), unnamed > 0 ? std::format(" and {} more", unnamed) : "", stale);
 }
 
 // Nodes that get the same packages share a note.
@@ -38,12 +37,12 @@ void note_packages(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
     if (found == survey.updates.end()) continue;
     for (const std::string& remark : found->second.remarks) nodes_by_text[remark].push_back(name);
     if (found->second.on_hold.empty()) continue;
-    nodes_by_text[fmt::format("the patch leaves out what is on hold (apt-mark hold): {}.",
+    nodes_by_text[std::format("the patch leaves out what is on hold (apt-mark hold): {}.",
                               join(found->second.on_hold, ", "))]
         .push_back(name);
   }
   for (const auto& [text, names] : nodes_by_text)
-    plan.notes.push_back(fmt::format("{}: {}", brief_names(names), text));
+    plan.notes.push_back(std::format("{}: {}", brief_names(names), text));
 }
 
 }  // namespace
@@ -54,7 +53,7 @@ void note_way_out(const Request& request, Plan& plan) {
       any_stage([](const Stage& s) { return drains(s) && s.vars.drain_deadline != 0; })) {
     const bool returns =
         any_stage([](const Stage& s) { return s.restores && !s.availability.empty(); });
-    plan.notes.push_back(fmt::format("Tasks leave a few at a time{}.",
+    plan.notes.push_back(std::format("Tasks leave a few at a time{}.",
                                      returns ? ", and are spread again at the end" : ""));
   }
   if (any_stage(
@@ -86,7 +85,7 @@ Status note_moves(const Survey& survey, Plan& plan) {
     }
   }
   if (moves > kMostLines)
-    plan.notes.push_back(fmt::format("{} more moves follow.", moves - kMostLines));
+    plan.notes.push_back(std::format("{} more moves follow.", moves - kMostLines));
   if (moves == 0) plan.notes.emplace_back("No task would move.");
   return {};
 }
@@ -114,10 +113,10 @@ void note_previews(const fleet::Snapshot& snapshot, const Survey& survey, Plan& 
     }
   }
   for (const auto& [text, names] : notes)
-    plan.notes.push_back(fmt::format("{}: {}.", brief_names(names), text));
+    plan.notes.push_back(std::format("{}: {}.", brief_names(names), text));
   for (const auto& [why, names] : failed) {
     plan.warnings.push_back(
-        {"preview_failed", fmt::format("the preview has failed on {}: {}", brief_names(names), why),
+        {"preview_failed", std::format("the preview has failed on {}: {}", brief_names(names), why),
          "", ""});
   }
 }
@@ -136,7 +135,7 @@ std::vector<Problem> obstacles_in_preview(const fleet::Snapshot& snapshot, const
   std::vector<Problem> out;
   for (const auto& [why, names] : nodes_by_reason) {
     out.push_back({"would_fail",
-                   fmt::format("the job would fail on {}: {}", brief_names(names), why),
+                   std::format("the job would fail on {}: {}", brief_names(names), why),
                    "remove the cause, or pass --force",
                    "",
                    {"force"}});

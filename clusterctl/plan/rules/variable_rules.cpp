@@ -1,7 +1,6 @@
 #include "plan/rules/variable_rules.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 #include <set>
 #include <string>
@@ -59,9 +58,9 @@ std::vector<Problem> check_members_stay(const Context& context, const UpdatedSer
     if (!service || !service->quorum_members || contains(after, name)) continue;
     out.push_back(
         {"ends_membership",
-         fmt::format("the variables of {} would remove {}, but an update cannot remove a member",
+         std::format("the variables of {} would remove {}, but an update cannot remove a member",
                      node.name, name),
-         with_decommission_loss(fmt::format(
+         with_decommission_loss(std::format(
              "restore the variables, or run `clusterctl node decommission {}`", node.name)),
          node.name});
   }
@@ -80,10 +79,10 @@ std::vector<Problem> check_versions_stay(const Context& context, const UpdatedSe
     if (!contains(services.after(node), name)) continue;
     out.push_back(
         {"version_differs",
-         fmt::format("{} on {} is {}, and an update cannot change it to {}", name, node.name,
+         std::format("{} on {} is {}, and an update cannot change it to {}", name, node.name,
                      seen.version, desired),
-         newer ? fmt::format("`clusterctl service upgrade {} --version {}` first", name, desired)
-               : fmt::format("set {} to {}", service->version_variable, seen.version),
+         newer ? std::format("`clusterctl service upgrade {} --version {}` first", name, desired)
+               : std::format("set {} to {}", service->version_variable, seen.version),
          node.name});
   }
   return out;
@@ -124,10 +123,10 @@ std::vector<Problem> newly_broken_rules(const fleet::Snapshot& before, const fle
   std::vector<Problem> warnings;
   for (const auto& [code, rule] : by_rule) {
     const auto& [first, nodes] = rule;
-    const std::string who = nodes.size() == 1 ? first->node : fmt::format("{} nodes", nodes.size());
+    const std::string who = nodes.size() == 1 ? first->node : std::format("{} nodes", nodes.size());
     warnings.push_back(
         {"breaks_rule",
-         fmt::format("with these variables, {} cannot be updated: {}", who, first->message),
+         std::format("with these variables, {} cannot be updated: {}", who, first->message),
          first->hint, ""});
   }
   return warnings;

@@ -2,9 +2,8 @@
 // The catalog's field `upgrade` gives the order, and update.cpp builds the batches. This file
 // checks the version step and puts the version into each spec; a node that fails gets its old one
 // back.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "base/versions.h"
@@ -31,8 +30,8 @@ std::string skipped_minor(std::string_view from, std::string_view to) {
   if (a.empty() || b.empty()) return "";
   a.resize(2);
   b.resize(2);
-  if (a[0] == b[0]) return b[1] > a[1] + 1 ? fmt::format("{}.{}", a[0], a[1] + 1) : "";
-  return b[0] > a[0] + 1 || b[1] > 0 ? fmt::format("{}.0", a[0] + 1) : "";
+  if (a[0] == b[0]) return b[1] > a[1] + 1 ? std::format("{}.{}", a[0], a[1] + 1) : "";
+  return b[0] > a[0] + 1 || b[1] > 0 ? std::format("{}.0", a[0] + 1) : "";
 }
 
 class ServiceUpgrade {
@@ -82,22 +81,22 @@ void ServiceUpgrade::check_variable() {
       if (!s.version_variable.empty() && is_offered_service(context_, s)) with.push_back(s.name);
     }
     problems_.add(Code::kInvalid,
-                  Problem{"no_version", fmt::format("{} has no selectable version", name_),
+                  Problem{"no_version", std::format("{} has no selectable version", name_),
                           "services that have one: " + join(with, ", "), ""});
   } else if (request_.version.starts_with('v') && (service_->fetches || service_->version_whole)) {
     problems_.add(
         Code::kInvalid,
-        Problem{"bad_version", fmt::format("{} is not a version of {}", request_.version, name_),
+        Problem{"bad_version", std::format("{} is not a version of {}", request_.version, name_),
                 "leave out the v", ""});
   } else if (service_->version_whole && version_numbers(request_.version).size() < 3) {
     problems_.add(Code::kInvalid,
                   Problem{"version_incomplete",
-                          fmt::format("{} is not a whole version of {}", request_.version, name_),
+                          std::format("{} is not a whole version of {}", request_.version, name_),
                           "give all three numbers, as in X.Y.Z", ""});
   } else if (request_.vars.contains(service_->version_variable)) {
     problems_.add(Code::kInvalid,
                   Problem{"not_for_kind",
-                          fmt::format("\"vars\" contains {}, which is set by \"version\"",
+                          std::format("\"vars\" contains {}, which is set by \"version\"",
                                       service_->version_variable),
                           "leave it out of the variables", ""});
   }
@@ -114,16 +113,16 @@ void ServiceUpgrade::check_steps() {
       problems_.add(
           Code::kConflict,
           Problem{"downgrade",
-                  fmt::format("{} on {} is {}, and {} is older", name_, node->name, now, wanted),
-                  fmt::format("give {} or a newer version", now), node->name});
+                  std::format("{} on {} is {}, and {} is older", name_, node->name, now, wanted),
+                  std::format("give {} or a newer version", now), node->name});
     } else if (const std::string minor = skipped_minor(now, wanted);
                service_->steps == "minor" && !minor.empty()) {
       problems_.add(
           Code::kConflict,
           Problem{
               "minor_left_out",
-              fmt::format("{} on {} is {}, and {} skips {}", name_, node->name, now, wanted, minor),
-              fmt::format("`clusterctl service upgrade {} --version {}.PATCH` first", name_, minor),
+              std::format("{} on {} is {}, and {} skips {}", name_, node->name, now, wanted, minor),
+              std::format("`clusterctl service upgrade {} --version {}.PATCH` first", name_, minor),
               node->name});
     }
   }
@@ -135,7 +134,7 @@ void ServiceUpgrade::check_steps() {
 void ServiceUpgrade::check_active() {
   if (request_.drain == "always") {
     problems_.add(Code::kConflict,
-                  Problem{"not_active", fmt::format("{} cannot upgrade a drained node", name_),
+                  Problem{"not_active", std::format("{} cannot upgrade a drained node", name_),
                           "leave out --drain", ""});
   }
   if (service_->upgrade == "cluster") return;
@@ -148,14 +147,14 @@ void ServiceUpgrade::check_active() {
       continue;
     const std::string state =
         away ? "is in maintenance"
-             : fmt::format("has the availability {}", fleet::word(availability));
+             : std::format("has the availability {}", fleet::word(availability));
     problems_.add(
         Code::kConflict,
         Problem{
             "not_active",
-            fmt::format("{} {}, but {} can only upgrade active nodes", node->name, state, name_),
+            std::format("{} {}, but {} can only upgrade active nodes", node->name, state, name_),
             serves(*node)
-                ? fmt::format("`clusterctl node {} {}` first; `clusterctl service upgrade {} "
+                ? std::format("`clusterctl node {} {}` first; `clusterctl service upgrade {} "
                               "--version {}` needs no maintenance, and restarts no other service",
                               away ? "maintenance exit" : "activate", node->name, name_,
                               request_.version)
@@ -171,7 +170,7 @@ void ServiceUpgrade::check_whole() {
       Code::kInvalid,
       Problem{
           "not_for_kind",
-          fmt::format("{} cannot wait after the first nodes, because its own tool upgrades them",
+          std::format("{} cannot wait after the first nodes, because its own tool upgrades them",
                       name_),
           "leave out --canary", ""});
 }
@@ -184,8 +183,8 @@ void ServiceUpgrade::check_installed(const Plan& plan) {
     if (contains(node.status.applied->services, name_)) continue;
     problems_.add(
         Code::kConflict,
-        Problem{"not_carried", fmt::format("{} is not installed on {} yet", name_, node.name),
-                fmt::format("set {} and install it with `clusterctl node update {}`",
+        Problem{"not_carried", std::format("{} is not installed on {} yet", name_, node.name),
+                std::format("set {} and install it with `clusterctl node update {}`",
                             service_->version_variable, node.name),
                 node.name});
   }
@@ -193,9 +192,9 @@ void ServiceUpgrade::check_installed(const Plan& plan) {
 
 void ServiceUpgrade::finish(Plan& plan) const {
   const size_t n = plan.targets.size();
-  plan.title = fmt::format(
+  plan.title = std::format(
       "upgrade {} to {} on {}", name_, request_.version,
-      n == 1 ? context_.snapshot().nodes.at(plan.targets[0]).name : fmt::format("{} nodes", n));
+      n == 1 ? context_.snapshot().nodes.at(plan.targets[0]).name : std::format("{} nodes", n));
   for (const std::string& id : plan.targets) {
     const Node& node = context_.snapshot().nodes.at(id);
     SpecChange desired = spec_values_of(node);

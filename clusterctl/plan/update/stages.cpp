@@ -1,8 +1,7 @@
 #include "plan/update/stages.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -25,7 +24,7 @@ void UpdateStages::confirm_version(const NodeList& nodes) {
   plan_.stages.back().vars.only_services = request_.services;
   plan_.warnings.push_back(
       {"installed",
-       fmt::format("nothing to do on {}: {} {} is installed, and is only verified",
+       std::format("nothing to do on {}: {} {} is installed, and is only verified",
                    some_names(nodes), request_.services[0], request_.version),
        "", ""});
 }
@@ -181,7 +180,7 @@ NodeList UpdateStages::to_drain(const NodeList& batch) {
     } else {
       plan_.warnings.push_back(
           {"not_drained",
-           fmt::format("{} is not drained: no other active node could take over what it runs",
+           std::format("{} is not drained: no other active node could take over what it runs",
                        node->name),
            "", node->name});
     }
@@ -232,7 +231,7 @@ void UpdateStages::end_activation(const NodeList& batch, int number) {
   if (idle.empty()) return;
   plan_.warnings.push_back(
       {"active_meanwhile",
-       fmt::format("{} can only be upgraded on active nodes, so the job activates {} for that "
+       std::format("{} can only be upgraded on active nodes, so the job activates {} for that "
                    "time, and global services run there meanwhile",
                    request_.services[0], some_names(idle)),
        "", ""});

@@ -6,9 +6,8 @@
 // If the request names services, only those are checked, converged and verified, except that an
 // unhealthy node is verified in full. Nodes that a service's own tool upgrades (`upgrade` in the
 // catalog) form a single batch.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <iterator>
 
 #include "base/strings.h"
@@ -57,7 +56,7 @@ class Update {
       cut_batches();
     }
     if (!problems_.empty())
-      return problems_.refuse(fmt::format("nothing is {}", kind_of(request_.kind).done));
+      return problems_.refuse(std::format("nothing is {}", kind_of(request_.kind).done));
     fill();
     return std::move(plan_);
   }
@@ -117,9 +116,9 @@ void Update::check_services() {
     if (catalog_.service(name)) continue;
     const std::string near = nearest(name, known);
     problems_.add(Code::kInvalid,
-                  Problem{"unknown_service", fmt::format("there is no service {}", name),
+                  Problem{"unknown_service", std::format("there is no service {}", name),
                           near.empty() ? "the services are: " + join(known, ", ")
-                                       : fmt::format("did you mean {}? The services are: {}", near,
+                                       : std::format("did you mean {}? The services are: {}", near,
                                                      join(known, ", ")),
                           ""});
   }
@@ -139,10 +138,10 @@ void Update::find_targets() {
     if (!services_.concerns(*node)) continue;
     if (node->status.maintenance && order() != "cluster") {
       plan_.warnings.push_back(
-          {kLeftOut, fmt::format("{} is in maintenance and left out", node->name),
+          {kLeftOut, std::format("{} is in maintenance and left out", node->name),
            request_.version.empty() || order() != "node"
-               ? fmt::format("`clusterctl node maintenance exit {}`", node->name)
-               : fmt::format("`clusterctl service upgrade {} {} --version {}` upgrades it there",
+               ? std::format("`clusterctl node maintenance exit {}`", node->name)
+               : std::format("`clusterctl service upgrade {} {} --version {}` upgrades it there",
                              request_.services[0], node->name, request_.version),
            node->name});
       continue;
@@ -170,7 +169,7 @@ void Update::add_rest_of_cluster() {
   targets_.insert(targets_.end(), rest.begin(), rest.end());
   plan_.warnings.push_back(
       {"upgraded_together",
-       fmt::format("{} can only be upgraded on all of its nodes together, so the job includes {}",
+       std::format("{} can only be upgraded on all of its nodes together, so the job includes {}",
                    request_.services[0], some_names(rest)),
        "", ""});
 }
@@ -202,8 +201,8 @@ void Update::check_narrowed(const Node& node) {
         Code::kConflict,
         Problem{
             "not_in_order",
-            fmt::format("{} needs a full update: an earlier job on it did not finish", node.name),
-            fmt::format("`clusterctl node update {}` updates all of its services", node.name),
+            std::format("{} needs a full update: an earlier job on it did not finish", node.name),
+            std::format("`clusterctl node update {}` updates all of its services", node.name),
             node.name});
     return;
   }
@@ -217,16 +216,16 @@ void Update::check_narrowed(const Node& node) {
           Code::kConflict,
           Problem{
               "needs_service",
-              fmt::format("{} on {} needs {}, which is not there yet", name, node.name, need),
+              std::format("{} on {} needs {}, which is not there yet", name, node.name, need),
               request_.version.empty()
-                  ? fmt::format("update both with --service {},{}", need, name)
-                  : fmt::format("`clusterctl node update {} --service {}` first", node.name, need),
+                  ? std::format("update both with --service {},{}", need, name)
+                  : std::format("`clusterctl node update {} --service {}` first", node.name, need),
               node.name});
     }
   }
   if (services_.concerns(node)) return;
   problems_.add(Code::kConflict, Problem{"not_carried",
-                                         fmt::format("{} has no service {}", node.name,
+                                         std::format("{} has no service {}", node.name,
                                                      join(request_.services, " or ")),
                                          "its services are: " + join(after, ", "), node.name});
 }
@@ -347,8 +346,8 @@ void Update::cut_workers() {
 void Update::fill() {
   plan_.kind = request_.kind;
   const std::string what = request_.services.empty() ? "" : join(request_.services, ", ") + " on ";
-  plan_.title = targets_.size() == 1 ? fmt::format("update {}{}", what, targets_[0]->name)
-                                     : fmt::format("update {}{} nodes", what, targets_.size());
+  plan_.title = targets_.size() == 1 ? std::format("update {}{}", what, targets_[0]->name)
+                                     : std::format("update {}{} nodes", what, targets_.size());
   for (const NodeList* part : {&targets_, &installed_}) {
     for (const Node* node : *part) {
       plan_.targets.push_back(node->id);
@@ -362,7 +361,7 @@ void Update::fill() {
   if (!targets_.empty()) stages.begin(targets_);
   bool seen = true;  // the first batch follows an observation
   for (const NodeList& batch : batches_) {
-    const bool votes = std::find(managers_.begin(), managers_.end(), batch[0]) != managers_.end();
+    const bool votes = std::ranges::contains(managers_, batch[0]);
     if (by_tool_ && &batch == batches_.data()) {
       stages.add_batch_of_tool(batch);
     } else {

@@ -9,7 +9,6 @@
 //     for each follower. As a baseline, one thread writes the same bytes to as many socket
 //     pairs, which are read in the same way.
 #include <arpa/inet.h>
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -21,6 +20,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <format>
+#include <print>
 #include <string>
 #include <thread>
 #include <vector>
@@ -61,10 +62,10 @@ void send_all(int fd, const std::string& text) {
 
 std::string request(const char* method, const std::string& path, const std::string& token,
                     const std::string& body = "") {
-  std::string out = fmt::format("{} {} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {}\r\n",
+  std::string out = std::format("{} {} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {}\r\n",
                                 method, path, token);
   if (!body.empty())
-    out += fmt::format("Content-Type: application/json\r\nContent-Length: {}\r\n", body.size());
+    out += std::format("Content-Type: application/json\r\nContent-Length: {}\r\n", body.size());
   return out + "\r\n" + body;
 }
 
@@ -94,7 +95,7 @@ double at(const std::vector<double>& sorted, double share) {
 
 std::string percentiles(std::vector<double> times) {
   std::sort(times.begin(), times.end());
-  return fmt::format("\"p50\": {:.3f}, \"p99\": {:.3f}, \"max\": {:.3f}", at(times, 0.5),
+  return std::format("\"p50\": {:.3f}, \"p99\": {:.3f}, \"max\": {:.3f}", at(times, 0.5),
                      at(times, 0.99), times.back());
 }
 
@@ -122,7 +123,7 @@ int get(int port, const std::string& token, const std::string& path, int connect
   const double took = ms_since(begin) / 1000;
   std::vector<double> all;
   for (const auto& mine : times) all.insert(all.end(), mine.begin(), mine.end());
-  fmt::print("{{\"requests\": {}, \"rate\": {:.1f}, {}}}\n", all.size(),
+  std::print("{{\"requests\": {}, \"rate\": {:.1f}, {}}}\n", all.size(),
              static_cast<double>(all.size()) / took, percentiles(all));
   return 0;
 }
@@ -169,7 +170,7 @@ int fanout(int port, const std::string& token, size_t followers, int rounds,
   for (int round = 0; round < rounds; ++round) {
     const auto begin = Clock::now();
     send_all(writer, request("PATCH", "/v1/nodes/n0", token,
-                             fmt::format("{{\"spec\": {{\"labels\": {{\"round\": \"{}-{}\"}}}}}}",
+                             std::format("{{\"spec\": {{\"labels\": {{\"round\": \"{}-{}\"}}}}}}",
                                          getpid(), round)));
     collect(epoll, followers, begin, times);
     if (!read_answer(writer, buffer, piece)) give_up("not a 200");
@@ -194,7 +195,7 @@ int fanout(int port, const std::string& token, size_t followers, int rounds,
     collect(plain, followers, begin, baseline);
     sender.join();
   }
-  fmt::print("{{\"followers\": {}, \"events\": {}, \"fanout\": {{{}}}, \"baseline\": {{{}}}}}\n",
+  std::print("{{\"followers\": {}, \"events\": {}, \"fanout\": {{{}}}, \"baseline\": {{{}}}}}\n",
              followers, rounds, percentiles(times), percentiles(baseline));
   return 0;
 }

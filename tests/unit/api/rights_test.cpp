@@ -1,7 +1,7 @@
 // Each kind of caller reaches exactly the routes that its rights allow.
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include <format>
 #include <map>
 #include <set>
 
@@ -183,7 +183,7 @@ TEST_F(RightsTest, AReadOnlyTokenGetsOnlyReadingSigningInAndDryRuns) {
       UnorderedElementsAre("POST /v1/jobs", "POST /v1/jobs/{id}/resume", "POST /v1/jobs/{id}/retry",
                            "POST /v1/plans", "POST /v1/inventory/import"));
   for (const char* values : {"document", "changes"}) {
-    const std::string body = fmt::format(R"({{"dry_run": true, "{}": {{}}}})", values);
+    const std::string body = std::format(R"({{"dry_run": true, "{}": {{}}}})", values);
     EXPECT_EQ(code_of(ask(reader, "POST", "/v1/plans", body)), "read_only") << values;
   }
 }
@@ -219,7 +219,7 @@ TEST_F(RightsTest, TheManualListsEachRight) {
     const std::string roles = rule.roles == access::kEveryRole ? "all"
                               : rule.roles == access::kReaders ? "all but backup"
                                                                : join(rule.roles.words(), ", ");
-    table += fmt::format("| `{}` | {} | {} | {} |\n", rule.name, rule.allows, roles,
+    table += std::format("| `{}` | {} | {} | {} |\n", rule.name, rule.allows, roles,
                          rule.scoped == access::Scoped::kYes ? "yes" : "no");
   }
   const std::string manual = read_file(SOURCE_DIR "/docs/access.md", 1 << 20).value_or("");

@@ -1,10 +1,10 @@
 // Everything at once against one controller: readers, writers, followers, running jobs, a notifier.
 // What it asserts is little; it is for the thread sanitizer, and for a deadlock to show as a
 // timeout.
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <condition_variable>
+#include <format>
 #include <fstream>
 #include <mutex>
 #include <thread>
@@ -162,7 +162,7 @@ class StormTest : public testing::Test {
                               const std::string& path, const Json& body) {
     const std::string text = dump_json(body);
     return client.ask(
-        fmt::format("{} {} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
+        std::format("{} {} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
                     "Content-Length: {}\r\n\r\n{}",
                     method, path, text.size(), text));
   }
@@ -202,7 +202,7 @@ class StormTest : public testing::Test {
 
   void write_all(int writer) const {
     http::RawClient c = client();
-    const std::string name = fmt::format("w{}", writer);
+    const std::string name = std::format("w{}", writer);
     std::string job;
     for (int i = 0; i < kWrites; ++i) {
       EXPECT_EQ(send(c, "PATCH", "/v1/nodes/" + name,
@@ -292,7 +292,7 @@ TEST_F(StormTest, ReadersWritersFollowersAndJobsAtOnce) {
   http::RawClient c = client();
   add(c, "m1", "10.0.0.1", "service-master");
   for (int i = 0; i < kWriters; ++i)
-    add(c, fmt::format("w{}", i), fmt::format("10.0.1.{}", i + 1), "service-worker");
+    add(c, std::format("w{}", i), std::format("10.0.1.{}", i + 1), "service-worker");
   const std::string first = submit(c, {{"kind", "commission"}, {"nodes", {"m1"}}});
   ASSERT_FALSE(first.empty());
   follow("/v1/jobs/" + first + "/events?follow=true", "event: end");

@@ -1,9 +1,9 @@
 #include "backup/age.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <format>
 #include <random>
 
 #include "backup/age_crypto.h"
@@ -79,7 +79,7 @@ TEST_F(AgeTest, TheProgramAgeAgreesAroundTheBordersOfChunks) {
                             2 * kChunk, 2 * kChunk + 1}) {
     const std::string clear = noise(size);
     encrypted(clear, {{kOtherRecipient, kRecipient}, ""});
-    const std::string ours = fmt::format("ours{}", size), theirs = fmt::format("theirs{}", size);
+    const std::string ours = std::format("ours{}", size), theirs = std::format("theirs{}", size);
     run_age({"-d", "-i", "key", "-o", ours, "sealed"});
     EXPECT_TRUE(dir_.read(ours) == clear) << size;
     run_age({"-r", kOtherRecipient, "-r", kRecipient, "-o", theirs, dir_.write("clear", clear)});

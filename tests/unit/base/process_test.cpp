@@ -35,7 +35,7 @@ Output run(ProcessSpec spec, milliseconds timeout = seconds(30), size_t limit = 
 
 // A process that has ended may stay a zombie for a moment until its new parent has collected it.
 bool is_running(pid_t pid) {
-  const auto stat = read_file(fmt::format("/proc/{}/stat", pid), 4096);
+  const auto stat = read_file(std::format("/proc/{}/stat", pid), 4096);
   if (!stat) return false;
   const std::string state = stat->substr(stat->rfind(')') + 2, 1);
   return state != "Z" && state != "X";
@@ -86,7 +86,7 @@ TEST(RunProcess, ProgramsAreFoundInThePathOfTheChild) {
   fs::create_directories(dir.path() / "first" / "tool");  // a folder of that name is no program
   ProcessSpec spec;
   spec.argv = {"tool"};
-  spec.env = {{"PATH", fmt::format("{}:/nonexistent:{}", (dir.path() / "first").string(),
+  spec.env = {{"PATH", std::format("{}:/nonexistent:{}", (dir.path() / "first").string(),
                                    dir.path().string())}};
   EXPECT_EQ(run(spec).text, "mine\n");
 }
@@ -138,7 +138,7 @@ TEST(RunProcess, TheTimeoutEndsTheWholeGroup) {
   TempDir dir;
   const fs::path pids = dir.path() / "pids";
   const Output output = run(
-      shell(fmt::format(
+      shell(std::format(
           "trap '' TERM; sleep 1000 & echo $! > {0}; (sleep 1000 & echo $! >> {0}; wait) & wait",
           pids.string())),
       seconds(4));  // The shell must have started both children by then.
@@ -209,7 +209,7 @@ TEST(Spawn, TargetsMayBeSourcesOfOthers) {
   const Fd a(::open(dir.write("a", "AAA").c_str(), O_RDONLY | O_CLOEXEC));
   const Fd b(::open(dir.write("b", "BBB").c_str(), O_RDONLY | O_CLOEXEC));
   ProcessSpec spec;
-  spec.argv = {"cat", fmt::format("/dev/fd/{}", a.get()), fmt::format("/dev/fd/{}", b.get())};
+  spec.argv = {"cat", std::format("/dev/fd/{}", a.get()), std::format("/dev/fd/{}", b.get())};
   spec.env = kPath;
   spec.keep = {{a.get(), b.get()}, {b.get(), a.get()}};
   EXPECT_EQ(run(spec).text, "BBBAAA");
@@ -252,7 +252,7 @@ TEST(Spawn, ASessionOfItsOwnOnlyWhenAsked) {
     const auto pid = spawn(spec);
     ASSERT_TRUE(pid);
     ASSERT_TRUE(wait_process(*pid));
-    EXPECT_EQ(trim(dir.read("out")), fmt::format("{} {}", *pid, wanted ? *pid : ::getsid(0)));
+    EXPECT_EQ(trim(dir.read("out")), std::format("{} {}", *pid, wanted ? *pid : ::getsid(0)));
   }
 }
 

@@ -21,6 +21,11 @@ TEST(Strings, JoinAndSplit) {
   EXPECT_THAT(split("", ',', true), IsEmpty());
 }
 
+TEST(Strings, FillingInLeavesOtherBracesAndThoseOfTheValues) {
+  EXPECT_EQ(fill_in("{a} and {b}{a}", {{"a", "{b}"}, {"b", "2"}}), "{b} and 2{b}");
+  EXPECT_EQ(fill_in("} {} {c} {{a}} {", {{"a", "1"}}), "} {} {c} {1} {");
+}
+
 TEST(Strings, SplitUndoesJoin) {
   EXPECT_TRUE(rc::check("split(join(x)) == x", [](std::vector<std::string> parts) {
     RC_PRE(!parts.empty());

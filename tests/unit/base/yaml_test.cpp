@@ -82,9 +82,9 @@ TEST(Yaml, PlainScalars) {
 
 TEST(Yaml, QuotedIsAlwaysText) {
   for (const char* text : {"true", "null", "~", "42", "1.5", "", "yes", "012"}) {
-    const std::string json = fmt::format("\"{}\"", text);
-    EXPECT_EQ(read(fmt::format("'{}'", text)), json);
-    EXPECT_EQ(read(fmt::format("\"{}\"", text)), json);
+    const std::string json = std::format("\"{}\"", text);
+    EXPECT_EQ(read(std::format("'{}'", text)), json);
+    EXPECT_EQ(read(std::format("\"{}\"", text)), json);
   }
   EXPECT_EQ(read("|\n  42\n"), "\"42\\n\"");
   EXPECT_EQ(read(">-\n  true\n"), "\"true\"");
@@ -199,8 +199,8 @@ TEST(Yaml, AnAliasInsideItsOwnAnchorIsRefused) {
 TEST(Yaml, AliasBombsAreRefusedQuickly) {
   std::string laughs = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n";
   for (int i = 1; i < 12; ++i) {
-    laughs += fmt::format("a{}: &a{} [", i, i);
-    for (int n = 0; n < 9; ++n) laughs += fmt::format("*a{},", i - 1);
+    laughs += std::format("a{}: &a{} [", i, i);
+    for (int n = 0; n < 9; ++n) laughs += std::format("*a{},", i - 1);
     laughs += "]\n";
   }
   EXPECT_THAT(whole(laughs), HasSubstr("more than 100000 values"));
@@ -210,7 +210,7 @@ TEST(Yaml, AliasBombsAreRefusedQuickly) {
   EXPECT_THAT(whole(long_text), HasSubstr("bytes of text"));
 
   std::string tower = "a0: &a0 [x]\n";  // each level is one alias deeper
-  for (int i = 1; i < 100; ++i) tower += fmt::format("a{}: &a{} [*a{}]\n", i, i, i - 1);
+  for (int i = 1; i < 100; ++i) tower += std::format("a{}: &a{} [*a{}]\n", i, i, i - 1);
   EXPECT_THAT(whole(tower), HasSubstr("32 levels"));
 }
 

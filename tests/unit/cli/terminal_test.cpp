@@ -1,5 +1,5 @@
 // A terminal gets tables that fit, messages that break at words, short refusals, and help.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/cells.h"
@@ -121,11 +121,13 @@ TEST(Messages, KeepCommandsPastable) {
 std::string refusal_of_workers(const Problem& model, int nodes, bool in_terminal) {
   Error error{Code::kConflict, model.code, "", "", {}};
   for (int i = 1; i <= nodes; ++i) {
-    const auto filled = [i](const std::string& form) { return fmt::format(fmt::runtime(form), i); };
+    const auto filled = [i](const std::string& form) {
+      return std::vformat(form, std::make_format_args(i));
+    };
     error.problems.push_back(
         {model.code, filled(model.message), filled(model.hint), filled(model.node)});
   }
-  error.message = fmt::format("nothing is changed: {} problems, the first: {}", nodes,
+  error.message = std::format("nothing is changed: {} problems, the first: {}", nodes,
                               error.problems[0].message);
   error.hint = error.problems[0].hint;
   fakes::FakeTerminal terminal;

@@ -1,8 +1,9 @@
 #include "client/curl_client.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <stdlib.h>
+
+#include <format>
 
 #include "client/sse_reader.h"
 #include "client/tiny_server.h"
@@ -15,7 +16,7 @@ using testing::Not;
 
 std::string raw_response(int status, std::string_view body,
                          std::string_view type = "application/json", std::string_view more = "") {
-  return fmt::format(
+  return std::format(
       "HTTP/1.1 {} X\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n{}\r\n{}",
       status, type, body.size(), more, body);
 }
@@ -29,7 +30,7 @@ std::unique_ptr<RestClient> client_for(const std::string& servers, const std::st
   return make_curl_client(std::move(s));
 }
 std::string url(const TinyServer& s) {
-  return fmt::format("http://127.0.0.1:{}", s.port);
+  return std::format("http://127.0.0.1:{}", s.port);
 }
 
 // A port where nobody listens any more.
@@ -87,7 +88,7 @@ TEST(CurlClient, ReadsProblems) {
 }
 
 TEST(CurlClient, NobodyThereIsUnreachable) {
-  const auto answer = client_for(fmt::format("http://127.0.0.1:{}", dead_port()))->send({});
+  const auto answer = client_for(std::format("http://127.0.0.1:{}", dead_port()))->send({});
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().reason, "unreachable");
   EXPECT_EQ(exit_code(answer.error().code), kExitUnreachable);
@@ -97,7 +98,7 @@ TEST(CurlClient, NobodyThereIsUnreachable) {
 
 TEST(CurlClient, TheFirstThatAnswersIsKept) {
   TinyServer server([](const auto&) { return raw_response(200, "{}"); });
-  const auto client = client_for(fmt::format("http://127.0.0.1:{},{}", dead_port(), url(server)));
+  const auto client = client_for(std::format("http://127.0.0.1:{},{}", dead_port(), url(server)));
   EXPECT_TRUE(client->send({"GET", "/a", {}, std::nullopt, {}}));
   EXPECT_EQ(client->server(), url(server));
   EXPECT_TRUE(client->send({"GET", "/b", {}, std::nullopt, {}}));
@@ -107,7 +108,7 @@ TEST(CurlClient, TheFirstThatAnswersIsKept) {
 TEST(CurlClient, EveryServerThatDoesNotAnswerIsNamed) {
   TinyServer silent([](const auto&) { return ""; });
   TinyServer server([](const auto&) { return raw_response(200, "{}"); });
-  const auto dead = fmt::format("http://127.0.0.1:{}", dead_port());
+  const auto dead = std::format("http://127.0.0.1:{}", dead_port());
   const auto none = client_for(dead + "," + url(silent))->send({"GET", "/", {}, std::nullopt, {}});
   EXPECT_THAT(none.error().message, HasSubstr(dead + ": "));
   EXPECT_THAT(none.error().message, HasSubstr(url(silent) + " closed the connection"));
@@ -128,7 +129,7 @@ TEST(CurlClient, ReportsWhatAnswersSayAboutTheGroup) {
   Settings s;
   s.endpoints = *parse_endpoints(url(server));
   s.on_answer = [&](const AnswerHead& h) {
-    heads.push_back(fmt::format("{}|{}|{}|{}", h.status, h.controllers, h.stale, h.problem));
+    heads.push_back(std::format("{}|{}|{}|{}", h.status, h.controllers, h.stale, h.problem));
   };
   const auto rest = make_curl_client(s);
   EXPECT_TRUE(rest->send({"GET", "/x", {}, {}, {}}));
@@ -140,7 +141,7 @@ TEST(CurlClient, ReportsWhatAnswersSayAboutTheGroup) {
 TEST(CurlClient, ARequestThatWasNeverSentIsUnreachable) {
   const TinyServer frozen([](const auto&) { return ""; });
   Settings s;
-  s.endpoints = *parse_endpoints(fmt::format("https://127.0.0.1:{}", frozen.port));
+  s.endpoints = *parse_endpoints(std::format("https://127.0.0.1:{}", frozen.port));
   s.ca_pin = std::string(64, 'f');
   s.connect_timeout = std::chrono::milliseconds(100);
   const auto answer = make_curl_client(s)->send({"POST", "/x", {}, {}, {}});

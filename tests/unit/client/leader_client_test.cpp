@@ -55,7 +55,7 @@ class FakeConnection final : public RestClient {
   std::string server() const override { return to_.endpoints[at_].name; }
 
  private:
-  static tl::unexpected<Error> lost(const char* why) { return fail(Code::kUnavailable, why, why); }
+  static std::unexpected<Error> lost(const char* why) { return fail(Code::kUnavailable, why, why); }
 
   Result<Response> answer(AnswerHead head) {
     if (to_.on_answer) to_.on_answer(head);

@@ -54,7 +54,7 @@ class ClientTlsTest : public testing::Test {
 
   std::unique_ptr<RestClient> client(const std::string& host = "127.0.0.1",
                                      const std::string& scheme = "https") {
-    settings_.endpoints = *parse_endpoints(fmt::format("{}://{}:{}", scheme, host, port_));
+    settings_.endpoints = *parse_endpoints(std::format("{}://{}:{}", scheme, host, port_));
     settings_.token = "secret-token";
     return make_curl_client(settings_);
   }
@@ -66,7 +66,7 @@ class ClientTlsTest : public testing::Test {
     if (answer) return {};
     EXPECT_EQ(exit_code(answer.error().code), kExitUnreachable);
     EXPECT_EQ(answer.error().message.find('\n'), std::string::npos);
-    EXPECT_THAT(answer.error().message, HasSubstr(fmt::format("https://{}:{}", host, port_)));
+    EXPECT_THAT(answer.error().message, HasSubstr(std::format("https://{}:{}", host, port_)));
     return answer.error();
   }
 
@@ -83,7 +83,7 @@ TEST_F(ClientTlsTest, APassGoesOnlyToAServerWithTheAuthorityThatTheSocketNames) 
   serve_good();
   const auto ask = [&](const std::string& fingerprint) {
     const std::string socket = temp_.path() / fingerprint.substr(0, 8);
-    const Json leader{{"url", fmt::format("https://127.0.0.1:{}", port_)},
+    const Json leader{{"url", std::format("https://127.0.0.1:{}", port_)},
                       {"fingerprint", fingerprint},
                       {"pass", "the-pass"}};
     const TinyServer standby(

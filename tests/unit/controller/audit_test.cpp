@@ -1,8 +1,9 @@
 // The audit is written with each change, expires by age alone, and counts refusals within limits.
 #include "controller/audit.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
+
+#include <format>
 
 #include "controller/fixture.h"
 #include "controller/state/refusals.h"
@@ -78,7 +79,7 @@ TEST_F(AuditTest, RecordsStayFor400DaysAndTheRestStillVerifies) {
 TEST_F(AuditTest, AClockThatJumpsAheadCostsOneDayInEachHour) {
   let_pass(std::chrono::hours(0));
   for (int i = 1; i <= 5; ++i) {
-    add(fmt::format("n{}", i), fmt::format("10.0.0.{}", i), "");
+    add(std::format("n{}", i), std::format("10.0.0.{}", i), "");
     let_pass(std::chrono::days(2));
   }
   let_pass(std::chrono::days(5000));
@@ -90,7 +91,7 @@ TEST_F(AuditTest, AnActOnVeryManyNodesIsSplitAndListsCrossPages) {
   Edit edit(c().core(), Caller::daemon("test"));
   edit.change.audit.resize(1500);
   for (int i = 0; i < 3000; ++i)
-    edit.change.audit.back().nodes.emplace_back(fmt::format("{:0>200}", i), std::to_string(i));
+    edit.change.audit.back().nodes.emplace_back(std::format("{:0>200}", i), std::to_string(i));
   ASSERT_TRUE(edit.commit());
   EXPECT_TRUE(store_->load("parts/")->empty());
   EXPECT_TRUE(is_intact());

@@ -43,7 +43,7 @@ class FailingStore final : public store::Store {
   int commits() const { return count_; }  // since it was armed
 
  private:
-  static tl::unexpected<Error> refuse() {
+  static std::unexpected<Error> refuse() {
     return fail(Code::kUnavailable, "no_space", "the disk is full");
   }
 

@@ -39,7 +39,7 @@ struct HeldPort {
     if (::bind(socket.get(), raw, size) != 0 || ::getsockname(socket.get(), raw, &size) != 0)
       throw std::runtime_error("no port is free");
   }
-  std::string url() const { return fmt::format("http://127.0.0.1:{}", ntohs(address.sin_port)); }
+  std::string url() const { return std::format("http://127.0.0.1:{}", ntohs(address.sin_port)); }
 
   Fd socket{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   sockaddr_in address{};
@@ -100,7 +100,7 @@ class RealEtcd {
   const sockaddr_in& address() const { return client_port_.address; }
   std::string url() const { return client_port_.url(); }
   std::string peer_url() const { return peer_port_.url(); }
-  std::string name() const { return fmt::format("m{}", ntohs(address().sin_port)); }
+  std::string name() const { return std::format("m{}", ntohs(address().sin_port)); }
   std::string entry() const { return name() + "=" + peer_url(); }
   std::shared_ptr<store::EtcdClient> client() const { return client_of({url()}); }
   static std::shared_ptr<store::EtcdClient> client_of(std::vector<std::string> urls) {

@@ -1,7 +1,6 @@
 // A fresh folder for one test, removed with everything in it at the end. One thread.
 #pragma once
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cstdlib>

@@ -20,7 +20,7 @@ Error refusal_of(const std::vector<std::string>& names, const std::string& verb)
     const std::string command = "`clusterctl node " + verb + " ";
     problems.add(Code::kRefused, {"some", name + " is late", command + name + "`", name});
   }
-  return problems.refuse("nothing is done").value();
+  return problems.refuse("nothing is done").error();
 }
 
 TEST(NodeLists, FewNamesAreSpelledOutAndManyAreRanges) {
@@ -53,7 +53,7 @@ TEST(NodeLists, TheFirstCauseLeadsAndOthersAreCounted) {
   Problems problems;
   problems.add(Code::kRefused, {"a", "w1 is late", "", "w1"});
   problems.add(Code::kRefused, {"b", "w2 is full", "", "w2"});
-  EXPECT_EQ(problems.refuse("nothing is done").value().message,
+  EXPECT_EQ(problems.refuse("nothing is done").error().message,
             "w1 is late; nothing is done (2 problems in all)");
 }
 

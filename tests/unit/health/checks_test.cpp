@@ -1,11 +1,11 @@
 // The table of checks is complete, and docs/checks.md is made from it.
 #include "health/checks.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <format>
 
 #include "base/files.h"
 
@@ -39,7 +39,7 @@ TEST(Checks, TheManualListsTheTable) {
   const std::string there = *read_file(file);
   std::string wanted = there.substr(0, there.find(head)) + head;
   for (const Check& check : checks())
-    wanted += fmt::format("| `{}` | {} | {} | {} |\n", check.code, severity_word(check.level),
+    wanted += std::format("| `{}` | {} | {} | {} |\n", check.code, severity_word(check.level),
                           check.meaning, check.advice);
   if (std::getenv("CLUSTERCTL_GENERATE")) {
     ASSERT_TRUE(write_file_atomic(file, wanted));

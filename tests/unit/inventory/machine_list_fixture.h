@@ -1,7 +1,6 @@
 // Reads a text as a list of machines.
 #pragma once
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "base/strings.h"

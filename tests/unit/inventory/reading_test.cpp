@@ -1,5 +1,5 @@
 // Precedence, templates, mapped groups and the wording of refusals, without Ansible.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "inventory/fixture.h"
@@ -133,7 +133,7 @@ TEST_F(InventoryTest, RefusesAnUnresolvedTemplateOnlyWhereARoleUsesIt) {
   EXPECT_EQ(read(hosts + "    other: '{{ proxy }}'")->globals["other"], "{{ proxy }}");
   std::string bomb = hosts + "    env: '{{ a0 }}'\n    a20: " + std::string(2000, 'x') + "\n";
   for (int i = 0; i < 20; ++i)
-    bomb += fmt::format("    a{0}: '{{{{a{1}}}}}{{{{a{1}}}}}'\n", i, i + 1);
+    bomb += std::format("    a{0}: '{{{{a{1}}}}}{{{{a{1}}}}}'\n", i, i + 1);
   EXPECT_THAT(error_of(bomb), HasSubstr("too large"));
 }
 

@@ -1,7 +1,8 @@
 #include "job/summary.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
+
+#include <format>
 
 #include "job/hooks/downtimes.h"
 
@@ -71,7 +72,7 @@ TEST(JobSummary, ReportsOfOneDowntimeAreJoinedAndOthersAddUp) {
 TEST(JobSummary, ManyDowntimesEndInOneLine) {
   Summary summary;
   for (int i = 1; i <= 30; ++i)
-    summary.downtimes.push_back({fmt::format("s{}", i), "a", Time(), at_second(i)});
+    summary.downtimes.push_back({std::format("s{}", i), "a", Time(), at_second(i)});
   EXPECT_EQ(summary_lines(summary).at(5), "25 more were down, each for at most 25s: s[1-25].");
 }
 

@@ -62,7 +62,7 @@ TEST_F(LeaseTest, OneLeadsUntilItReleases) {
   EXPECT_FALSE(b.lease->acquire().value());
   EXPECT_EQ(current_leader(*client_).value(), "a");
   const store::Fence fence = a.lease->fence();
-  EXPECT_EQ(a.dir.read("lease"), fmt::format("{} {} {}\n", boot_id(), a.deadline(), fence.epoch));
+  EXPECT_EQ(a.dir.read("lease"), std::format("{} {} {}\n", boot_id(), a.deadline(), fence.epoch));
   EXPECT_GE(a.deadline(), before + 400'000);
   EXPECT_LE(a.deadline(), boot_ms() + 400'000);
   EXPECT_TRUE(store::open_etcd_store(client_, fence));
@@ -93,9 +93,9 @@ TEST_F(LeaseTest, ARestartedDaemonResumesOnlyALivingLeaseBeforeItsDeadline) {
   a.restart();
   ASSERT_TRUE(a.lease->resume());
   EXPECT_EQ(a.lease->fence().epoch, epoch);
-  for (const std::string& line : {fmt::format("{} {} {}\n", boot_id(), boot_ms(), epoch),
-                                  fmt::format("other-boot {} {}\n", a.deadline(), epoch),
-                                  fmt::format("{} {} 1\n", boot_id(), a.deadline()),
+  for (const std::string& line : {std::format("{} {} {}\n", boot_id(), boot_ms(), epoch),
+                                  std::format("other-boot {} {}\n", a.deadline(), epoch),
+                                  std::format("{} {} 1\n", boot_id(), a.deadline()),
                                   {}}) {
     a.restart();
     a.dir.write("lease", line);

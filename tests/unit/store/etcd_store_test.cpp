@@ -103,7 +103,7 @@ TEST_F(EtcdStoreTest, ANewerSchemaIsRefusedAndLeftAlone) {
 
 TEST_F(EtcdStoreTest, RecordsGoToEtcdAndComeBack) {
   std::vector<Record> records = {{"large", std::string(kMaxValueBytes, 'x'), 7}};
-  for (int i = 0; i < 1100; ++i) records.push_back({fmt::format("nodes/{}", i), "1", 7});
+  for (int i = 0; i < 1100; ++i) records.push_back({std::format("nodes/{}", i), "1", 7});
   ASSERT_TRUE(direct_->put("group/a", "1"));
   ASSERT_TRUE(store_->commit({put("extra", "1"), put("nodes/1", "other"), put("nodes/2", "1")}));
   ASSERT_TRUE(replace_records(*store_, records));

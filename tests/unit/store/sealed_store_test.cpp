@@ -170,8 +170,8 @@ TEST_F(Sealed, ANewKeySealsNothingBeforeTheHookAgrees) {
 TEST_F(Sealed, ARotationSurvivesADeathAtEachCommit) {
   std::map<std::string, std::string> wanted;
   for (int i = 0; i < 150; ++i) {
-    wanted[fmt::format("secrets/{}", i)] = std::to_string(i);
-    ASSERT_TRUE(inner_->commit({put(fmt::format("secrets/{}", i), std::to_string(i))}));
+    wanted[std::format("secrets/{}", i)] = std::to_string(i);
+    ASSERT_TRUE(inner_->commit({put(std::format("secrets/{}", i), std::to_string(i))}));
   }
   using fakes::Way;
   for (const Way way : {Way::kRefusedOnce, Way::kDiesBefore, Way::kDiesAfterWriting}) {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <print>
 
 #include "base/files.h"
 #include "fakes/temp_dir.h"
@@ -23,7 +24,7 @@ namespace {
   if (!store) ::_exit(1);
   const size_t start = (*store)->load("pair/")->size() / 2;
   for (uint32_t n = static_cast<uint32_t>(start);; ++n) {
-    const std::string number = fmt::format("{:08}", n);
+    const std::string number = std::format("{:08}", n);
     const std::string value = number + std::string(2000, 'x');
     if (!(*store)->commit(
             {put("pair/" + number + "/a", value), put("pair/" + number + "/b", value)}))
@@ -64,7 +65,7 @@ TEST(SqliteDurability, KillNineLosesNothingThatWasReported) {
     ASSERT_GE(records->size(), 2 * (*last + 1)) << "round " << round;
     ASSERT_EQ(records->size() % 2, 0u) << "half a batch";
     for (size_t i = 0; i < records->size(); i += 2) {
-      ASSERT_EQ((*records)[i].key, fmt::format("pair/{:08}/a", i / 2));
+      ASSERT_EQ((*records)[i].key, std::format("pair/{:08}/a", i / 2));
       ASSERT_EQ((*records)[i].revision, (*records)[i + 1].revision);
     }
   }
@@ -88,7 +89,7 @@ int on_a_small_disk(const fs::path& mount_point, bool (*work)(const fs::path&)) 
 
 #define CHECK_THAT(condition)                             \
   if (!(condition)) {                                     \
-    fmt::print(stderr, "{}: {}\n", __LINE__, #condition); \
+    std::print(stderr, "{}: {}\n", __LINE__, #condition); \
     return false;                                         \
   }
 
@@ -101,15 +102,15 @@ bool fill_the_disk(const fs::path& folder) {
     CHECK_THAT(store.has_value());
     Result<uint64_t> done = 0;
     for (int i = 0; i < 1000 && done; ++i) {
-      done = (*store)->commit({put(fmt::format("a/{:04}", i), std::string(20000, 'x')),
-                               put("count", fmt::format("{}", i))});
+      done = (*store)->commit({put(std::format("a/{:04}", i), std::string(20000, 'x')),
+                               put("count", std::format("{}", i))});
       if (done) ++committed;
     }
     CHECK_THAT(!done && done.error().code == Code::kUnavailable &&
                done.error().reason == "no_space");
     CHECK_THAT(committed > 5);
     CHECK_THAT((*store)->load("a/")->size() == committed);
-    CHECK_THAT((*store)->load("count")->front().value == fmt::format("{}", committed - 1));
+    CHECK_THAT((*store)->load("count")->front().value == std::format("{}", committed - 1));
     fs::remove(ballast);
     CHECK_THAT(
         (*store)->commit({put("after", "1")}).has_value());  // goes on as soon as there is room

@@ -180,7 +180,7 @@ TEST_F(SqliteStore, DamagedPagesAreFound) {
   {
     const auto store = opened();
     for (int i = 0; i < 40; ++i)
-      ASSERT_TRUE(store->commit({put(fmt::format("nodes/{}", i), std::string(1500, 'v'))}));
+      ASSERT_TRUE(store->commit({put(std::format("nodes/{}", i), std::string(1500, 'v'))}));
   }
   const std::string good = dir_.read("store.db");
   int found = 0, pages = 0;
@@ -202,7 +202,7 @@ TEST_F(SqliteStore, ATruncatedFileIsFound) {
   {
     const auto store = opened();
     for (int i = 0; i < 40; ++i)
-      ASSERT_TRUE(store->commit({put(fmt::format("nodes/{}", i), std::string(1500, 'v'))}));
+      ASSERT_TRUE(store->commit({put(std::format("nodes/{}", i), std::string(1500, 'v'))}));
   }
   fs::resize_file(file_, fs::file_size(file_) / 2);
   EXPECT_EQ(refused().reason, "damaged");

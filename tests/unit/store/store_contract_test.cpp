@@ -27,7 +27,7 @@ class StoreContract : public ::testing::TestWithParam<std::string> {
       const auto client = fakes::RealEtcd::shared().client();
       return open_etcd_store(client, take_the_lead(*client)).value();
     }
-    auto store = open_sqlite_store(dir_.path() / fmt::format("{}.db", ++opened_));
+    auto store = open_sqlite_store(dir_.path() / std::format("{}.db", ++opened_));
     EXPECT_TRUE(store) << store.error().line();
     return std::move(*store);
   }
@@ -138,7 +138,7 @@ TEST_P(StoreContract, AnEmptyBatchChangesNothing) {
 
 TEST_P(StoreContract, LimitsAreTheSameEverywhere) {
   std::vector<Operation> many;
-  for (size_t i = 0; i < kMaxOperations; ++i) many.push_back(put(fmt::format("k{}", i), "1"));
+  for (size_t i = 0; i < kMaxOperations; ++i) many.push_back(put(std::format("k{}", i), "1"));
   EXPECT_TRUE(store_->commit(many));
   many.push_back(put("one more", "1"));
   const std::string largest(kMaxValueBytes, 'x');
@@ -174,10 +174,10 @@ TEST_P(StoreContract, OneOfManyRivalsWins) {
   std::atomic<int> won = 0, lost = 0;
   for (int i = 0; i < 8; ++i) {
     threads.emplace_back([&, i] {
-      const auto mine = store_->commit({put("lock", fmt::format("{}", i), 0)});
+      const auto mine = store_->commit({put("lock", std::format("{}", i), 0)});
       (mine ? won : lost)++;
       for (int n = 0; n < 20; ++n) {
-        ASSERT_TRUE(store_->commit({put(fmt::format("t{}/{}", i, n), "1", 0)}));
+        ASSERT_TRUE(store_->commit({put(std::format("t{}/{}", i, n), "1", 0)}));
         ASSERT_TRUE(store_->load("t"));
       }
     });

@@ -24,7 +24,7 @@ const TAKING_BACK = {
 };
 const CALENDAR = ["days", "window", "time_zone"];
 const OPTIONAL = Object.keys(TAKING_BACK);
-// Chromium gives these former names, which newer systems have only in the package tzdata-legacy.
+// Chromium gives these former names, and the form shows those of today.
 const RENAMED_ZONES = new Map(
   Object.entries({
     "Africa/Asmera": "Africa/Asmara",

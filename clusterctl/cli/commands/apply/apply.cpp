@@ -1,6 +1,6 @@
 // The commands `plan`, `apply` and `revision ls`. An inventory, revision or saved plan is compared
 // with the fleet and applied as one commit followed by jobs.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -138,10 +138,10 @@ class FleetPlan : public Command {
     const std::string rest =
         out.empty() ? "" : "; left as before: " + brief_names(out, kShortForm.names);
     return field(plan, "nothing") == true
-               ? fmt::format("nothing to do{}: {} up to date{}", out.empty() ? "" : " now",
+               ? std::format("nothing to do{}: {} up to date{}", out.empty() ? "" : " now",
                              number(field(plan, "unchanged")) == 1
                                  ? "1 node is"
-                                 : fmt::format("{} nodes are", number(field(plan, "unchanged"))),
+                                 : std::format("{} nodes are", number(field(plan, "unchanged"))),
                              rest)
                : "plan: " + clean(text(plan, "title")) + rest;
   }
@@ -183,7 +183,7 @@ class PlanCommand final : public FleetPlan {
     auto body = request(session);
     if (!body) return plan_error(session, body.error());
     auto plan = session.call("POST", "/v1/plans", std::move(*body));
-    if (!plan) return plan_error(session, refuse_with_plan(session, plan.error()).value());
+    if (!plan) return plan_error(session, refuse_with_plan(session, plan.error()).error());
     show(session, *plan);
     return field(*plan, "nothing") == true ? kExitOk : kExitChanges;
   }
@@ -197,7 +197,7 @@ class PlanCommand final : public FleetPlan {
       return;
     }
     session.terminal.out(plan_and_summary(plan, viewport_of(session), false));
-    if (!id.empty()) session.next(fmt::format("clusterctl apply {}", id));
+    if (!id.empty()) session.next(std::format("clusterctl apply {}", id));
   }
 
   // Only refusals and invalid input are plan errors; other errors keep their usual exit codes.
@@ -251,7 +251,7 @@ class Apply final : public FleetPlan {
     }
     if (plan_) (*body)["dry_run"] = true;
     auto plan = session.call("POST", "/v1/plans", std::move(*body));
-    if (!plan) return refused(refuse_with_plan(session, plan.error()).value());
+    if (!plan) return refused(refuse_with_plan(session, plan.error()).error());
     const bool nothing = field(*plan, "nothing") == true;
     const bool readable = !session.structured() && !session.names_only();
     if (plan_ || nothing) {
@@ -277,7 +277,7 @@ class Apply final : public FleetPlan {
   }
 
   // An error in the file is a refusal, not a usage error.
-  static tl::unexpected<Error> refused(Error error) {
+  static std::unexpected<Error> refused(Error error) {
     if (exit_code(error.code) == kExitUsage) error.code = Code::kRefused;
     return fail(std::move(error));
   }
@@ -298,12 +298,12 @@ class Apply final : public FleetPlan {
     if (!answer) return refuse_with_plan(session, answer.error());
     const Json& jobs = field(*answer, "jobs");
     if (!session.structured() && !session.names_only())
-      session.note(fmt::format("applied; revision {}", number(field(*answer, "revision"))));
+      session.note(std::format("applied; revision {}", number(field(*answer, "revision"))));
     if (detach_ || jobs.empty()) return say(session, *answer);
     for (size_t i = 0; i < jobs.size(); ++i) {
       if (!session.names_only())
         session.note(
-            fmt::format("step {} of {}: {}", i + 1, jobs.size(), clean(text(jobs[i], "title"))));
+            std::format("step {} of {}: {}", i + 1, jobs.size(), clean(text(jobs[i], "title"))));
       auto code = attach(session, text(jobs[i], "id"));
       if (!code && i + 1 < jobs.size())
         session.note(
@@ -322,7 +322,7 @@ class Apply final : public FleetPlan {
       const std::string id = text(job, "id");
       session.line(session.names_only()
                        ? id
-                       : fmt::format("job {}: {}", id,
+                       : std::format("job {}: {}", id,
                                      plain_sentence(text(job, "title"), session.view_width() > 0)));
     }
     if (field(answer, "jobs").empty() && !session.names_only()) session.line("done");

@@ -1,6 +1,6 @@
 #include "inventory/inventory.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/command.h"
@@ -89,10 +89,10 @@ class Import final : public Command {
   // A wrong address cuts off a node in service, so the user must confirm the change.
   static Result<bool> agree_to_moves(Session& session, const std::vector<Problem>& moves) {
     for (const Problem& move : moves)
-      import_note(session, fmt::format("warning: {} {}", move.node, move.message));
+      import_note(session, std::format("warning: {} {}", move.node, move.message));
     if (session.terminal.can_ask())
       return session.terminal.confirm(
-          fmt::format("Change the address of {} in service?", count(moves.size(), "node")));
+          std::format("Change the address of {} in service?", count(moves.size(), "node")));
     return fail(Code::kInvalid, "usage",
                 "nodes in service would get another address, and there is no terminal to ask on",
                 "if the machines have moved, give --yes");
@@ -165,7 +165,7 @@ class Dynamic final : public Command {
     const Json& vars = field(hosts, host_);
     if (vars.is_null()) {
       return fail(Code::kNotFound, "no_node",
-                  fmt::format("no commissioned node is called \"{}\"", one_line(host_)));
+                  std::format("no commissioned node is called \"{}\"", one_line(host_)));
     }
     session.terminal.out(dump_json(vars, 2) + "\n");
     return kExitOk;

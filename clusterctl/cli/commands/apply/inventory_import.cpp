@@ -1,8 +1,7 @@
 #include "cli/commands/apply/inventory_import.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/name_ranges.h"
@@ -47,11 +46,10 @@ Lines import_summary(const Json& result, int width) {
     }
   }
   if (others > 0)
-    out.push_back(fmt::format("… and {} updated in other ways", count(others, "node")));
+    out.push_back(std::format("… and {} updated in other ways", count(others, "node")));
   if (const Lines globals = texts(field(result, "globals")); !globals.empty())
     append_lines(out, wrap_text("globals: ", join(globals, ", "), {width, 2, 2}));
-  if (lines_text(out).find("…") != std::string::npos)
-    out.emplace_back("--verbose shows everything");
+  if (lines_text(out).contains("…")) out.emplace_back("--verbose shows everything");
   return out;
 }
 
@@ -74,17 +72,17 @@ void show_import_warnings(Session& session, const Json& warnings, bool all) {
       continue;
     }
     const std::string node = text(w, "node"), hint = text(w, "hint");
-    import_note(session, fmt::format("warning: {}{}{}", node.empty() ? "" : node + ": ",
+    import_note(session, std::format("warning: {}{}{}", node.empty() ? "" : node + ": ",
                                      text(w, "message"), hint.empty() ? "" : "; " + hint));
   }
   if (hidden > 0)
-    session.note(fmt::format("warning: {} more like these; --verbose shows them", hidden));
+    session.note(std::format("warning: {} more like these; --verbose shows them", hidden));
 }
 
 std::string import_counts(const Json& result) {
   std::map<std::string, size_t> counts;
   for (const Json& node : field(result, "nodes")) ++counts[text(node, "result")];
-  return fmt::format("{} created, {} updated, {} unchanged", counts["created"], counts["updated"],
+  return std::format("{} created, {} updated, {} unchanged", counts["created"], counts["updated"],
                      counts["unchanged"]);
 }
 

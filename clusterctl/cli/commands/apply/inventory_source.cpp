@@ -1,7 +1,6 @@
 #include "cli/commands/apply/inventory_source.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <set>
 
 #include "base/plain_names.h"
@@ -52,8 +51,8 @@ Status add_group_option(const std::string& given, const std::vector<std::string>
     const std::string near = nearest(target, known);
     return fail(
         Code::kInvalid, "usage",
-        fmt::format("-g {} names none of the host groups ({})", one_line(given), join(known, ", ")),
-        fmt::format("map a group of the inventory like this: -g {}={}",
+        std::format("-g {} names none of the host groups ({})", one_line(given), join(known, ", ")),
+        std::format("map a group of the inventory like this: -g {}={}",
                     group.empty() ? "GROUP" : one_line(group),
                     near.empty() ? known.front() : near));
   }
@@ -61,7 +60,7 @@ Status add_group_option(const std::string& given, const std::vector<std::string>
     settings.host_groups.push_back(target);
   } else if (settings.group_map.try_emplace(group, target).first->second != target) {
     return fail(Code::kInvalid, "usage",
-                fmt::format("-g maps {} to two host groups", one_line(group)), "choose one");
+                std::format("-g maps {} to two host groups", one_line(group)), "choose one");
   }
   return {};
 }
@@ -92,7 +91,7 @@ Result<inventory::Inventory> read_path(const fs::path& path,
   if (sheet.empty() || !fs::exists(path, ec)) return inventory::read_inventory(path, settings);
   return fail(
       Code::kInvalid, "usage",
-      fmt::format("--column and --where need a CSV file, and {} is none", one_line(path.string())));
+      std::format("--column and --where need a CSV file, and {} is none", one_line(path.string())));
 }
 
 Result<inventory::Inventory> read_stdin(const inventory::ReadSettings& settings,
@@ -127,7 +126,7 @@ void add_sheet_options(Options& options, ReadingOptions& target) {
                "Status!=Offline; can be repeated");
   options.list(
       "--column", "TITLE=MEANING", target.columns,
-      fmt::format("say what a column of a CSV file holds: {} or label:KEY; can be repeated",
+      std::format("say what a column of a CSV file holds: {} or label:KEY; can be repeated",
                   join(inventory::kColumnMeanings, ", ")));
 }
 
@@ -148,7 +147,7 @@ Result<inventory::Inventory> read_inventory_source(Session& session, const std::
   auto read = path == "-" ? read_stdin(*settings, *sheet) : read_path(path, *settings, *sheet);
   if (!read) return read;
   for (const inventory::LeftOut& file : read->left_out)
-    read->notes.push_back(fmt::format("{} is left out: {}", file.file, file.why));
+    read->notes.push_back(std::format("{} is left out: {}", file.file, file.why));
   return read;
 }
 
@@ -156,7 +155,7 @@ Status check_may_prune(Session& session, const inventory::Inventory& inventory) 
   if (!inventory.left_out.empty()) {
     return fail(
         Code::kRefused, "left_out",
-        fmt::format("--prune needs the complete inventory, but {} was not read",
+        std::format("--prune needs the complete inventory, but {} was not read",
                     inventory.left_out.front().file),
         "move files that are not inventories out of the directory, or apply without --prune");
   }
@@ -173,7 +172,7 @@ Status check_may_prune(Session& session, const inventory::Inventory& inventory) 
       const auto row = inventory.skipped_rows.find(key);
       if (row == inventory.skipped_rows.end()) continue;
       return fail(Code::kRefused, "left_out",
-                  fmt::format("--prune would remove {}, whose row in {} is only left out",
+                  std::format("--prune would remove {}, whose row in {} is only left out",
                               clean(name), row->second),
                   "delete the row if the node is to go, or apply without --prune");
     }

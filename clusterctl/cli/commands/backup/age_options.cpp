@@ -1,6 +1,6 @@
 #include "cli/commands/backup/age_options.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "backup/age_keys.h"
 #include "base/strings.h"
@@ -19,8 +19,8 @@ Result<std::string> read_age_key_file(const std::string& name, std::string_view 
   Error error = bytes.error();
   std::error_code ec;
   if (!fs::exists(name, ec) && error.code != Code::kForbidden)
-    error.message = fmt::format("the file that {} names does not exist", option);
-  error.hint = fmt::format("give {} a readable file, or - for standard input", option);
+    error.message = std::format("the file that {} names does not exist", option);
+  error.hint = std::format("give {} a readable file, or - for standard input", option);
   return fail(std::move(error));
 }
 
@@ -56,7 +56,7 @@ Result<std::vector<std::string>> read_age_recipients(std::vector<std::string> ke
     const Status ok = backup::check_age_recipient(keys[i]);
     if (ok) continue;
     Error error = ok.error();
-    if (keys.size() > 1) error.message += fmt::format(" (number {} of {})", i + 1, keys.size());
+    if (keys.size() > 1) error.message += std::format(" (number {} of {})", i + 1, keys.size());
     return fail(std::move(error));
   }
   for (const std::string& file : files) {
@@ -97,7 +97,7 @@ Result<backup::AgeLock> AgeLockOptions::read(Session& session) const {
   if (!recipients_.empty() || !recipients_files_.empty()) {
     if (!passphrase_files_.empty() || encrypt_) {
       return fail(Code::kInvalid, "usage", "a backup has either recipients or a passphrase",
-                  fmt::format("leave out {}", encrypt_ ? "--encrypt" : "--passphrase-file"));
+                  std::format("leave out {}", encrypt_ ? "--encrypt" : "--passphrase-file"));
     }
     const auto recipients = read_age_recipients(recipients_, recipients_files_);
     if (!recipients) return fail(recipients.error());
@@ -125,7 +125,7 @@ Result<backup::AgeKeys> AgeKeyOptions::read(Session& session, const fs::path& ar
   if (!needs_passphrase) return fail(needs_passphrase.error());
   const auto missing = [&archive](std::string_view how, const char* hint) {
     return fail(Code::kRefused, "needs_key",
-                fmt::format("{} is encrypted {}", one_line(archive.string()), how), hint);
+                std::format("{} is encrypted {}", one_line(archive.string()), how), hint);
   };
   if (!*needs_passphrase) {
     if (identity_files_.empty())

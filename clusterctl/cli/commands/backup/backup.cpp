@@ -1,10 +1,10 @@
 // The commands `backup` and `restore`. They work on the files of this machine and ask no daemon.
 #include "backup/backup.h"
 
-#include <fmt/format.h>
 #include <signal.h>
 
 #include <algorithm>
+#include <format>
 
 #include "backup/contents.h"
 #include "backup/places.h"
@@ -57,16 +57,16 @@ Status check_not_a_verb(const std::string& command, const std::string& file) {
       "status",  "stop",     "verify"};
   if (!contains(kVerbs, lower(file))) return {};
   return fail(Code::kInvalid, "usage",
-              fmt::format("{} takes a file name, and has no command \"{}\"", command, file),
-              fmt::format("`clusterctl cluster backups` lists the cluster's backups; for a file of "
+              std::format("{} takes a file name, and has no command \"{}\"", command, file),
+              std::format("`clusterctl cluster backups` lists the cluster's backups; for a file of "
                           "that name, write ./{}",
                           file));
 }
 
 // Errors of the file system come without advice, and may name a temporary file.
-tl::unexpected<Error> with_file_advice(Error error, const std::string& target) {
+std::unexpected<Error> with_file_advice(Error error, const std::string& target) {
   if (error.reason == "no_space") {
-    error.message = fmt::format("cannot write {}: the disk is full", target);
+    error.message = std::format("cannot write {}: the disk is full", target);
     error.hint = "free some space, or choose another disk; nothing was changed";
   } else if (error.code == Code::kForbidden) {
     error.hint = "run it as root or as the daemon's user, on a disk that can be written";
@@ -78,7 +78,7 @@ tl::unexpected<Error> with_file_advice(Error error, const std::string& target) {
 
 void warn_if_unguarded(Session& session, const fs::path& path) {
   if (!backup::path_below(backup::kGuardedDir, path).empty()) return;
-  session.note(fmt::format(
+  session.note(std::format(
       "warning: {} holds all keys; on a controller keep it in {}, where users of the API cannot "
       "have it copied to a node",
       path.string(), backup::kGuardedDir));
@@ -88,7 +88,7 @@ class BackupCommand final : public Command {
  public:
   BackupCommand() : Command("backup", "Save this controller's state, keys and configuration") {
     needs_server = false;
-    details = fmt::format(
+    details = std::format(
         "Run this as root on the controller. The daemon may be running or stopped, and jobs are\n"
         "not interrupted. FILE is a tar archive with mode 0600. It is encrypted with the key that\n"
         "you give, or else with that of the cluster's backups. Without either, anyone who can "
@@ -106,7 +106,7 @@ class BackupCommand final : public Command {
   void options(Options& o) override {
     o.argument("FILE", file_, "the archive to write, which must not exist; - is standard output");
     o.value("--config", "FILE", config_,
-            fmt::format("the daemon's configuration file; default: {}", kDefaultConfig));
+            std::format("the daemon's configuration file; default: {}", kDefaultConfig));
     o.value("--state-dir", "DIR", state_dir_,
             "the daemon's state directory; default: the one in the configuration");
     o.flag("--no-logs", no_logs_, "leave out job logs");
@@ -155,7 +155,7 @@ class BackupCommand final : public Command {
     } else if (session.names_only()) {
       session.line(file);
     } else {
-      session.line(fmt::format("saved {} with its keys and configuration to {}{}",
+      session.line(std::format("saved {} with its keys and configuration to {}{}",
                                saved->state_dir.string(), file, encrypted ? ", encrypted" : ""));
       session.next("clusterctl cluster backup saves the data of the cluster and its services");
     }
@@ -172,7 +172,7 @@ class RestoreCommand final : public Command {
  public:
   RestoreCommand() : Command("restore", "Restore a controller from a backup onto this machine") {
     needs_server = false;
-    details = fmt::format(
+    details = std::format(
         "Run this as root after the old controller has stopped. It never overwrites a file and\n"
         "does not start the daemon. Jobs that were running a playbook end as interrupted, and\n"
         "other unfinished jobs are paused. In a terminal, it asks for the passphrase of a backup\n"
@@ -189,10 +189,10 @@ class RestoreCommand final : public Command {
   void options(Options& o) override {
     o.argument("FILE", file_, "an archive written by clusterctl backup, a folder, or an S3 URL");
     o.value("--config", "FILE", config_,
-            fmt::format("where to write the configuration; the keys go beside it; default: {}",
+            std::format("where to write the configuration; the keys go beside it; default: {}",
                         kDefaultConfig));
     o.value("--state-dir", "DIR", state_dir_,
-            fmt::format("where to write the state; must be empty or not exist; default: {}",
+            std::format("where to write the state; must be empty or not exist; default: {}",
                         backup::kDefaultStateDir));
     o.value("--trial", "DIR", trial_, "restore a read-only copy into this directory instead");
     o.flag("--allow-damaged", allow_damaged_,
@@ -256,7 +256,7 @@ class RestoreCommand final : public Command {
     for (const backup::ClusterArchive& archive : restored->fetched) {
       const fs::path file = backup::cluster_backups_dir(state_dir_) / archive.file;
       if (!backup::AgeReader::open(file, request.keys))
-        session.note(fmt::format("warning: {} needs another key", archive.file));
+        session.note(std::format("warning: {} needs another key", archive.file));
     }
     source_.warn_of_newer_data(session, *restored);
     show(session, *restored);
@@ -273,7 +273,7 @@ class RestoreCommand final : public Command {
         fetched, {}, [](const backup::ClusterArchive& one) { return one.services.size(); });
     if (whole == fetched.end()) return;
     session.line(
-        fmt::format("if the managers are lost too, go on with: clusterctl cluster recover "
+        std::format("if the managers are lost too, go on with: clusterctl cluster recover "
                     "--from-backup {} NODE…",
                     id_of(*whole)));
   }
@@ -294,11 +294,11 @@ class RestoreCommand final : public Command {
     }
     if (session.names_only()) return session.line(config_);
     session.line(
-        fmt::format("restored the backup of {} to {}", short_time(restored.created), state_dir_));
-    session.line(fmt::format("the configuration is {}{}", config_,
+        std::format("restored the backup of {} to {}", short_time(restored.created), state_dir_));
+    session.line(std::format("the configuration is {}{}", config_,
                              restored.paths_changed ? ", with the new paths" : ""));
     for (const backup::ClusterArchive& archive : restored.fetched) {
-      session.line(fmt::format("fetched the cluster's backup {} ({}), made {}", id_of(archive),
+      session.line(std::format("fetched the cluster's backup {} ({}), made {}", id_of(archive),
                                clean(join(archive.services, ", ")),
                                relative_time(time_of_backup(id_of(archive)), session.today())));
     }
@@ -310,7 +310,7 @@ class RestoreCommand final : public Command {
         session.line("no backup is copied until you run: clusterctl cluster backups copy");
       show_recovery(session, restored.fetched);
     } else {
-      session.line(fmt::format("its daemon will answer: clusterctl --server unix:{} status",
+      session.line(std::format("its daemon will answer: clusterctl --server unix:{} status",
                                backup::trial_socket(state_dir_).string()));
     }
     session.next(next);

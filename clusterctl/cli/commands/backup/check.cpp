@@ -1,5 +1,5 @@
 // This file words the verdict of `cluster backups check`.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/commands/backup/commands.h"
@@ -14,17 +14,17 @@ Status verdict_of_check(const Json& answer) {
   const std::string id = text(backup, "id"), there = text(copy, "state");
   if (text(backup, "state") == "damaged") {
     return fail(Code::kRefused, "backup_damaged",
-                fmt::format("backup {} is damaged: {}", id, text(backup, "problem")),
+                std::format("backup {} is damaged: {}", id, text(backup, "problem")),
                 there == "ok" ? "its copy is intact: clusterctl cluster backups retrieve " + id
                               : "copy it again, or make a new one with clusterctl cluster backup");
   }
   if (text(backup, "state") != "ok") {
     return fail(Code::kRefused, "backup_key_missing",
-                fmt::format("backup {} comes from elsewhere, and no stored key opens it", id),
+                std::format("backup {} comes from elsewhere, and no stored key opens it", id),
                 "give --identity or --passphrase-file");
   }
   if (field(answer, "former_key") == true && field(answer, "content_checked") != true) {
-    return fail(Code::kRefused, "backup_key_missing", fmt::format("backup {} has a former key", id),
+    return fail(Code::kRefused, "backup_key_missing", std::format("backup {} has a former key", id),
                 "give it with --identity or --passphrase-file, or make a new backup");
   }
   if (there == "damaged") {
@@ -40,10 +40,10 @@ void show_verified_data(Session& session, const Json& backup) {
   for (const auto& [service, saved] : field(backup, "services").items()) {
     std::vector<std::string> counts;
     for (const auto& [kind, n] : field(saved, "verified").items())
-      counts.push_back(fmt::format("{}: {}", clean(kind), number(n)));
+      counts.push_back(std::format("{}: {}", clean(kind), number(n)));
     if (counts.empty()) continue;
     session.line(
-        fmt::format("its data matched the live {} ({})", clean(service), join(counts, ", ")));
+        std::format("its data matched the live {} ({})", clean(service), join(counts, ", ")));
   }
   if (field(backup, "verified") == false)
     session.line("its data was not compared with the live cluster");

@@ -1,7 +1,6 @@
 // These commands make a backup of the cluster's data, and set the policy for such backups.
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/commands/backup/commands.h"
@@ -96,8 +95,8 @@ class ClusterBackupPolicy final : public Command {
     }
     if (!every_.empty() && every_.find_first_not_of("0123456789") == std::string::npos &&
         every_.size() <= 2) {
-      return fail(Code::kInvalid, "usage", fmt::format("--every {} has no unit", every_),
-                  fmt::format("write {0}d for days, or {0}h for hours", every_));
+      return fail(Code::kInvalid, "usage", std::format("--every {} has no unit", every_),
+                  std::format("write {0}d for days, or {0}h for hours", every_));
     }
     Json body = Json::object();
     if (!every_.empty()) body["every"] = every_;
@@ -149,7 +148,7 @@ class ClusterBackupPolicy final : public Command {
 
   static void show(Session& session, const Json& policy) {
     const auto row = [&](std::string_view name, const std::string& value) {
-      if (!value.empty()) session.line(fmt::format("{:<12}{}", name, value));
+      if (!value.empty()) session.line(std::format("{:<12}{}", name, value));
     };
     const int64_t every = number(field(policy, "every"));
     const std::string at = text(policy, "at");
@@ -168,7 +167,7 @@ class ClusterBackupPolicy final : public Command {
       row("Volumes:", "backed up too, with a pause of at most " +
                           backup_interval_text(number(field(policy, "max_pause"))));
     if (field(policy, "volumes") == true && number(field(policy, "keep_copies")) > 0) {
-      row("Also kept:", fmt::format("{} hourly, {} daily, {} weekly, {} monthly backups of volumes",
+      row("Also kept:", std::format("{} hourly, {} daily, {} weekly, {} monthly backups of volumes",
                                     text(policy, "keep_hourly"), text(policy, "keep_daily"),
                                     text(policy, "keep_weekly"), text(policy, "keep_monthly")));
     }
@@ -194,7 +193,7 @@ class ClusterBackupPolicy final : public Command {
     if (!field(deletes, "volumes").empty())
       session.line("The next backup deletes these backups of volumes:");
     for (const Json& one : field(deletes, "volumes")) {
-      session.line(fmt::format("  {} of {} UTC: {} on {}", text(one, "id"),
+      session.line(std::format("  {} of {} UTC: {} on {}", text(one, "id"),
                                short_time(field(one, "time")),
                                join(texts(field(one, "services")), ", "), text(one, "node")));
     }
@@ -206,14 +205,14 @@ class ClusterBackupPolicy final : public Command {
     for (const Json& warning : field(plan, "warnings")) {
       const std::string hint = text(warning, "hint");
       session.line(
-          fmt::format("warning: {}{}{}", text(warning, "message"), hint.empty() ? "" : "; ", hint));
+          std::format("warning: {}{}{}", text(warning, "message"), hint.empty() ? "" : "; ", hint));
     }
   }
 
   static void show_deleted(Session& session, std::string_view title, const Json& ids) {
     if (!ids.empty()) session.line(title);
     for (const std::string& id : texts(ids))
-      session.line(fmt::format("  {} of {} UTC", id, short_time(time_of_backup(id))));
+      session.line(std::format("  {} of {} UTC", id, short_time(time_of_backup(id))));
   }
 
   std::string every_, at_, keep_, to_, keep_copies_, max_pause_;
@@ -229,9 +228,9 @@ class ClusterBackupPolicy final : public Command {
 
 std::string backup_interval_text(int64_t seconds) {
   for (const auto& [length, unit] : {std::pair{86400, 'd'}, {3600, 'h'}, {60, 'm'}}) {
-    if (seconds % length == 0) return fmt::format("{}{}", seconds / length, unit);
+    if (seconds % length == 0) return std::format("{}{}", seconds / length, unit);
   }
-  return fmt::format("{}s", seconds);
+  return std::format("{}s", seconds);
 }
 
 CommandPtr make_cluster_backup(const JobKind& kind) {
@@ -249,7 +248,7 @@ std::string after_cluster_backup(Session& session, const Json& job,
   for (const Json& backup : session.get_all("/v1/backups", {}, "backups").value_or(Json::array())) {
     if (text(backup, "job") == text(job, "id")) id = text(backup, "id");
   }
-  return fmt::format(
+  return std::format(
       "clusterctl cluster backups fetch {} copies the archive; volumes are not included", id);
 }
 

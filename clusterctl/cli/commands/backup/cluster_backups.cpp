@@ -1,8 +1,7 @@
 // This command lists, checks, fetches, copies, expires and removes the backups of the cluster's
 // data.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/byte_size.h"
 #include "base/files.h"
@@ -56,7 +55,7 @@ void note_other_copies(Session& session, const Json& backups) {
   std::vector<std::string> ids = texts(field(field(policy, "copy"), "backups"));
   for (const Json& backup : backups) std::erase(ids, text(backup, "id"));
   if (ids.empty()) return;
-  session.note(fmt::format("{} has {} more for retrieve; the newest is {}", text(policy, "to"),
+  session.note(std::format("{} has {} more for retrieve; the newest is {}", text(policy, "to"),
                            ids.size(), ids.back()));
 }
 
@@ -123,7 +122,7 @@ class ClusterBackups final : public Command {
     if (ids_.empty() && action_ == "rm") return usage("name the backups to remove");
     if (ids_.empty() && action_ == "retrieve") return usage("name the backups to retrieve");
     const auto is_of_volumes = [&](const std::string& id) {
-      if (id.find(':') != std::string::npos) return true;  // An old copy may be a path.
+      if (id.contains(':')) return true;  // An old copy may be a path.
       const auto known = session.get(backup_route(id));
       return !known && known.error().code == Code::kNotFound &&
              (is_volume_id(session, id) || has_volume_backups(session, id));
@@ -144,7 +143,7 @@ class ClusterBackups final : public Command {
     for (const std::string& id : ids_) {
       if (action_ == "rm" && !volumes_ && !is_volume_id(session, id))
         return usage(
-            fmt::format("{} is a service; add --volumes to remove all its backups", clean(id)));
+            std::format("{} is a service; add --volumes to remove all its backups", clean(id)));
     }
     return tidy_volumes(session, ids_, {action_ == "rm", plan_, yes_});
   }
@@ -172,7 +171,7 @@ class ClusterBackups final : public Command {
     return results.end();
   }
 
-  static tl::unexpected<Error> usage(std::string message) {
+  static std::unexpected<Error> usage(std::string message) {
     return fail(Code::kInvalid, "usage", std::move(message), "clusterctl cluster backups --help");
   }
 
@@ -189,7 +188,7 @@ class ClusterBackups final : public Command {
           Use{plan_ && action_ != "rm" && action_ != "check", "--plan", "expire"},
           Use{services_, "--services", "ls"}, Use{old_copies_, "--old-copies", "ls"}}) {
       if (use.given && action_ != use.action)
-        return usage(fmt::format("{} belongs to {}", use.option, use.action));
+        return usage(std::format("{} belongs to {}", use.option, use.action));
     }
     if (volumes_ && action_ != "ls" && action_ != "check" && action_ != "rm")
       return usage("--volumes belongs to ls, check and rm");
@@ -254,7 +253,7 @@ class ClusterBackups final : public Command {
     const auto files =
         backup.contains("cluster_backups")
             ? fetch_backup_set(session, backup, to_)
-            : fetch_backup_archive(session, backup, to_).map([&](const std::string& path) {
+            : fetch_backup_archive(session, backup, to_).transform([&](const std::string& path) {
                 return Json::array({{{"id", text(backup, "id")}, {"path", path}}});
               });
     if (!files) return fail(files.error());
@@ -301,7 +300,7 @@ class ClusterBackups final : public Command {
     }
     if (!yes_) {
       session.terminal.err(session.rendered(backup_table(backups, session.today())));
-      if (!session.terminal.confirm(fmt::format("Delete {}?", count(backups.size(), "backup")))) {
+      if (!session.terminal.confirm(std::format("Delete {}?", count(backups.size(), "backup")))) {
         session.note("nothing was done");
         return kExitRefused;
       }

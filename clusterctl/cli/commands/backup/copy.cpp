@@ -1,5 +1,5 @@
 // These functions have the daemon copy backups to their destination, and get them back from there.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/commands/backup/commands.h"
@@ -41,7 +41,7 @@ Result<int> copy_backups_now(Session& session, bool take_over) {
   } else {
     const std::string to = text(*policy, "to");
     const std::vector<std::string> ids = texts(field(*saved, "cluster_backups"));
-    session.line(fmt::format("the controller's backup {} is {}", text(*saved, "id"),
+    session.line(std::format("the controller's backup {} is {}", text(*saved, "id"),
                              to.empty() ? "made, but the policy has no destination" : "at " + to));
     for (const std::string& id : ids) session.line("the cluster's backup " + id + " belongs to it");
   }
@@ -64,14 +64,14 @@ Status retrieve_if_lost(Session& session, const std::string& ref) {
   if (!known && known.error().reason != "no_such_backup") return {};
   const std::string state = known ? text(*known, "state") : "missing";
   if (state != "missing" && state != "damaged") return {};
-  session.note(fmt::format("the controller's file of that backup is {}, so it is fetched from {}",
+  session.note(std::format("the controller's file of that backup is {}, so it is fetched from {}",
                            state, to));
   const auto done = session.call("POST", path + "/retrieve", Json::object());
   if (done) return {};
   // An unreachable destination must not stand in the way of the backups that are here.
   if (ref != "latest") return fail(done.error());
   session.note(
-      fmt::format("warning: {}; an older backup is taken", shown_error_text(done.error().message)));
+      std::format("warning: {}; an older backup is taken", shown_error_text(done.error().message)));
   return {};
 }
 

@@ -1,6 +1,6 @@
 #include "cli/commands/backup/destination_options.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "base/text_file.h"
@@ -17,7 +17,7 @@ Result<std::string> read_s3_file(const std::string& file, std::string_view optio
           .and_then([&](const std::string& bytes) { return decode_settings(bytes, option); });
   if (content && !trim(*content).empty()) return trim(*content);
   return fail(Code::kInvalid, "usage",
-              fmt::format("the file that {} names is empty or cannot be read", option),
+              std::format("the file that {} names is empty or cannot be read", option),
               "give a readable file, or - for standard input");
 }
 

@@ -1,10 +1,10 @@
 // This file downloads an archive. The new file gets its name only when it is whole.
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
+#include <format>
 
 #include "backup/cluster_archive.h"
 #include "backup/new_paths.h"
@@ -16,8 +16,8 @@
 namespace clusterctl::cli {
 namespace {
 
-tl::unexpected<Error> archive_exists(const fs::path& file) {
-  return fail(Code::kConflict, "exists", fmt::format("{} already exists", file.string()),
+std::unexpected<Error> archive_exists(const fs::path& file) {
+  return fail(Code::kConflict, "exists", std::format("{} already exists", file.string()),
               "name a new file with --to");
 }
 
@@ -51,7 +51,7 @@ Status stream_archive(Session& session, const Json& backup, int out) {
   const std::string wanted = text(backup, "sha256");
   if (bytes != number(field(backup, "bytes")) || (!wanted.empty() && digest.finish() != wanted)) {
     return fail(Code::kRefused, "backup_damaged",
-                fmt::format("what arrived differs from backup {}", text(backup, "id")),
+                std::format("what arrived differs from backup {}", text(backup, "id")),
                 "clusterctl cluster backups check tells whether it is damaged on the controller");
   }
   return {};
@@ -93,14 +93,14 @@ Status check_archive_output(const Session& session) {
 Result<std::string> fetch_backup_archive(Session& session, const Json& backup,
                                          const std::string& target) {
   if (target == "-")
-    return stream_archive(session, backup, STDOUT_FILENO).map([&] { return target; });
+    return stream_archive(session, backup, STDOUT_FILENO).transform([&] { return target; });
   std::error_code ec;
   fs::path file = target;
   if (!file.has_filename() || fs::is_directory(file, ec)) file /= name_of_download(backup);
   if (fs::exists(fs::symlink_status(file, ec))) return archive_exists(file);
   if (file.extension() == ".age" && field(backup, "encrypted") != true) {
     return fail(Code::kRefused, "needs_key",
-                fmt::format("{} is named like an encrypted file, but backup {} has no key of yours",
+                std::format("{} is named like an encrypted file, but backup {} has no key of yours",
                             file.string(), text(backup, "id")),
                 "set one with clusterctl cluster backup-policy --recipient, or name a .tar file");
   }

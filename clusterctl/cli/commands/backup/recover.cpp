@@ -1,6 +1,6 @@
 #include "cli/commands/backup/recover.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/files.h"
 #include "base/name_lists.h"
@@ -21,7 +21,7 @@ Result<std::string> read_recovery_secret(const std::string& file, std::string_vi
   auto bytes = read_file(file == "-" ? "/dev/stdin" : file, kMostBytes);
   if (bytes && !trim(*bytes).empty()) return bytes;
   return fail(Code::kInvalid, "usage",
-              fmt::format("the file that {} names is empty or cannot be read", option),
+              std::format("the file that {} names is empty or cannot be read", option),
               "give a readable file, or - for standard input");
 }
 
@@ -131,8 +131,8 @@ class ClusterRecover final : public JobCommand {
   }
 
   std::string question(const std::vector<std::string>&) const override {
-    if (given("from")) return fmt::format("Rebuild the cluster from {}?", given_value("from"));
-    return fmt::format("Restore backup {} on {}?", given_value("from_backup"),
+    if (given("from")) return std::format("Rebuild the cluster from {}?", given_value("from"));
+    return std::format("Restore backup {} on {}?", given_value("from_backup"),
                        brief_names(nodes()));
   }
 
@@ -182,7 +182,7 @@ class ClusterRecover final : public JobCommand {
       session.line(survivor);
     } else {
       session.terminal.out(plan_text(*plan, viewport_of(session).without(2)));
-      session.next(fmt::format(
+      session.next(std::format(
           "clusterctl cluster recover --from {} {}", survivor,
           bmcs_know_the_dead(session, *plan) ? "--cut-power" : "--i-have-powered-it-off"));
     }
@@ -206,7 +206,7 @@ std::string after_cluster_recover(Session&, const Json& job, const std::vector<s
   const bool made_managers = !nodes_in_recovery_stage(job, "recover").empty() ||
                              !nodes_in_recovery_stage(job, "load-backup").empty();
   if (managers >= kEnough || !made_managers) return "clusterctl status shows the cluster";
-  return fmt::format("commission {} soon: clusterctl node commission NAME… --host-group manager",
+  return std::format("commission {} soon: clusterctl node commission NAME… --host-group manager",
                      managers + 1 == kEnough ? "one more manager" : "two more managers");
 }
 

@@ -1,6 +1,6 @@
 #include "cli/commands/backup/restore_source.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "backup/set_index.h"
 #include "base/ids.h"
@@ -75,7 +75,7 @@ void RestoreSource::warn_of_newer_data(Session& session, const backup::Restored&
     if (archive.file == backup::cluster_file_of(ids.front())) return;
   }
   session.note(
-      fmt::format("warning: that place has newer data of the cluster, of {}, which may be damaged; "
+      std::format("warning: that place has newer data of the cluster, of {}, which may be damaged; "
                   "after a real restore, "
                   "`clusterctl cluster backups retrieve {}` fetches it",
                   short_time(time_of_backup(ids.front())), ids.front()));

@@ -1,6 +1,6 @@
 #include "cli/commands/backup/volume_lists.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/byte_size.h"
 #include "base/name_lists.h"
@@ -30,7 +30,7 @@ Table volume_backup_table(const Json& backups, Time now) {
     table.add_cells({job_id_cell(text(backup, "id")), time_cell(field(backup, "time"), now),
                      join(texts(field(backup, "services")), ","), text(backup, "node"),
                      TableCell(std::to_string(bytes), format_bytes(bytes)),
-                     fmt::format("{:.1f}s", static_cast<double>(pause) / 1000),
+                     std::format("{:.1f}s", static_cast<double>(pause) / 1000),
                      TableCell(state, is_partial ? "partial" : state, tone)});
   }
   return table;
@@ -80,7 +80,7 @@ Result<Json> services_with_data(Session& session, const std::string& service) {
   auto page = session.get(kVolumeBackupsPath, query);
   if (!page || service.empty() || !field(*page, "services").empty()) return page;
   return fail(Code::kNotFound, "no_such_workload",
-              fmt::format("no service \"{}\" has data or backups", clean(service)),
+              std::format("no service \"{}\" has data or backups", clean(service)),
               "clusterctl cluster backups ls --services lists those that have");
 }
 
@@ -173,7 +173,7 @@ void note_volume_losses(Session& session) {
 
 bool is_volume_id(Session& session, const std::string& word) {
   constexpr size_t kShortestPrefix = 4;
-  if (word == "missing" || word.find(':') != std::string::npos) return true;
+  if (word == "missing" || word.contains(':')) return true;
   if (word.size() < kShortestPrefix) return false;
   const auto page = session.get(kVolumeBackupsPath, {{"id", word}, {"limit", "1"}});
   return page && !field(*page, "backups").empty();
@@ -195,7 +195,7 @@ Result<int> tidy_volumes(Session& session, const std::vector<std::string>& words
       // A mistyped id must not turn into the removal of all backups of a service.
       if (const auto known = services_with_data(session, word); !known) {
         return fail(Code::kNotFound, "no_such_backup",
-                    fmt::format("\"{}\" is neither a backup of volumes nor a service with one",
+                    std::format("\"{}\" is neither a backup of volumes nor a service with one",
                                 clean(word)),
                     "clusterctl cluster backups ls --volumes lists them");
       }

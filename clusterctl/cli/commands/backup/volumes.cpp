@@ -1,5 +1,5 @@
 // `workload restore` brings back a backup of a service's volumes.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/commands/backup/commands.h"
 #include "cli/commands/job/command.h"
@@ -54,7 +54,7 @@ class WorkloadRestore final : public JobCommand {
     const auto with = [&](const char* before, const char* name, const char* after = "") {
       return given(name) ? before + given_value(name) + after : "";
     };
-    return fmt::format("Restore {}{}{}{}{}?", with("", "path", " of "),
+    return std::format("Restore {}{}{}{}{}?", with("", "path", " of "),
                        service_.empty() ? with("the services of ", "from") : service_,
                        with(" as ", "as"), with(" on ", "to"),
                        has_flag("drill") ? " as a drill" : "");
@@ -76,7 +76,7 @@ CommandPtr make_workload_restore(const JobKind& kind) {
 std::string after_workload_restore(Session&, const Json& job, const std::vector<std::string>&) {
   const Json& request = field(job, "request");
   if (field(request, "drill") != true) return "clusterctl workload ps shows where the tasks run";
-  return fmt::format("docker volume ls on {} shows the restored volumes", text(request, "to"));
+  return std::format("docker volume ls on {} shows the restored volumes", text(request, "to"));
 }
 
 }  // namespace clusterctl::cli

@@ -1,8 +1,7 @@
 #include "cli/commands/cluster/adopt.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 #include <set>
 
@@ -87,11 +86,11 @@ class ClusterAdopt final : public Command {
     if (!target.user.empty()) login_ = target.user;
     if (target.port != 0) port_ = target.port;
     if (!login_.empty() && !is_user(login_))
-      return refuse(fmt::format("--login: \"{}\" is not a user name", clean(login_)), "");
+      return refuse(std::format("--login: \"{}\" is not a user name", clean(login_)), "");
     if (port_ && !port_number(std::to_string(*port_)))
       return refuse("--ssh-port must be from 1 to 65535", "");
     if (!jump_.empty() && !read_login(jump_))
-      return refuse(fmt::format("--jump: \"{}\" is not user@host:port", clean(jump_)), "");
+      return refuse(std::format("--jump: \"{}\" is not user@host:port", clean(jump_)), "");
     if (!login_.empty() ||
         (wish_.identity.empty() && !wish_.password_stdin && wish_.fingerprints.empty()))
       return {};
@@ -112,7 +111,7 @@ class ClusterAdopt final : public Command {
     if (!jump_.empty()) body["jump"] = jump_;
     auto found = session.call("POST", "/v1/adoptions", body);
     if (found && !session.structured())
-      session.note(fmt::format("looking at the swarm of {}", address_));
+      session.note(std::format("looking at the swarm of {}", address_));
     while (found && text(*found, "state") == "running") {
       session.timer.sleep(kAdoptionPoll);
       found = fetch(session, *found);
@@ -236,7 +235,7 @@ class ClusterAdopt final : public Command {
       found["plan"] = *plan;
       return report(session, found, nodes);
     }
-    if (asks() && !session.terminal.confirm(fmt::format("Adopt {}?", brief_names(nodes, 40)))) {
+    if (asks() && !session.terminal.confirm(std::format("Adopt {}?", brief_names(nodes, 40)))) {
       session.note("nothing was adopted");
       return kExitRefused;
     }

@@ -1,7 +1,6 @@
 // The cluster as its own members see it: `manager ls`, `cluster info`.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 
 #include "base/strings.h"
@@ -40,8 +39,8 @@ Status observe(Session& session) {
   const std::string id = text(*job, "id");
   if (id.empty() || text(*job, "state") == "succeeded") return {};
   return fail(Code::kJobFailed, "observe_failed",
-              fmt::format("the managers could not be asked: {}", text(*job, "error")),
-              fmt::format("clusterctl job inspect {}", id));
+              std::format("the managers could not be asked: {}", text(*job, "error")),
+              std::format("clusterctl job inspect {}", id));
 }
 
 // A member without current facts is not called reachable, and none leads without a majority.
@@ -90,7 +89,7 @@ std::string seen_line(const Session& session, const Json& answer) {
   if (field(answer, "managers").empty()) return "no manager is commissioned";
   if (observed.exact.empty())
     return "no manager has been able to list the members; clusterctl status tells why";
-  return fmt::format("as seen by {} {}", text(answer, "scheduler"),
+  return std::format("as seen by {} {}", text(answer, "scheduler"),
                      session.view_width() > 0 ? observed.brief : observed.exact);
 }
 
@@ -137,9 +136,9 @@ std::string margin(const Json& service, bool old) {
   const std::string leader = text(service, "leader");
   const std::string state = is_majority_lost(service)
                                 ? "the majority is lost"
-                                : fmt::format("{} more may fail{}{}", text(service, "tolerates"),
+                                : std::format("{} more may fail{}{}", text(service, "tolerates"),
                                               leader.empty() ? "" : ", leader ", leader);
-  return fmt::format("{}, {} reachable, {}{}",
+  return std::format("{}, {} reachable, {}{}",
                      count(static_cast<size_t>(number(field(service, "members"))), "member"),
                      text(service, "reachable"), state, old ? " (as last seen)" : "");
 }
@@ -170,7 +169,7 @@ class ClusterInfo final : public Command {
       return kExitOk;
     }
     const auto line = [&](std::string_view key, const std::string& value) {
-      return labelled_row(fmt::format("{:<14}", fmt::format("{}:", key)), value,
+      return labelled_row(std::format("{:<14}", std::format("{}:", key)), value,
                           session.view_width());
     };
     std::string out = line("Cluster", text(*cluster, "name")) + line("Id", text(*cluster, "id")) +
@@ -200,7 +199,7 @@ class ClusterInfo final : public Command {
       for (const auto& [word, n] : nodes.items()) {
         if (word != "total" && number(n) > 0)
           parts.push_back(
-              fmt::format("{} {}", number(n), clean(plain ? plain_lifecycle(word) : word)));
+              std::format("{} {}", number(n), clean(plain ? plain_lifecycle(word) : word)));
       }
     }
     return text(nodes, "total") + (parts.empty() ? "" : " (" + join(parts, ", ") + ")");

@@ -1,6 +1,6 @@
 #include "cli/commands/cluster/first_step.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/plain_names.h"
 #include "cli/text.h"
@@ -14,7 +14,7 @@ constexpr const char* kAdoptCommand = "clusterctl cluster adopt USER@MANAGER";
 std::string step_for_own_node(const std::string& node, const Json& record) {
   if (text(field(record, "status"), "lifecycle") == "Allocated") return "clusterctl status";
   const std::string group = text(field(record, "spec"), "host_group");
-  return fmt::format("clusterctl node commission {} --host-group={} --controller-host", node,
+  return std::format("clusterctl node commission {} --host-group={} --controller-host", node,
                      group.empty() ? "manager" : plain_name(NameOf::kHostGroup, group));
 }
 
@@ -24,7 +24,7 @@ std::string step_for_own_node(const std::string& node, const Json& record) {
 void print_step_after_init(Session& session, const fs::path& root, const std::string& node,
                            const Json& record) {
   if (!node.empty()) {
-    session.line(fmt::format("to add machines by SSH: {}", kDiscoverCommand));
+    session.line(std::format("to add machines by SSH: {}", kDiscoverCommand));
     return session.next(step_for_own_node(node, record));
   }
   std::error_code ec;
@@ -36,7 +36,7 @@ void print_step_after_init(Session& session, const fs::path& root, const std::st
   }
   session.next(kDiscoverCommand);
   if (manages_swarm || in_terminal)
-    session.note(fmt::format("or, to take over a running swarm: {}", kAdoptCommand));
+    session.note(std::format("or, to take over a running swarm: {}", kAdoptCommand));
 }
 
 }  // namespace clusterctl::cli

@@ -1,7 +1,6 @@
 // `cluster init`: this machine becomes the controller and, if asked, its own first node.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/names.h"
 #include "base/plain_names.h"
@@ -49,7 +48,7 @@ class ClusterInit final : public Command {
 
   void options(Options& o) override {
     o.value("--listen", "HOST:PORT", listen_,
-            fmt::format("address to listen on (TLS unless loopback), or none for the Unix socket "
+            std::format("address to listen on (TLS unless loopback), or none for the Unix socket "
                         "only; default: {}",
                         kDefaultListen));
     o.value("--accept-policy", "WORD", policy_,
@@ -67,7 +66,7 @@ class ClusterInit final : public Command {
     o.value("--availability", "WORD", availability_, "with --node: active, pause or drain")
         .choices = {"active", "pause", "drain"};
     o.value("--config", "FILE", config_,
-            fmt::format("configuration file; default: {}", kDefaultConfig));
+            std::format("configuration file; default: {}", kDefaultConfig));
     o.value("--state-dir", "DIR", state_dir_, "state directory; default: /var/lib/clusterctl");
     o.value("--socket", "PATH", socket_,
             "Unix socket for a new configuration; default: /run/clusterctl/clusterctl.sock");
@@ -142,7 +141,7 @@ class ClusterInit final : public Command {
     if (node_.empty()) return {};
     if (!is_name(node_))
       return fail(Code::kInvalid, "bad_name",
-                  fmt::format("--node: \"{}\" is not a node name", node_),
+                  std::format("--node: \"{}\" is not a node name", node_),
                   "lower case letters, digits, dots and hyphens, at most 63");
     if (addr_.empty())
       return fail(Code::kInvalid, "usage", "cannot determine this machine's address",
@@ -155,7 +154,7 @@ class ClusterInit final : public Command {
   static Status check_running(const ControllerSetup& setup) {
     if (has_state(setup)) return {};
     return fail(Code::kConflict, "other_state",
-                fmt::format("a daemon is running at unix:{}, but its state is not in {}",
+                std::format("a daemon is running at unix:{}, but its state is not in {}",
                             setup.socket.string(), setup.state_dir.string()),
                 "give the --config and --state-dir that it was started with, or another --socket");
   }
@@ -187,7 +186,7 @@ class ClusterInit final : public Command {
       return fail(
           Code::kUnavailable, "not_started",
           no_start_ ? "the daemon is not running yet" : "there is no systemd to start the daemon",
-          fmt::format("start it: {}; then run this command again", start_command(setup)));
+          std::format("start it: {}; then run this command again", start_command(setup)));
     }
     std::vector<std::string> done;
     auto started = start_by_systemd(setup, done);
@@ -217,7 +216,7 @@ class ClusterInit final : public Command {
   Status check_known(const Json& spec) const {
     if (text(spec, "addr") != addr_)
       return fail(Code::kConflict, "name_taken",
-                  fmt::format("{} is already a node, at {}", node_, text(spec, "addr")),
+                  std::format("{} is already a node, at {}", node_, text(spec, "addr")),
                   "choose another name");
     const std::string group = plain_name(NameOf::kHostGroup, text(spec, "host_group")),
                       availability = text(spec, "availability");
@@ -225,7 +224,7 @@ class ClusterInit final : public Command {
         (availability_.empty() || availability_ == availability))
       return {};
     return fail(Code::kConflict, "name_taken",
-                fmt::format("{} is already a node, with host group {} and availability {}", node_,
+                std::format("{} is already a node, with host group {} and availability {}", node_,
                             group.empty() ? "(none)" : group, availability),
                 "omit --host-group and --availability; change them with clusterctl node update, "
                 "node activate, node pause or node drain");
@@ -258,7 +257,7 @@ class ClusterInit final : public Command {
     session.terminal.watch_termination(false);
     if (!entered) return entered;
     for (const MachineStep& s : prepared->steps) tell(session, "done: " + s.what);
-    if (!known) tell(session, fmt::format("this machine is node {}", text(record_, "name")));
+    if (!known) tell(session, std::format("this machine is node {}", text(record_, "name")));
     return {};
   }
 
@@ -313,7 +312,7 @@ class ClusterInit final : public Command {
   // Returns a warning if other machines cannot reach the address in the join command.
   static std::string loopback_warning(const ControllerSetup& setup) {
     if (setup.listen.empty() || !is_loopback_listen(setup.listen)) return "";
-    return fmt::format(
+    return std::format(
         "no other machine reaches {}: set listen.tcp to {} in {} (this turns TLS on), restart the "
         "daemon, then run this command again",
         setup.listen, kDefaultListen, setup.config.string());
@@ -355,12 +354,12 @@ class ClusterInit final : public Command {
       session.line(text(out, "join"));
       return kExitOk;
     }
-    session.line(fmt::format("the controller is ready: unix:{}", setup.socket.string()));
+    session.line(std::format("the controller is ready: unix:{}", setup.socket.string()));
     if (address.empty()) {
       session.line("it listens on its socket only: no machine can join (listen.tcp)");
     } else if (asks_for_token) {
-      session.line(fmt::format("authority: {}", text(out, "ca_fingerprint")));
-      session.line(fmt::format("on a new machine, run as root (valid once, until {}):",
+      session.line(std::format("authority: {}", text(out, "ca_fingerprint")));
+      session.line(std::format("on a new machine, run as root (valid once, until {}):",
                                short_time(field(out, "expires"))));
       if (out.contains("install")) {
         session.line("  " + text(out, "install"));

@@ -1,6 +1,5 @@
 // The command `cluster join`, which runs on the machine that becomes a node.
-#include <fmt/format.h>
-
+#include <format>
 #include <tuple>
 
 #include "access/join_token.h"
@@ -109,7 +108,7 @@ class ClusterJoin final : public Command {
     }
     if (before && !user_.empty() && user_ != before->user)
       return fail(Code::kConflict, "member",
-                  fmt::format("the controller already logs in to this machine as {}", before->user),
+                  std::format("the controller already logs in to this machine as {}", before->user),
                   "omit --user, or run clusterctl cluster leave first");
     if (user_.empty()) user_ = before ? before->user : "clusterctl";
     return {};
@@ -146,7 +145,7 @@ class ClusterJoin final : public Command {
         m && m->ca == parsed_.ca && (m->ca != access::no_authority() || m->server == endpoint_.url);
     if (!ended || !member || !is_known(rest, *m)) return fail(why);
     const std::string message =
-        fmt::format("this machine is node {} of {} already", m->node, m->cluster_name);
+        std::format("this machine is node {} of {} already", m->node, m->cluster_name);
     if (session.structured()) {
       session.data({{"node", m->node},
                     {"id", m->id},
@@ -156,7 +155,7 @@ class ClusterJoin final : public Command {
     } else {
       session.line(session.names_only()
                        ? m->node
-                       : fmt::format("{} (nothing was changed: {})", message, why.message));
+                       : std::format("{} (nothing was changed: {})", message, why.message));
     }
     return kExitOk;
   }
@@ -233,7 +232,7 @@ class ClusterJoin final : public Command {
       if (addr.starts_with("127.") || addr == "::1")
         return fail(
             Code::kInvalid, "usage",
-            fmt::format("this machine connects to {} from {}, which other machines cannot reach",
+            std::format("this machine connects to {} from {}, which other machines cannot reach",
                         endpoint_.name, addr),
             "give its address with --addr");
     }
@@ -286,17 +285,17 @@ class ClusterJoin final : public Command {
       session.data({{"announcement", announced}, {"answer", offer}, {"steps", todo}});
       return kExitOk;
     }
-    session.line(fmt::format("the controller would say: {}", text(offer, "message")));
+    session.line(std::format("the controller would say: {}", text(offer, "message")));
     for (const auto& [what, key] : {std::pair{"name", "name"},
                                     {"address", "addr"},
                                     {"serial", "serial"},
                                     {"uuid", "uuid"},
                                     {"os", "os"}}) {
       if (const std::string value = text(body, key); !value.empty())
-        session.line(fmt::format("  {:<9} {}", what, value));
+        session.line(std::format("  {:<9} {}", what, value));
     }
-    session.line(fmt::format("  {:<9} {}", "host keys", fingerprints(body)));
-    for (const Json& s : todo) session.line(fmt::format("would {}", text(s)));
+    session.line(std::format("  {:<9} {}", "host keys", fingerprints(body)));
+    for (const Json& s : todo) session.line(std::format("would {}", text(s)));
     session.line("nothing was done");
     return kExitOk;
   }
@@ -313,14 +312,14 @@ class ClusterJoin final : public Command {
       session.line(text(joined, "node"));
       return kExitOk;
     }
-    for (const MachineStep& s : steps) session.line(fmt::format("done: {}", s.what));
-    session.line(fmt::format("{} (id {}, {})", text(joined, "message"), text(joined, "id"),
+    for (const MachineStep& s : steps) session.line(std::format("done: {}", s.what));
+    session.line(std::format("{} (id {}, {})", text(joined, "message"), text(joined, "id"),
                              text(joined, "acceptance")));
     std::vector<std::string> shown;
     if (auto facts = read_machine_facts(root_)) {
       for (const std::string& key : facts->host_keys) shown.push_back(ssh_fingerprint(key));
     }
-    session.line(fmt::format("host keys: {}", join(shown, " ")));
+    session.line(std::format("host keys: {}", join(shown, " ")));
     if (const std::string next = text(joined, "next"); !next.empty())
       session.next("on the controller: " + next);
     return kExitOk;

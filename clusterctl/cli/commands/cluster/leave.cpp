@@ -1,5 +1,5 @@
 // The command `cluster leave`, which runs on a node or after an interrupted join.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/data_loss.h"
 #include "base/strings.h"
@@ -56,11 +56,11 @@ class ClusterLeave final : public Command {
       if (!*left) {
         return fail(
             Code::kConflict, "member",
-            fmt::format("{} was accepted by an operator, who must remove it; its request to leave "
+            std::format("{} was accepted by an operator, who must remove it; its request to leave "
                         "was recorded",
                         m.node),
             with_decommission_loss(
-                fmt::format("on the controller: clusterctl node decommission {0} (if it is "
+                std::format("on the controller: clusterctl node decommission {0} (if it is "
                             "commissioned), clusterctl node rm {0}; then run this command again",
                             m.node)));
       }
@@ -71,11 +71,11 @@ class ClusterLeave final : public Command {
     if (!removed) return fail(removed.error());
     if (auto forgotten = forget_membership(root_); !forgotten) return fail(forgotten.error());
     for (const std::string& what : *removed) session.line("removed: " + what);
-    session.line(fmt::format("{} has left {}{}", m.node, m.cluster_name,
+    session.line(std::format("{} has left {}{}", m.node, m.cluster_name,
                              local_ ? ", which was not told" : ""));
     if (local_) {
       session.note(with_decommission_loss(
-          fmt::format("warning: services that {0} installed on this machine still run; if its "
+          std::format("warning: services that {0} installed on this machine still run; if its "
                       "controller still exists, remove the node there: clusterctl node "
                       "decommission {1} (if it is commissioned), clusterctl node rm {1}",
                       m.cluster_name, m.node)));

@@ -1,6 +1,6 @@
 #include "cli/commands/cluster/own_node.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/host_name.h"
 #include "base/names.h"
@@ -12,10 +12,10 @@ bool allows_rename(Session& session, const std::string& host_name, const std::st
   if (host_name.empty() || host_name == normal_host_name(node) || is_ip(node)) return true;
   if (session.terminal.can_ask()) {
     return session.terminal.confirm(
-        fmt::format("This machine is called {}. Rename it to {} at its commission?",
+        std::format("This machine is called {}. Rename it to {} at its commission?",
                     clean(host_name), clean(node)));
   }
-  session.note(fmt::format(
+  session.note(std::format(
       "warning: this machine is called {}, and its commission will rename it to {}; the variable "
       "base_set_host_name=false prevents that",
       clean(host_name), clean(node)));
@@ -26,7 +26,7 @@ Status check_vip_option(const std::string& vip, const std::string& own_addr) {
   const bool usable = is_ip(vip) && is_addr(vip) && !is_loopback(vip);
   if (vip.empty() || (usable && !same_addr(vip, own_addr))) return {};
   return fail(Code::kInvalid, "usage",
-              fmt::format("--vip {} is {}", clean(vip),
+              std::format("--vip {} is {}", clean(vip),
                           usable ? "this machine's own address" : "no IP address for a machine"),
               "give a free address of the managers' network, such as 10.0.0.100");
 }

@@ -1,7 +1,6 @@
 // The command `cluster patch-policy` shows and sets the windows in which the nodes are patched.
-#include <fmt/format.h>
-
 #include <array>
+#include <format>
 #include <map>
 
 #include "cli/commands/cluster/commands.h"
@@ -67,7 +66,7 @@ class ClusterPatchPolicy final : public Command {
             "the time to allow for a batch, until a window has measured it");
     for (const PolicyFlag& flag : kPolicyFlags) {
       o.flag(flag.on, flags_[flag.on], flag.help);
-      o.flag(flag.off, flags_[flag.off], fmt::format("take {} back", flag.on));
+      o.flag(flag.off, flags_[flag.off], std::format("take {} back", flag.on));
     }
     o.flag("--resume", resume_, "patch in the next window again, after a failure or a restore");
     o.flag("--plan", plan_, "show what the policy would do, and save nothing");
@@ -103,7 +102,7 @@ class ClusterPatchPolicy final : public Command {
       const bool on = flags_.at(flag.on), off = flags_.at(flag.off);
       if (on && off) {
         return fail(Code::kInvalid, "usage",
-                    fmt::format("{} and {} exclude each other", flag.on, flag.off),
+                    std::format("{} and {} exclude each other", flag.on, flag.off),
                     "give one of them");
       }
       if (on || off) body[flag.field] = on;

@@ -2,7 +2,7 @@
 // Only the sealing key needs no job, because it concerns no node.
 #include "cli/commands/cluster/rotate.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/commands/job/command.h"
 #include "cli/text.h"
@@ -62,7 +62,7 @@ class ClusterRotate final : public JobCommand {
     } else if (only_plans()) {
       session.line("would seal all secrets with a new key, and change no node");
     } else {
-      session.line(fmt::format("all secrets are sealed with the new key {} in {}", id, file));
+      session.line(std::format("all secrets are sealed with the new key {} in {}", id, file));
       session.next(after_controller_key_rotation(session, {}, {}));
     }
     return kExitOk;

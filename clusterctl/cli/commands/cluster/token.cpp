@@ -1,6 +1,6 @@
 // The command `cluster token create|ls|revoke|confirm`, for API tokens and, with --join, join
 // tokens.
-#include <fmt/format.h>
+#include <format>
 
 #include "access/role.h"
 #include "cli/cells.h"
@@ -87,7 +87,7 @@ class ClusterToken final : public Command {
     if (action_ == "create") return create(session);
     if (!name_.empty() || !expires_.empty() || read_only_) {
       return usage(
-          fmt::format("--name, --expires and --read-only cannot be used with {}", action_));
+          std::format("--name, --expires and --read-only cannot be used with {}", action_));
     }
     if (action_ == "confirm") return confirm(session);
     return action_ == "ls" ? list(session) : revoke(session);
@@ -101,12 +101,12 @@ class ClusterToken final : public Command {
           "--name and --read-only cannot be used with --join; --expires and --uses require create");
     if (names_.empty() == (action_ == "revoke"))
       return usage(names_.empty() ? "give the ids of the tokens to revoke"
-                                  : fmt::format("{} --join takes no names", action_));
+                                  : std::format("{} --join takes no names", action_));
     if (create) return create_join_token(session, expires_, uses_);
     return action_ == "ls" ? list_join_tokens(session) : revoke_join_tokens(session, names_);
   }
 
-  static tl::unexpected<Error> usage(std::string message) {
+  static std::unexpected<Error> usage(std::string message) {
     return fail(Code::kInvalid, "usage", std::move(message), "clusterctl cluster token --help");
   }
 
@@ -179,10 +179,11 @@ class ClusterToken final : public Command {
   }
 
   Result<int> confirm(Session& session) const {
-    auto tokens = all_ ? session.get_all("/v1/tokens", {}, "tokens").map([](const Json& list) {
-      return std::vector<Json>(list.begin(), list.end());
-    })
-                       : named_tokens(session, names_, TokenKind::kApi);
+    auto tokens = all_
+                      ? session.get_all("/v1/tokens", {}, "tokens").transform([](const Json& list) {
+                          return std::vector<Json>(list.begin(), list.end());
+                        })
+                      : named_tokens(session, names_, TokenKind::kApi);
     if (!tokens) return fail(tokens.error());
     if (all_) std::erase_if(*tokens, [](const Json& one) { return field(one, "held") != true; });
     if (tokens->empty()) session.note("no token is held");

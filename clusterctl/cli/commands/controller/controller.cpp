@@ -1,5 +1,5 @@
 // The noun `controller`, and its commands ls, step-down, rm and disable.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/commands/controller/group.h"
@@ -12,7 +12,7 @@ namespace {
 constexpr std::chrono::minutes kDisableWait{5}, kElectionWait{2};
 
 std::string controllers_route(const std::string& rest) {
-  return fmt::format("{}/{}", kControllersPath, rest);
+  return std::format("{}/{}", kControllersPath, rest);
 }
 
 void warn_of_group(Session& session, const Json& group) {
@@ -96,7 +96,7 @@ class ControllerStepDown final : public Command {
     // Otherwise the machine that is about to be rebooted might become the leader.
     if (!old.empty() && self != old) {
       return show_group_change(session, *before, old,
-                               fmt::format("{} stands by already, and {} leads", self, old));
+                               std::format("{} stands by already, and {} leads", self, old));
     }
     const auto asked = session.call("POST", controllers_route("step-down"), Json::object());
     if (!asked) return fail(asked.error());
@@ -235,7 +235,7 @@ class ControllerDisable final : public Command {
       if (field(c, "name") != field(group, "self")) others.push_back(text(c, "name"));
     }
     session.terminal.err(
-        fmt::format("The other controllers{} must be off and must never start again with their "
+        std::format("The other controllers{} must be off and must never start again with their "
                     "state. The last changes may be lost.\n",
                     others.empty() ? "" : " (" + join(others, ", ") + ")"));
     const std::string answer = session.terminal.ask("Type \"they are off\" to go on: ", false);

@@ -1,6 +1,7 @@
 // `controller enable` and `controller token`, which print the line that a new controller runs.
-#include <fmt/format.h>
 #include <unistd.h>
+
+#include <format>
 
 #include "base/duration.h"
 #include "cli/commands/controller/group.h"
@@ -22,7 +23,7 @@ Result<Json> make_invitation(Session& session, Json request) {
   if (!token) return fail(token.error());
   const std::string url = text(*made, "url"), fingerprint = text(*made, "fingerprint");
   const std::string pin = " --fingerprint " + fingerprint;
-  (*made)["join"] = fmt::format("clusterctl controller join {} --token {}{}", url, *token, pin);
+  (*made)["join"] = std::format("clusterctl controller join {} --token {}{}", url, *token, pin);
   if (const auto line = install_line(url, *made, "CLUSTERCTL_CONTROLLER_TOKEN"); !line.empty())
     (*made)["install"] = line + pin;
   return made;
@@ -37,7 +38,7 @@ int show_invitation(Session& session, const Json& made) {
     session.line(text(made, "join"));
     return kExitOk;
   }
-  session.line(fmt::format("on each new controller, run as root (valid twice, until {}):",
+  session.line(std::format("on each new controller, run as root (valid twice, until {}):",
                            short_time(field(made, "expires"))));
   if (made.contains("install")) {
     session.line("  " + text(made, "install"));
@@ -91,7 +92,7 @@ class ControllerEnable final : public Command {
         (member_.address.empty() || member_.address == address))
       return {};
     return fail(Code::kConflict, "configured",
-                fmt::format("this controller is in a group already, as {} at {}", name, address),
+                std::format("this controller is in a group already, as {} at {}", name, address),
                 "omit --name and --address");
   }
 

@@ -1,6 +1,6 @@
 #include "cli/commands/controller/group.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/names.h"
 #include "cli/text.h"
@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kGroupPoll{200};
 
-tl::unexpected<Error> bad_member(std::string message, std::string hint) {
+std::unexpected<Error> bad_member(std::string message, std::string hint) {
   return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
 }
 
@@ -21,28 +21,28 @@ void MemberOptions::declare(Options& o, const std::string& default_address) {
   o.value("--address,--addr", "ADDRESS", address,
           "IP address at which the other controllers reach it; default: " + default_address);
   o.number("--client-port", "PORT", client_port,
-           fmt::format("port of its etcd for the daemons; default: {}", kGroupClientPort));
+           std::format("port of its etcd for the daemons; default: {}", kGroupClientPort));
   o.number("--peer-port", "PORT", peer_port,
-           fmt::format("port of its etcd for the other members; default: {}", kGroupPeerPort));
+           std::format("port of its etcd for the other members; default: {}", kGroupPeerPort));
 }
 
 Status MemberOptions::check() const {
   if (!name.empty() && !is_name(name)) {
-    return bad_member(fmt::format("--name: \"{}\" is not a controller's name", clean(name)),
+    return bad_member(std::format("--name: \"{}\" is not a controller's name", clean(name)),
                       "use lower case letters, digits, dots and hyphens, at most 63");
   }
   if (!address.empty() && !is_ip(address)) {
-    return bad_member(fmt::format("--address: \"{}\" is not an IP address", clean(address)),
+    return bad_member(std::format("--address: \"{}\" is not an IP address", clean(address)),
                       "give an address of this machine that does not change");
   }
   const int64_t client = client_port.value_or(kGroupClientPort);
   const int64_t peer = peer_port.value_or(kGroupPeerPort);
   for (const auto& [option, port] : {std::pair{"--client-port", client}, {"--peer-port", peer}}) {
     if (port < 1 || port > 65535)
-      return bad_member(fmt::format("{}: {} is not a port", option, port), "use 1 to 65535");
+      return bad_member(std::format("{}: {} is not a port", option, port), "use 1 to 65535");
   }
   if (client != peer) return {};
-  return bad_member(fmt::format("the client port and the peer port are both {}", peer),
+  return bad_member(std::format("the client port and the peer port are both {}", peer),
                     "give two different ports");
 }
 

@@ -1,7 +1,7 @@
 // The command `controller join`, which runs on the machine that becomes a standby.
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <tuple>
 
 #include "base/group_mark.h"
@@ -56,7 +56,7 @@ class ControllerJoin final : public Command {
     o.value("--fingerprint", "SHA256", fingerprint_, "fingerprint of the leader's CA");
     member_.declare(o, "the one used to connect to the leader");
     o.value("--config", "FILE", config_,
-            fmt::format("configuration file; default: {}", kDefaultConfig));
+            std::format("configuration file; default: {}", kDefaultConfig));
     o.value("--state-dir", "DIR", state_dir_, "state directory; default: /var/lib/clusterctl");
     o.value("--socket", "PATH", socket_,
             "Unix socket for a new configuration; default: the same as the leader's");
@@ -135,7 +135,7 @@ class ControllerJoin final : public Command {
     if (auto ok = check_no_controller(setup); !ok) return ok;
     if (daemon_answers(session, setup)) {
       return fail(Code::kConflict, "second_daemon",
-                  fmt::format("a daemon is running at unix:{}", setup.socket.string()),
+                  std::format("a daemon is running at unix:{}", setup.socket.string()),
                   "stop it first, or join on another machine");
     }
     if (no_start_) return {};
@@ -212,7 +212,7 @@ class ControllerJoin final : public Command {
     });
     if (group || group.error().reason != "timeout" || !answers) return group;
     return fail(Code::kUnavailable, "no_vote", member_.name + " has not caught up with the leader",
-                fmt::format("let the controllers reach each other on the ports {} and {}, then "
+                std::format("let the controllers reach each other on the ports {} and {}, then "
                             "run this command again",
                             member_.client_port.value_or(kGroupClientPort),
                             member_.peer_port.value_or(kGroupPeerPort)));

@@ -1,7 +1,6 @@
 // The command `discover`, which finds machines by SSH and adds them as nodes.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/names.h"
 #include "base/strings.h"
@@ -87,11 +86,11 @@ class Discover final : public Command {
       return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
     };
     if (!user_.empty() && !is_user(user_))
-      return refuse(fmt::format("--user: \"{}\" is not a user name", clean(user_)));
+      return refuse(std::format("--user: \"{}\" is not a user name", clean(user_)));
     if (port_ && !port_number(std::to_string(*port_)))
       return refuse("--ssh-port must be from 1 to 65535");
     if (timeout_ && (*timeout_ < 1 || *timeout_ > kMaxConnectTimeout))
-      return refuse(fmt::format("--connect-timeout must be 1 to {} seconds", kMaxConnectTimeout));
+      return refuse(std::format("--connect-timeout must be 1 to {} seconds", kMaxConnectTimeout));
     if (wish_.password_stdin && (contains(words_, "-") || contains(files_, "-")))
       return refuse("standard input cannot give both the password and the targets");
     const bool own_login = !wish_.identity.empty() || wish_.password_stdin || wish_.known ||

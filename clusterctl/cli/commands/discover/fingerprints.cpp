@@ -1,8 +1,7 @@
 #include "cli/commands/discover/fingerprints.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <vector>
 
 #include "base/files.h"
@@ -20,7 +19,7 @@ constexpr size_t kFingerprintDigits = 43;
 // Neither fingerprints nor keys have quotes, separators of cells, or characters beyond ASCII.
 std::vector<std::string> words_of_row(std::string line) {
   const auto separates = [](char c) {
-    return (c & 0x80) != 0 || std::string_view("\t,;|\"'").find(c) != std::string_view::npos;
+    return (c & 0x80) != 0 || std::string_view("\t,;|\"'").contains(c);
   };
   std::ranges::replace_if(line, separates, ' ');
   return split(line, ' ', true);
@@ -40,7 +39,7 @@ std::vector<std::string> fingerprints_in(const std::vector<std::string>& words) 
 
 bool is_table_head(const std::string& line) {
   const std::string text = lower(line);
-  const auto has = [&text](const char* word) { return text.find(word) != std::string::npos; };
+  const auto has = [&text](const char* word) { return text.contains(word); };
   return (has("finger") || has("key")) && !has("sha256:") && !has("md5:") && !has("aaaa");
 }
 
@@ -67,12 +66,12 @@ Result<std::set<std::string>> read_fingerprints(const std::string& file) {
   }
   if (odd_line != 0) {
     return fail(Code::kInvalid, "bad_fingerprint",
-                fmt::format("{}:{}: this line has no host key fingerprint", file, odd_line),
+                std::format("{}:{}: this line has no host key fingerprint", file, odd_line),
                 "SHA256:… as ssh-keygen -lf shows it, or the public key itself");
   }
   if (!out.empty()) return out;
   return fail(
-      Code::kInvalid, "bad_fingerprint", fmt::format("{} holds no fingerprint", file),
+      Code::kInvalid, "bad_fingerprint", std::format("{} holds no fingerprint", file),
       "write one per line: SHA256:… as ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub shows it");
 }
 

@@ -1,9 +1,9 @@
 #include "cli/commands/discover/first_contact.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <optional>
 
@@ -45,7 +45,7 @@ Json failure_row(const Prospect& p, const Error& why) {
 Error with_login_advice(Error error, const std::string& user, bool can_ask) {
   const std::string other = "log in as another user: USER@ADDRESS";
   if (error.reason == "login_refused") {
-    error.message = fmt::format("the machine accepts none of your keys for {}", user);
+    error.message = std::format("the machine accepts none of your keys for {}", user);
     error.hint = "name the right user (USER@ADDRESS) or key (--identity FILE)";
     if (!can_ask) error.hint += "; a password needs a terminal or --password-stdin";
   } else if (error.reason == "password_refused") {
@@ -55,7 +55,7 @@ Error with_login_advice(Error error, const std::string& user, bool can_ask) {
     error.hint = can_ask ? "none was sent, since it was empty or refused elsewhere; repeat this"
                          : "use a terminal, or --password-stdin";
   } else if (error.reason == "no_root") {
-    error.hint = fmt::format("give {} the right to use sudo, or {}", user, other);
+    error.hint = std::format("give {} the right to use sudo, or {}", user, other);
   } else if (error.reason == "host_key_changed") {
     error.message = "its host key is not the one that was shown, so it got no login";
   }
@@ -69,7 +69,7 @@ class Contacting {
   Result<int> run() {
     if (auto ready = prepare(); !ready) return fail(ready.error());
     if (wish_.targets.size() > 1)
-      session_.note(fmt::format("collecting the host keys of {} addresses", wish_.targets.size()));
+      session_.note(std::format("collecting the host keys of {} addresses", wish_.targets.size()));
     auto all = survey_targets(access_, wish_.targets, nodes_, rules_);
     if (!all) return fail(all.error());
     all_ = std::move(*all);
@@ -93,7 +93,7 @@ class Contacting {
   Status prepare() {
     if (!wish_.controller_user.empty() && !is_user(wish_.controller_user))
       return fail(Code::kInvalid, "usage",
-                  fmt::format("\"{}\" is not a user name", clean(wish_.controller_user)));
+                  std::format("\"{}\" is not a user name", clean(wish_.controller_user)));
     rules_.offer_known = wish_.known;
     if (!wish_.fingerprints.empty()) {
       auto listed = read_fingerprints(wish_.fingerprints);
@@ -152,7 +152,7 @@ class Contacting {
     }
     std::vector<std::string> parts;
     for (const auto& [why, addresses] : silent)
-      parts.push_back(fmt::format("{} ({})", addresses_text(addresses), why));
+      parts.push_back(std::format("{} ({})", addresses_text(addresses), why));
     return fail(Code::kRefused, "silent", "no SSH server answers at " + join(parts, ", "),
                 "check the addresses, and give another port than 22 as ADDRESS:PORT");
   }
@@ -261,7 +261,7 @@ class Contacting {
       added_key = added_key || change.starts_with("added");
     }
     if (!with_new_user.empty()) {
-      session_.line(fmt::format("To undo this on {}, run there as root:", with_new_user));
+      session_.line(std::format("To undo this on {}, run there as root:", with_new_user));
       session_.line("  userdel -r clusterctl; rm /etc/sudoers.d/clusterctl-clusterctl");
     } else if (added_key) {
       session_.line(
@@ -277,7 +277,7 @@ class Contacting {
     bool incomplete = !wish_.name.empty() && !wish_.plan && rows_.empty();
     for (const Prospect& p : all_) {
       using State = Prospect::State;
-      if (std::ranges::find(confirmed, &p) != confirmed.end()) continue;
+      if (std::ranges::contains(confirmed, &p)) continue;
       if (p.state == State::kSilent) silent.push_back(p.where());
       if (p.state == State::kBarred) machines.push_back(failure_row(p, p.why));
       if (p.state == State::kKnown) machines.push_back(prospect_row(p, "known"));

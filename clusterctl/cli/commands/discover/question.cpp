@@ -1,8 +1,8 @@
 #include "cli/commands/discover/question.h"
 
-#include <fmt/format.h>
 #include <unistd.h>
 
+#include <format>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,7 +19,7 @@ namespace {
 
 std::string offered_lines(size_t place, const Prospect& p, size_t login_width,
                           const FirstContact& wish) {
-  std::string out = fmt::format("{:>3}  {:<{}}  {}\n", place,
+  std::string out = std::format("{:>3}  {:<{}}  {}\n", place,
                                 discover::login_text(p.route.user, p.addr, p.route.port),
                                 login_width, ssh_fingerprint(p.host_key));
   std::vector<std::string> notes;
@@ -43,11 +43,11 @@ std::string known_lines(const std::vector<Prospect>& all) {
   for (const Prospect& p : all) {
     if (p.state != Prospect::State::kKnown) continue;
     if (p.twin) {
-      out += fmt::format(
+      out += std::format(
           "known: {} has the host key of {}; if it is a copy or has moved, add --known\n",
           p.where(), text(*p.twin, "name"));
     } else if (text(field(*p.node, "spec"), "acceptance") == "rejected") {
-      out += fmt::format("known: {} was rejected\n", text(*p.node, "name"));
+      out += std::format("known: {} was rejected\n", text(*p.node, "name"));
     } else {
       nodes.push_back(text(*p.node, "name"));
     }
@@ -88,11 +88,11 @@ std::string survey_text(const std::vector<Prospect>& all, const FirstContact& wi
     width = std::max(width, discover::login_text(p.route.user, p.addr, p.route.port).size());
   }
   std::string out =
-      offered.empty() ? "" : fmt::format("{:>3}  {:<{}}  HOST KEY\n", "#", "LOGIN", width);
+      offered.empty() ? "" : std::format("{:>3}  {:<{}}  HOST KEY\n", "#", "LOGIN", width);
   for (size_t i = 0; i < offered.size(); ++i) out += offered_lines(i + 1, *offered[i], width, wish);
   out += known_lines(all);
   for (const auto& [why, addresses] : silent)
-    out += fmt::format("silent: {} ({})\n", addresses_text(addresses), why);
+    out += std::format("silent: {} ({})\n", addresses_text(addresses), why);
   return out;
 }
 
@@ -101,10 +101,10 @@ std::string changes_text(const std::vector<const Prospect*>& offered, const Firs
   std::map<std::string, std::vector<std::string>> accounts;
   for (const Prospect* p : offered) accounts[controller_account(*p, wish)].push_back(p->where());
   std::string out =
-      fmt::format("\nThe login uses {} SSH access. It adds what a confirmed machine lacks:\n",
+      std::format("\nThe login uses {} SSH access. It adds what a confirmed machine lacks:\n",
                   access.sudo_user.empty() ? "your" : access.sudo_user + "'s");
   for (const auto& [account, addresses] : accounts) {
-    out += fmt::format(
+    out += std::format(
         "  {}{}\n", accounts.size() == 1 ? "" : "on " + addresses_text(addresses) + ": ",
         account == "root"
             ? "the controller's key for root"
@@ -112,7 +112,7 @@ std::string changes_text(const std::vector<const Prospect*>& offered, const Firs
   }
   out += "  the packages python3 and sudo\n";
   if (!wish.name.empty())
-    out += fmt::format("A commission will give the machine the host name {}.\n", wish.name);
+    out += std::format("A commission will give the machine the host name {}.\n", wish.name);
   return out;
 }
 
@@ -122,14 +122,14 @@ std::vector<const Prospect*> ask_which(Terminal& terminal,
   const std::string question =
       offered.size() == 1
           ? "Log in to this machine? [y/N] "
-          : fmt::format("Log in to these {} machines? [y/N, or numbers such as 1,3-4] ",
+          : std::format("Log in to these {} machines? [y/N, or numbers such as 1,3-4] ",
                         offered.size());
   for (;;) {
     const std::string answer = lower(trim(terminal.ask(question, false)));
     if (contains({"y", "yes", "all"}, answer)) return offered;
     if (contains({"", "n", "no"}, answer)) return {};
     if (auto chosen = chosen_by_numbers(answer, offered)) return std::move(*chosen);
-    terminal.err(fmt::format("Answer y, n, or numbers from 1 to {}.\n", offered.size()));
+    terminal.err(std::format("Answer y, n, or numbers from 1 to {}.\n", offered.size()));
   }
 }
 

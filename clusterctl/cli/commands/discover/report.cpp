@@ -1,8 +1,7 @@
 #include "cli/commands/discover/report.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -37,7 +36,7 @@ std::string row_address(const Json& row) {
 
 std::string machine_size(const Json& hardware) {
   if (!hardware.is_object()) return "";
-  return fmt::format("{}, {} GB",
+  return std::format("{}, {} GB",
                      count(static_cast<size_t>(number(field(hardware, "cpus"))), "CPU"),
                      (number(field(hardware, "memory_mb")) + 512) / 1024);
 }
@@ -56,7 +55,7 @@ void print_commission(Session& session, const std::vector<std::string>& names,
     session.line("Several managers need a free address of their network to share.");
     session.next("clusterctl global set service_vip=ADDRESS");
   }
-  session.next(fmt::format("clusterctl node commission {}--host-group={}{}",
+  session.next(std::format("clusterctl node commission {}--host-group={}{}",
                            names.empty() ? "" : name_arguments(names) + " ",
                            plain_name(NameOf::kHostGroup, group),
                            obstacles.contains("own_host") ? " --controller-host" : ""));
@@ -105,7 +104,7 @@ void print_failures(Session& session, const Json& machines, const std::string& l
   }
   for (const auto& [cause, addresses] : causes) {
     session.terminal.err(
-        fmt::format("{}: {}: {}\n", label, addresses_text(addresses), cause.first));
+        std::format("{}: {}: {}\n", label, addresses_text(addresses), cause.first));
     if (!cause.second.empty()) session.terminal.err("hint: " + cause.second + "\n");
   }
 }

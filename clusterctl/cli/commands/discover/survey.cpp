@@ -1,7 +1,6 @@
 #include "cli/commands/discover/survey.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/names.h"
@@ -110,8 +109,8 @@ class Surveyor {
     if (!pin.empty() && among({ssh_fingerprint(pin)}).empty()) {
       return fail(
           Code::kConflict, "host_key_changed",
-          fmt::format("node {} has this address, but another host key", text(*p.node, "name")),
-          fmt::format("if it was reinstalled, run `clusterctl node forget-hostkey {}` and "
+          std::format("node {} has this address, but another host key", text(*p.node, "name")),
+          std::format("if it was reinstalled, run `clusterctl node forget-hostkey {}` and "
                       "repeat this with --known",
                       text(*p.node, "name")));
     }
@@ -121,7 +120,7 @@ class Surveyor {
     if (trusted.empty() || remembered.revoked.contains(ssh_fingerprint(trusted))) {
       return fail(Code::kConflict, "host_key_changed",
                   "its host key contradicts " + remembered.file,
-                  fmt::format("if it was reinstalled, run `ssh-keygen -f {} -R '{}'`",
+                  std::format("if it was reinstalled, run `ssh-keygen -f {} -R '{}'`",
                               remembered.file, remembered.name));
     }
     p.host_key = trusted;

@@ -1,8 +1,7 @@
 #include "cli/commands/discover/targets.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 
 #include "base/files.h"
 #include "base/names.h"
@@ -44,7 +43,7 @@ bool is_column_title(const std::string& line) {
 // only if all are addresses, and of a line of /etc/hosts only the address counts.
 Result<discover::Targets> targets_of_line(const std::string& line) {
   const std::vector<std::string> words = discover::target_words(line);
-  const bool like_hosts_file = line.find(',') == std::string::npos && is_ip(words[0]);
+  const bool like_hosts_file = !line.contains(',') && is_ip(words[0]);
   discover::Targets out;
   for (const std::string& word : words) {
     const auto targets = discover::parse_target(word);
@@ -70,7 +69,7 @@ Result<discover::Targets> targets_of_list(const std::string& content, const std:
     const Status added = targets ? discover::add_targets(out, *targets) : fail(targets.error());
     if (added) continue;
     Error error = added.error();
-    error.message = fmt::format("{}:{}: {}", file, number, error.message);
+    error.message = std::format("{}:{}: {}", file, number, error.message);
     return fail(std::move(error));
   }
   return out;
@@ -83,7 +82,7 @@ bool has_structure(const std::string& content) {
     const bool is_group =
         line.starts_with('[') && line.ends_with(']') && !is_ip(line.substr(1, line.size() - 2));
     return is_group || line.ends_with(':') || line.find_first_of("={;\t") != std::string::npos ||
-           (line.find(',') != std::string::npos && line.find('[') == std::string::npos);
+           (line.contains(',') && !line.contains('['));
   });
 }
 
@@ -132,7 +131,7 @@ Result<discover::Targets> targets_of_file(Session& session, const std::string& p
 bool names_file(const std::string& word) {
   std::error_code ec;
   const bool is_path = word.starts_with('/') || word.starts_with('.') ||
-                       (word.find('/') != std::string::npos && fs::exists(word, ec));
+                       (word.contains('/') && fs::exists(word, ec));
   return word == "-" || is_path || fs::is_regular_file(word, ec) || has_data_extension(word) ||
          word.ends_with(".txt");
 }

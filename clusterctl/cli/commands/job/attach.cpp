@@ -1,8 +1,7 @@
 #include "cli/commands/job/attach.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <optional>
 
 #include "base/name_lists.h"
@@ -76,8 +75,8 @@ class View {
     if (block.empty()) return erase();
     drawn_at_ = now;
     if (block == drawn_) return;
-    const std::string up = block.size() > 1 ? fmt::format("\x1b[{}A", block.size() - 1) : "";
-    session_.terminal.out(fmt::format("{}{}\r{}", kErase, join(block, "\n"), up));
+    const std::string up = block.size() > 1 ? std::format("\x1b[{}A", block.size() - 1) : "";
+    session_.terminal.out(std::format("{}{}\r{}", kErase, join(block, "\n"), up));
     drawn_ = block;
   }
 
@@ -129,7 +128,7 @@ Result<Json> get_with_retry(Session& session, const std::string& path) {
 }
 
 int detached(Session& session, const std::string& id) {
-  session.terminal.err(fmt::format(
+  session.terminal.err(std::format(
       "detached; the job keeps running\nhint: clusterctl job wait {0} watches it again\n"
       "hint: clusterctl job cancel {0} stops it\n",
       id));
@@ -138,7 +137,7 @@ int detached(Session& session, const std::string& id) {
 
 std::string state_and_time(const Json& job) {
   const std::string took = duration(field(job, "started"), field(job, "ended"));
-  return fmt::format("job {} {}{}", text(job, "id"), text(job, "state"),
+  return std::format("job {} {}{}", text(job, "id"), text(job, "state"),
                      took.empty() ? "" : " after " + took);
 }
 
@@ -147,7 +146,7 @@ std::string job_error_message(const Session& session, const Json& job, bool resu
   const bool table = shows_result_table(viewport_of(session));
   std::string out = result_shown && !table
                         ? state_and_time(job)
-                        : fmt::format("job {} {}", text(job, "id"), text(job, "state"));
+                        : std::format("job {} {}", text(job, "id"), text(job, "state"));
   std::string cause = result_shown ? own_error(job) : text(job, "error");
   if (text(job, "error").empty()) cause = text(job, "reason");
   if (!cause.empty()) return out + ": " + cause;
@@ -164,7 +163,7 @@ Result<int> show_outcome(Session& session, const Json& job, size_t used) {
   const bool succeeded = text(job, "state") == "succeeded";
   const bool shown = !progress_goes_to_err(session);
   const Viewport viewport = viewport_of(session).for_nodes(field(job, "nodes").size());
-  const std::string log = fmt::format("clusterctl job logs {} shows the full output", id);
+  const std::string log = std::format("clusterctl job logs {} shows the full output", id);
   const std::string error = succeeded ? "" : job_error_message(session, job, shown);
   const std::string hint = succeeded ? "" : shown ? own_hint(job) : text(job, "hint");
   if (shown) {
@@ -178,7 +177,7 @@ Result<int> show_outcome(Session& session, const Json& job, size_t used) {
     if (viewport.terminal) add_job_summary(out, job);
     add_result(out, job);
     if (!viewport.terminal) add_job_summary(out, job);
-    session.terminal.out(out.str(fmt::format("clusterctl job inspect {} --verbose", id), end));
+    session.terminal.out(out.str(std::format("clusterctl job inspect {} --verbose", id), end));
   } else if (session.structured()) {
     session.data(job);
   } else {
@@ -232,12 +231,12 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
   Progress progress(names, progress_style(session), session.terminal.width());
   View view(session, progress);
   view.say(
-      fmt::format("job {}: {}", id, plain_sentence(text(job, "title"), session.view_width() > 0)));
+      std::format("job {}: {}", id, plain_sentence(text(job, "title"), session.view_width() > 0)));
   const std::string state = text(job, "state");
   if (const std::string waits = waiting_line(job); !waits.empty() && state == "queued")
     view.say("queued: " + waits);
   if (state == "paused" && !resumed)
-    view.say(fmt::format("paused; clusterctl job resume {} continues it", id));
+    view.say(std::format("paused; clusterctl job resume {} continues it", id));
   bool pause_is_over = state == "paused" && !waits_for_resume(job);
   Watch watch(session.terminal);
   client::Follow what;
@@ -262,7 +261,7 @@ Result<std::optional<int>> follow_job(Session& session, Json& job, bool resumed,
     return wait_without_log(session, job, ends_at_pause);
   if (!ended && !lacks_log) {
     Error error = ended.error();
-    error.hint = fmt::format("the job keeps running; clusterctl job wait {} watches it again", id);
+    error.hint = std::format("the job keeps running; clusterctl job wait {} watches it again", id);
     return fail(std::move(error));
   }
   if (ended && !*ended) {
@@ -305,7 +304,7 @@ bool was_resumed(const Json& job) {
 
 Result<Json> go_on_to_continuation(Session& session, const Json& job) {
   const std::string next = text(job, "resumed_by");
-  session.note(fmt::format("a new leader resumed the job as {}", next));
+  session.note(std::format("a new leader resumed the job as {}", next));
   return get_with_retry(session, "/v1/jobs/" + client::escape(next));
 }
 

@@ -1,9 +1,8 @@
 #include "cli/commands/job/command.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 
 #include "base/name_lists.h"
 #include "cli/commands/bulk.h"
@@ -67,7 +66,7 @@ Status JobCommand::check_all() const {
 }
 
 std::string JobCommand::question(const std::vector<std::string>& nodes) const {
-  return fmt::format("Run {} on {} ({})?", name, count(nodes.size(), "node"),
+  return std::format("Run {} on {} ({})?", name, count(nodes.size(), "node"),
                      brief_names(nodes, 40));
 }
 
@@ -303,7 +302,7 @@ bool JobCommand::selects_no_nodes(const std::vector<std::string>& fields) const 
                       [this](const std::string& f) { return given(f); });
 }
 
-tl::unexpected<Error> JobCommand::usage(std::string message, std::string hint) {
+std::unexpected<Error> JobCommand::usage(std::string message, std::string hint) {
   return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
 }
 

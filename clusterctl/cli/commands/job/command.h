@@ -86,7 +86,7 @@ class JobCommand : public Command {
   // Returns true if there are no names, no --all and none of the selecting `fields`.
   bool selects_no_nodes(const std::vector<std::string>& fields) const;
 
-  static tl::unexpected<Error> usage(std::string message, std::string hint);
+  static std::unexpected<Error> usage(std::string message, std::string hint);
 
  private:
   Status check_all() const;

@@ -1,9 +1,8 @@
 #include "cli/commands/job/control.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <map>
 
 #include "base/name_lists.h"
@@ -24,7 +23,7 @@ namespace clusterctl::cli {
 namespace {
 
 std::string path_of(const std::string& id, std::string_view action) {
-  return fmt::format("/v1/jobs/{}/{}", client::escape(id), action);
+  return std::format("/v1/jobs/{}/{}", client::escape(id), action);
 }
 
 Result<int> say(Session& session, const Json& job, std::string_view what) {
@@ -32,7 +31,7 @@ Result<int> say(Session& session, const Json& job, std::string_view what) {
   if (session.structured()) {
     session.data(job);
   } else {
-    session.line(session.names_only() ? id : fmt::format("job {} {}", id, what));
+    session.line(session.names_only() ? id : std::format("job {} {}", id, what));
     session.next("clusterctl job wait " + id);
   }
   return kExitOk;
@@ -72,7 +71,7 @@ class JobCancel final : public Command {
     std::string said = "the job stops when its current task ends";
     if (const std::string task = text(current, "task"); !task.empty()) {
       const std::string service = text(current, "service");
-      said += fmt::format(": \"{}{}\"", service.empty() ? "" : service + ": ", task);
+      said += std::format(": \"{}{}\"", service.empty() ? "" : service + ": ", task);
       const auto names = texts(field(current, "waiting_for"));  // The daemon lists only some.
       const auto all = static_cast<size_t>(std::max<int64_t>(0, number(field(current, "waiting"))));
       if (!names.empty())
@@ -82,7 +81,7 @@ class JobCancel final : public Command {
     const std::chrono::milliseconds silent(number(field(*timeline, "silence_ms")));
     if (silent >= kNotableSilence) said += "; it has been silent for " + format_duration(silent);
     session.note(join(viewport_of(session).paragraph("", said), "\n"));
-    session.note(fmt::format("hint: clusterctl job cancel {} --now does not wait", id));
+    session.note(std::format("hint: clusterctl job cancel {} --now does not wait", id));
   }
 
   // Returns true if the job is running a rollback stage after its planned stages.
@@ -179,7 +178,7 @@ class Continue : public Command {
 
   static std::string matching(const Json& answer) {
     const auto names = texts(field(answer, "nodes"));
-    return fmt::format("{} {}: {}", count(names.size(), "node"),
+    return std::format("{} {}: {}", count(names.size(), "node"),
                        names.size() == 1 ? "matches" : "match",
                        brief_names(names, kShortForm.names));
   }

@@ -1,4 +1,4 @@
-#include <fmt/format.h>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/cells.h"
@@ -27,7 +27,7 @@ TableCell nodes_cell_of_job(const Json& job) {
   for (const Json& node : field(job, "nodes")) names.push_back(text(node, "name"));
   const std::string brief = ranges_or_node_count(names, kRoom);
   if (names.size() <= 4) return {join(names, ","), brief};
-  return {join({names.begin(), names.begin() + 3}, ",") + fmt::format(" +{}", names.size() - 3),
+  return {join({names.begin(), names.begin() + 3}, ",") + std::format(" +{}", names.size() - 3),
           brief};
 }
 
@@ -239,7 +239,7 @@ class JobLogs final : public Command {
                       error = text(*job, "error");
     if (state == "succeeded") return kExitOk;
     return fail(Code::kJobFailed, "job_failed",
-                fmt::format("job {} {}{}{}", id, state, error.empty() ? "" : ": ", error),
+                std::format("job {} {}{}{}", id, state, error.empty() ? "" : ": ", error),
                 "clusterctl job inspect " + id);
   }
 
@@ -282,7 +282,7 @@ class JobLogs final : public Command {
     if (!ended && !lacks_log) return fail(ended.error());
     if (ended && !*ended) {
       if (session.terminal.output_lost()) return kExitOk;
-      session.note(fmt::format("\ndetached; clusterctl job logs -f {} follows it again", id));
+      session.note(std::format("\ndetached; clusterctl job logs -f {} follows it again", id));
       return kExitDetached;
     }
     if (!lacks_log && text(job, "state") != "interrupted") return std::nullopt;

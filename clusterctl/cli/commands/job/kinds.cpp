@@ -1,9 +1,8 @@
 #include "cli/commands/job/kinds.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
+#include <format>
 #include <set>
 
 #include "base/name_lists.h"
@@ -58,7 +57,7 @@ std::string after_commission(Session&, const Json&, const Nodes&) {
 
 std::string after_decommission(Session&, const Json&, const Nodes& names) {
   const std::string_view them = names.size() == 1 ? "it" : "them";
-  return fmt::format("clusterctl node rm {} removes {}, clusterctl node commission uses {} again",
+  return std::format("clusterctl node rm {} removes {}, clusterctl node commission uses {} again",
                      names_for_shell(names), them, them);
 }
 
@@ -76,7 +75,7 @@ std::string after_role_change(Session&, const Json&, const Nodes&) {
 
 std::string after_replace(Session&, const Json& job, const Nodes&) {
   const Nodes asked = texts(field(field(job, "request"), "nodes"));
-  return fmt::format("clusterctl node rm {} removes the old node",
+  return std::format("clusterctl node rm {} removes the old node",
                      asked.empty() ? "OLD" : asked.front());
 }
 

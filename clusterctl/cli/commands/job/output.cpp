@@ -46,7 +46,7 @@ bool confirm_plan(Session& session, const Json& plan, const std::string& questio
   return session.terminal.confirm(join(asked, "\n"));
 }
 
-tl::unexpected<Error> refuse_with_plan(Session& session, const Error& refusal) {
+std::unexpected<Error> refuse_with_plan(Session& session, const Error& refusal) {
   constexpr size_t kRefusalRows = 5;
   const auto plan = parse_json_object(refusal.plan, "the plan");
   if (plan && !session.structured() && !session.names_only())

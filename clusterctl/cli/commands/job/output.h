@@ -20,7 +20,7 @@ Viewport viewport_of_question(const Session& session);
 bool confirm_plan(Session& session, const Json& plan, const std::string& question);
 
 // Prints the plan that a refusal may bring along, and returns the refusal.
-tl::unexpected<Error> refuse_with_plan(Session& session, const Error& refusal);
+std::unexpected<Error> refuse_with_plan(Session& session, const Error& refusal);
 
 // Prints what a job that was just accepted will do to the swarm's services.
 void show_job_outlook(Session& session, const Json& job);

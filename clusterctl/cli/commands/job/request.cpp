@@ -1,7 +1,6 @@
 #include "cli/commands/job/request.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <thread>
 
 #include "base/ids.h"
@@ -48,7 +47,7 @@ Status add_labels_to_plan(Session& session, Json& plan, const Json& labels) {
   std::vector<std::string> words;
   for (const auto& [key, value] : labels.items()) words.push_back(key + "=" + text(value));
   if (plan.is_object())
-    plan["title"] = fmt::format("{}, labelled {}", text(plan, "title"), join(words, ", "));
+    plan["title"] = std::format("{}, labelled {}", text(plan, "title"), join(words, ", "));
   return {};
 }
 
@@ -138,9 +137,9 @@ Result<int> start_job(Session& session, const Json& body, bool detach, const Jso
   } else {
     session.line(session.names_only()
                      ? id
-                     : fmt::format("job {}: {}", id,
+                     : std::format("job {}: {}", id,
                                    plain_sentence(text(*job, "title"), session.view_width() > 0)));
-    session.next(fmt::format("clusterctl job wait {}", id));
+    session.next(std::format("clusterctl job wait {}", id));
   }
   return kExitOk;
 }

@@ -1,7 +1,6 @@
 // The command `node accept`, which admits pending nodes and assigns their settings.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -87,7 +86,7 @@ class NodeAccept final : public Command {
       grouped = grouped && !placed_host_group(node).empty();
     }
     if (names.empty()) return "";
-    return fmt::format("clusterctl node commission {}{}", names.size() == 1 ? names[0] : "NAME…",
+    return std::format("clusterctl node commission {}{}", names.size() == 1 ? names[0] : "NAME…",
                        grouped ? "" : " --host-group GROUP");
   }
 
@@ -135,14 +134,14 @@ class NodeAccept final : public Command {
       unused.erase(shown);
       if (text(spec, "acceptance") != "pending") {
         if (!names_.empty())
-          session.note(fmt::format("{} is not pending: it is {}", text(node, "name"),
+          session.note(std::format("{} is not pending: it is {}", text(node, "name"),
                                    text(spec, "acceptance")));
         continue;
       }
       if (wanted->count(shown)) {
         out.push_back(std::move(node));
       } else {
-        session.note(fmt::format("{} stays pending: {} is not in {}", text(node, "name"),
+        session.note(std::format("{} stays pending: {} is not in {}", text(node, "name"),
                                  shown.empty() ? "its host key is not known and" : shown,
                                  fingerprints_));
       }
@@ -150,10 +149,10 @@ class NodeAccept final : public Command {
     // Only the named nodes were checked, so the remaining fingerprints may belong to others.
     if (!names_.empty()) unused.clear();
     for (const std::string& fingerprint : unused)
-      session.note(fmt::format("no node has {}", fingerprint));
+      session.note(std::format("no node has {}", fingerprint));
     if (!out.empty()) return out;
     return fail(Code::kNotFound, "no_match",
-                fmt::format("no pending node has a host key listed in {}", fingerprints_),
+                std::format("no pending node has a host key listed in {}", fingerprints_),
                 "clusterctl node inspect NAME shows the fingerprint of a node");
   }
 

@@ -1,6 +1,6 @@
 #include "cli/commands/node/all_nodes.h"
 
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "cli/text.h"
@@ -16,7 +16,7 @@ constexpr NodeSet kNodesNotCommissioned{"node that is not commissioned",
                                         [](const Json& node) { return !is_commissioned(node); }};
 
 void AllNodes::options(Options& o) {
-  o.flag("--all", given_, fmt::format("select every {}", set_.words));
+  o.flag("--all", given_, std::format("select every {}", set_.words));
   if (!verb_.empty()) o.flag("-y,--yes", yes_, "with --all: do not ask for confirmation");
 }
 
@@ -42,11 +42,11 @@ Result<std::vector<Json>> AllNodes::nodes(Session& session, bool has_other_choic
     names.push_back(text(node, "name"));
   }
   if (out.empty()) {
-    return fail(Code::kNotFound, "no_nodes", fmt::format("there is no {}", set_.words),
+    return fail(Code::kNotFound, "no_nodes", std::format("there is no {}", set_.words),
                 "clusterctl node ls shows the nodes");
   }
   const std::string question =
-      fmt::format("{} {} ({})?", verb_, count(names.size(), "node"), brief_names(names, 40));
+      std::format("{} {} ({})?", verb_, count(names.size(), "node"), brief_names(names, 40));
   if (asks && !session.terminal.confirm(question))
     return fail(Code::kRefused, "declined", "nothing was done");
   return out;

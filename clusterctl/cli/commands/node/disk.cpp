@@ -1,5 +1,5 @@
 // The command `node disk`, which shows what takes the space on a node.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/commands/node/commands.h"
 #include "cli/session.h"
@@ -11,8 +11,8 @@ namespace {
 
 std::string megabytes_text(const Json& megabytes) {
   const int64_t mb = number(megabytes);
-  if (mb < 1024) return fmt::format("{} MB", mb);
-  return fmt::format("{:.1f} GB", static_cast<double>(mb) / 1024);
+  if (mb < 1024) return std::format("{} MB", mb);
+  return std::format("{:.1f} GB", static_cast<double>(mb) / 1024);
 }
 
 // No column gives way, because each entry needs its path and its command.
@@ -29,7 +29,7 @@ std::string disk_usage_text(const Json& usage, int width) {
   if (!largest.empty()) out += largest.render(width) + "\n";
   if (field(usage, "complete") == false)
     out += "The time ran out, so sizes may be too small and entries may be missing.\n";
-  return out + fmt::format("Nothing was deleted. To free space, run such a command on {}.\n",
+  return out + std::format("Nothing was deleted. To free space, run such a command on {}.\n",
                            text(usage, "node"));
 }
 

@@ -1,7 +1,6 @@
 #include "cli/commands/node/each_node.h"
 
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/name_ranges.h"
@@ -64,7 +63,7 @@ Status EachNode::check(const std::vector<NodeTarget>& targets) {
 
 Result<Json> EachNode::change(const NodeTarget& target, bool many) {
   std::map<std::string, std::string> headers;
-  if (!target.version.empty()) headers["If-Match"] = fmt::format("\"{}\"", target.version);
+  if (!target.version.empty()) headers["If-Match"] = std::format("\"{}\"", target.version);
   return session_.call(method_, "/v1/nodes/" + client::escape(reference_to(target, many)) + action_,
                        target.body.value_or(body_), headers);
 }
@@ -90,12 +89,12 @@ Result<int> EachNode::run(const std::vector<NodeTarget>& targets, const std::str
     if (many && !session_.names_only()) {
       to_print[words].push_back(name);
     } else {
-      session_.line(session_.names_only() ? name : fmt::format("node {} {}", name, words));
+      session_.line(session_.names_only() ? name : std::format("node {} {}", name, words));
     }
   }
   for (const auto& [words, names] : to_print) {
     for (const std::string& range : name_ranges(names))
-      session_.line(fmt::format("node {} {}", range, words));
+      session_.line(std::format("node {} {}", range, words));
   }
   if (session_.structured() && !answers.empty())
     session_.data(answers.size() == 1 ? answers[0] : answers);

@@ -1,4 +1,3 @@
-#include <fmt/format.h>
 
 #include "cli/cells.h"
 #include "cli/commands/node/commands.h"

@@ -1,5 +1,5 @@
 // The commands that change a node's identity: confirm-hardware, move and rename.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/commands/bulk.h"
 #include "cli/commands/change_preview.h"
@@ -19,11 +19,11 @@ Result<int> show(Session& session, const Result<Json>& node, const std::string& 
   } else if (session.names_only()) {
     session.line(text(*node, "name"));
   } else {
-    session.line(fmt::format("{}node {} {}", plan ? "plan: " : "", text(*node, "name"), done));
+    session.line(std::format("{}node {} {}", plan ? "plan: " : "", text(*node, "name"), done));
     if (plan)
       session.next("nothing was done; run it again without --plan to proceed");
     else if (!next.empty())
-      session.next(fmt::format("{} {}", next, text(*node, "name")));
+      session.next(std::format("{} {}", next, text(*node, "name")));
   }
   return kExitOk;
 }
@@ -77,7 +77,7 @@ class ConfirmHardware final : public Command {
     }
     for (const Json& node : nodes) {
       const std::string name = text(node, "name");
-      session.line(session.names_only() ? name : fmt::format("plan: node {} {}", name, kDone));
+      session.line(session.names_only() ? name : std::format("plan: node {} {}", name, kDone));
     }
     session.next("nothing was done; run it again without --plan to proceed");
     return kExitOk;

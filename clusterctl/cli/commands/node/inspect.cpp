@@ -1,7 +1,6 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cctype>
+#include <format>
 #include <map>
 
 #include "base/plain_names.h"
@@ -33,18 +32,18 @@ struct NodePageStyle {
   std::string row(std::string_view key, const TableCell& value) const {
     const std::string& words = width > 0 ? value.brief : value.exact;
     if (words.empty()) return "";
-    return labelled_row(fmt::format("{:<13} ", fmt::format("{}:", key)),
+    return labelled_row(std::format("{:<13} ", std::format("{}:", key)),
                         in_state_tone(value.tone, words, color), width);
   }
 
   TableCell time(const Json& value) const {
     const std::string exact = short_time(value), age = relative_time(value, now);
-    return {exact, age.empty() ? exact : fmt::format("{} ({} UTC)", age, exact)};
+    return {exact, age.empty() ? exact : std::format("{} ({} UTC)", age, exact)};
   }
 
   std::string table(std::string_view title, const Table& rows) const {
     if (rows.empty()) return "";
-    std::string out = fmt::format("{}:\n", title);
+    std::string out = std::format("{}:\n", title);
     const int room = width > 2 ? width - 2 : width;
     for (const std::string& line : split(rows.for_terminal(room, color).text, '\n', true))
       out += "  " + line + "\n";
@@ -67,9 +66,9 @@ std::string hardware_text(const Json& h) {
   for (const char* key : {"vendor", "model", "serial", "series", "os", "os_version", "arch"}) {
     if (const std::string t = text(h, key); !t.empty()) out.push_back(t);
   }
-  if (number(field(h, "cpus")) > 0) out.push_back(fmt::format("{} CPUs", number(field(h, "cpus"))));
+  if (number(field(h, "cpus")) > 0) out.push_back(std::format("{} CPUs", number(field(h, "cpus"))));
   if (number(field(h, "memory_mb")) > 0)
-    out.push_back(fmt::format("{} MB", number(field(h, "memory_mb"))));
+    out.push_back(std::format("{} MB", number(field(h, "memory_mb"))));
   return join(out, ", ");
 }
 
@@ -81,7 +80,7 @@ std::string domain_text(const Json& domain) {
       {"dmi", "the chassis serial from DMI"}};
   const auto source = kSources.find(text(domain, "source"));
   if (source == kSources.end()) return text(domain, "name");
-  return fmt::format("{} ({})", text(domain, "name"), source->second);
+  return std::format("{} ({})", text(domain, "name"), source->second);
 }
 
 // Describes the settings that the node requested when it joined.
@@ -167,7 +166,7 @@ std::string machine_rows(const Json& machine, const NodePageStyle& style) {
                     style.row("Profile", text(machine, "profile")) +
                     style.row("Power", {power + seen.exact, power + seen.brief});
   for (const Json& fault : field(machine, "faults")) {
-    out += style.row("Fault", fmt::format("{} {}: {}", text(fault, "severity"), text(fault, "code"),
+    out += style.row("Fault", std::format("{} {}: {}", text(fault, "severity"), text(fault, "code"),
                                           text(fault, "text")));
   }
   return out;
@@ -175,8 +174,8 @@ std::string machine_rows(const Json& machine, const NodePageStyle& style) {
 
 std::string size_from_mb(const Json& mb) {
   const int64_t n = number(mb);
-  return n < 1024 ? fmt::format("{} MiB", n)
-                  : fmt::format("{:.1f} GiB", static_cast<double>(n) / 1024);
+  return n < 1024 ? std::format("{} MiB", n)
+                  : std::format("{:.1f} GiB", static_cast<double>(n) / 1024);
 }
 
 // Shows the node's use of processor, memory and disks. Old figures are left out.
@@ -191,18 +190,18 @@ std::string load_rows(const Json& load, const NodePageStyle& style) {
   std::string out = style.row(
       "Processor",
       cpu.is_object()
-          ? fmt::format("{}% of {}, averaged over {}", text(cpu, "percent"),
+          ? std::format("{}% of {}, averaged over {}", text(cpu, "percent"),
                         count(static_cast<size_t>(number(field(cpu, "count"))), "CPU"),
                         format_duration(std::chrono::seconds(number(field(cpu, "seconds")))))
           : std::string("known after the next look"));
   if (memory.is_object()) {
-    out += style.row("Memory", fmt::format("{}%, {} of {}", text(memory, "percent"),
+    out += style.row("Memory", std::format("{}%, {} of {}", text(memory, "percent"),
                                            size_from_mb(field(memory, "used_mb")),
                                            size_from_mb(field(memory, "size_mb"))));
   }
   for (const Json& disk : field(load, "disks")) {
     out +=
-        style.row("Disk", fmt::format("{}% of {}, {} free", text(disk, "percent"),
+        style.row("Disk", std::format("{}% of {}, {} free", text(disk, "percent"),
                                       text(disk, "mount"), size_from_mb(field(disk, "free_mb"))));
   }
   return out + style.row("Measured", seen);

@@ -1,5 +1,5 @@
 // The commands `node maintenance enter|exit`, `node reboot` and `node patch`.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
@@ -37,7 +37,7 @@ class OutOfService : public JobCommand {
     if (!has_no_targets()) return {};
     return usage(
         "name the nodes to " + name,
-        fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
+        std::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
   }
 };
 
@@ -72,8 +72,8 @@ class Maintenance final : public OutOfService {
   Status check() const override {
     if (!has_no_targets()) return {};
     return usage(
-        fmt::format("name the nodes to {} maintenance", action_),
-        fmt::format("clusterctl node maintenance {} NAME…, or --selector, --host-group or --all",
+        std::format("name the nodes to {} maintenance", action_),
+        std::format("clusterctl node maintenance {} NAME…, or --selector, --host-group or --all",
                     action_));
   }
   bool asks_for_all() const override { return action_ == "enter"; }
@@ -107,7 +107,7 @@ class Reboot final : public OutOfService {
   Status check() const override { return check_choice(); }
   bool asks() const override { return nodes().empty(); }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("Reboot {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
+    return std::format("Reboot {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
   }
 };
 
@@ -149,7 +149,7 @@ class Patch final : public OutOfService {
   Status check() const override { return check_choice(); }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("Patch {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
+    return std::format("Patch {} ({})?", count(nodes.size(), "node"), brief_names(nodes, 40));
   }
 };
 

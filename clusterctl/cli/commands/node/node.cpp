@@ -1,5 +1,4 @@
-#include <fmt/format.h>
-
+#include <format>
 #include <map>
 
 #include "base/files.h"
@@ -88,7 +87,7 @@ class NodeAdd final : public Command {
     } else if (session.names_only()) {
       session.line(text(*node, "name"));
     } else {
-      session.line(fmt::format("node {} added with id {}", text(*node, "name"), text(*node, "id")));
+      session.line(std::format("node {} added with id {}", text(*node, "name"), text(*node, "id")));
       session.next("clusterctl node check " + text(*node, "name"));
     }
     return kExitOk;
@@ -103,8 +102,8 @@ class NodeAdd final : public Command {
     const Json& changes = field(*plan, "nodes");
     if (changes.empty() || text(changes.front(), "what") != "add")
       return fail(
-          Code::kConflict, "name_taken", fmt::format("a node named {} exists", name_),
-          fmt::format("clusterctl discover --known {}@{} installs the controller's key there",
+          Code::kConflict, "name_taken", std::format("a node named {} exists", name_),
+          std::format("clusterctl discover --known {}@{} installs the controller's key there",
                       login_, name_));
     auto targets = discover::parse_target(login_ + "@" + text(spec, "addr"));
     if (!targets) return fail(targets.error());

@@ -1,8 +1,7 @@
 // Commands that change the record of nodes and do nothing on the machines: label, reject,
 // forget-hostkey, allocate.
-#include <fmt/format.h>
-
 #include <algorithm>
+#include <format>
 #include <set>
 
 #include "base/strings.h"
@@ -18,7 +17,7 @@
 namespace clusterctl::cli {
 namespace {
 
-tl::unexpected<Error> usage(std::string message, std::string hint) {
+std::unexpected<Error> usage(std::string message, std::string hint) {
   return fail(Code::kInvalid, "usage", std::move(message), std::move(hint));
 }
 
@@ -41,7 +40,7 @@ class NodeChoice {
     if (names.empty() != selects()) {
       return usage(names.empty() ? "name the nodes, or select them"
                                  : "names exclude --selector and --host-group",
-                   fmt::format("clusterctl node {} --help", command));
+                   std::format("clusterctl node {} --help", command));
     }
     session.requested_nodes = names.size();
     if (!selects()) return look_up_nodes(session, names);
@@ -117,7 +116,7 @@ class NodeLabel final : public Command {
 
   Result<int> run(Session& session) override {
     const auto is_label = [](const std::string& word) {
-      return word.find('=') != std::string::npos || word.ends_with('-');
+      return word.contains('=') || word.ends_with('-');
     };
     const auto first = std::find_if(words_.begin(), words_.end(), is_label);
     const std::vector<std::string> names(words_.begin(), first);

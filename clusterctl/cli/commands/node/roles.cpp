@@ -1,5 +1,5 @@
 // The commands `node promote` and `node demote`.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
@@ -35,8 +35,8 @@ class ChangeRole : public JobCommand {
   bool looks() const final { return true; }  // A new role may displace tasks.
   Status check() const final {
     if (!nodes().empty()) return {};
-    return usage(fmt::format("name the nodes to {}", name),
-                 fmt::format("clusterctl node {} NAME…", name));
+    return usage(std::format("name the nodes to {}", name),
+                 std::format("clusterctl node {} NAME…", name));
   }
 };
 
@@ -58,7 +58,7 @@ class Demote final : public ChangeRole {
  private:
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("Demote {}?", nodes.empty() ? "these nodes" : name_ranges_text(nodes));
+    return std::format("Demote {}?", nodes.empty() ? "these nodes" : name_ranges_text(nodes));
   }
 };
 

@@ -1,5 +1,5 @@
 // The commands that only change a node's availability: `node drain`, `pause` and `activate`.
-#include <fmt/format.h>
+#include <format>
 
 #include "cli/commands/job/command.h"
 #include "cli/commands/job/factories.h"
@@ -26,8 +26,8 @@ class Scheduling : public JobCommand {
   Status check() const final {
     if (selects_no_nodes({"selector", "host_group"})) {
       return usage(
-          fmt::format("name the nodes to {}", name),
-          fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
+          std::format("name the nodes to {}", name),
+          std::format("clusterctl node {} NAME…, or --selector, --host-group or --all", name));
     }
     if (nodes().empty() || !given("host_group")) return {};
     return usage(

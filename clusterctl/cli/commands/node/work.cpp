@@ -1,5 +1,5 @@
 // The commands `node check`, `commission`, `decommission`, `replace` and `update`.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/name_ranges.h"
@@ -17,7 +17,7 @@ std::string listed(const std::vector<std::string>& nodes) {
 }
 
 std::string counted(std::string_view verb, const std::vector<std::string>& nodes) {
-  return fmt::format("{} {} ({})?", verb, count(nodes.size(), "node"), listed(nodes));
+  return std::format("{} {} ({})?", verb, count(nodes.size(), "node"), listed(nodes));
 }
 
 class Check final : public JobCommand {
@@ -97,7 +97,7 @@ class Commission final : public JobCommand {
   bool looks() const override { return true; }  // It cleans the nodes that a job left uncleaned.
   bool asks() const override { return nodes().empty() || wipes(); }
   std::string question(const std::vector<std::string>& nodes) const override {
-    if (wipes()) return fmt::format("Wipe and commission {}?", listed(nodes));
+    if (wipes()) return std::format("Wipe and commission {}?", listed(nodes));
     return counted("Commission", nodes);
   }
 
@@ -139,7 +139,7 @@ class Decommission final : public JobCommand {
   }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>& nodes) const override {
-    return fmt::format("{} {}{}?", wipes() ? "Decommission and wipe" : "Decommission",
+    return std::format("{} {}{}?", wipes() ? "Decommission and wipe" : "Decommission",
                        listed(nodes), selects_all() ? ", and end the cluster" : "");
   }
 };
@@ -178,7 +178,7 @@ class Replace final : public JobCommand {
   }
   bool asks() const override { return true; }
   std::string question(const std::vector<std::string>&) const override {
-    return fmt::format("Replace {} with {}?", nodes()[0], given_value("with"));
+    return std::format("Replace {} with {}?", nodes()[0], given_value("with"));
   }
 };
 

@@ -1,5 +1,5 @@
 // This file has the commands `bmc add`, `update`, `ls`, `rm` and `machines`.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/files.h"
 #include "base/strings.h"
@@ -27,7 +27,7 @@ Result<std::string> read_bmc_file(const std::string& file, std::string_view opti
   auto content = bytes ? decode_settings(*bytes, "the file") : bytes;
   if (content && !trim(*content).empty()) return content;
   return fail(Code::kInvalid, "usage",
-              fmt::format("the file that {} names is empty or cannot be read as text", option),
+              std::format("the file that {} names is empty or cannot be read as text", option),
               "give a readable file in UTF-8");
 }
 
@@ -59,7 +59,7 @@ class BmcSettingsCommand : public Command {
     if (!bmc) return fail(bmc.error());
     const std::string job = text(*bmc, "job");
     if (!session.structured() && !session.names_only())
-      session.line(fmt::format("{} is saved with the URL {}", name_, text(*bmc, "url")));
+      session.line(std::format("{} is saved with the URL {}", name_, text(*bmc, "url")));
     if (!detach_) return attach(session, job);
     if (session.structured()) session.data(*bmc);
     if (session.names_only()) session.line(job);

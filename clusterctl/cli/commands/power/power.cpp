@@ -1,5 +1,5 @@
 // This file has the commands that start a job on BMCs: `node power`, `node locate` and `bmc scan`.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "cli/commands/job/command.h"
@@ -25,7 +25,7 @@ class SwitchCommand : public JobCommand {
     if (!selects_no_nodes({"selector", "host_group"})) return {};
     return usage(
         "name the nodes to " + words,
-        fmt::format("clusterctl node {} NAME…, or --selector, --host-group or --all", words));
+        std::format("clusterctl node {} NAME…, or --selector, --host-group or --all", words));
   }
 };
 
@@ -64,7 +64,7 @@ class NodePower final : public SwitchCommand {
   bool asks() const override { return action_ != "on"; }
   bool asks_for_all() const override { return false; }  // Only `on` is left.
   std::string question(const std::vector<std::string>& planned) const override {
-    return fmt::format("Switch {} {}?", brief_names(nodes().empty() ? planned : nodes(), 40),
+    return std::format("Switch {} {}?", brief_names(nodes().empty() ? planned : nodes(), 40),
                        action_ == "off" ? "off" : "off and on");
   }
 

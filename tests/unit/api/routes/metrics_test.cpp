@@ -1,9 +1,10 @@
 // /metrics: what it says, in which form, and what it costs.
 #include "api/routes/metrics.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <time.h>
+
+#include <format>
 
 #include "api/exposition.h"
 #include "controller/apply/plans.h"
@@ -133,9 +134,9 @@ TEST_F(MetricsTest, AThousandNodesCostMilliseconds) {
   constexpr size_t kNodes = fakes::kSanitized ? 200 : 1000;
   Json nodes = Json::array();
   for (size_t i = 0; i < kNodes; ++i)
-    nodes.push_back({{"name", fmt::format("n{}", i)},
+    nodes.push_back({{"name", std::format("n{}", i)},
                      {"spec",
-                      {{"addr", fmt::format("10.1.{}.{}", i / 200, i % 200 + 1)},
+                      {{"addr", std::format("10.1.{}.{}", i / 200, i % 200 + 1)},
                        {"host_group", i < 3 ? "service-master" : "service-worker"}}}});
   const auto plan = c().plans().create(
       {{"changes", {{"nodes", nodes}, {"globals", {{"service_vip", "10.0.0.100"}}}}},

@@ -1,8 +1,8 @@
 // The routes that exist and the document that describes them are the same.
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <format>
 #include <map>
 #include <set>
 
@@ -85,12 +85,12 @@ void compare_names(const std::string& route, const char* kind, const Names& code
                    const Names& document, std::vector<std::string>& out) {
   for (const auto& name : code) {
     if (!document.contains(name)) {
-      out.push_back(fmt::format("{}: the {} parameter {} is not described", route, kind, name));
+      out.push_back(std::format("{}: the {} parameter {} is not described", route, kind, name));
     }
   }
   for (const auto& name : document) {
     if (!code.contains(name)) {
-      out.push_back(fmt::format("{}: the {} parameter {} does not exist", route, kind, name));
+      out.push_back(std::format("{}: the {} parameter {} does not exist", route, kind, name));
     }
   }
 }
@@ -135,10 +135,10 @@ std::vector<std::string> document_faults(const Json& document) {
       if (method == "parameters" || !operation.is_object()) continue;
       const std::string id = operation.value("operationId", "");
       if (id.empty() || !ids.insert(id).second) {
-        out.push_back(fmt::format("{} {} has no operationId of its own", method, path));
+        out.push_back(std::format("{} {} has no operationId of its own", method, path));
       }
       if (!operation.contains("responses")) {
-        out.push_back(fmt::format("{} {} has no responses", method, path));
+        out.push_back(std::format("{} {} has no responses", method, path));
       }
     }
   }

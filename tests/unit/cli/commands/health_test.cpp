@@ -1,5 +1,5 @@
 // The verdict on the command line: status on one screen, health, and lists with old facts.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_ranges.h"
 #include "base/strings.h"
@@ -43,7 +43,7 @@ Json status_with(const std::vector<Json>& rows) {
 
 Lines scattered_workers(int how_many, int step) {
   Lines names;
-  for (int i = 1; i <= how_many; ++i) names.push_back(fmt::format("worker{}", i * step));
+  for (int i = 1; i <= how_many; ++i) names.push_back(std::format("worker{}", i * step));
   return names;
 }
 
@@ -66,7 +66,7 @@ Json status_of_a_bad_day(int rows) {
   const std::string long_text = join(Lines(60, "unbreakable"), " ");
   std::vector<Json> checks;
   for (int i = 0; i < rows; ++i) {
-    Json row = health_row(fmt::format("Check{}", i), "it is down", scattered_workers(50, 19));
+    Json row = health_row(std::format("Check{}", i), "it is down", scattered_workers(50, 19));
     row["detail"] = long_text;
     row["folded"] = std::vector(4, health_row("Unhealthy", long_text, scattered_workers(9, 7)));
     checks.push_back(row);

@@ -1,9 +1,9 @@
 // What lists have in common: tables that fit, filters, --watch.
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/strings.h"
 #include "cli/cli_fixture.h"
@@ -26,7 +26,7 @@ RC_GTEST_PROP(FittedTable, NoLineIsWiderAndNoRowIsLost, ()) {
   const auto word = rc::gen::container<std::string>(rc::gen::elementOf(std::string("ab c-→")));
   const auto columns = *rc::gen::inRange<size_t>(1, 8);
   std::vector<std::string> headers;
-  for (size_t i = 0; i < columns; ++i) headers.push_back(fmt::format("H{}", i));
+  for (size_t i = 0; i < columns; ++i) headers.push_back(std::format("H{}", i));
   Table table(headers, {.give_way = headers});
   const auto rows = *rc::gen::inRange<size_t>(0, 5);
   for (size_t i = 0; i < rows; ++i)
@@ -77,7 +77,7 @@ class WatchTest : public CliTest {
 TEST_F(WatchTest, AStormOfEventsIsOneLook) {
   looks({{"n1"}, {"n1", "n2"}});
   std::string storm;
-  for (int i = 6; i < 206; ++i) storm += fmt::format("id: {}\nevent: event\ndata: {{}}\n\n", i);
+  for (int i = 6; i < 206; ++i) storm += std::format("id: {}\nevent: event\ndata: {{}}\n\n", i);
   rest.on_stream("GET /v1/events?follow=true&since=5", storm);
   rest.on_stream("GET /v1/events?follow=true&since=205", "");
   rest.piece = 1000;

@@ -1,5 +1,5 @@
 // Checks that plans, progress and results of 1,000 nodes fit a screen of 80 × 24.
-#include <fmt/format.h>
+#include <format>
 
 #include "base/name_lists.h"
 #include "base/strings.h"
@@ -21,7 +21,7 @@ class OneScreen : public CliTest {
 
   static Lines workers(int first, int last, int step = 1) {
     Lines out;
-    for (int i = first; i <= last; i += step) out.push_back(fmt::format("worker{}", i));
+    for (int i = first; i <= last; i += step) out.push_back(std::format("worker{}", i));
     return out;
   }
   static Json stage_on(const std::string& name, const Lines& nodes, int batch = 0) {
@@ -38,7 +38,7 @@ class OneScreen : public CliTest {
     plan["stages"] = {stage_on("check", all), stage_on("observe", managers)};
     for (int b = 1; b <= 100; ++b) {
       if (b == 2 || b == 3) plan["stages"].push_back(stage_on("observe", managers, b));
-      const Lines nodes = b <= 3 ? Lines{fmt::format("m{}", b)} : workers(b * 5 - 19, b * 5 - 15);
+      const Lines nodes = b <= 3 ? Lines{std::format("m{}", b)} : workers(b * 5 - 19, b * 5 - 15);
       for (const char* name : {"drain", "site", "verify", "restore"})
         plan["stages"].push_back(stage_on(name, nodes, b));
     }
@@ -59,7 +59,7 @@ class OneScreen : public CliTest {
                                 {"hint", "free some space"},
                                 {"cleanup", "cleaned"}});
     if (job.contains("error")) return;
-    job["error"] = fmt::format("worker{}: docker: Install the engine: {}", index + 1, message);
+    job["error"] = std::format("worker{}: docker: Install the engine: {}", index + 1, message);
     job["hint"] = "free some space";
   }
   std::string result_of(const Json& job, const Lines& command = {"job", "wait", "last"}) {
@@ -153,15 +153,15 @@ TEST_F(OneScreen, LossesSurviveAFloodOfWarnings) {
   for (int i = 0; i < 50; ++i) {
     plan["warnings"].push_back(
         {{"code", "other"},
-         {"message", fmt::format("note {} {}", i, join(Lines(80, "word"), " "))}});
+         {"message", std::format("note {} {}", i, join(Lines(80, "word"), " "))}});
     plan["warnings"].push_back({{"code", "data_loss"},
                                 {"node", scattered[i]},
-                                {"message", fmt::format("volume {} goes", i)}});
+                                {"message", std::format("volume {} goes", i)}});
   }
   for (const char* node : {"worker1", "worker3"})
     plan["warnings"].push_back({{"code", "cannot_move"},
                                 {"node", node},
-                                {"message", fmt::format("db on {} stops", node)}});
+                                {"message", std::format("db on {} stops", node)}});
   for (const bool asks : {false, true}) {
     const std::string said = plan_text(plan, screen, asks);
     expect_fit(said);
@@ -182,8 +182,8 @@ TEST_F(OneScreen, NodesThatChangeAlikeAreOneEntry) {
     Json fields =
         Json::array({{{"field", "vars.mtu"}, {"from", 1500}, {"to", i == 17 ? 1400 : 9000}}});
     if (i > 900)
-      fields = Json::array({{{"field", "addr"}, {"to", fmt::format("10.0.0.{}", i - 900)}}});
-    plan["nodes"].push_back({{"name", fmt::format("worker{}", i)},
+      fields = Json::array({{{"field", "addr"}, {"to", std::format("10.0.0.{}", i - 900)}}});
+    plan["nodes"].push_back({{"name", std::format("worker{}", i)},
                              {"what", i > 900 ? "add" : "change"},
                              {"fields", fields}});
   }
@@ -249,8 +249,8 @@ TEST_F(OneScreen, AnErrorOfTheWholeJobIsNotRepeatedForItsNodes) {
 TEST_F(OneScreen, FiftyCausesFitWithTheCommonestFirst) {
   Json failed = ended_job("failed");
   for (size_t i = 0; i < 50; ++i)
-    fail_in(failed, i * 2, fmt::format("cause {} {}", i, join(Lines(60, "word"), " ")));
-  for (size_t i = 500; i < 600; ++i) fail_in(failed, i, fmt::format("worker{} is full", i + 1));
+    fail_in(failed, i * 2, std::format("cause {} {}", i, join(Lines(60, "word"), " ")));
+  for (size_t i = 500; i < 600; ++i) fail_in(failed, i, std::format("worker{} is full", i + 1));
   for (size_t i = 600; i < 1000; ++i) {
     fail_in(failed, i, "not attempted: first manager m1 failed");
     failed["nodes"][i]["code"] = "not_attempted";
@@ -281,10 +281,10 @@ TEST_F(OneScreen, ProgressIsBoundedForManyNodesAndBatches) {
     for (int i = 1; i <= 300; ++i) {
       send("task", {{"event", "result"},
                     {"t", "2026-11-30T10:00:00.000Z"},
-                    {"host", fmt::format("worker{}", i)},
+                    {"host", std::format("worker{}", i)},
                     {"service", "base"},
                     {"status", i <= 50 ? "failed" : "ok"},
-                    {"msg", fmt::format("cause {}", i)}});
+                    {"msg", std::format("cause {}", i)}});
     }
     const Lines block = progress.block(79, 12, {});
     EXPECT_EQ(block.size(), 12U);
@@ -294,7 +294,7 @@ TEST_F(OneScreen, ProgressIsBoundedForManyNodesAndBatches) {
     for (int b = 1; b <= 40; ++b) {
       for (const char* name : {"drain", "site"})
         send("stage", {{"name", name},
-                       {"run", fmt::format("{}{}", name, b)},
+                       {"run", std::format("{}{}", name, b)},
                        {"batch", b},
                        {"nodes", workers(b * 5 + 46, b * 5 + 50)}});
     }

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <fstream>
+
 #include "base/time.h"
 
 namespace clusterctl::controller {
@@ -87,6 +89,19 @@ TEST(CalendarTest, EveryDayOfAYearHasOneWindowInZonesWithUnusualChanges) {
       EXPECT_EQ(window.start - first.start, std::chrono::days(365)) << zone << " " << hours;
     }
   }
+}
+
+TEST(CalendarTest, AFormerNameOfAZoneWorksAndStays) {
+  const fleet::PatchTimes times{"sat", "22:00-04:00", "US/Eastern"};
+  EXPECT_EQ(windows_after(times, "2027-01-01", 1), "01-03T03:00+6h00m");
+  EXPECT_EQ(Calendar::read(times)->times().time_zone, "US/Eastern");
+}
+
+// The library's own copy of the rules would not follow the package tzdata.
+TEST(CalendarTest, TheRulesAreThoseOfTheSystem) {
+  std::string first_line;
+  std::getline(std::ifstream("/usr/share/zoneinfo/tzdata.zi"), first_line);
+  EXPECT_EQ("# version " + std::chrono::get_tzdb().version, first_line);
 }
 
 TEST(CalendarTest, BadDaysHoursAndZonesAreRefused) {

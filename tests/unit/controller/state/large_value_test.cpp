@@ -1,9 +1,9 @@
 // Values beyond the limit of the store: cut into parts, and whole again when they are read.
 #include "controller/state/large_value.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <format>
 #include <set>
 
 #include "controller/state/journal.h"
@@ -18,7 +18,7 @@ namespace {
 Json large_record(int entries, const std::string& first = "pending") {
   Json nodes = Json::array();
   for (int i = 0; i < entries; ++i)
-    nodes.push_back({{"name", fmt::format("n{}", i)},
+    nodes.push_back({{"name", std::format("n{}", i)},
                      {"state", i == 0 ? first : "pending"},
                      {"text", "\"quoted\" \\ \n ä €"}});
   return {{"v", 1}, {"nodes", std::move(nodes)}};

@@ -1,11 +1,11 @@
 // records.json has a record of each kind with all of its fields. These tests damage each field.
 #include "controller/state/records.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <format>
 
 #include "base/files.h"
 #include "base/json_fields.h"
@@ -115,7 +115,7 @@ std::map<std::string, std::string> written_again(const Stored& stored) {
   before.globals_revision = stored.state.globals_revision - 1;
   put_records(before, change_of_everything(stored), batch);
   for (const Event& e : stored.events)
-    batch.put(fmt::format("events/{:020}", e.seq), encode_record(e));
+    batch.put(std::format("events/{:020}", e.seq), encode_record(e));
   for (const auto& [node, entries] : stored.state.history) {
     for (const HistoryEntry& e : entries) batch.put(history_key(node, e.number), encode_record(e));
   }

@@ -2,8 +2,9 @@
 // there wholly or not at all, nothing later is undone by it, and nothing of it is left over.
 #include "controller/state/writer.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include <format>
 
 #include "fakes/failing_store.h"
 #include "fakes/fake_clock.h"
@@ -19,7 +20,7 @@ constexpr int kNodes = 350;  // more than three batches
 
 fleet::Node node(int number, uint64_t version) {
   fleet::Node out;
-  out.id = fmt::format("aaaaaaaa{:04}", number);
+  out.id = std::format("aaaaaaaa{:04}", number);
   out.name = "n" + std::to_string(number);
   out.spec.addr = "10.0.0.1";
   out.resource_version = version;
@@ -118,7 +119,7 @@ TEST(Writer, PiecesOfAnEarlierChangeAreLeftOut) {
     ASSERT_TRUE(writer.commit(of_nodes(10, 1)));
   }
   for (int i = 1; i <= 9; ++i) {
-    const std::string key = fmt::format("commit/{:06}", i);
+    const std::string key = std::format("commit/{:06}", i);
     const std::string wrong = R"({"v":1,"changes":[["globals","{\"v\":1,\"vars\":{\"a\":1}}"]]})";
     ASSERT_TRUE(durable->commit({{key, wrong, std::nullopt}}));
   }

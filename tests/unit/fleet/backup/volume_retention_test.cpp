@@ -1,10 +1,10 @@
 // These tests run the schedule of a volume's backups for up to a year, and see which ones stay.
 #include "fleet/backup/volume_retention.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <format>
 #include <random>
 
 #include "base/time.h"
@@ -37,7 +37,7 @@ class VolumeDiary {
     }
     std::erase_if(catalog.backups, [&](const VolumeBackup& one) { return gone.contains(one.id); });
     VolumeBackup made;
-    made.id = fmt::format("{:06}", ++made_);
+    made.id = std::format("{:06}", ++made_);
     made.repository = catalog.repositories.back();
     made.seconds = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch()).count();
     made.services = {"db"};

@@ -1,10 +1,10 @@
 #include "fleet/identity/identity.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
 #include <cstdlib>
+#include <format>
 #include <fstream>
 #include <sstream>
 
@@ -45,7 +45,7 @@ std::string rendered() {
       "| --- | --- | --- | --- | --- | --- | --- |\n";
   int number = 0;
   for (const LikenessRow& r : likeness_table()) {
-    out += fmt::format("| {} | {} | {} | {} | {} | {} | {} |\n", ++number, sign(r.serial),
+    out += std::format("| {} | {} | {} | {} | {} | {} | {} |\n", ++number, sign(r.serial),
                        sign(r.uuid), sign(r.macs), sign(r.host_key), told(r.likeness), r.meaning);
   }
   return out;
@@ -157,7 +157,7 @@ TEST(Identity, OneSpellingOfEveryPieceOrARefusal) {
     const Identity read = parse_evidence(row.machine, "nodes[0]", problems);
     ASSERT_EQ(problems.empty(), row.piece.empty()) << row.machine.dump();
     if (row.piece.empty()) continue;
-    const auto refusal = problems.refuse("nothing is recorded").value();
+    const auto refusal = problems.refuse("nothing is recorded").error();
     EXPECT_NE((refusal.message + refusal.line()).find(row.piece), std::string::npos)
         << refusal.line();
   }

@@ -1,8 +1,9 @@
 #include "fleet/identity/shared_evidence.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
+
+#include <format>
 
 #include "fleet/identity/identity.h"
 
@@ -32,8 +33,8 @@ RC_GTEST_PROP(SharedEvidenceProperty, OverlooksNobody, ()) {
   Snapshot fleet;
   const int nodes = *rc::gen::inRange(2, 8);
   for (int i = 0; i < nodes; ++i) {
-    Node& node = fleet.nodes.put(fmt::format("id{}", i), {});
-    node.id = fmt::format("id{}", i);
+    Node& node = fleet.nodes.put(std::format("id{}", i), {});
+    node.id = std::format("id{}", i);
     node.status.identity = drawn_identity();
     if (*rc::gen::arbitrary<bool>()) {
       const Identity seen = drawn_identity();
@@ -66,8 +67,8 @@ RC_GTEST_PROP(SharedEvidenceProperty, OverlooksNobody, ()) {
 TEST(SharedEvidence, HostKeysOfOneImageAreNotEnough) {
   Snapshot fleet;
   for (int i = 0; i < 3; ++i) {
-    Node& node = fleet.nodes.put(fmt::format("id{}", i), {});
-    node.status.identity = Identity{fmt::format("S{}", i), "", "ssh-ed25519 AAAA1", {}};
+    Node& node = fleet.nodes.put(std::format("id{}", i), {});
+    node.status.identity = Identity{std::format("S{}", i), "", "ssh-ed25519 AAAA1", {}};
   }
   const SharedEvidence evidence(fleet);
   for (const auto& [id, node] : fleet.nodes) EXPECT_FALSE(evidence.of_node(id)) << id;

@@ -62,8 +62,8 @@ TEST_F(MachineListTest, ASpoiltValueIsRefusedWithItsLine) {
                                                         {"port", "2.222"},
                                                         {"port", "22.5"},
                                                         {"ssh port", "Gi1/0/1"}}) {
-    EXPECT_THAT(refusal(fmt::format("name;{}\n\nn1;{}\n", column, value)),
-                HasSubstr(fmt::format("line 3: \"{}\" in the column \"{}\"", value, column)));
+    EXPECT_THAT(refusal(std::format("name;{}\n\nn1;{}\n", column, value)),
+                HasSubstr(std::format("line 3: \"{}\" in the column \"{}\"", value, column)));
   }
   const Json taken = entries("name;ip;port;serial;asset\nn1;192.0.2.1;2222,0;12E45;4,5E+12\n");
   EXPECT_EQ(taken[0]["spec"]["ssh"]["port"], 2222);

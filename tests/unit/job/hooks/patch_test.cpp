@@ -1,7 +1,8 @@
 #include "job/hooks/patch.h"
 
-#include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include <format>
 
 #include "job/job_json.h"
 #include "job/record_pieces.h"
@@ -16,7 +17,7 @@ Job patch_of_nodes(int count) {
   job.kind = job.request.kind = "patch";
   for (int i = 0; i < count; ++i) {
     NodeOutcome node;
-    node.node = node.name = fmt::format("w{}", i);
+    node.node = node.name = std::format("w{}", i);
     job.nodes.push_back(node);
   }
   job.index_nodes();
@@ -42,7 +43,7 @@ void take_report_of_patch(Job& job, const std::string& node, const Json& report)
 TEST(PatchReports, AThousandNodesWithTheSamePackagesMakeASmallRecordAndSmallSteps) {
   Json packages = Json::array();
   for (int i = 0; i < 300; ++i)
-    packages.push_back({fmt::format("libexample{}", i), "1.2.3-4+deb12u5", "1.2.3-4+deb12u6"});
+    packages.push_back({std::format("libexample{}", i), "1.2.3-4+deb12u5", "1.2.3-4+deb12u6"});
   const Json report{{"packages", packages}};
   Job job = patch_of_nodes(1000);
   take_report_of_patch(job, "w0", report);

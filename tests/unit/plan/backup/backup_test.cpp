@@ -1,6 +1,7 @@
 // These tests cover where a backup takes its data, what it refuses, and its place in an upgrade.
-#include <fmt/format.h>
 #include <gmock/gmock.h>
+
+#include <format>
 
 #include "plan/plan_fixture.h"
 
@@ -10,7 +11,7 @@ namespace {
 class BackupPlanTest : public PlanTest {
  protected:
   void swarm_backup_is(const std::string& mode) {
-    catalog_ = *catalog::Catalog::parse_text(fmt::format(R"(
+    catalog_ = *catalog::Catalog::parse_text(std::format(R"(
 host_groups: {{service-master: {{manager: true}}, service-worker: {{manager: false}}}}
 services:
   base: {{on: all}}
