@@ -637,7 +637,7 @@ PARTS = [
         29,
         "the package and the unit tests on Debian 12",
         "lab/test_package.py",
-        covers=PACKAGE + " scripts/setup scripts/fetch-httplib CMake cmake/",
+        covers=PACKAGE + " scripts/setup scripts/fetch- CMake cmake/",
         formerly="lab-fresh",
     ),
     Part(

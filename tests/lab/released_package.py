@@ -1,6 +1,7 @@
 """Builds the last release from git. The program is not optimised, which halves the time, and is kept below build/."""
 
 import fcntl
+import os
 import pathlib
 import subprocess
 
@@ -26,6 +27,7 @@ def program():
             subprocess.run(
                 ["cmake", "--preset", "release", "-DCMAKE_BUILD_TYPE=None", "-DCLUSTERCTL_TESTS=OFF"],
                 cwd=TREE,
+                env={**os.environ, "CXX": "/usr/bin/g++"},  # It was released with Debian's compiler and libstdc++.
                 check=True,
             )
             subprocess.run(["cmake", "--build", "build", "--target", "clusterctl", "-j2"], cwd=TREE, check=True)

@@ -102,6 +102,7 @@ def test_the_package_is_built_from_a_git_url(m):
         subprocess.check_output(["git", "-C", product.ROOT, "bundle", "create", "-q", "-", "HEAD"]),
     )
     assert m.on("node1", "command -v g++ || command -v cmake || command -v ninja || true") == ""
+    m.lab.run("compiler", "node1", timeout=1200)
     m.on(
         "node1",
         (
