@@ -11,7 +11,7 @@
 namespace clusterctl {
 namespace {
 
-// std::chrono::parse() also takes short numbers and any offset, but no more than three decimals.
+// std::chrono::parse() also takes short numbers and minute 60, but no more than three decimals.
 std::optional<Time> read_rfc3339(std::string_view text) {
   using namespace std::chrono;
   constexpr std::string_view kStart = "0000-00-00T00:00:00";
@@ -23,7 +23,10 @@ std::optional<Time> read_rfc3339(std::string_view text) {
   const size_t zone = text.size() - (has_offset ? 6 : 1);
   const std::string fraction = form.substr(kStart.size(), zone - kStart.size());
   if (!fraction.empty() && (fraction[0] != '.' || fraction.find_last_not_of('0') != 0)) return {};
-  if (has_offset && (text.substr(zone + 1, 2) > "23" || text[zone + 4] > '5')) return {};
+  const auto is_on_a_clock = [text](size_t at) {
+    return text.substr(at, 2) < "24" && text[at + 3] < '6';
+  };
+  if (!is_on_a_clock(kStart.find('T') + 1) || (has_offset && !is_on_a_clock(zone + 1))) return {};
 
   const std::string cut =
       std::string(text.substr(0, std::min(zone, kStart.size() + 4))).append(text.substr(zone));
