@@ -75,7 +75,9 @@ def image_archive():
         unpack_packages(root)
         (home,) = root.glob("usr/lib/postgresql/*")
         programs = [home / name for name in ("bin/postgres", "bin/initdb", "lib/plpgsql.so", "lib/dict_snowball.so")]
-        linked = output_of("ldd", *programs, LD_LIBRARY_PATH=":".join(map(str, root.glob("usr/lib/*-linux-*"))))
+        # The image's loader would not find a library that this machine has in another folder, such as its compiler's.
+        folders = [*root.glob("usr/lib/*-linux-*"), *pathlib.Path("/lib").glob("*-linux-*")]
+        linked = output_of("ldd", *programs, LD_LIBRARY_PATH=":".join(map(str, folders)))
         assert "not found" not in linked, linked
         for path in [*programs, root / "usr/share/postgresql", *set(re.findall(r"(/\S+) \(0x", linked))]:
             tar.add(path, str(path).removeprefix(folder))
