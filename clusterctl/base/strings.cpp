@@ -129,7 +129,7 @@ std::string truncate_utf8(std::string_view text, size_t max) {
 
 // precompiled.h leaves this out of all other units. libstdc++ does the same, but only for C++20.
 #if _GLIBCXX_RELEASE == 16
-namespace std::__format {  // NOLINT(bugprone-reserved-identifier)
+namespace std::__format {  // NOLINT(bugprone-std-namespace-modification)
 template _Sink_iter<char> __do_vformat_to<char, 1>(_Sink_iter<char>, string_view, format_context&);
 }
 #endif

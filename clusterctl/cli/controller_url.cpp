@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <format>
 
+#include "base/numbers.h"
 #include "cli/machine/facts.h"
 #include "client/endpoint.h"
 
@@ -24,7 +25,7 @@ std::pair<std::string, int> host_and_port(const std::string& url) {
   int port = url.starts_with("https") ? 443 : 80;
   const size_t colon = rest.rfind(':');
   if (colon != std::string::npos && rest.back() != ']') {
-    port = std::atoi(rest.c_str() + colon + 1);
+    port = static_cast<int>(parse_whole_number(rest.substr(colon + 1)).value_or(0));
     rest.resize(colon);
   }
   return {rest, port};

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <format>
 
+#include "base/numbers.h"
 #include "base/strings.h"
 
 namespace clusterctl::client {
@@ -55,7 +56,8 @@ size_t on_header(char* data, size_t, size_t size, void* user) {
   if (name == "content-type") t.content_type = lower(trim(line.substr(colon + 1)));
   if (name == "clusterctl-controllers") t.head.controllers = trim(line.substr(colon + 1));
   if (name == "clusterctl-stale") t.head.stale = true;
-  if (name == "retry-after") t.retry_after = std::atoi(trim(line.substr(colon + 1)).c_str());
+  if (name == "retry-after")
+    t.retry_after = static_cast<int>(parse_whole_number(trim(line.substr(colon + 1))).value_or(0));
   return size;
 }
 

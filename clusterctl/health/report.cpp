@@ -47,6 +47,7 @@ class Causes {
     const bool cut_off =
         std::ranges::count(check_with_code(finding.code).folds_under, code::kIsolated) > 0;
     const Finding* isolation = cut_off ? explaining(finding, nullptr, code::kIsolated) : nullptr;
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): no caller passes a temporary.
     return isolation ? *isolation : finding;
   }
 

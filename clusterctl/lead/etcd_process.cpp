@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/names.h"
+#include "base/numbers.h"
 #include "base/process.h"
 #include "base/strings.h"
 #include "lead/etcd_version.h"
@@ -181,7 +182,8 @@ Status EtcdProcess::stop() {
     if (waited > std::chrono::seconds(15))
       return fail(Code::kUnavailable, "etcd_failed", "this controller's etcd does not stop");
     const auto text = read_file(group_dir(state_dir_) / "etcd.pid", 32);
-    const pid_t pid = child_ != 0 ? child_ : text ? std::atoi(text->c_str()) : 0;
+    const int64_t noted = parse_whole_number(trim(text.value_or(""))).value_or(0);
+    const pid_t pid = child_ != 0 ? child_ : static_cast<pid_t>(noted);
     if (pid > 1) ::kill(pid, waited < std::chrono::seconds(3) ? SIGTERM : SIGKILL);
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
