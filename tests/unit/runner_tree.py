@@ -40,6 +40,8 @@ class Tree:
         self.write("scripts/test.d/last-green.txt", "")
         for name in ("scripts/setup", "scripts/lab", "bin/docker", "bin/micromamba"):
             self.write(name, f'#!/bin/sh\necho "$*" >>{os.path.basename(name)}-calls\n')
+        for name in ("cmake", "ctest"):  # Those in /usr/bin may be too old.
+            self.write("bin/" + name, f'#!/bin/sh\nexec {shutil.which(name)} "$@"\n')
         self.write("wait-for", '#!/bin/sh\nfor _ in $(seq 1200); do [ -e "$1" ] && exit; sleep 0.1; done; exit 1\n')
         self.write("tests/roles/test_static.py", PASSES)
         self.write("tests/unit-ansible/test_plugin.py", PASSES)
