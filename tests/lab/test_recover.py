@@ -206,7 +206,9 @@ def play(lab, c, name, *options):
         c.until(lambda: "ENCRYPTED" in lab.sh(survivor, "head -1 /var/lib/docker/swarm/certificates/swarm-node.key"))
     lab.sh(survivor, ETCDCTL + f"put /round/{name} {time.time()}")
     plain = "docker run --detach --name plain --stop-timeout 1 --expose 80 --network net" + SLEEP
-    lab.sh(survivor, f"docker rm -f plain; {plain} || ! journalctl -u docker -n 60 --no-pager")
+    # On a manager that has just joined, Docker 20.10 sometimes does not attach the first container to the network.
+    attempt = f"{{ docker rm -f plain; {plain}; }}"
+    lab.sh(survivor, f"{attempt} || {attempt} || ! journalctl -u docker -n 60 --no-pager")
     if "docker" not in plan.state:
         write_in_removed_container(lab, survivor, "box:1")
     before = contents(lab, survivor)
