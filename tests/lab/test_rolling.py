@@ -43,6 +43,7 @@ def test_an_update_with_nothing_to_do_costs_no_more_than_before(lab, c):
     run_within(Costs(runs=1, logins=1, modules=44), lab, c, "update", ["node1", "node4"], allow_outage=True)
 
 
+@pytest.mark.full
 def test_an_update_of_one_setting_costs_no_more_than_before(lab, c):
     c.cli("global", "set", "docker_log_max_files=4")
     job = run_within(Costs(runs=8, logins=1, modules=120), lab, c, "update", ["node1", "node4"], allow_outage=True)
@@ -78,6 +79,7 @@ def test_an_update_repairs_a_stopped_engine_that_had_a_replica(lab, c):
     lab.sh("node1", "docker service rm spare")
 
 
+@pytest.mark.full
 def test_what_blocks_a_drain_is_said_and_the_node_comes_back(lab, c):
     create(lab, "pinned", "--constraint node.hostname==node4", "--stop-grace-period 30s")
     c.until(lambda: tasks(lab, "pinned") == ["node4"], 180, "the pinned task")
