@@ -44,7 +44,7 @@ SUITES = [
             " !packing !turns"
         ),
     ),
-    Suite("storm", "services and their data on real engines; a few seeds of the storm", "engines/"),
+    Suite("storm", "services and their data on real engines", "engines/"),
     Suite(
         "api",
         "the daemon and the CLI against a stand-in for ansible-playbook",

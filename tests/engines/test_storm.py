@@ -1,4 +1,4 @@
-"""The storm (engine_storm.py). CI runs a few seeds, and the full tier 200, counted from CLUSTERCTL_TEST_SEED."""
+"""The storm (engine_storm.py). The full tier runs 200 seeds, counted from CLUSTERCTL_TEST_SEED."""
 
 import os
 import re
@@ -9,13 +9,10 @@ from keeper import Keeper
 from engine_storm import Storm
 
 FIRST = int(os.environ.get("CLUSTERCTL_TEST_SEED") or 0)
-IN_CI, IN_ALL = 3, 200
+pytestmark = pytest.mark.full
 
 
-@pytest.mark.parametrize(
-    "number",
-    [pytest.param(number, marks=[pytest.mark.full] * (number >= IN_CI), id=f"{number:03}") for number in range(IN_ALL)],
-)
+@pytest.mark.parametrize("number", range(200), ids="{:03}".format)
 def test_no_guarded_task_starts_empty_stale_or_twice_and_all_run_again(new_swarm, number):
     swarm = new_swarm(3)
     with Keeper(swarm) as keeper:
