@@ -13,8 +13,8 @@ from ansible.module_utils.clusterctl_swarm_manager import entries_of
 from ansible.module_utils.swarm.base.anonymous import require_none
 from ansible.module_utils.swarm.base.nodes import comes_true, is_open
 from ansible.module_utils.swarm.base.pin import pin_line
-from ansible.module_utils.swarm.base.placement import at, lasting_mounts, listing, satisfies
-from ansible.module_utils.swarm.base.service import JsonObject, Service, changed_at, hit_guard, seconds_of
+from ansible.module_utils.swarm.base.placement import lasting_mounts, listing, satisfies
+from ansible.module_utils.swarm.base.service import JsonObject, Service
 from ansible.module_utils.swarm.data.move_record import moving_services
 from ansible.module_utils.swarm.data.pin_command import Pin, start_pinned
 from ansible.module_utils.swarm.data.pins import Pins
@@ -122,6 +122,7 @@ class RestorePin:
         return {
             "homes": {str(slot): node for slot, node in homes.items()} if can_be_pinned(self.rule, homes) else {},
             "dropped": dropped,
+            "running": [task["ID"] for task in service.healthy],
             "volumes": volumes,
             "left": sorted(set(slots.values()) - {""}),
             "stay": [] if has_data_per_slot(service) else sorted(set(homes.values()) - {self.target}),
@@ -265,10 +266,8 @@ class RestorePin:
     def downtimes(self) -> List[JsonObject]:
         """They count from the beginning of the switch. A service that was down already, or is to rest, has none."""
 
-        def was_stopped(task: JsonObject) -> bool:
-            has_run = at(task, "Status.ContainerStatus.ContainerID") and not hit_guard(task)
-            was_there = seconds_of(task["CreatedAt"]) < self.params["began"] <= changed_at(task)
-            return bool(has_run and was_there) or task["ID"] in self.params["stopped"]
+        def was_stopped(service: Service) -> bool:
+            return bool(set(self.params["orders"][service.name]["running"]) - {one["ID"] for one in service.healthy})
 
         return [
             {
@@ -278,8 +277,5 @@ class RestorePin:
                 "at_most": True,
             }
             for one in self.pins.read().services
-            if one.name in self.params["orders"]
-            and one.wanted
-            and not one.is_periodic
-            and any(map(was_stopped, one.tasks))
+            if one.name in self.params["orders"] and one.wanted and not one.is_periodic and was_stopped(one)
         ]
