@@ -380,7 +380,7 @@ causes:
     hint: "keep the service's data in the way that the message names, or pass --leave-data SERVICE if it may start empty"
   - code: volume_not_kept
     text: ["cannot be kept through a restart"]
-    hint: "Docker on {target} was not restarted: mend the cause there, or remove that container if you do not need its data; then try again"
+    hint: "the volume is still there: mend the cause on that node, or remove that container if you do not need its data; then try again"
   - code: backup_damaged
     text: ["the backup of * is damaged"]
     hint: "it is now marked so, and the next restore takes the newest other one; `clusterctl cluster backups ls --volumes` lists them"

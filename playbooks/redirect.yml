@@ -1,5 +1,6 @@
 ---
-# Before a restore, this leads the workers to the coming manager `clusterctl_peer`. It fails no host, because the restore must not wait for one.
+# Before a restore, this leads the workers to the coming manager `clusterctl_peer`. The restore must not wait for one,
+# so a host only fails if the restore would delete its data.
 - name: Redirect
   hosts: clusterctl_targets
   strategy: linear
@@ -21,6 +22,11 @@
           loop: "{{ clusterctl_services | clusterctl_with_door('redirect') }}"
           loop_control: {loop_var: clusterctl_service}
       rescue:
+        - name: Stop if the node would lose a volume
+          ansible.builtin.fail:
+            msg: "{{ ansible_failed_result.msg }}"
+          when: ansible_failed_result.code | default('') == 'volume_not_kept'
+
         - name: Give up redirecting
           ansible.builtin.debug:
             msg: This node is connected after the restore, and its tasks may start anew.

@@ -109,6 +109,14 @@ def test_a_node_that_fails_later_holds_up_no_other(lost, orders):
     assert_restored(lost)
 
 
+def test_a_worker_that_cannot_keep_a_volume_stops_it_before_the_swarm_is_back(lost):
+    lost.double.orders(down=OLD, redirect="not-kept:w1")
+    job = lost.wait(lost.submit("restore", **REQUEST)["id"], "failed")
+    assert "volume_not_kept" in [cause["code"] for cause in job["causes"]] and not lost.double.calls("restore")
+    resume(lost, job)
+    assert_restored(lost)
+
+
 @pytest.mark.full
 @pytest.mark.parametrize("playbook", ["site", "redirect", "restore", "verify", "reconnect"])
 @pytest.mark.parametrize("runs_survive", [True, False], ids=["killed", "power-cut"])

@@ -23,7 +23,13 @@ def restore(playbook):
 
 def redirect(playbook):
     playbook.events.play("Redirect", playbook.targets)
-    playbook.service_task(playbook.begin(playbook.targets, True), "swarm", "redirect", lambda _: False)
+
+    def keep_volumes(host):
+        if [host] in playbook.orders.all("not-kept"):
+            raise ValueError("the anonymous volumes of queue cannot be kept through a restart: no space left")
+        return False
+
+    playbook.service_task(playbook.begin(playbook.targets, True), "swarm", "redirect", keep_volumes)
 
 
 def reconnect(playbook):

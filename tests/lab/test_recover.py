@@ -60,7 +60,10 @@ def fill(lab, on):
     lab.sh(on, "docker network inspect net || docker network create -d overlay --attachable net")
     lab.sh(on, "head -c 24 /dev/urandom | base64 | docker secret create word -")
     lab.sh(
-        on, CREATE + "--name steady --mode global --constraint node.role==worker --network net --secret word" + SLEEP
+        on,
+        CREATE
+        + "--name steady --mode global --constraint node.role==worker --network net --secret word --mount dst=/data"
+        + SLEEP,
     )
     lab.sh(
         on, CREATE + "--name roaming --replicas 3 --constraint node.role==manager --network net --secret word" + SLEEP
@@ -215,12 +218,12 @@ def play(lab, c, name, *options):
     for node in set(MANAGERS) - {survivor}:
         lab.run("kill", node)
     lab.sh(survivor, plan.state or "true")
-    if name in CUT:
-        with refusing_containers(lab, survivor):
+    for node, owner in ((WORKERS[0], "steady"), (survivor, "scratch")) if name in CUT else ():
+        with refusing_containers(lab, node):
             said = c.cli(
                 "cluster", "recover", "--from", survivor, "--i-have-powered-it-off", "--yes", "--skip-backup", code=1
             )
-        assert "volumes of scratch cannot be kept" in said.stdout + said.stderr
+        assert f"volumes of {owner} cannot be kept" in " ".join((said.stdout + said.stderr).split())
     with concurrent.futures.ThreadPoolExecutor() as pool:
         seconds = pool.submit(seconds_until_it_schedules, lab, survivor, time.monotonic())
         recover(c, survivor, plan, *options)

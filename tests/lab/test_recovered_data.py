@@ -10,6 +10,7 @@ import pytest
 
 import product
 from real_cluster import create, give_image, tasks
+from removed_container import refusing_containers
 
 pytestmark = pytest.mark.full
 
@@ -83,7 +84,11 @@ def test_a_restored_swarm_follows_a_folder_that_has_moved_and_deletes_no_anonymo
     c.cli("node", "decommission", "node1", "--force", "--i-have-powered-it-off", "--yes")
     lab.run("start", "node1")
     c.until(lambda: c.node("node1")["status"]["presence"] == "Discovered", 180)
-    print(c.cli("cluster", "recover", "--from-backup", "latest", "node1", "--i-have-powered-it-off", "--yes").stderr)
+    with refusing_containers(lab, "node3"):
+        c.cli("cluster", "recover", "--from-backup", "latest", "node1", "--i-have-powered-it-off", "--yes", code=1)
+    assert "volume_not_kept" in [cause["code"] for cause in c.job()["causes"]]
+    assert in_tasks(lab, "node3", "queue", "cat /data/table") == "queue"
+    print(c.cli("job", "resume", "last", "--yes").stderr)
 
     (volume,) = set(re.findall(r"\w+\.old-\d{8}-\d{6}", json.dumps(c.job()["warnings"])))
     assert lab.sh("node3", f"cat /var/lib/docker/volumes/{volume}/_data/table") == "queue"

@@ -74,10 +74,10 @@ const Failure* failure_that_leaves_data(const StageStatus& stage, const StageOut
   if (plan::carries_data(stage.def)) return &outcome.failures.front();
   // A hold may be optional, like the check of a forced shutdown, but their refusal still counts.
   const plan::StageType& type = type_of(stage.def);
-  if (!type.moves_data && !type.ties_services && !(stage.def.optional && type.vital))
-    return nullptr;
-  const auto found = std::ranges::find_if(outcome.failures, [](const Failure& failure) {
-    return failure.code == plan::kLeavesData || failure.code == "volume_not_kept";
+  const bool judges_data =
+      type.moves_data || type.ties_services || (stage.def.optional && type.vital);
+  const auto found = std::ranges::find_if(outcome.failures, [&](const Failure& failure) {
+    return failure.code == "volume_not_kept" || (judges_data && failure.code == plan::kLeavesData);
   });
   return found == outcome.failures.end() ? nullptr : &*found;
 }

@@ -42,10 +42,17 @@ def swarm_dead_strangers(hostvars: Mapping[str, Any], survivor: str) -> List[Dic
     ]
 
 
+def swarm_volume_refusals(hostvars: Mapping[str, Any]) -> List[str]:
+    """Returns a message for each node whose engine has refused to keep an anonymous volume."""
+    results = {name: hostvars[name].get("swarm_tasks_kept") or {} for name in sorted(hostvars)}
+    return ["on %s, %s" % (name, one["msg"]) for name, one in results.items() if one.get("code") == "volume_not_kept"]
+
+
 class FilterModule:
     def filters(self) -> Dict[str, Callable[..., Any]]:
         return {
             "swarm_addresses": swarm_addresses,
             "swarm_living": swarm_living,
             "swarm_dead_strangers": swarm_dead_strangers,
+            "swarm_volume_refusals": swarm_volume_refusals,
         }

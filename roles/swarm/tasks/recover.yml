@@ -1,8 +1,14 @@
 ---
 - name: Keep the data of the tasks
   ansible.builtin.import_tasks: recovery/keep_task_data.yml
+
+# The other nodes have tried the same in the door detour.
+- name: Stop if a node would lose a volume
+  ansible.builtin.fail:
+    msg: "{{ swarm_refusals | first }}"
   vars:
-    swarm_restarts_docker: "{{ 'swarm' not in clusterctl_intact | default([]) }}"
+    swarm_refusals: "{{ hostvars | swarm_volume_refusals }}"
+  when: "'swarm' not in clusterctl_intact | default([]) and swarm_refusals | length > 0"
 
 - name: Note the containers that belong to no service
   swarm_containers:

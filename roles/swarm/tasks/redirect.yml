@@ -1,6 +1,8 @@
 ---
 - name: Keep the data of the tasks
   ansible.builtin.import_tasks: recovery/keep_task_data.yml
+  vars:
+    swarm_must_keep: true
 
 # A worker that was a manager at the time of the backup may have the id that the new manager takes if it cannot get a new one.
 - name: Send the calls to the old managers to the new one
