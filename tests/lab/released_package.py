@@ -35,5 +35,7 @@ def program():
 
 
 def package():
-    path = subprocess.check_output([TREE / "scripts/package", "--program", program()], text=True)
+    # dpkg-shlibdeps must find Debian's libstdc++ before that of a newer compiler, which belongs to no package.
+    environment = {**os.environ, "LD_LIBRARY_PATH": ":".join(map(str, pathlib.Path("/usr/lib").glob("*-linux-*")))}
+    path = subprocess.check_output([TREE / "scripts/package", "--program", program()], env=environment, text=True)
     return pathlib.Path(path.strip()).read_bytes()
