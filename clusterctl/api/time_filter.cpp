@@ -20,7 +20,8 @@ Result<std::optional<Time>> read_moment(const Request& request, const std::strin
     return std::optional<Time>(now - *ago);
   return fail(Code::kInvalid, "bad_time",
               std::format("\"{}\" cannot be \"{}\"", key, truncate_utf8(one_line(text), 80)),
-              "give an age such as 12h or 30d, a day such as 2027-01-31, or a time in UTC");
+              "give an age such as 12h or 30d, a day such as 2027-01-31, or a time such as "
+              "2027-01-31T14:00:00Z");
 }
 
 }  // namespace
