@@ -1,6 +1,7 @@
 #include "dtr/layout.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "ddc/faults.h"
 

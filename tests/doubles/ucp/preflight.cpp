@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <array>
+#include <cstdint>
 #include <fstream>
 #include <iostream>
 #include <utility>

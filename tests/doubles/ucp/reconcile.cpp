@@ -148,7 +148,7 @@ void remove_unused_volumes(const ddc::Engine& engine, const Self& self) {
 // One that somebody has stopped is left alone.
 bool is_complete(const Json& container, const Json& wanted) {
   return container.at("State") != "created" && container.at("State") != "dead" &&
-         container.at("Labels").value(kMadeFor, "") == wanted.at("Labels").at(kMadeFor);
+         wanted.at("Labels").at(kMadeFor) == container.at("Labels").value(kMadeFor, "");
 }
 
 }  // namespace

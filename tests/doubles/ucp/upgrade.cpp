@@ -1,6 +1,7 @@
 // The commands `upgrade` and `uninstall-ucp`, which work on the whole cluster from one manager.
 #include <unistd.h>
 
+#include <cstdint>
 #include <ctime>
 #include <iostream>
 
