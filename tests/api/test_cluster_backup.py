@@ -145,8 +145,9 @@ def test_bad_requests_change_nothing(cluster):
     ):
         assert "AGE-SECRET" not in json.dumps(policy(cluster, **patch).problem(400))
     assert cluster.get("/v1/backups/policy").ok() == before
-    for words in (["rm"], ["rm", "latest", "--keep", "1"], ["expire"], ["ls", "x"]):
+    for words in (["rm"], ["rm", "latest", "--keep", "1"], ["expire"]):
         says(cluster, 64, "backups", *words)
+    says(cluster, 65, "backups", "ls", "x")
     assert "every 6h" in says(cluster, 0, "backup-policy", "--every", "6h", "--plan")
     assert "every 6h" not in says(cluster, 0, "backup-policy")
     shown = says(cluster, 0, "backup-policy", "--every", "1d", "--at", "02:30")

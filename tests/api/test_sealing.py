@@ -332,11 +332,8 @@ def test_the_backup_of_a_standby_has_the_leaders_files_and_gives_a_single_contro
         (stopped.directory / name).unlink()
     succeeds(local(stopped, "restore", stopped.directory / "b.tar"))
     assert not stopped.start().get("/v1/controllers").ok()["group"]
-    assert (stopped.token(), stopped.ca_file.read_text(), (stopped.directory / "id_ed25519").read_text()) == (
-        token,
-        authority,
-        ssh_key,
-    )
+    assert (stopped.ca_file.read_text(), (stopped.directory / "id_ed25519").read_text()) == (authority, ssh_key)
+    assert stopped.token() != token, "it may have been replaced since the backup"
     assert [path.read_text() for path in (stopped.state_dir / "pki").rglob("*") if path.is_file()] == ["new"]
     assert secret_of_a_run(stopped) == MARK + "global"
 
