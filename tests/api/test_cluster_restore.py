@@ -109,11 +109,16 @@ def test_a_node_that_fails_later_holds_up_no_other(lost, orders):
     assert_restored(lost)
 
 
-def test_a_worker_that_cannot_keep_a_volume_stops_it_before_the_swarm_is_back(lost):
+@pytest.mark.parametrize("resumed", [True, False], ids=["resumed", "repeated"])
+def test_a_worker_that_cannot_keep_a_volume_stops_it_before_the_swarm_is_back(lost, resumed):
     lost.double.orders(down=OLD, redirect="not-kept:w1")
     job = lost.wait(lost.submit("restore", **REQUEST)["id"], "failed")
     assert "volume_not_kept" in [cause["code"] for cause in job["causes"]] and not lost.double.calls("restore")
-    resume(lost, job)
+    if resumed:
+        resume(lost, job)
+    else:
+        lost.double.orders(down=OLD)
+        lost.wait(lost.submit("restore", **REQUEST)["id"], "succeeded")
     assert_restored(lost)
 
 
