@@ -6,6 +6,7 @@
 
 #include "base/name_lists.h"
 #include "base/strings.h"
+#include "job/outcome.h"
 
 namespace clusterctl::job {
 namespace {
@@ -82,7 +83,7 @@ std::vector<CauseGroup> group_causes(const Job& job, const fleet::Snapshot* flee
   std::vector<CauseGroup> out;
   std::map<std::string, size_t> by_key;
   for (const NodeOutcome& n : job.nodes) {
-    if (n.state != OutcomeState::kFailed && n.state != OutcomeState::kCancelled) continue;
+    if (!has_failed(n) && shown_state(n) != OutcomeState::kFailed) continue;
     const auto [it, fresh] = by_key.emplace(key_of(n, fleet), out.size());
     if (fresh) out.push_back({cause_line(n), n.service, n.task, n.message, n.hint, n.code, {}});
     out[it->second].nodes.push_back(n.name);

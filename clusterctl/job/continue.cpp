@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "job/hooks/power.h"
+#include "job/outcome.h"
 #include "job/rolling/time_gate.h"
 #include "plan/kinds.h"
 
@@ -15,7 +16,9 @@ bool wanted(const Job& job, const NodeOutcome& n, const Selection& what) {
   if (job.continuation.taken.count(n.node)) return false;
   if (what.resume) return n.state != OutcomeState::kSucceeded;
   const bool untouched = n.state == OutcomeState::kUntouched || n.state == OutcomeState::kPending;
-  return (what.failed && has_failed(n)) || (what.untouched && untouched);
+  // Only rolling work can be repeated on a node that has kept it.
+  const bool failed = has_failed(n) || (n.settled && shown_state(n) == OutcomeState::kFailed);
+  return (what.failed && failed) || (what.untouched && untouched);
 }
 
 // An interrupted or cancelled run proves nothing for any node.

@@ -5,6 +5,7 @@
 #include "job/causes.h"
 #include "job/continue.h"
 #include "job/hooks/patch.h"
+#include "job/outcome.h"
 #include "job/summary.h"
 
 namespace clusterctl::job {
@@ -54,7 +55,7 @@ Json stage_view(const StageStatus& stage, const Job& job, const fleet::Snapshot&
 }
 
 Json outcome_view(const NodeOutcome& n) {
-  Json out{{"node", n.node},       {"name", n.name},       {"state", to_word(n.state)},
+  Json out{{"node", n.node},       {"name", n.name},       {"state", to_word(shown_state(n))},
            {"stage", n.stage},     {"service", n.service}, {"task", n.task},
            {"message", n.message}, {"hint", n.hint},       {"code", n.code},
            {"cleanup", n.cleanup}};

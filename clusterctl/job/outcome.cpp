@@ -47,14 +47,18 @@ void warn_of_failures(Job& job, const StageStatus& stage, const StageOutcome& ou
   }
 }
 
-void mark_failed(NodeOutcome& n, const StageStatus& stage, const Failure& failure, bool cancelled) {
-  n.state = cancelled ? OutcomeState::kCancelled : OutcomeState::kFailed;
+void note_cause(NodeOutcome& n, const StageStatus& stage, const Failure& failure) {
   n.stage = stage.def.name;
   n.service = failure.service;
   n.task = failure.task;
   n.message = failure.message;
   n.hint = failure.hint;
   n.code = failure.code;
+}
+
+void mark_failed(NodeOutcome& n, const StageStatus& stage, const Failure& failure, bool cancelled) {
+  n.state = cancelled ? OutcomeState::kCancelled : OutcomeState::kFailed;
+  note_cause(n, stage, failure);
 }
 
 // The role advises on the version's variable, which an upgrade takes from its request.
@@ -124,6 +128,17 @@ void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outc
       }
     }
   }
+}
+
+void note_failed_return(Job& job, const StageStatus& stage, const Failure& failure) {
+  NodeOutcome* n = job.outcome(failure.node);
+  if (n && !has_failed(*n) && !stage.added_to_undo) note_cause(*n, stage, failure);
+}
+
+OutcomeState shown_state(const NodeOutcome& node) {
+  if (node.state != OutcomeState::kSucceeded || node.stage.empty()) return node.state;
+  const plan::StageType& type = plan::stage_type(node.stage);
+  return type.runs_site_steps || type.ties_services ? OutcomeState::kFailed : node.state;
 }
 
 bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome) {

@@ -15,6 +15,12 @@ namespace clusterctl::job {
 void record_outcome(Job& job, const StageStatus& stage, const StageOutcome& outcome,
                     const std::vector<std::string>& touched);
 
+// Records that a last stage of the node's return has failed the job. The node keeps its work, so
+// its record still succeeds: nothing is undone there, and a resume passes over it.
+void note_failed_return(Job& job, const StageStatus& stage, const Failure& failure);
+// Returns the state that people get to see, in which such a node has failed.
+OutcomeState shown_state(const NodeOutcome& node);
+
 // Returns true, and sets the job's reason and error, if no further planned stage may run. Other
 // failures affect only their own node.
 bool stops_job(Job& job, const StageStatus& stage, const StageOutcome& outcome);

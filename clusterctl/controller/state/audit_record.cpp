@@ -11,6 +11,7 @@
 #include "controller/state/audit_words.h"
 #include "controller/state/change.h"
 #include "job/hooks/power.h"
+#include "job/outcome.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -50,7 +51,8 @@ void add_end_of_job(const job::Job& job, const Change& change, const Trace& trac
     const bool ended = n.state >= job::OutcomeState::kSucceeded;
     const std::string power =
         job.state == job::State::kSucceeded ? "" : job::power_note(job, n.node);
-    entry(ended ? to_word(n.state) : to_word(job.state), power).nodes.emplace_back(n.name, n.node);
+    entry(ended ? to_word(job::shown_state(n)) : to_word(job.state), power)
+        .nodes.emplace_back(n.name, n.node);
   }
   if (job.nodes.empty()) entry(to_word(job.state), "");
   for (auto& [outcome, one] : by_outcome) out.push_back(std::move(one));

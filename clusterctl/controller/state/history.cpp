@@ -10,6 +10,7 @@
 #include "controller/state/change.h"
 #include "fleet/conditions.h"
 #include "job/hooks/patch.h"
+#include "job/outcome.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -39,7 +40,7 @@ std::string id_of(const State& before, const IdsByName& changed, const std::stri
 }
 
 std::string outcome_line(const job::Job& job, const job::NodeOutcome& n) {
-  std::string out = std::format("{} {}", job.kind, to_word(n.state));
+  std::string out = std::format("{} {}", job.kind, to_word(job::shown_state(n)));
   std::string where = n.service.empty() ? n.stage : n.service;
   if (!where.empty() && !n.message.empty()) out += std::format(" ({})", where);
   if (!n.message.empty()) out += ": " + n.message;

@@ -7,6 +7,7 @@
 #include "controller/views/event_text.h"
 #include "controller/views/health_view.h"
 #include "fleet/words.h"
+#include "job/outcome.h"
 #include "job/summary.h"
 #include "plan/rules/shut_down.h"
 
@@ -20,8 +21,8 @@ Json about(const job::Job& job) {
   std::map<std::string, int64_t> counts;
   Json failed = Json::array();
   for (const job::NodeOutcome& n : job.nodes) {
-    ++counts[std::string(to_word(n.state))];
-    if (n.state == job::OutcomeState::kFailed && failed.size() < kShownFailed)
+    ++counts[std::string(to_word(job::shown_state(n)))];
+    if (job::shown_state(n) == job::OutcomeState::kFailed && failed.size() < kShownFailed)
       failed.push_back({{"name", n.name}, {"message", n.message}});
   }
   return {{"id", job.id},

@@ -8,6 +8,7 @@
 #include "fleet/conditions.h"
 #include "fleet/words.h"
 #include "job/hooks/maintenance.h"
+#include "job/outcome.h"
 #include "job/undo.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/out_of_service.h"
@@ -79,13 +80,12 @@ void record_returns(Job& job, const EndedRun& run, StageOutcome& outcome) {
                         : "",
                     truncate_utf8(has_own ? failure->message : outcome.error, 500));
     change.set_condition(fleet::condition::kNotReturned, why, job.id, run.now);
-    if (std::ranges::count(job.warnings, plan::kNotReturned, &Problem::code) >= kMostReturnWarnings)
-      continue;
-    job.warnings.push_back(
-        {plan::kNotReturned, std::format("{}: {}", name, why),
-         (has_own && !failure->hint.empty() ? failure->hint + "; " : "") +
-             plan::hint_to_repeat_steps(name, availability_during(job, stage, node->second)),
-         name});
+    const std::string hint =
+        (has_own && !failure->hint.empty() ? failure->hint + "; " : "") +
+        plan::hint_to_repeat_steps(name, availability_during(job, stage, node->second));
+    note_failed_return(job, stage, {change.id, "", "", why, hint, plan::kNotReturned});
+    if (std::ranges::count(job.warnings, plan::kNotReturned, &Problem::code) < kMostReturnWarnings)
+      job.warnings.push_back({plan::kNotReturned, std::format("{}: {}", name, why), hint, name});
   }
 }
 

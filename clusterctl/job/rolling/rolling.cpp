@@ -14,6 +14,7 @@
 #include "job/hooks/shutdown.h"
 #include "job/hooks/survey.h"
 #include "job/locks.h"
+#include "job/outcome.h"
 #include "job/rolling/conditional.h"
 #include "plan/kinds.h"
 
@@ -346,8 +347,9 @@ void put_aside_ended_batches(Job& job) {
 std::string outcome_counts(const Job& job) {
   size_t done = 0, failed = 0;
   for (const NodeOutcome& n : job.nodes) {
-    done += n.state == OutcomeState::kSucceeded;
-    failed += has_failed(n);
+    const OutcomeState state = shown_state(n);
+    done += state == OutcomeState::kSucceeded;
+    failed += state == OutcomeState::kFailed || state == OutcomeState::kCancelled;
   }
   return std::format("{} done, {} failed, {} untouched", done, failed,
                      job.nodes.size() - done - failed);

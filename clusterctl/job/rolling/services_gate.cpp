@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "job/hooks/end_check.h"
 #include "job/locks.h"
+#include "job/outcome.h"
 #include "job/rolling/conditional.h"
 #include "plan/kinds.h"
 
@@ -170,8 +171,11 @@ void record_what_works(Job& job, const StageStatus& stage, const ansible::RunRes
   // The failure of an optional stage stops nothing by itself.
   if (failed && stage.def.restores && stage.def.optional && reads_note(stage.def) &&
       !has_compared && job.worked.contains("services")) {
-    job.not_back.push_back({kNotBack, "no manager has said whether the services are back",
-                            "see `clusterctl status`", ""});
+    const Problem unseen{kNotBack, "no manager has said whether the services are back",
+                         "see `clusterctl status`", ""};
+    job.not_back.push_back(unseen);
+    for (const std::string& id : stage.nodes)
+      note_failed_return(job, stage, {id, "", "", unseen.message, unseen.hint, kNotBack});
   }
   if (job.not_back.size() == known) return;
   if (failed && !stage.def.restores && !has_compared && job.reason.empty())
