@@ -16,6 +16,7 @@ Result<std::optional<Time>> read_moment(const Request& request, const std::strin
   for (const std::string& spelling : {text, text + time_of_day}) {
     if (const auto time = parse_time(spelling)) return std::optional(*time);
   }
+  if (auto ok = check_unlike_date(text); !ok) return fail(ok.error());
   if (const auto ago = parse_duration_within(text, {.most = std::chrono::days(36500)}))
     return std::optional<Time>(now - *ago);
   return fail(Code::kInvalid, "bad_time",

@@ -124,4 +124,16 @@ Result<std::chrono::milliseconds> parse_duration_within(std::string_view text,
       duration_examples(limits));
 }
 
+Status check_unlike_date(std::string_view text) {
+  const std::string number = trim(text), year = number.substr(0, 4);
+  if (number.find_first_not_of("0123456789") != std::string::npos) return {};
+  const size_t digits = number.size();
+  const bool is_date =
+      (digits == 4 || digits == 6 || digits == 8) && year >= "1970" && year < "2100";
+  if (!is_date && digits != 10) return {};
+  return fail(Code::kInvalid, "bad_time",
+              std::format("\"{}\" may be a date or a number of seconds", number),
+              std::format("write a time such as 2027-01-31T14:00:00Z, or add a unit: {}s", number));
+}
+
 }  // namespace clusterctl

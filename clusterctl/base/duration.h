@@ -21,4 +21,8 @@ struct DurationLimits {
 Result<std::chrono::milliseconds> parse_duration_within(std::string_view text,
                                                         const DurationLimits& limits);
 
+// For input that is either a time or a duration. Fails with kInvalid "bad_time" for a bare number
+// that looks like a time: 2028, 202801, 20280131, or the seconds since 1970.
+Status check_unlike_date(std::string_view text);
+
 }  // namespace clusterctl

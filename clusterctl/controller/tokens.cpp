@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/duration.h"
 #include "base/ids.h"
 #include "base/mask.h"
 #include "base/name_lists.h"
@@ -33,6 +34,7 @@ Result<std::optional<Time>> read_expiry(const Json& body, Time now) {
   if (text.empty() || text == "never") return std::optional<Time>();
   const bool is_time = text.size() > 4 && text[4] == '-';
   if (!is_time) {
+    if (auto ok = check_unlike_date(text); !ok) return fail(ok.error());
     auto life = parse_duration(text);
     if (!life) return fail(life.error());
     return std::optional<Time>(now + *life);

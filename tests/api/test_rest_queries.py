@@ -149,6 +149,18 @@ def test_jobs_are_filtered_by_time_and_one_object_by_fields(cluster):
     )
 
 
+def test_a_number_that_looks_like_a_date_is_not_taken_for_seconds(daemon):
+    for number in ("2028", "1999", "202801", "20280131", "1830000000"):
+        for query in ("jobs?since=", "jobs?until=", "audit?since=", "audit?until="):
+            daemon.get(f"/v1/{query}{number}").problem(400, "bad_time")
+        daemon.send("POST", "/v1/tokens", {"name": "ann", "expires": number}).problem(400, "bad_time")
+    for age in ("90", "1800", "3600", "604800", "31536000", "2028s", "2028-01-01"):
+        daemon.get("/v1/jobs?since=" + age).ok()
+    for command in (("job", "ls"), ("audit",)):
+        done = daemon.cli(*command, "--since", "2028")
+        assert done.returncode != 0 and '"2028" may be a date or a number of seconds' in done.stderr
+
+
 def test_a_query_that_can_match_nothing_is_refused(cluster):
     assert cluster.get("/v1/events?type=job.endet").problem(400, "unknown_word")["hint"] == "did you mean job.ended?"
     for query in ("events?node=nobody", "events?job=nothing"):
