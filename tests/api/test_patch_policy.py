@@ -13,6 +13,12 @@ POLICY = ("cluster", "patch-policy")
 MONTHLY = ("--days", "2nd tue", "--window", "22:00-4:00", "--time-zone", "Europe/Berlin")
 
 
+def test_a_cluster_without_nodes_shows_its_windows_and_why_they_patch_nothing(daemon):
+    for arguments in (MONTHLY, ()):
+        shown = said(daemon.cli(*POLICY, *arguments))
+        assert shown.count("22:00-04:00 CE") == 3 and "it cannot run: no commissioned node matches" in shown
+
+
 def test_setting_the_policy_shows_three_windows_and_what_would_be_refused(cluster):
     cluster.double.orders(survey="pinned:w1:db.1:firm")
     shown = said(cluster.cli(*POLICY, *MONTHLY, "--plan"))

@@ -65,6 +65,12 @@ def test_a_schedule_that_matches_no_node_cannot_run(page, cluster):
     page.lacks(".card.warning")
 
 
+def test_a_cluster_without_nodes_shows_its_windows(page, empty):
+    empty.send("PATCH", "/v1/patch-policy", {"days": "sun", "window": "02:00-05:00", "time_zone": "UTC"}).ok()
+    page.open(empty, "/patching").shows("Cannot run", ".card.warning")
+    assert len(page.texts(".windows li")) == 3
+
+
 def test_roles_jobs_and_their_events_are_found(page, cluster):
     drain = do(cluster, "drain", "w2")["id"]
     do(cluster, "verify", "m1")

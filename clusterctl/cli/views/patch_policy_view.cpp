@@ -61,11 +61,11 @@ class PatchPolicyText {
     row("Options:", options_of({"accept_downtime", "allow_outage", "force", "change_services",
                                 "with_services", "remove_old_kernels", "no_reboot",
                                 "max_unavailable", "batch_wait", "batch_time"}));
-    if (const Json& obstacle = field(policy_, "cannot_run"); !obstacle.is_null())
-      return row("Next:", "it cannot run: " + text(obstacle, "message"));
     std::string_view name = "Next:";
     for (const Json& window : field(policy_, "next"))
       row(std::exchange(name, ""), text(window, "text"));
+    if (const Json& obstacle = field(policy_, "cannot_run"); !obstacle.is_null())
+      row("Problem:", "it cannot run: " + text(obstacle, "message"));
     row("Left over:", brief_names(texts(field(policy_, "left"))));
   }
 

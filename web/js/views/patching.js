@@ -97,9 +97,7 @@ export function patchingView(fleet) {
       ),
       h(
         "div",
-        policy.next.length > 0 &&
-          !policy.cannot_run &&
-          section("Next windows", null, windowList(policy)),
+        policy.next.length > 0 && section("Next windows", null, windowList(policy)),
         guardSection(fleet),
         receivers && receiverSection(receivers),
       ),
