@@ -135,6 +135,15 @@ def test_the_table_of_routes_and_callers(workers, request):
     assert (daemon.get("/v1/revisions").body, daemon.get("/v1/jobs").body) == before
 
 
+@pytest.mark.parametrize("role", ["viewer", "operator", "enroller", "admin"])
+def test_a_caller_is_told_the_routes_that_it_may_call(daemon, role):
+    caller = holder(daemon, "ann", role)
+    told = set(caller.get("/v1/me").ok()["routes"])
+    # A route for joining asks for a secret of its own.
+    rows = [row for row in route_rows(daemon, {role: caller}) if " /v1/" in row[0] and not row[0].endswith("/join")]
+    assert {route: ["y" if route in told else "-"] for route, _cells in rows} == dict(rows)
+
+
 @needs_root
 def test_only_the_listed_groups_can_connect_and_the_audit_names_the_user(cluster):
     daemon = restart_with_groups(cluster)

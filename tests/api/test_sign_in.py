@@ -32,6 +32,7 @@ def test_a_session_has_the_name_and_rights_of_its_token_and_ends_with_it(daemon)
     token = redeem(daemon, code).ok(201)["token"]
     redeem(daemon, code).problem(401, "bad_code")
     me["rights"].remove("sign-in")
+    me["routes"].remove("POST /v1/sign-in-codes")
     assert daemon.get("/v1/me", **by(token)).ok() == me
     daemon.send("PATCH", "/v1/cluster", {}, **by(token)).problem(403, "read_only")
     daemon.ask("DELETE", "/v1/tokens/ann").ok(204)

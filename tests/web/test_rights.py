@@ -48,6 +48,21 @@ def test_a_scoped_operator_is_offered_upkeep_of_its_rack(page, cluster):
     page.job_is("succeeded")
 
 
+def test_a_link_needs_the_route_of_its_action(page, cluster):
+    page.open(cluster).find(".services")
+    hidden = page.driver.execute_async_script(
+        """
+        const load = path => import(new URL(`js/${path}.js`, document.baseURI));
+        Promise.all(["state", "work/actions", "work/links"].map(load)).then(([{ state }, { ACTIONS }, links]) => {
+          const hidden = () => Object.keys(ACTIONS).filter(kind => !links.actionLink(kind));
+          const before = hidden();
+          state.fleet.me.routes = state.fleet.me.routes.filter(one => !one.includes("/health/mutes/"));
+          arguments[0]([before, hidden().filter(kind => !before.includes(kind))]);
+        });"""
+    )
+    assert all(kind.startswith("controller-") for kind in hidden[0]) and hidden[1] == ["mute", "unmute"]
+
+
 def test_an_auditor_filters_and_verifies_the_audit(page, cluster):
     cluster.send("POST", "/v1/nodes/spare/reject", {"reason": "<b>not ours</b>"}).ok()
     page.open(cluster, "/", holder(cluster, "ann", "auditor").token)

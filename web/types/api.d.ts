@@ -3,6 +3,14 @@
 
 type Schemas = import("./rest.js").components["schemas"];
 type Operations = import("./rest.js").operations;
+type Paths = import("./rest.js").paths;
+type Verb = "get" | "post" | "put" | "patch" | "delete";
+/** Each route that openapi.json describes, such as "POST /v1/jobs". */
+type Route = {
+  [P in keyof Paths]: {
+    [V in Verb]: Paths[P][V] extends object ? `${Uppercase<V>} ${P}` : never;
+  }[Verb];
+}[keyof Paths];
 type BodyOf<T extends { responses: { 200: { content: { "application/json": unknown } } } }> =
   T["responses"][200]["content"]["application/json"];
 type ItemOf<List extends unknown[] | undefined> = NonNullable<List>[number];

@@ -137,10 +137,12 @@ interface Preview {
 
 /** How a family of actions talks to the daemon. */
 interface Method {
+  /** The route that does the work. Only a caller who may call it gets a link. */
+  route: Route;
   /** A read-only token gets no link, because the preview is refused or tells it nothing. */
   needsWriter?: boolean;
-  /** Only a caller who may manage the controllers gets a link. */
-  needsOwner?: boolean;
+  /** It changes the records of its nodes, which takes a further right for commissioned ones. */
+  editsRecords?: boolean;
   preview(kind: string, values: Values): Promise<Preview>;
   /** Returns the job or address to open, if any. An action that only shows something has no start. */
   start?(kind: string, values: Values, form: Form): Promise<Job | string | void>;

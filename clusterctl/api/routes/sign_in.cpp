@@ -28,10 +28,14 @@ http::Identity with_login(const Request& r) {
 }
 
 // Adds what the page needs in order to offer only what the caller may do.
-void add_rights(const Controller& c, const Request& r, Json& out) {
-  out["rights"] = out["job_kinds"] = Json::array();
+void add_rights(const Controller& c, const Router& router, const Request& r, Json& out) {
+  out["rights"] = out["job_kinds"] = out["routes"] = Json::array();
   for (const access::RightRule& rule : access::kRights) {
     if (has_right(r, rule.right)) out["rights"].push_back(rule.name);
+  }
+  for (const http::Route& route : router.routes()) {
+    if (route.pattern.starts_with("/v1/") && has_right(r, route.right))
+      out["routes"].push_back(route.method + " " + route.pattern);
   }
   for (const plan::Kind& kind : plan::kinds()) {
     if ((controller::names_workers(kind) || r.identity.grant.scope.empty()) &&
@@ -49,7 +53,8 @@ void add_rights(const Controller& c, const Request& r, Json& out) {
   out["nodes"] = names;
 }
 
-Result<Response> who_am_i(const Controller& c, const Sessions& sessions, const Request& r) {
+Result<Response> who_am_i(const Controller& c, const Router& router, const Sessions& sessions,
+                          const Request& r) {
   const auto wants_pass = r.query_bool("pass");
   if (!wants_pass) return fail(wants_pass.error());
   const http::Identity& me = r.identity;
@@ -60,7 +65,7 @@ Result<Response> who_am_i(const Controller& c, const Sessions& sessions, const R
            {"expires", me.expires ? Json(format_time(*me.expires)) : Json()},
            {"manages_controllers", has_right(r, Right::kManageControllers)},
            {"page", page_version()}};
-  add_rights(c, r, out);
+  add_rights(c, router, r, out);
   const std::string pass =
       *wants_pass ? sessions.make_pass(with_login(r), c.core().clock().now()) : "";
   if (!pass.empty()) out["pass"] = pass;
@@ -100,8 +105,10 @@ Result<Response> create_session(const Controller& c, Sessions& sessions, const R
 void add_sign_in_routes(Router& router, const Controller& c,
                         const std::shared_ptr<Sessions>& sessions) {
   const auto limit = std::make_shared<http::RateLimit>(kSignInBurst, kSignInInterval);
-  router.get("/v1/me", Right::kOwnSession,
-             [&c, sessions](const Request& r) { return who_am_i(c, *sessions, r); }, {"pass"});
+  router.get(
+      "/v1/me", Right::kOwnSession,
+      [&c, &router, sessions](const Request& r) { return who_am_i(c, router, *sessions, r); },
+      {"pass"});
   router.post("/v1/sign-in-codes", Right::kMakeSignInCodes,
               [&c, sessions](const Request& r) { return create_code(c, *sessions, r); });
   router.post("/v1/sessions", Right::kPublic,

@@ -37,7 +37,7 @@ export const ACTIONS = {
   },
   reject: {
     label: "Reject",
-    method: methods.nodeRoute({ acceptance: "rejected" }),
+    method: methods.nodeRoute("reject", { acceptance: "rejected" }),
     offered: node => node.spec.acceptance === "pending",
   },
   commission: {
@@ -235,7 +235,7 @@ export const ACTIONS = {
   },
   rename: {
     label: "Rename",
-    method: methods.checkedRoute("The node keeps its id, settings and history."),
+    method: methods.rename,
     required: ["name"],
     positional: ["nodes", "name"],
     offered: offers.unused,
@@ -245,7 +245,7 @@ export const ACTIONS = {
   "forget-hostkey": {
     label: "Forget host key",
     title: "Forget the host key of %s",
-    method: methods.nodeRoute({ ssh: { host_key: "" } }),
+    method: methods.nodeRoute("forget-hostkey", { ssh: { host_key: "" } }),
     offered: always,
     rare: true,
     danger: true,
@@ -253,7 +253,7 @@ export const ACTIONS = {
   "confirm-hardware": {
     label: "Confirm hardware",
     title: "Confirm the new hardware of %s",
-    method: methods.checkedRoute("The node will be recognised by its new hardware."),
+    method: methods.confirmHardware,
   },
   rm: { label: "Remove", method: methods.remove, offered: offers.unused, rare: true, danger: true },
   variables: {
@@ -271,11 +271,11 @@ export const ACTIONS = {
   ...HARDWARE_ACTIONS,
   ...HEALTH_ACTIONS,
 
-  resume: { label: "Resume", command: "job resume", method: methods.continuation, more: CONSENTS },
+  resume: { label: "Resume", command: "job resume", method: methods.resume, more: CONSENTS },
   retry: {
     label: "Retry",
     command: "job retry",
-    method: methods.continuation,
+    method: methods.retry,
     fields: ["failed", "untouched"],
     more: CONSENTS,
   },

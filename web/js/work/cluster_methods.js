@@ -12,11 +12,13 @@ const PATIENT_MS = 100000;
 const backupPath = ({ backup }) => `backups/${encodeURIComponent(backup)}`;
 
 /**
+ * @param {Route} route
  * @param {string} effect
  * @param {(path: string, values: Values) => Promise<void>} act
  * @returns {Method}
  */
-const onBackup = (effect, act) => ({
+const onBackup = (route, effect, act) => ({
+  route,
   needsWriter: true,
   preview: async (_, values) => ({
     note: `\`${(await get(backupPath(values))).file}\` ${effect}.`,
@@ -25,6 +27,7 @@ const onBackup = (effect, act) => ({
 });
 
 export const checkBackup = onBackup(
+  "POST /v1/backups/{b}/check",
   "is compared with its digests",
   async (path, { identity, passphrase }) => {
     const done = await send("POST", `${path}/check`, { identity, passphrase }, "", PATIENT_MS);
@@ -36,22 +39,30 @@ export const checkBackup = onBackup(
   },
 );
 
-export const removeBackup = onBackup("is deleted", path => send("DELETE", path));
+export const removeBackup = onBackup("DELETE /v1/backups/{b}", "is deleted", path =>
+  send("DELETE", path),
+);
 
-export const retrieveBackup = onBackup("is replaced by its copy", path =>
-  send("POST", `${path}/retrieve`),
+export const retrieveBackup = onBackup(
+  "POST /v1/backups/{b}/retrieve",
+  "is replaced by its copy",
+  path => send("POST", `${path}/retrieve`),
 );
 
 // A plain link would not carry the token.
-export const fetchBackup = onBackup("is downloaded. It holds all secrets", async path => {
-  // The daemon takes the seal off.
-  const file = (await get(path)).file.replace(/\.sealed$/, "");
-  const href = URL.createObjectURL(
-    await (await request(`${path}/archive`, { signal: null })).blob(),
-  );
-  Object.assign(document.createElement("a"), { href, download: file }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60000);
-});
+export const fetchBackup = onBackup(
+  "GET /v1/backups/{b}/archive",
+  "is downloaded. It holds all secrets",
+  async path => {
+    // The daemon takes the seal off.
+    const file = (await get(path)).file.replace(/\.sealed$/, "");
+    const href = URL.createObjectURL(
+      await (await request(`${path}/archive`, { signal: null })).blob(),
+    );
+    Object.assign(document.createElement("a"), { href, download: file }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000);
+  },
+);
 
 /** Returns the present policy as the text of its fields. */
 export function backupPresets() {
@@ -89,6 +100,7 @@ const policyChange = ({ volumes, ...values }) => ({
 
 /** @type {Method} */
 export const backupPolicy = {
+  route: "PATCH /v1/backups/policy",
   needsWriter: true,
   async preview(_, values) {
     const change = policyChange(values);
@@ -115,6 +127,7 @@ export const backupPolicy = {
 
 /** @type {Method} */
 export const oldCopies = {
+  route: "GET /v1/backups/old-copies",
   preview: async () => ({
     oldCopies: await send("GET", "backups/old-copies", undefined, "", PATIENT_MS),
   }),
@@ -122,6 +135,7 @@ export const oldCopies = {
 
 /** @type {Method} */
 export const copyBackups = {
+  route: "POST /v1/backups/copy",
   needsWriter: true,
   preview: async () => ({ note: "The controller is backed up anew." }),
   async start(_, values) {
@@ -131,6 +145,7 @@ export const copyBackups = {
 
 /** @type {Method} */
 export const rotateSealingKey = {
+  route: "POST /v1/sealing-key/rotate",
   needsWriter: true,
   preview: async () => ({ note: "All secrets are sealed with a new key. No node changes." }),
   async start() {
@@ -140,6 +155,7 @@ export const rotateSealingKey = {
 
 /** @type {Method} */
 export const lookAtSwarm = {
+  route: "POST /v1/adoptions",
   needsWriter: true,
   preview: async () => ({
     note: "The controller looks at each member with its key, and changes nothing.",

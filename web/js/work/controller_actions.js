@@ -29,21 +29,23 @@ async function invite(_, values, form) {
 }
 
 /**
- * @param {string} verb @param {string} note @param {Method["start"]} start @param {Action} action
+ * @param {string} verb @param {Route} route @param {string} note
+ * @param {Method["start"]} start @param {Action} action
  * @returns {[string, Action]}
  */
-const row = (verb, note, start, action) => [
+const row = (verb, route, note, start, action) => [
   `controller-${verb}`,
   {
     ...action,
     command: `controller ${verb}`,
-    method: { needsOwner: true, preview: async () => ({ note }), start },
+    method: { route, needsWriter: true, preview: async () => ({ note }), start },
   },
 ];
 
 export const CONTROLLER_ACTIONS = Object.fromEntries([
   row(
     "enable",
+    "POST /v1/controllers/enable",
     "This controller moves its state into an etcd of its own, so that standbys can join it.",
     switchTo("enable", true),
     {
@@ -54,18 +56,21 @@ export const CONTROLLER_ACTIONS = Object.fromEntries([
   ),
   row(
     "token",
+    "POST /v1/controllers/tokens",
     "You get a line that admits two controllers. Whoever has it gets all secrets of the cluster.",
     invite,
     { label: "Make a token", title: "Let a controller join" },
   ),
   row(
     "step-down",
+    "POST /v1/controllers/step-down",
     "The leader waits for the stages that run. Then a standby takes over, and this page follows.",
     async () => void (await send("POST", "controllers/step-down", {})),
     { label: "Step down", title: "Ask the leader to hand over" },
   ),
   row(
     "rm",
+    "DELETE /v1/controllers/{name}",
     "It leaves the group. Its machine keeps the keys and secrets, so wipe it.",
     async (_, { name }) => void (await send("DELETE", `controllers/${encodeURIComponent(name)}`)),
     {
@@ -76,9 +81,15 @@ export const CONTROLLER_ACTIONS = Object.fromEntries([
       danger: true,
     },
   ),
-  row("disable", "The state goes back into SQLite, and etcd stops.", switchTo("disable", false), {
-    label: "Disable",
-    title: "Go back to a single controller",
-    danger: true,
-  }),
+  row(
+    "disable",
+    "POST /v1/controllers/disable",
+    "The state goes back into SQLite, and etcd stops.",
+    switchTo("disable", false),
+    {
+      label: "Disable",
+      title: "Go back to a single controller",
+      danger: true,
+    },
+  ),
 ]);

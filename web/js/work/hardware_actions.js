@@ -6,9 +6,11 @@ const bmcPath = name => `bmcs/${encodeURIComponent(name)}`;
 
 /**
  * The daemon queues a scan with each change, and the page opens that job.
- * @param {string} note @param {(values: Values) => Promise<Bmc>} save @returns {Method}
+ * @param {Route} route @param {string} note
+ * @param {(values: Values) => Promise<Bmc>} save @returns {Method}
  */
-const saving = (note, save) => ({
+const saving = (route, note, save) => ({
+  route,
   needsWriter: true,
   preview: async () => ({ note }),
   start: async (_, values) => get(jobPath(`${(await save(values)).job}`)),
@@ -24,6 +26,7 @@ export const HARDWARE_ACTIONS = {
     title: "Add a BMC",
     command: "bmc add",
     method: saving(
+      "POST /v1/bmcs",
       "Without a fingerprint, the scan sends no password and shows the one that it finds.",
       values => send("POST", "bmcs", values),
     ),
@@ -37,6 +40,7 @@ export const HARDWARE_ACTIONS = {
     title: "Change a BMC",
     command: "bmc update",
     method: saving(
+      "PATCH /v1/bmcs/{name}",
       "Empty fields stay as they are. Another URL or fingerprint needs the password again.",
       ({ name, ...values }) => send("PATCH", bmcPath(name), values),
     ),
@@ -50,6 +54,7 @@ export const HARDWARE_ACTIONS = {
     title: "Remove a BMC",
     command: "bmc rm",
     method: {
+      route: "DELETE /v1/bmcs/{name}",
       needsWriter: true,
       preview: async () => ({ note: "Its password and machines are forgotten. The nodes stay." }),
       start: async (_, { name }) => void (await send("DELETE", bmcPath(name))),

@@ -6,6 +6,7 @@ const checkOf = ({ check }) => encodeURIComponent(check);
 
 /** @type {Method} */
 const mute = {
+  route: "PUT /v1/health/mutes/{code}",
   needsWriter: true,
   async preview(_, values) {
     const { code, severity } = await get(`health/checks/${checkOf(values)}`);
@@ -21,6 +22,7 @@ const mute = {
 
 /** @type {Method} */
 const unmute = {
+  route: "DELETE /v1/health/mutes/{code}",
   needsWriter: true,
   async preview(_, values) {
     const { code } = await get(`health/checks/${checkOf(values)}`);
@@ -31,8 +33,9 @@ const unmute = {
   },
 };
 
-/** @param {string} verb @param {string} note @returns {Method} */
+/** @param {"PUT" | "DELETE"} verb @param {string} note @returns {Method} */
 const dismissal = (verb, note) => ({
+  route: `${verb} /v1/health/dismissals/{code}`,
   needsWriter: true,
   preview: async () => ({ note }),
   start: async (_, values) => void (await send(verb, `health/dismissals/${checkOf(values)}`)),

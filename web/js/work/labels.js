@@ -20,7 +20,7 @@ const hasDrifted = node => node.status.conditions.some(one => one.type === "Drif
 
 /** @type {Method} */
 export const label = {
-  needsWriter: true,
+  ...patch,
   preview: async (kind, values) => ({
     ...(await patch.preview(kind, values)),
     note: membersIn(values).length ? NOTE : undefined,

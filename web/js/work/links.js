@@ -17,9 +17,8 @@ const namesIn = values => `${values?.nodes ?? ""}`.split(",").filter(Boolean);
 export function actionLink(kind, values, label = ACTIONS[kind].label) {
   const { method, danger } = ACTIONS[kind];
   if (state.fleet?.me.read_only && method?.needsWriter) return null;
-  if (!state.fleet?.me.manages_controllers && method?.needsOwner) return null;
   const given = Object.keys(values ?? {}).filter(key => values?.[key]);
-  if (!mayDo(kind, namesIn(values)) || !given.every(key => maySet(kind, key))) return null;
+  if (!mayDo(kind, namesIn(values), method) || !given.every(key => maySet(kind, key))) return null;
   const href = viewHref({ do: kind, ...values });
   return h("a.act", { key: `${kind} ${label}`, href, class: danger && "danger" }, label, "…");
 }
@@ -47,7 +46,7 @@ export function nodeActions(nodes) {
       if (!offered || Boolean(action.rare) !== rare || (single && nodes.length > 1)) return null;
       if (Boolean(action.danger) !== danger) return null;
       const names = nodes
-        .filter(node => offered(node) && mayDo(kind, [node.name]))
+        .filter(node => offered(node) && mayDo(kind, [node.name], action.method))
         .map(node => node.name);
       const text = names.length < nodes.length ? `${label} (${nameOrCount(names)})` : label;
       return names.length > 0 && actionLink(kind, { nodes: names.join() }, text);

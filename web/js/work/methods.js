@@ -10,9 +10,10 @@ const SURVEY_MS = 60000;
 /**
  * The daemon starts the work only if it risks no more than the plan that the form shows.
  * @param {(kind: string, values: Values) => [string, object]} requestOf gives path and body
- * @returns {Required<Pick<Method, "preview" | "start">>}
+ * @returns {Required<Pick<Method, "route" | "preview" | "start">>}
  */
 export const planned = (requestOf, patience = SURVEY_MS) => ({
+  route: "POST /v1/jobs",
   preview(kind, values) {
     const [path, body] = requestOf(kind, values);
     return send("POST", path, { ...body, dry_run: true, look: true }, "", patience);
@@ -30,23 +31,28 @@ export const job = planned((kind, values) => ["jobs", jobRequest(kind, values)])
 export const patchWith = fixed =>
   planned((_, values) => ["jobs", jobRequest("patch", { ...values, ...fixed })]);
 
-export const continuation = planned((kind, { job: id, ...body }) => [
-  `${jobPath(id)}/${kind}`,
-  body,
-]);
+/** @param {"resume" | "retry"} verb @returns {Method} */
+const continuation = verb => ({
+  ...planned((_, { job: id, ...body }) => [`${jobPath(id)}/${verb}`, body]),
+  route: `POST /v1/jobs/{id}/${verb}`,
+});
+
+export const resume = continuation("resume");
+export const retry = continuation("retry");
 
 /**
  * Steers a job that has not ended.
- * @param {string} route @param {string} effect @returns {Method}
+ * @param {"cancel" | "pause" | "resume"} verb @param {string} effect @returns {Method}
  */
-export const control = (route, effect) => ({
+export const control = (verb, effect) => ({
+  route: `POST /v1/jobs/{id}/${verb}`,
   needsWriter: true,
   async preview(_, values) {
     const { title, ended } = await get(jobPath(values.job));
     if (ended) throw badInput(`The job “${title}” has ended`, "");
     return { note: `The job “${title}” ${effect}.` };
   },
-  start: (_, { job: id, ...body }) => send("POST", `${jobPath(id)}/${route}`, body),
+  start: (_, { job: id, ...body }) => send("POST", `${jobPath(id)}/${verb}`, body),
 });
 
 /** @param {object} changes */
@@ -92,12 +98,14 @@ async function eachNode(values, change) {
 /** @param {Values} values */
 const bodyOf = values => ({ ...values, nodes: undefined });
 
-/** @type {NonNullable<Method["start"]>} */
-const postToEach = (kind, values) =>
-  eachNode(values, path => send("POST", `${path}/${kind}`, bodyOf(values)));
+/** @param {string} verb @returns {Method["start"]} */
+const postToEach = verb => (_, values) =>
+  eachNode(values, path => send("POST", `${path}/${verb}`, bodyOf(values)));
 
 /** @type {Method} */
 export const patch = {
+  route: "PATCH /v1/nodes/{n}",
+  editsRecords: true,
   needsWriter: true,
   preview: (_, values) => planSpec(values, bodyOf(values)),
   start: (_, values) => eachNode(values, path => send("PATCH", path, { spec: bodyOf(values) })),
@@ -105,30 +113,40 @@ export const patch = {
 
 /**
  * A route of a node that makes a fixed change.
- * @param {object} spec @returns {Method}
+ * @param {"reject" | "forget-hostkey"} verb @param {object} spec @returns {Method}
  */
-export const nodeRoute = spec => ({
+export const nodeRoute = (verb, spec) => ({
+  route: `POST /v1/nodes/{n}/${verb}`,
+  editsRecords: true,
   needsWriter: true,
   preview: (_, values) => planSpec(values, spec),
-  start: postToEach,
+  start: postToEach(verb),
 });
 
 /**
  * A route of a node that has its own dry run.
- * @param {string} note @returns {Method}
+ * @param {"rename" | "confirm-hardware"} verb @param {string} note @returns {Method}
  */
-export const checkedRoute = note => ({
-  async preview(kind, values) {
+const checkedRoute = (verb, note) => ({
+  route: `POST /v1/nodes/{n}/${verb}`,
+  async preview(_, values) {
     for (const name of targets(values)) {
-      await send("POST", `${nodePath(name)}/${kind}?dry_run=true`, bodyOf(values));
+      await send("POST", `${nodePath(name)}/${verb}?dry_run=true`, bodyOf(values));
     }
     return { note };
   },
-  start: postToEach,
+  start: postToEach(verb),
 });
+
+export const rename = checkedRoute("rename", "The node keeps its id, settings and history.");
+export const confirmHardware = checkedRoute(
+  "confirm-hardware",
+  "The node will be recognised by its new hardware.",
+);
 
 /** @type {Method} */
 export const remove = {
+  route: "DELETE /v1/nodes/{n}",
   needsWriter: true,
   preview: (_, values) => planChanges({ remove: targets(values) }),
   start: (_, values) => eachNode(values, path => send("DELETE", path)),
@@ -136,6 +154,7 @@ export const remove = {
 
 /** @type {Method} */
 export const diskUsage = {
+  route: "POST /v1/nodes/{n}/disk-usage",
   needsWriter: true,
   async preview(_, values) {
     const [name, second] = targets(values);
@@ -152,6 +171,8 @@ const newNode = ({ name, ssh_user: user, ssh_port: port, jump, host_key, ...spec
 
 /** @type {Method} */
 export const add = {
+  route: "POST /v1/nodes",
+  editsRecords: true,
   needsWriter: true,
   async preview(_, values) {
     const { changes } = await planChanges({ nodes: [newNode(values)] });
@@ -182,6 +203,7 @@ export async function follow(path, values, form) {
 
 /** @type {Method} */
 export const discover = {
+  route: "POST /v1/discoveries",
   needsWriter: true,
   async preview(_, values) {
     const { addresses } = await send("POST", "discoveries", { ...values, dry_run: true });
@@ -194,6 +216,7 @@ export const discover = {
 
 /** @type {Method} */
 export const variables = {
+  route: "PATCH /v1/globals",
   needsWriter: true,
   preview: (_, { vars }) => planChanges({ globals: vars }),
   async start(_, { vars }) {
@@ -233,6 +256,8 @@ function granted(node, values) {
  * @type {Method}
  */
 export const accept = {
+  route: "POST /v1/nodes/{n}/accept",
+  editsRecords: true,
   needsWriter: true,
   async preview(_, values) {
     const applicants = await Promise.all(

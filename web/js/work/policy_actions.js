@@ -65,6 +65,7 @@ function presets() {
 
 /** @param {(values: Values) => object} bodyOf @returns {Method} */
 const changing = bodyOf => ({
+  route: "PATCH /v1/patch-policy",
   needsWriter: true,
   preview: async (_, values) => ({
     policy: await send(
@@ -80,6 +81,7 @@ const changing = bodyOf => ({
 
 /** @param {"on" | "off"} guards @param {string} note @returns {Method} */
 const switchingGuards = (guards, note) => ({
+  route: "PATCH /v1/cluster",
   needsWriter: true,
   preview: async () => ({ note }),
   start: async () => void (await send("PATCH", "cluster", { guards })),
@@ -136,6 +138,7 @@ export const POLICY_ACTIONS = {
     title: "Send a test message",
     command: "notification test",
     method: {
+      route: "POST /v1/notifications/test",
       needsWriter: true,
       preview: async () => ({ note: "Each receiver gets one message." }),
       async start(_, values, form) {

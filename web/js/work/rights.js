@@ -2,29 +2,8 @@
 import { state } from "../state.js";
 import { plain } from "../text.js";
 
-/**
- * The rights that actions need. An action without a row starts a job of its name.
- * @type {[RegExp, string][]}
- */
-const ACTION_RIGHTS = [
-  [/^(accept|reject|forget-hostkey)$/, "accept-nodes"],
-  [/^(add|label|allocate|move)$/, "edit-nodes"],
-  [/^(rename|confirm-hardware)$/, "identify-nodes"],
-  [/^rm$/, "remove-nodes"],
-  [/^discover$/, "discover"],
-  [/^disk$/, "examine-nodes"],
-  [/^(un)?(mute|dismiss)$/, "mute-checks"],
-  [/^variables$/, "set-variables"],
-  [/^adopt-look$/, "adopt"],
-  [/^backup-fetch$/, "fetch-backups"],
-  [/^backup-/, "manage-backups"],
-  [/^(rotate-sealing-key|patch-(policy|resume|off)|notification-test)$/, "change-cluster"],
-  [/^guards-(on|off)$/, "change-cluster"],
-  [/^bmc-/, "manage-bmcs"],
-  [/^controller-/, "manage-controllers"],
-  [/^(resume|retry|unpause)$/, "run-jobs"],
-  [/^(cancel|job-pause)$/, "stop-jobs"],
-];
+/** @type {Route} */
+const START_JOB = "POST /v1/jobs";
 const CHOOSES_MACHINE = ["add", "move", "forget-hostkey"];
 
 /** @param {string} right */
@@ -35,19 +14,23 @@ const hasRole = () => Boolean(state.fleet?.me.roles.length);
 /** @param {string[]} names */
 const inScope = names => names.every(name => state.fleet?.me.nodes?.includes(name) ?? true);
 
-/** @param {string} kind @param {string[]} names the nodes, or none for all of them */
-export function mayDo(kind, names) {
-  if (!state.fleet || !hasRole()) return true;
+/**
+ * @param {string} kind @param {string[]} names the nodes, or none for all of them
+ * @param {Method} [method] the default starts a job
+ */
+export function mayDo(kind, names, method) {
+  if (!state.fleet) return true;
   const { me, nodes } = state.fleet;
-  const right = ACTION_RIGHTS.find(([pattern]) => pattern.test(kind))?.[1];
-  if (!inScope(names)) return false;
+  if (me.read_only && !hasRole()) return true; // It may ask for previews.
+  const route = method?.route ?? START_JOB;
+  if (!me.routes.includes(route) || !inScope(names)) return false;
+  if (!hasRole()) return true;
   const jobKind = ["patch-services", "patch-kernels"].includes(kind) ? "patch" : kind;
-  if (!right) return me.job_kinds.includes(jobKind) && (!me.scope || names.length > 0);
+  if (route === START_JOB) return me.job_kinds.includes(jobKind) && (!me.scope || names.length > 0);
   if (me.scope && has("run-jobs") && CHOOSES_MACHINE.includes(kind)) return false;
   const isMember = (/** @type {string} */ name) =>
     nodes.some(node => node.name === name && node.status.applied);
-  const edits = ["accept-nodes", "edit-nodes"].includes(right);
-  return has(right) && (!edits || has("edit-members") || !names.some(isMember));
+  return !method?.editsRecords || has("edit-members") || !names.some(isMember);
 }
 
 /** @param {string} kind @param {string} key the name of a field */
