@@ -103,6 +103,7 @@ def test_older_records_open_at_the_top(page, cluster):
 def test_a_power_cut_has_one_colour_and_offers_the_restore_first(page, watched):
     running = {"services": [SHOP_DB], "tasks": [task("shop_db", 1, "w1")]}
     watched.double.orders(workloads=running)
+    wait_for(lambda: watched.get("/v1/workloads").ok()["workloads"], "the workloads")
     page.open(watched).find(".stacks .mark.well")
     save(turn_on(watched), "w1:shop_db")
     cut_power(watched, "w1", running)

@@ -181,6 +181,7 @@ def test_the_page_shows_pins_and_copies_and_pins_a_stack_or_all(page, watched):
     copy = {"node": "m2", "volume": MARKUP, "written": "2026-01-02T08:44:00Z", "bytes": 8192, "aside": True}
     services = [with_data("shop_db", copies=[copy]), with_data("shop_files", pinned="automatic")]
     watched.double.orders(workloads={"services": services})
+    wait_for(lambda: watched.get("/v1/workloads").ok()["workloads"], "the workloads")
     page.open(watched, "/workloads").shows("pinned by clusterctl", ".workloads")
     page.click("Pins for the stack file")
     page.shows("constraints: [node.labels.clusterctl.pin.shop_db == true]", ".pins code")
