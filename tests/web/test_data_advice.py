@@ -1,6 +1,7 @@
 """The page's plans and colours say what becomes of a service and of each copy of its data."""
 
 from browser import START
+from harness import wait_for
 from looking import SHOP_DB, task, with_data
 
 OLD_COPY = {"node": "m2", "volume": "shop_db", "written": "2026-01-02T08:44:00Z", "bytes": 8192}
@@ -8,6 +9,7 @@ OLD_COPY = {"node": "m2", "volume": "shop_db", "written": "2026-01-02T08:44:00Z"
 
 def open_with(page, daemon, services, **more):
     daemon.double.orders(workloads={"services": services, **more})
+    wait_for(lambda: daemon.get("/v1/workloads").ok()["workloads"], "the workloads")
     page.open(daemon, "/workloads").shows(services[0]["name"].removeprefix("shop_"), ".workloads")
 
 
