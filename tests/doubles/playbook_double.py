@@ -501,11 +501,20 @@ class Playbook(AdoptionMixin):
                 self.cluster.leave(member["name"], service)
 
 
-def hang(ignore_term=False):
-    if ignore_term:
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+def hang():
     while True:
         time.sleep(3600)
+
+
+def fork_child_that_ignores_term(folder):
+    """Tests act as soon as they see the file, so it is written last, and the child ignores TERM from its birth."""
+    sys.stdout.flush()
+    handler = signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    child = os.fork()
+    if child == 0:
+        hang()
+    signal.signal(signal.SIGTERM, handler)
+    write_whole(os.path.join(folder, "grandchild.pid"), str(child))
 
 
 def misbehave(orders, events, given):
@@ -535,15 +544,12 @@ def misbehave(orders, events, given):
         elif words[0] == "hang":
             events.task("hanging", service="base", door="main")
             hang()
-        elif words[0] in ("fork-hang", "orphan"):
-            sys.stdout.flush()
-            child = os.fork()
-            if child == 0:
-                hang(ignore_term=True)
-            write_whole(os.path.join(orders.folder, "grandchild.pid"), str(child))
-            if words[0] == "fork-hang":
-                events.task("hanging", service="base", door="main")
-                hang()
+        elif words[0] == "fork-hang":
+            events.task("hanging", service="base", door="main")
+            fork_child_that_ignores_term(orders.folder)
+            hang()
+        elif words[0] == "orphan":
+            fork_child_that_ignores_term(orders.folder)
         elif words[0] == "kill":
             os.kill(os.getpid(), int(words[1]) if len(words) > 1 else signal.SIGKILL)
         elif words[0] == "broken":

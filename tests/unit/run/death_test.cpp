@@ -116,12 +116,15 @@ TEST_F(Rig, CancelAtTheNextTask) {
 TEST_F(Rig, CancelNowEndsAProcessThatHangs) {
   orders({{"site", "hang"}});
   begin();
+  ASSERT_TRUE(
+      eventually([&] { return read_file(files_of().events()).value_or("").contains("hanging"); }));
   ASSERT_TRUE(runs->cancel("r1", false));
   ASSERT_TRUE(runs->cancel("r1", true));
   ASSERT_TRUE(runs->cancel("r1", false));  // does not take the "now" back
   EXPECT_EQ(read_file(files_of().cancel()).value_or(""), "now\n");
   const RunState state = follow();
   ASSERT_EQ(state.phase, Phase::kFinished);
+  EXPECT_EQ(state.exit->signal, SIGTERM);
   EXPECT_TRUE(state.exit->cancelled);
 }
 
