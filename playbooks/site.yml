@@ -34,7 +34,7 @@
       ansible.builtin.set_fact:
       args: "{{ clusterctl_bundled.facts }}"
 
-    # Ansible starts a process for each host even to skip a task. Ending the play costs nothing.
+    # Even a skipped task takes time for each host. Ending the play costs nothing.
     - name: End if everything was bundled and no firewall was opened
       ansible.builtin.meta: end_play
       when: not hostvars | clusterctl_any(ansible_play_hosts, 'clusterctl_doors_left', 'clusterctl_firewall_opened')

@@ -620,3 +620,21 @@ def test_a_lone_host_gets_the_same_results_with_and_without_workers(play):
     ]
     runs = [play({"one/verify": tasks}, "--limit", "a", clusterctl_bundle=bundle) for bundle in (True, False)]
     assert [(run.code, run.facts["a", "one"]["seen"]) for run in runs] == [(0, ["a", "b", "/etc", True])] * 2
+
+
+def test_a_skipped_task_gets_no_worker_and_the_same_result(play, tmp_path):
+    noted = f"lookup('pipe', 'echo $PPID >>{tmp_path}/askers') == 'yes'"
+    tasks = [
+        {"name": "Begin", "clusterctl_node": {}},
+        dict(ask("never"), when=noted),
+        dict(ask("once"), when="inventory_hostname == 'b'"),
+        report("one", seen="{{ [never is skipped, once is skipped] }}"),
+        dict(ask(), when="inventory_hostname == 'b' and misspelt"),
+    ]
+    environment = {"CLUSTERCTL_RUN_ID": "r1"}
+    playbook = [{"hosts": "clusterctl_targets", "gather_facts": False, "environment": environment, "tasks": tasks}]
+    run = play({}, playbook="skips", files={"playbooks/skips.yml": playbook})
+    assert [run.facts[host, "one"]["seen"] for host in "ab"] == [[True, True], [True, False]]
+    assert list(run.causes) == ["b"] and "'misspelt' is undefined" in run.causes["b"]["msg"]
+    if run.events[0]["ansible"].startswith("2.14."):
+        assert set((tmp_path / "askers").read_text().split()) == {str(run.events[0]["pid"])}

@@ -1,5 +1,5 @@
-"""Runs tasks in Ansible's main process where a worker would gain nothing: those of a lone host, and those that contact
-no node.
+"""Runs tasks in Ansible's main process where a worker would gain nothing: those of a lone host, those that contact no
+node, and those that are skipped.
 
 Ansible's own executor still runs them. It finds all caches warm, whereas a worker loses them with each task, and its
 fork makes the main process copy its memory again. This needs the insides of ansible-core 2.14, so any other version
@@ -15,8 +15,9 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable, Dict
 
-from ansible.errors import AnsibleConnectionFailure
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
+from ansible.template import Templar
 
 from clusterctl_bundle import compiled, internals, plugin_cache, turns
 
@@ -39,6 +40,16 @@ def needs_no_worker(action: str) -> bool:
     return bool(getattr(internals.get("action_loader.get")(action, class_only=True), "needs_no_worker", False))
 
 
+def will_be_skipped(task: Any, variables: Dict[str, Any]) -> bool:
+    """This only chooses the process: the executor evaluates the condition again, and reports its errors."""
+    if not task.when or task.loop is not None or task.loop_with:
+        return False
+    try:
+        return not task.evaluate_conditional(Templar(task.get_loader(), variables=variables), variables)
+    except AnsibleError:
+        return False
+
+
 def runs_inline(task: Any, variables: Dict[str, Any]) -> bool:
     """A site's own tasks always get a worker, because their plugins may rely on it."""
     if (
@@ -48,7 +59,11 @@ def runs_inline(task: Any, variables: Dict[str, Any]) -> bool:
     ):
         return False
     is_alone = len(variables["ansible_play_batch"]) == 1 or task.run_once is True
-    return task.action.rpartition(".")[2] in ON_CONTROL_HOST or (is_alone and needs_no_worker(task.action))
+    return (
+        task.action.rpartition(".")[2] in ON_CONTROL_HOST
+        or (is_alone and needs_no_worker(task.action))
+        or will_be_skipped(task, variables)
+    )
 
 
 class Results:
