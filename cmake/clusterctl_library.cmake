@@ -1,7 +1,7 @@
 # One folder below clusterctl/ = one static library = one concern. DEPS are the rooms it may include
 # (tests/unit/architecture_test.py checks that includes follow them), LIBS are third-party targets.
 # The other two arguments affect only the release build:
-#   COLD   The room is not on the path of every request or write. It gets -Os, which compiles a quarter faster and runs a sixth slower.
+#   COLD   The room gets -Os, which compiles a quarter faster and runs a sixth slower. A room in which requests spend most of their time keeps -O2.
 #   UNITS  Each is a list of the room's folders, such as "jobs nodes", that make a unit of their own, so that more cores help.
 #          Each unit compiles the same templates again, so a room stays whole on fewer than four cores.
 function(clusterctl_library name)
