@@ -119,8 +119,8 @@ TEST_F(RealRun, SlowCancelEndsItAtTheNextTask) {
 TEST_F(RealRun, SlowCancelNowLeavesNothing) {
   settings.kill_after = std::chrono::seconds(2);
   remake();
-  playbook("    - {shell: \"touch " + (top / "here").string() +
-           "; trap '' TERM; while :; do sleep 1; done\"}\n");
+  playbook("    - {shell: \"trap '' TERM; touch " + (top / "here").string() +
+           "; while :; do sleep 1; done\"}\n");
   begin();
   ASSERT_TRUE(eventually([&] { return fs::exists(top / "here"); }));
   ASSERT_TRUE(runs->cancel("r1", true));
