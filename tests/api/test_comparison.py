@@ -123,6 +123,8 @@ def test_a_lone_manager_is_reloaded_without_consent_to_an_outage_but_never_resta
     daemon.commission("m1")
     set_options(labels=["a=1"])
     assert "allow_outage" not in str(daemon.get("/v1/health").ok()) and conditions(daemon, "m1") == ["Drifted"]
+    assert "no majority" not in daemon.cli("node", "update", "--plan").stdout
+    assert "no majority" in daemon.cli("node", "update", "--plan", "--allow-outage").stdout
     assert targets(update(daemon, "reloads:m1:docker", "differs:m1:base:x"), "site") == [["m1"]]
     assert targets(update(daemon, "differs:m1:base:x", services=["base"]), "site") == [["m1"]]
     set_options(labels=["a=2"])

@@ -107,7 +107,10 @@ class QuorumSimulation {
       report(c, std::move(*problem));
       stopped_ = true;
     }
-    note_margin(after(step, {count_.total, c.sure()}).margin());
+    // If a reload needs a restart after all, the job stops before an outage that was not allowed.
+    const int margin = after(step, {count_.total, c.sure()}).margin();
+    const bool spares_majority = c.allow_outage && !request_.allow_outage && !request_.force;
+    if (margin >= 0 || !spares_majority) note_margin(margin);
     count_ = after(step, count_);
     if (step == fleet::Step::kRemoveDead) std::erase(missing_, node.name);
     if (step == fleet::Step::kRemove) in_maintenance_.erase(node.name);
