@@ -46,7 +46,7 @@ void add_as_peer(const Job& job, plan::Stage& stage, const std::string& node) {
 
 }  // namespace
 
-Status check_continuable(const Job& job) {
+Status check_continuable(const Job& job, const Selection& what) {
   if (!is_final(job.state)) {
     return fail(Code::kConflict, "not_ended",
                 std::format("job {} has not ended: it is {}", job.id, to_word(job.state)),
@@ -56,17 +56,21 @@ Status check_continuable(const Job& job) {
     return fail(Code::kConflict, "succeeded",
                 std::format("job {} succeeded: nothing is left to do", job.id));
   }
-  const bool left = job.nodes.empty() || !nodes_to_continue(job, {true}).empty();
+  const bool left = job.nodes.empty() || !nodes_to_continue(job, {.resume = true}).empty() ||
+                    !nodes_to_continue(job, what).empty();
   if (!job.continuation.continued_by.empty() && (job.continuation.taken.empty() || !left)) {
     return fail(
         Code::kConflict, "continued",
         std::format("job {} was continued by job {}", job.id, job.continuation.continued_by),
         std::format("clusterctl job inspect {}", job.continuation.continued_by));
   }
-  if (!left) {  // The job stopped during its final observation.
+  if (!left) {  // The job stopped in its final observation, or in its last node's return.
+    const auto failed = std::ranges::find(job.nodes, OutcomeState::kFailed, shown_state);
     return fail(Code::kConflict, "succeeded",
                 std::format("job {} finished all of its nodes: nothing is left to do", job.id),
-                "clusterctl manager ls --refresh observes the members again");
+                failed == job.nodes.end()
+                    ? "clusterctl manager ls --refresh observes the members again"
+                    : failed->hint);
   }
   if (job.continuation.secrets_gone) {
     return fail(Code::kConflict, "secrets_gone",

@@ -29,7 +29,7 @@ struct Selection {
 };
 
 // Fails with kConflict: not_ended, succeeded, continued or secrets_gone.
-Status check_continuable(const Job& job);
+Status check_continuable(const Job& job, const Selection& what = {.resume = true});
 bool continuable(const Job& job);
 // Returns the time at which the job's secrets expire, or nullopt if there is no such limit.
 std::optional<Time> continuable_until(const Job& job);

@@ -37,3 +37,26 @@ def test_the_other_nodes_of_its_batch_succeed_and_a_retry_repeats_only_its_work(
     do(workers, "activate", "w1")
     again = workers.send("POST", f"/v1/jobs/{job['id']}/retry", {"failed": True}).ok(202)
     assert outcomes(workers.wait(again["id"], "succeeded")) == {"w1": "succeeded"}
+
+
+def test_a_job_whose_last_node_has_not_returned_can_be_retried_and_a_resume_names_the_fix(workers):
+    give_steps(workers).double.orders(site_steps=FAILED_STEPS)
+    path = f"/v1/jobs/{do(workers, 'reboot', 'w1', state='failed')['id']}"
+    assert "node activate w1" in workers.send("POST", path + "/resume", {}).problem(409)["hint"]
+    workers.double.orders()
+    do(workers, "activate", "w1")
+    again = workers.send("POST", path + "/retry", {"failed": True}).ok(202)
+    assert outcomes(workers.wait(again["id"], "succeeded")) == {"w1": "succeeded"}
+
+
+def test_the_status_lists_such_jobs_until_the_node_has_returned(workers):
+    def listed():
+        return [job["kind"] for job in workers.get("/v1/status").ok()["failed_jobs"]]
+
+    give_steps(workers).double.orders(site_steps=FAILED_STEPS)
+    do(workers, "reboot", "w1", state="failed")
+    do(workers, "activate", "w1", state="failed")
+    assert listed() == ["activate", "reboot"]
+    workers.double.orders()
+    do(workers, "activate", "w1")
+    assert listed() == []

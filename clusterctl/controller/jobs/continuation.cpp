@@ -11,6 +11,7 @@
 #include "controller/vars/secrets.h"
 #include "job/hooks/backup.h"
 #include "job/locks.h"
+#include "job/outcome.h"
 #include "job/rolling/time_gate.h"
 #include "plan/consents.h"
 #include "plan/kinds.h"
@@ -20,8 +21,10 @@ namespace {
 
 std::unexpected<Error> nothing_matches(const job::Job& job, const job::Selection& what) {
   std::map<std::string, int> counts;
-  for (const job::NodeOutcome& n : job.nodes)
-    ++counts[job.continuation.taken.count(n.node) ? "continued" : std::string(to_word(n.state))];
+  for (const job::NodeOutcome& n : job.nodes) {
+    const bool taken = job.continuation.taken.contains(n.node);
+    ++counts[std::string(taken ? "continued" : to_word(job::shown_state(n)))];
+  }
   std::string have;
   for (const auto& [word, n] : counts)
     have += std::format("{}{} {}", have.empty() ? "" : ", ", n, word);
@@ -63,7 +66,7 @@ bool is_done(const job::Job& job, const std::string& node) {
 
 Result<plan::Request> continuation_request(const State& now, const job::Job& old,
                                            const job::Selection& what, Time time) {
-  if (auto ok = job::check_continuable(old); !ok) return fail(ok.error());
+  if (auto ok = job::check_continuable(old, what); !ok) return fail(ok.error());
   const auto chosen = job::nodes_to_continue(old, what);
   const bool scans = plan::kind_of(old.kind).targets == plan::Targets::kBmcs;
   if (chosen.empty() && !(old.nodes.empty() && (what.resume || scans)))

@@ -8,6 +8,7 @@
 #include "job/hooks/backup.h"
 #include "job/hooks/power.h"
 #include "job/locks.h"
+#include "job/outcome.h"
 #include "plan/kinds.h"
 #include "plan/power/power.h"
 
@@ -18,7 +19,7 @@ bool Mended::succeeded_since(const job::Job& failed, std::string_view node, std:
     successes_.emplace();
     for (const auto& [id, job] : state_.jobs) {
       for (const job::NodeOutcome& n : job->nodes) {
-        if (n.state != job::OutcomeState::kSucceeded || !job->ended) continue;
+        if (job::shown_state(n) != job::OutcomeState::kSucceeded || !job->ended) continue;
         (*successes_)[{n.node, job->kind}] = *job->ended;
         if (!job::read_only(*job)) (*successes_)[{n.node, ""}] = *job->ended;
       }
@@ -61,7 +62,7 @@ bool Mended::covers(const job::Job& failed) {
     });
   }
   const auto is_done = [](const job::NodeOutcome& n) {
-    return n.state == job::OutcomeState::kSucceeded;
+    return job::shown_state(n) == job::OutcomeState::kSucceeded;
   };
   return !std::ranges::all_of(failed.nodes, is_done) &&
          std::ranges::all_of(failed.nodes, [&](const job::NodeOutcome& n) {
