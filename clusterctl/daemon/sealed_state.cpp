@@ -58,6 +58,8 @@ void seal_migration_copies(const fs::path& file, const store::SealingKey& key) {
     if (done) fs::last_write_time(sealed, fs::last_write_time(copy, ec), ec);
     if (!done) log::warn("{} cannot be sealed: {}", copy.string(), done.error().line());
     fs::remove(done ? copy : sealed, ec);
+    log::info("{} is the store from before its migration, and is kept for {} days",
+              (done ? sealed : copy).string(), store::kMigrationCopyKept.count());
   }
 }
 

@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "base/strings.h"
-#include "store/migration_copies.h"
 #include "store/store.h"
 
 namespace clusterctl::store {
@@ -80,8 +79,6 @@ Status back_up_before_migration(Database& db, const fs::path& file, int64_t sche
   if (auto made = create_file(temporary, "", 0600); !made) return made;
   if (auto copied = db.run("VACUUM INTO " + quoted(temporary.string())); !copied) return copied;
   if (::rename(temporary.c_str(), target.c_str()) != 0) return fail(errno_error("write", target));
-  log::info("the store {} has schema {}; {} is a copy, which goes after {} days", file.string(),
-            schema, target.string(), kMigrationCopyKept.count());
   return sync_dir(target.parent_path());
 }
 
