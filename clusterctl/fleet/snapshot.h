@@ -49,6 +49,13 @@ struct Tombstone {
   Time since{};
 };
 
+// The members of the scheduler on which services keep local data.
+struct DataHomes {
+  std::set<std::string> all;
+  std::set<std::string> labelled;  // One of their services has the label that asks for moves.
+  bool operator==(const DataHomes&) const = default;
+};
+
 struct Standbys;
 
 // The machine that the controller runs on. It is detected at startup and not stored.
@@ -89,6 +96,7 @@ struct Snapshot {
   // Set when most nodes stopped answering at once, which suggests that the controller is cut off.
   // Presence values then date from before this time. It is not stored.
   std::optional<Time> isolated_since;
+  DataHomes data_homes;  // They are those of the last look, and are not stored either.
   std::map<std::string, std::string> secret_digests;  // name -> digest of the value; never shown
 
   const Node* by_name(std::string_view name) const;

@@ -250,3 +250,19 @@ def test_a_seed_is_listed_with_its_size(cluster: Any) -> None:
     cluster.double.orders(backup_volumes=["old-copy:w1:db_data.old-1:8192:db", "seed:w1:db_data.old-1"])
     listed = said(cluster.cli("cluster", "backups", "ls", "--old-copies"))
     assert "w1:db_data.old-1 8192 - db yes" in listed
+
+
+@pytest.mark.parametrize("kind", ["reboot", "patch", "update"])
+def test_workers_without_data_go_first_so_that_a_service_moves_once(workers: Any, kind: str) -> None:
+    def order(**request: Any) -> list[str]:
+        request |= ({} if "nodes" in request else {"all": True}) | ({"drain": "always"} if kind == "update" else {})
+        stages = plan_of(workers, kind, **request)["stages"]
+        return [name for stage in stages if stage["name"] == "drain" for name in stage["nodes"] if name[0] == "w"]
+
+    services = [with_data("shop_db", move=True), with_data("wiki_db", homes=["w3"])]
+    workers.double.orders(workloads={"services": services})
+    start_looking(workers)
+    wait_for(lambda: plans_a_move(workers), "the label to be seen")
+    assert order() == ["w2", "w3", "w4", "w1"]
+    assert order(move_data=True) == ["w2", "w4", "w1", "w3"]
+    assert order(nodes=["w1", "w2"], move_data=True) == ["w1", "w2"]

@@ -214,7 +214,7 @@ look::Outcome Looks::look_at(const fleet::Snapshot& fleet, const fleet::Node& no
     const MutexLock lock(mutex_);
     storage_.take(member_id_of(node, core_.catalog()), std::move(answer->storage), began);
   }
-  if (answer->workloads) note_move_labels(*answer->workloads);
+  if (answer->workloads) note_data_homes(*answer->workloads);
   if (answer->workloads || (able && !busy && request.contains("workloads")))
     note_workloads(id, answer->workloads);
   if (busy) return look::Outcome::kSeen;
@@ -312,16 +312,26 @@ void Looks::note_workloads(const std::string& id,
   });
 }
 
-// A report that may lack the data of a service cannot show that the last label is gone.
-void Looks::note_move_labels(const fleet::Workloads& workloads) {
-  const bool seen = std::ranges::any_of(
-      workloads.services, [](const fleet::Workload& one) { return one.data && one.data->moves; });
+// A report that may lack the data of a service can only add to what is known.
+void Looks::note_data_homes(const fleet::Workloads& workloads) {
+  const auto before = core_.fleet();
   const bool is_whole = workloads.judged && workloads.data_failure.empty() &&
                         workloads.unseen.empty() && !workloads.truncated;
-  if (seen == core_.fleet()->cluster.moves_by_label || !(seen || is_whole)) return;
+  fleet::DataHomes homes = is_whole ? fleet::DataHomes() : before->data_homes;
+  bool moves = !is_whole && before->cluster.moves_by_label;
+  for (const fleet::Workload& one : workloads.services) {
+    if (!one.data) continue;
+    homes.all.insert_range(one.data->homes);
+    if (one.data->moves) homes.labelled.insert_range(one.data->homes);
+    moves = moves || one.data->moves;
+  }
+  if (homes == before->data_homes && moves == before->cluster.moves_by_label) return;
   Edit edit(core_, Caller::daemon("looks"));
-  edit.change.cluster = edit.fleet()->cluster;
-  edit.change.cluster->moves_by_label = seen;
+  edit.change.data_homes = std::move(homes);
+  if (moves != edit.fleet()->cluster.moves_by_label) {
+    edit.change.cluster = edit.fleet()->cluster;
+    edit.change.cluster->moves_by_label = moves;
+  }
   if (auto done = edit.commit(); !done) log::debug("a look is not stored: {}", done.error().line());
 }
 

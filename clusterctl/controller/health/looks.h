@@ -73,7 +73,7 @@ class Looks {
   // `workloads` is null if a healthy manager has failed to report them.
   void note_workloads(const std::string& id, std::shared_ptr<const fleet::Workloads> workloads)
       EXCLUDES(mutex_);
-  void note_move_labels(const fleet::Workloads& workloads) EXCLUDES(mutex_);
+  void note_data_homes(const fleet::Workloads& workloads) EXCLUDES(mutex_);
   // `answer` has no overlay if the node's scheduler is unhealthy.
   void note_overlay(const std::string& id, const std::vector<look::OverlayPeer>& peers,
                     const look::Answer& answer) EXCLUDES(mutex_);

@@ -10,7 +10,7 @@
 #include "job/rolling/time_gate.h"
 #include "plan/kinds.h"
 #include "plan/maintenance/maintenance.h"
-#include "plan/maintenance/manager_order.h"
+#include "plan/maintenance/work_order.h"
 
 namespace clusterctl::controller {
 namespace {
@@ -53,7 +53,7 @@ Result<WindowWork> work_of_window(const fleet::Snapshot& fleet, const catalog::C
   plan::NodeList nodes = plan::maintenance_targets(
       context, {fleet::Lifecycle::kAllocated, fleet::Lifecycle::kMaintenance}, problems);
   if (!problems.empty()) return problems.refuse("nothing is patched");
-  plan::put_leaders_last(context, nodes);
+  plan::sort_for_work(context, nodes);
 
   WindowWork out{*choice, {}, {}, {}};
   out.patch.selector = out.patch.host_group = "";

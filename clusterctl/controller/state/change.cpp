@@ -20,7 +20,7 @@ bool concerns_fleet(const Change& change) {
          change.globals || change.cluster || change.isolated_since || !change.secrets.empty() ||
          !change.confirmed_nodes.empty() || !change.backups.empty() || change.backup_policy ||
          change.volume_catalog || change.patch_policy || !change.bmcs.empty() ||
-         !change.machines.empty();
+         !change.machines.empty() || change.data_homes;
 }
 
 void change_backups(fleet::Snapshot& snapshot, const Change& change) {
@@ -74,6 +74,7 @@ std::shared_ptr<const fleet::Snapshot> changed_fleet(const State& state, const C
   if (change.globals) fleet->globals = *change.globals;
   if (change.cluster) fleet->cluster = *change.cluster;
   if (change.isolated_since) fleet->isolated_since = *change.isolated_since;
+  if (change.data_homes) fleet->data_homes = *change.data_homes;
   for (const auto& [name, value] : change.secrets) {
     if (value) {
       fleet->secret_digests[name] = secret_digest(salted(*value, state.secrets));

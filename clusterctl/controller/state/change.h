@@ -43,10 +43,11 @@ struct Change {
   KeyChanges keys = {};                                                // Idempotency-Keys
   std::vector<Event> events;                                           // numbered by the writer
   std::optional<std::optional<Time>> isolated_since;  // start of the controller's isolation
-  std::vector<HistoryEntry> history;                  // derived during the commit
-  std::string by, reason;                             // author and optional reason, for the history
-  std::string what;                                   // title in the list of revisions
-                                                      // The writer fills these in when it commits.
+  std::optional<fleet::DataHomes> data_homes;
+  std::vector<HistoryEntry> history;  // derived during the commit
+  std::string by, reason;             // author and optional reason, for the history
+  std::string what;                   // title in the list of revisions
+                                      // The writer fills these in when it commits.
   std::optional<Revision> revision = std::nullopt;
   std::set<uint64_t> forgotten_revisions = {};
 

@@ -5,8 +5,8 @@
 
 #include "fleet/placement/host.h"
 #include "plan/maintenance/drain_again.h"
-#include "plan/maintenance/manager_order.h"
 #include "plan/maintenance/no_drain.h"
+#include "plan/maintenance/work_order.h"
 #include "plan/rules/long_jobs.h"
 
 namespace clusterctl::plan {
@@ -21,7 +21,7 @@ NodeList Reboot::find_targets() {
   NodeList out =
       maintenance_targets(context_, {Lifecycle::kAllocated, Lifecycle::kMaintenance}, problems_);
   leave_out_dead(context_.request(), out, warnings_);
-  put_leaders_last(context_, out);
+  sort_for_work(context_, out);
   return out;
 }
 

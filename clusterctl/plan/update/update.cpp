@@ -19,7 +19,7 @@
 #include "plan/drift/updated_services.h"
 #include "plan/kind_row.h"
 #include "plan/maintenance/domain_groups.h"
-#include "plan/maintenance/manager_order.h"
+#include "plan/maintenance/work_order.h"
 #include "plan/request_rules.h"
 #include "plan/rules/long_jobs.h"
 #include "plan/rules/majority.h"
@@ -244,7 +244,8 @@ void Update::sort_targets() {
     const bool votes = role_of(catalog_, *node) == Role::kManager || context_.is_member(*node);
     (votes ? managers_ : others_).push_back(node);
   }
-  if (order() == "node") put_leaders_last(context_, managers_);
+  if (order() == "node") sort_for_work(context_, managers_);
+  sort_for_work(context_, others_);
   // The controller's own machine goes last among its like. Managers stay ahead of the workers.
   for (NodeList* like : {&managers_, &others_}) {
     std::ranges::stable_partition(*like, [&](const Node* node) {

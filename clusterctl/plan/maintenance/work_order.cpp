@@ -1,4 +1,4 @@
-#include "plan/maintenance/manager_order.h"
+#include "plan/maintenance/work_order.h"
 
 #include <algorithm>
 
@@ -24,15 +24,25 @@ Duty duty_of(const Context& context, const Node& node) {
   return out;
 }
 
+bool has_data_to_move(const Context& context, const Node& node) {
+  const fleet::DataHomes& homes = context.snapshot().data_homes;
+  return std::ranges::any_of(node.status.services, [&](const auto& entry) {
+    const std::string& member = entry.second.member_id;
+    return (context.request().move_data ? homes.all : homes.labelled).contains(member);
+  });
+}
+
 }  // namespace
 
-void put_leaders_last(const Context& context, NodeList& nodes) {
+void sort_for_work(const Context& context, NodeList& nodes) {
   if (!context.request().nodes.empty()) return;
   const auto end = std::ranges::find_if(nodes, [&](const Node* node) {
     return role_of(context.catalog(), *node) != fleet::Role::kManager && !context.is_member(*node);
   });
   std::ranges::stable_sort(nodes.begin(), end, {},
                            [&](const Node* node) { return duty_of(context, *node); });
+  std::ranges::stable_partition(
+      end, nodes.end(), [&](const Node* node) { return !has_data_to_move(context, *node); });
 }
 
 }  // namespace clusterctl::plan
