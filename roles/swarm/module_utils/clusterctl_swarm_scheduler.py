@@ -24,7 +24,7 @@ from ansible.module_utils.swarm.data.revival import Dependants, revive_drained
 from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABEL, services_of
 from ansible.module_utils.swarm.data.alarms import check_return, unguarded_losses
 from ansible.module_utils.swarm.data.record import end_absence, read_record
-from ansible.module_utils.swarm.data.pin_writer import FORGOTTEN_SECONDS
+from ansible.module_utils.swarm.data.task_waits import FORGOTTEN_SECONDS
 
 REPORT_PAUSE = 2  # seconds before a call of vacate reports, so that a quick drain needs only one call
 RESTART_SECONDS = 3 * 3600  # for so long, other jobs leave the wait for a node that restarts without a drain

@@ -20,7 +20,7 @@ from ansible.module_utils.swarm.base.service import PAUSED_LABEL, UNGUARDED_LABE
 from ansible.module_utils.swarm.base.storage import CLAIMS_NOTE
 from ansible.module_utils.swarm.data.pin_rule import can_write_previous, former_image, guard_hits, is_about_to_crowd
 from ansible.module_utils.swarm.data.pin_rule import runs_previous
-from ansible.module_utils.swarm.data.pin_writer import EFFECT_SECONDS, tasks_of
+from ansible.module_utils.swarm.data.task_waits import EFFECT_SECONDS, tasks_of
 from ansible.module_utils.swarm.data.reconcile import Pins
 from ansible.module_utils.swarm.data.record import ROLLBACK_LOST, note_deploys
 

@@ -52,7 +52,7 @@ from ansible.module_utils.swarm.data.desired import (
     wanted_labels,
 )
 from ansible.module_utils.swarm.data.move_record import moving_services
-from ansible.module_utils.swarm.data.pin_writer import FORGOTTEN_SECONDS, PinWriter, Write, finish_pins
+from ansible.module_utils.swarm.data.pin_writer import PinWriter, Write, finish_pins
 from ansible.module_utils.swarm.data.record import (
     ROLLBACK_LOST,
     STRAYED,
@@ -64,6 +64,7 @@ from ansible.module_utils.swarm.data.record import (
     read_record,
 )
 from ansible.module_utils.swarm.data.rule import DataRule
+from ansible.module_utils.swarm.data.task_waits import FORGOTTEN_SECONDS
 
 MOST_FILTERED = 200  # A longer list of ids would not fit into a request.
 SCHEDULER_PATIENCE = 20  # seconds within which the scheduler has to use a node

@@ -24,7 +24,7 @@ from ansible.module_utils.swarm.base.service import (
 from ansible.module_utils.swarm.base.temporary_changes import kept_off
 from ansible.module_utils.swarm.data.mounts import has_data_per_slot
 from ansible.module_utils.swarm.data.pin_rule import Order
-from ansible.module_utils.swarm.data.pin_writer import all_tasks_of, tasks_of
+from ansible.module_utils.swarm.data.task_waits import all_tasks_of, tasks_of
 from ansible.module_utils.swarm.data.reconcile import SCHEDULER_PATIENCE, Pins
 from ansible.module_utils.swarm.data.record import Record, read_record
 from ansible.module_utils.swarm.data.rule import DataRule, may_call
