@@ -20,11 +20,11 @@ def swarm_storage(hostvars: Dict[str, Any], hosts: List[str]) -> Dict[str, Any]:
         one
         for name in hosts
         for one in [
+            hostvars[name].get("swarm_offered") or {},  # It comes first, because its volumes have no sizes.
             hostvars[name].get("swarm_local") or {},
             *(hostvars[name].get("swarm_others") or {}).get("results", []),
         ]
     ]
-    results += [hostvars[name].get("swarm_offered") or {} for name in hosts]
     found: Dict[str, Any] = {}
     for result in (one for one in results if one.get("node_id")):
         found[result["node_id"]] = {**found.get(result["node_id"], {}), **result["storage"]}
