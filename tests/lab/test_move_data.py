@@ -180,6 +180,25 @@ def test_after_a_power_cut_of_the_source_the_service_waits_for_it(lab, c):
     assert_settled(lab, c, "node3")
 
 
+def test_a_drain_gives_its_price_and_takes_another_target_when_the_first_loses_power(lab, c):
+    assert "the move copies " in c.cli("node", "drain", "node3", "--move-data", "--plan").stdout
+    lab.sh("node3", "rm -f /run/lock/stopping; touch /run/lock/slow")
+    job = c.submit("drain", ["node3"], move_data=True)
+    c.until(lambda: lab.sh("node3", "ls /run/lock/stopping", check=False), 300, "the task is told to stop")
+    (first,) = [one for one in NODES if lab.sh(one, "ls -d /run/clusterctl-move-*-target", check=False)]
+    assert first == "node2"
+    lab.run("kill", first)
+    let_it_stop(lab, "node3")
+    ended = c.wait(job)
+    assert ended["state"] == "succeeded", c.explain(ended)
+    assert_has_all_rows(lab, c, "node1")
+    switch_on(lab, c, first)
+    c.do("activate", ["node3"])
+    move(c, "node1", "node2")
+    move(c, "node2", "node3")
+    assert_settled(lab, c, "node3")
+
+
 def test_one_replica_moves_with_the_volume_of_its_slot(lab, c):
     create(lab, "ring", "src=ring{{.Task.Slot}}", "--replicas 2 --constraint node.role==worker")
     c.until(lambda: tasks(lab, "ring") == ["node2", "node3"])

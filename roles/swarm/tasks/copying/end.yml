@@ -115,6 +115,7 @@
             + swarm_source_closed.notices | default([]) + swarm_target_closed.notices | default([])
             + swarm_dropped.results | default([]) | swarm_kept_seeds(swarm_record)
             + (swarm_failure if swarm_harmless and swarm_step is defined and swarm_known.phase == 'undone' else '') | swarm_not_moved }}
+        swarm_lost_target: "{{ swarm_harmless and swarm_known.phase == 'undone' and swarm_target_closed.problem != '' }}"
 
     # The failure of an earlier run matters only while it is still open which copy counts.
     - name: Give up
