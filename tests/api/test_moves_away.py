@@ -46,7 +46,7 @@ def test_a_reboot_prefers_finished_nodes_and_copies_ahead_for_the_next_batch(wor
     for one in moves + reboots[:2]:
         assert one["clusterctl_move_returns"] and one["clusterctl_move_data"] and one["clusterctl_copy_binds"]
         assert "clusterctl_job_removes" not in one
-    assert warnings_of(job, "data_moved") == ["db has moved to w4"]
+    assert warnings_of(job, "data_moved") == ["db is now on w4"]
     assert "db was down for 3s." in job["summary"]["text"]
 
 
@@ -105,7 +105,7 @@ def test_the_mail_of_a_patch_window_gives_the_downtime_and_the_new_node(cluster:
         cluster.restart().double.orders(fetch=updates, patch=updates, move_data="data:w1:db")
         report_of(cluster, open_window(cluster, with_services=False, move_data=True))
         wait_for(lambda: server.raw, "the mail")
-        assert "db was down for 3s.\r\ndb has moved to m1." in server.mails[0].get_content()
+        assert "db was down for 3s.\r\ndb is now on m1." in server.mails[0].get_content()
 
 
 @pytest.mark.parametrize("end", ["failed", "cancelled", "interrupted"])
@@ -183,10 +183,10 @@ def test_the_plan_gives_the_last_boot_and_the_data_to_copy(cluster: Any) -> None
         return said(cluster.cli("node", "reboot", "w1", "--plan", *options)).partition("cost: ")[2]
 
     cluster.double.orders(survey=ROW, reboot="boot-took:w1:130")
-    assert cost().startswith("a move would copy 2.0 GiB")
+    assert cost().startswith("--move-data would copy 2.0 GiB")
     do(cluster, "reboot", "w1")
     cluster.restart()
-    assert cost().startswith("the last boot of its node took 2m10s; a move would copy 2.0 GiB")
+    assert cost().startswith("the last boot of its node took 2m10s; --move-data would copy 2.0 GiB")
     assert "clusterctl_move_returns" not in told(cluster, "survey")
     assert "; the move copies 2.0 GiB" in cost("--move-data")
     assert told(cluster, "survey")["clusterctl_move_to"] == MANAGERS

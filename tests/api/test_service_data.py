@@ -55,7 +55,7 @@ def test_a_decommission_offers_the_active_nodes_that_stay(workers):
     workers.double.orders(move_data="data:w1:db")
     job = do(workers, "decommission", "w1", "w3", move_data=True)
     assert told(workers, "move_data")["clusterctl_move_to"] == ["w4", "m1", "m2", "m3"]
-    assert warnings_of(job, "data_moved") == ["db has moved to w4"]
+    assert warnings_of(job, "data_moved") == ["db is now on w4"]
     workers.send("POST", "/v1/jobs", {"kind": "decommission", "all": True, "move_data": True}).problem(409, "no_place")
 
 

@@ -137,7 +137,7 @@ def move_data(playbook) -> None:
     for host in playbook.alive(hosts):
         moved = [] if undoes else services_with_data(playbook, host)
         warnings = [
-            {"code": "data_moved", "message": f"{name} has moved to {playbook.given.vars['clusterctl_move_to'][0]}"}
+            {"code": "data_moved", "message": f"{name} is now on {playbook.given.vars['clusterctl_move_to'][0]}"}
             for name in moved
         ]
         downtimes = [{"service": name, "from": time.time() - 3, "until": time.time()} for name in moved]

@@ -408,7 +408,6 @@ def foreseen(swarm, **params):
         ("true", False, {"sources": ["/srv/db"]}, "moves"),
         ("", True, {}, "moves"),
         ("", False, {}, ""),
-        ("false", True, {}, ""),
         ("", True, {"sources": ["/srv/db"]}, "pass --copy-binds"),
         ("true", False, {"constraints": ["node.hostname==b"]}, 'the constraint "node.hostname==b" of db rules it out'),
     ],
@@ -420,6 +419,27 @@ def test_the_plan_and_the_job_agree_on_what_leaves_a_node_that_comes_back(swarm,
     assert row["refused"] == ("constraints" in more)
     reasons = [one["message"] for one in found["notices"]] + [row[key] for key in row if key == "not_moved"]
     assert [words in one for one in reasons] == ([] if words in ("", "moves") else [True, True])
+
+
+def test_the_plan_says_that_a_label_forbids_the_move(swarm):
+    swarm.create(database(labels={"clusterctl.move-data": "false"}), "b")
+    assert plan(swarm, returns=True, move_data=True, to=TARGETS) == {"moves": [], "notices": []}
+    assert foreseen(swarm, move_data=True)["not_moved"] == "its label clusterctl.move-data is false"
+
+
+def test_targets_that_are_refused_for_one_reason_are_named_together(swarm):
+    swarm.create(database(constraints=["node.hostname==b"]), "b")
+    why = 'to a, c, d: the constraint "node.hostname==b" of db rules it out'
+    assert foreseen(swarm, move_data=True)["not_moved"] == why
+
+
+def test_the_sizes_of_a_survey_outlast_the_search_for_images(plugin):
+    measured = {"node_id": "b", "storage": {"volumes": {"db": {"bytes": 7}}}}
+    later = {"node_id": "b", "storage": {"volumes": {"db": {}}, "lacks": ["image shop"]}}
+    storage = plugin("filter", "swarm_moves").swarm_storage(
+        {"b": {"swarm_local": measured, "swarm_offered": later}}, ["b"]
+    )
+    assert storage == {"b": {"volumes": {"db": {"bytes": 7}}, "lacks": ["image shop"]}}
 
 
 def test_a_service_stays_with_one_that_shares_its_data_and_must_not_move(swarm):

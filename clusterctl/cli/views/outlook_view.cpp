@@ -50,7 +50,7 @@ std::string prices_of(const Json& row) {
   } else if (const Json& bytes = field(row, "copy_bytes"); bytes.is_number()) {
     const bool has_seed = field(row, "seed") == true;
     out.push_back(std::format(
-        "{} {}{}{}", text(row, "outcome") == "waits" ? "a move would copy" : "the move copies",
+        "{} {}{}{}", text(row, "outcome") == "waits" ? "--move-data would copy" : "the move copies",
         has_seed ? "about " : "", format_bytes(number(bytes)), has_seed ? " into its seed" : ""));
   }
   return join(out, "; ");

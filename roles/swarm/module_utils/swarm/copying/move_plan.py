@@ -18,6 +18,7 @@ from ansible.module_utils.swarm.base.placement import (
     driver_of,
     host_ports,
     lasting_mounts,
+    listing,
     names_one_node,
     rooms_for,
     satisfies,
@@ -307,7 +308,12 @@ def seeds_of(rule: DataRule, group: List[Service], source: str) -> JsonObject:
 
 def refused_targets(reasons: Dict[str, str]) -> str:
     """`reasons` says for each host why it cannot take the data."""
-    return "; ".join("to %s: %s" % pair for pair in sorted(reasons.items())[:3]) or "to any other member"
+    hosts: Dict[str, List[str]] = {}
+    for host, reason in sorted(reasons.items()):
+        hosts.setdefault(reason, []).append(host)
+    return (
+        "; ".join("to %s: %s" % (listing(hosts[reason]), reason) for reason in list(hosts)[:3]) or "to any other node"
+    )
 
 
 def shape_of(service: Service) -> str:

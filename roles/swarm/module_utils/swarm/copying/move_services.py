@@ -330,7 +330,8 @@ class Services(MovingServices):
                 "code": "move_untidy",
                 "message": "the move of %s has left something behind: %s"
                 % (self.move["title"], self.params["problems"][one]),
-                "hint": "the next move from or to that node tidies up",
+                "hint": "the next move from or to that node tidies up"
+                + (", and removes its volume clusterctl-incoming-" + self.move["id"] if one == "target" else ""),
             }
             for one in left
         ]

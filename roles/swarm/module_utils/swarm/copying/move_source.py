@@ -270,7 +270,8 @@ class Source:
                 {
                     "code": "old_copy",
                     "message": "the old copy of the %s stays on %s" % (title_of(place), node),
-                    "hint": "to free its space, run there: docker volume rm " + place["source"] + ending,
+                    "hint": "to free its space, run clusterctl cluster backups rm %s:%s%s"
+                    % (node, place["source"], ending),
                 }
             ]
         )

@@ -2,7 +2,7 @@
 
 from typing import Dict, List, Set
 
-from ansible.module_utils.swarm.base.service import JsonObject, Service
+from ansible.module_utils.swarm.base.service import MOVE_LABEL, JsonObject, Service
 from ansible.module_utils.swarm.copying.move_plan import (
     asks_to_move,
     group_of,
@@ -47,7 +47,12 @@ class Moves:
     def of(self, service: Service, source: str, absent: Set[str]) -> JsonObject:
         group = group_of(self.rule, service, source)
         if not any(asks_to_move(one, self.options.move_data) for one in group):
-            return self.size([service], source, set())
+            is_forbidden = service.label(MOVE_LABEL) == "false"
+            return (
+                {"not_moved": "its label %s is false" % MOVE_LABEL}
+                if is_forbidden
+                else self.size([service], source, set())
+            )
         seeds = {name: seed["node"] for name, seed in seeds_of(self.rule, group, source).items()}
         why = why_it_waits(self.rule, group, source, self.options.copy_binds)
         targets = [] if why else [key for key in self.targets if key not in absent]
@@ -57,7 +62,7 @@ class Moves:
             if not reasons[self.targets[key]]:
                 seeded = {name for name, node in seeds.items() if node == key}
                 return dict(self.size([service], source, seeded), moves=True, **({"seed": True} if seeded else {}))
-        why = why or "it cannot be moved " + refused_targets(reasons)
+        why = why or (refused_targets(reasons) if reasons else "no other node takes tasks")
         is_asked = asks_to_move(service, self.options.move_data)
         return dict(self.size([service], source, set()), **({"not_moved": why} if is_asked else {}))
 
