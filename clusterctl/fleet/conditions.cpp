@@ -33,7 +33,7 @@ std::span<const ConditionType> condition_types() {
      .remedies = kAfterFailure},
     {.word = condition::kNotCleaned, .severity = Severity::kNeedsOperator, .title = "removed without a cleanup",
      .meaning = "The node left the cluster without a successful cleanup.",
-     .advice = "when it answers, commission it with --keep-existing, which keeps its volumes, or decommission it; if it is gone for good, remove its record",
+     .advice = "when it answers, commission it with --keep-existing, which keeps its volumes, or decommission it; remove its record only once its disk is wiped or destroyed",
      .cleared_by = {kWorkSucceeded, kApplied},
      .remedies = {kForgetHostKey, kDecommissionAgain, kCleanUp, kCommissionAgain, kCheck, kRemoveAsDead}},
     {.word = condition::kNotReturned, .severity = Severity::kNeedsOperator, .title = "the site's steps have not returned it",

@@ -73,7 +73,7 @@ const std::vector<Check> kOutages{
    .remedies = {kUpdate, kVerify}, .fallback = kInspect, .folds_under = {kMajorityLost, kDiskFull}, .outage = true},
   {.code = kOutOfSwarm, .title = "out of the swarm",
    .meaning = "A node has left the swarm or was removed from it by hand, so it gets no tasks.",
-   .advice = "an update lets it join again; decommission it if it should stay out",
+   .advice = "if it has lost Docker's disk, mount that first; an update lets it join again; decommission it if it should stay out",
    .remedies = {kUpdate, kVerify}, .fallback = kInspect, .folds_under = {kMajorityLost, kDiskFull}, .outage = true},
   {.code = kOverlayCut, .level = kCritical, .title = "the overlay network is cut",
    .meaning = "An overlay network has dropped the packets between running nodes in three tests in a row, or a node lacks the network ingress, so requests to the swarm's services fail.",
