@@ -194,6 +194,7 @@ def test_a_changed_module_or_header_fails_the_unchanged_file_that_uses_it(tree):
         ({}, ".clang-tidy"),
         ({}, "scripts/test.d/pylintrc"),
         ({}, "scripts/test.d/lint.exempt"),
+        ({}, "CMakeLists.txt"),
     ],
     ids=str,
 )
@@ -202,6 +203,13 @@ def test_every_file_is_read_without_a_green_run_with_the_same_settings(tree, rec
     record_lint(tree, **record)
     tree.append(changed, "\n")
     assert "DivideZero" in tree.fails(*LINT, "tidy")
+
+
+def test_a_new_version_makes_no_slow_linter_read_every_file(tree):
+    tree.append("clusterctl/base/one.cpp", DIVISION)
+    record_lint(tree)
+    tree.replace("CMakeLists.txt", "project(clusterctl VERSION ", "project(clusterctl VERSION 1")
+    assert "--full reads all" in tree.passes(*LINT, "tidy")
 
 
 def test_clang_tidy_reads_a_named_room_although_it_is_unchanged(tree):
