@@ -22,6 +22,7 @@
 #include "controller/vars/unknown_words.h"
 #include "fleet/node.h"
 #include "fleet/problems.h"
+#include "fleet/words.h"
 #include "plan/apply/difference.h"
 #include "plan/confirmation.h"
 #include "plan/kinds.h"
