@@ -460,6 +460,14 @@ def test_the_plan_gives_what_is_to_be_copied_and_no_move_to_a_job_that_makes_non
     assert [one["host"] for one in move["candidates"]] == ["c", "d", "a"]
 
 
+def test_a_service_goes_to_a_manager_only_if_no_worker_is_as_good(swarm):
+    for key, node in swarm.nodes.items():
+        node["Spec"]["Role"] = "manager" if key == "a" else "worker"
+    swarm.create(database(), "b")
+    (move,) = plan(swarm, returns=True, to=TARGETS, first=["a", "d"])["moves"]
+    assert [one["host"] for one in move["candidates"]] == ["d", "a", "c"]
+
+
 def test_services_that_leave_for_a_reboot_do_not_all_end_on_one_node(swarm):
     swarm.create(database(), "b")
     swarm.create(database("mail", sources=("mail",)), "a")

@@ -254,7 +254,12 @@ class Choice:
         seeded = {seed["node"] for seed in seeds.values()}
         others = [one for one in rule.services if returns and one.replicated]
         ranks = {
-            host: [host not in self.params["first"], key not in seeded, sum(key in rule.data(one) for one in others)]
+            host: [
+                host not in self.params["first"],
+                key not in seeded,
+                returns and at(rule.nodes[key], "Spec.Role") == "manager",
+                sum(key in rule.data(one) for one in others),
+            ]
             for host, key in self.targets.items()
         }
         hosts = sorted((host for host in self.targets if not reasons[host]), key=lambda host: (ranks[host], host))
