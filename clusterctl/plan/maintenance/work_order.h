@@ -1,5 +1,4 @@
-// Orders the nodes of rolling work, so that it causes one election and one move of the address, and
-// so that a service which moves with its data finds a finished worker.
+// Orders the nodes of rolling work, so that it moves the address and each service's data only once.
 // Pure; used only during the planning call.
 #pragma once
 
@@ -7,6 +6,7 @@
 
 namespace clusterctl::plan {
 
+// Leaders go last, for a single election, and so do workers with data to move.
 // `nodes` lists managers first. If the request names its nodes, they keep their order.
 void sort_for_work(const Context& context, NodeList& nodes);
 
