@@ -49,7 +49,7 @@ def test_a_drain_shows_what_is_left_until_it_is_over(cluster):
     text = log.read_text()
     assert [
         unwrapped(text).count(part)
-        for part in (PENDING, STOPPING, "w1: still waiting for 1 task", "w1: the wait is over")
+        for part in (PENDING, STOPPING, "w1: still waiting for 1 task", "w1: this step is done")
     ] == [1] * 4
     assert max(len(line) for line in text.splitlines() if line.startswith(" ")) <= 80
     assert remaining() is None and "Still waiting" not in cluster.cli("job", "inspect", job).stdout

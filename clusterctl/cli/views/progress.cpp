@@ -153,7 +153,7 @@ Lines Progress::feed_result(const std::string& name, Node& node, const Json& eve
   Lines lines = announce(name, node, event);
   const std::string status = text(event, "status");
   if (!node.remaining.empty() && status == "ok" && narrates(name))
-    append_lines(lines, timed(name + ": the wait is over"));
+    append_lines(lines, timed(name + ": this step is done"));
   node.remaining.clear();
   node.remaining_count = 0;
   const bool fails = status == "failed" || status == "unreachable";

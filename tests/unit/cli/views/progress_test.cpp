@@ -70,7 +70,7 @@ TEST_F(ProgressLines, WhatADrainWaitsForIsPrintedOnce) {
   EXPECT_THAT(lines_, testing::ElementsAre(
                           "a: service web: task web.2 is pending: no suitable node (insufficient",
                           "  resources on 2 nodes)", "a: db.1 [2J", "a: still waiting for 1 task",
-                          "a: db.2", "a: still waiting for 202 tasks", "a: the wait is over"));
+                          "a: db.2", "a: still waiting for 202 tasks", "a: this step is done"));
 }
 
 TEST_F(ProgressLines, TheBlockShowsWhatADrainWaitsForUntilItsResult) {
