@@ -693,7 +693,7 @@ PARTS = [
         "lab",
         18,
         "the last release's data, backups and unfinished work",
-        "lab/test_released_data.py",
+        "lab/test_released_data.py lab/test_released_backups.py",
         covers="roles/swarm/ clusterctl/job/ clusterctl/store/ playbooks/plugins/lib/clusterctl_volumes/",
     ),
     Part(

@@ -3,86 +3,38 @@
 Each test of a job that is under way gets a cluster of its own. The others share one, and run in order.
 """
 
-import contextlib
 import json
-import subprocess
 from typing import NamedTuple
 
 import pytest
 
 import product
-import released_package
-from moving_rows import NODES, VOLUMES, assert_has_all_rows, create, let_it_stop, move, move_until_it_stops
+from moving_rows import NODES, assert_has_all_rows, create, let_it_stop, move, move_until_it_stops
 from pinned_services import owners_spec, unpin
-from real_cluster import give_image, tasks, volumes
+from real_cluster import tasks, volumes
+from released_cluster import (
+    FOLDERS,
+    HOMES,
+    PIN,
+    assert_at_home,
+    await_guards,
+    back_up,
+    back_up_to,
+    cluster_of_the_release,
+    guards,
+    only_on,
+    rows,
+    shown,
+    start_this_release,
+    start_writer,
+)
 
 pytestmark = pytest.mark.full
 
 until = product.Product.until
 
-FOLDERS = {"db": VOLUMES + "/db/_data", "books": VOLUMES + "/books/_data", "wiki": "/srv/wiki"}
-HOMES = {"db": "node2", "books": "node3", "wiki": "node2"}
-MOUNTS = {"db": "src=db", "books": "src=books", "wiki": "type=bind,src=/srv/wiki"}
-PIN = "--constraint 'node.labels.clusterctl.pin.books == true'"
 # The engine answers, but its restart does not end while the file is there.
 HOLD_RESTART = b"[Service]\nExecStartPost=/bin/sh -c 'while [ -e /run/lock/held ]; do sleep 1; done'\n"
-
-
-@contextlib.contextmanager
-def cluster_of_the_release(folder):
-    program = released_package.program()
-    lab = product.Lab("reldata", folder / "lab")
-    lab.run("down", check=False)
-    with contextlib.ExitStack() as ending:
-        ending.callback(lab.run, "down")
-        lab.up(len(NODES))
-        c = product.Product(lab, folder, released_package.TREE / "playbooks", copies=True)
-        c.program = program
-        ending.callback(c.stop)
-        c.start()
-        for node in NODES:
-            group = "service-master" if node == "node1" else "service-worker"
-            c.cli("node", "add", node, "--addr", lab.address(node), "--host-group", group)
-            lab.sh(node, "mkdir /srv/wiki; touch -d yesterday /srv/wiki")
-        c.do("commission", NODES)
-        give_image(lab, *NODES)
-        yield lab, c
-
-
-@contextlib.contextmanager
-def only_on(lab, *nodes):
-    others = " ".join(node for node in NODES if node not in nodes)
-    lab.sh("node1", f"for node in {others}; do docker node update --availability pause $node; done")
-    yield
-    lab.sh("node1", f"for node in {others}; do docker node update --availability active $node; done")
-
-
-def assert_at_home(lab, c, *names):
-    for name in names:
-        assert_has_all_rows(lab, c, HOMES[name], name, FOLDERS[name])
-
-
-def start_writer(lab, c, name, *options):
-    with only_on(lab, HOMES[name]):
-        create(lab, name, MOUNTS[name], *options)
-        until(lambda: lab.sh(HOMES[name], f"cat /run/lock/{name}.acks", check=False), 180, name + " writes")
-    assert_at_home(lab, c, name)
-
-
-def start_this_release(c):
-    c.config.write_text(c.config.read_text().replace(str(released_package.TREE), str(product.ROOT)))
-    c.program = product.BINARY
-    c.start()
-
-
-def guards(lab):
-    """Returns the names of the guards of volumes, by node."""
-    return {node: set(lab.sh(node, "docker volume ls -qf label=clusterctl.guard").split()) for node in NODES}
-
-
-def await_guards(lab, *more_on_node1):
-    wanted = {"node1": {"db", "books", *more_on_node1}, "node2": {"books"}, "node3": {"db"}}
-    until(lambda: guards(lab) == wanted, 180, "each node has its guards")
 
 
 def pinned_by_clusterctl(lab):
@@ -105,13 +57,6 @@ def claims_in(whole):
 
 def claims_noted_on(lab, node):
     return claims_in(json.loads(lab.sh(node, "cat /var/lib/clusterctl-node/claims.json", check=False) or "{}"))
-
-
-def shown(c, *words, code=0):
-    done = c.cli(*words, code=None)
-    print("$ clusterctl", *words, "\n" + done.stdout + done.stderr)
-    assert code in (None, done.returncode), done.stdout + done.stderr
-    return done.stdout
 
 
 def complaints(c):
@@ -229,20 +174,6 @@ def definitions(lab):
     return [(one["Spec"], one.get("PreviousSpec")) for one in services]
 
 
-def rows(lab, name, node=None):
-    return set(lab.sh(node or HOMES[name], f"cat {FOLDERS[name]}/rows").split())
-
-
-def back_up(c):
-    """Returns the id of a backup that has the data of each service."""
-    shown(c, "cluster", "backup")
-    listed = c.rest("GET", "/v1/backups/volumes", status=200)
-    assert {one["state"] for one in listed["services"]} == {"good"}, listed["services"]
-    made = [one for one in listed["backups"] if one["id"] == listed["backups"][0]["id"]]
-    assert {name for one in made for name in one["services"]} == {*HOMES, "queue"}
-    return made[0]["id"]
-
-
 @pytest.fixture(scope="module", name="upgraded")
 def cluster_after_the_upgrade(tmp_path_factory):
     """db has only guards, and books its owner's pin. The last release pins wiki for its bound folder, and pins and
@@ -259,14 +190,8 @@ def cluster_after_the_upgrade(tmp_path_factory):
         until(lambda: pinned_by_clusterctl(lab) == {"wiki", "queue"}, 300, "the automatic pins")
         await_guards(lab)
 
-        subprocess.run(["age-keygen", "-o", safe / "key"], check=True, capture_output=True)
-        public = subprocess.check_output(["age-keygen", "-y", safe / "key"], text=True).strip()
-        place = ["--to", safe / "backups", "--allow-same-disk"]
-        (safe / "backups").mkdir()
-        shown(c, "cluster", "backup-policy", "--recipient", public, *place, "--volumes")
         written = {name: rows(lab, name) for name in HOMES}
-        backup = back_up(c)
-        until(lambda: not c.rest("GET", "/v1/backups/policy")["copy"]["pending"], 180, "the backup is copied")
+        backup = back_up_to(c, safe, *HOMES, "queue")
         for name, home in HOMES.items():
             lab.sh(home, f"touch {FOLDERS[name]}/later")
 
@@ -340,7 +265,7 @@ def test_the_backups_of_the_last_release_open_and_restore_beside_a_new_one(upgra
     assert "is intact" in shown(c, "cluster", "backups", "check", "latest", "--identity", before.key)
     assert "check 5 backups" in shown(c, "cluster", "backups", "check", before.backup)
     written = rows(lab, "books")
-    backup = back_up(c)
+    backup = back_up(c, *HOMES, "queue")
     assert backup != before.backup
     assert len({one["repository"] for one in c.rest("GET", "/v1/backups/volumes")["backups"]}) == 1
     for name, node in (("db", "node3"), ("wiki", "node1")):
