@@ -95,6 +95,17 @@ def test_the_last_manager_stays_in_the_operators_swarm(recorded, engine, fields,
     assert result.get("stays", False) == record.Before().keeps_engine() == stays
 
 
+@pytest.mark.parametrize("status, removed", [(204, ["removed docker_gwbridge"]), (403, []), (500, [])])
+def test_a_node_leaves_the_swarm_even_if_the_engine_keeps_its_bridge(recorded, engine, status, removed):
+    recorded()
+    answers = swarm_answers("active", ["own", "other"])
+    answers["GET", "/networks/docker_gwbridge"] = {"Id": "b1", "Containers": {}}
+    answers["DELETE", "/networks/docker_gwbridge"] = lambda _body: (status, {"message": "has active endpoints"})
+    node = clusterctl_swarm_node.Node(engine(answers), {"wait": 0})
+    assert node.leave() == {"answers": True}
+    assert node.changes == ["left", *removed]
+
+
 def test_a_manager_that_was_just_demoted_is_not_the_last_one(recorded, engine):
     recorded(engine={"swarm": "own"})
     client = engine(swarm_answers("active", []))

@@ -147,7 +147,6 @@ class Node(Swarm):
             return {"answers": True}
         if bridge.get("Id") in spared("networks"):
             return {"answers": True}
-        self.changes.append("removed docker_gwbridge")
         if not self.check:
             for endpoint, container in (bridge.get("Containers") or {}).items():
                 name = container.get("Name") if endpoint.startswith("gateway") or "gateway" in container.get("Name", "") else endpoint
@@ -155,5 +154,10 @@ class Node(Swarm):
                     self.engine.post("/networks/docker_gwbridge/disconnect", {"Container": name or endpoint, "Force": True})
                 except EngineError:
                     pass
-            self.engine.delete("/networks/docker_gwbridge")
+            try:
+                self.engine.delete("/networks/docker_gwbridge")
+            except EngineError:
+                # The engine may count endpoints that are gone until its next start. `docker swarm leave` keeps the bridge too.
+                return {"answers": True}
+        self.changes.append("removed docker_gwbridge")
         return {"answers": True}
