@@ -128,7 +128,7 @@ def test_an_engine_that_is_not_enabled_comes_back_from_a_reboot(lab, c):
     job = c.do(
         "reboot", ["node5"], state="failed", accept_downtime=True
     )  # cron has no restart policy and no port, so it is not run again.
-    assert job["nodes"][0]["state"] == "succeeded" and job["error"].startswith(
+    assert job["nodes"][0]["state"] == "failed" and job["error"].startswith(
         "the container cron has not come back on node5: it is stopped"
     )
     c.until(lambda: by_hand.serves(lab), 120, "the stack serves again")
