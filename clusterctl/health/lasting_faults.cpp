@@ -27,6 +27,9 @@ void add_keys_of_faults(const std::vector<Row>& rows, std::set<std::string>& key
     add_keys_of_faults(row.folded, keys);
     if (std::ranges::count(kEndedByWork, row.check->code) > 0) continue;
     for (const Finding& finding : row.findings) keys.insert(key_of_fault(finding));
+    // The repair of its node does not show that a service runs again.
+    for (const DownService& one : row.down)
+      keys.insert(key_of_fault({code::kReplicasMissing, nullptr, "", "", one.name}));
   }
 }
 

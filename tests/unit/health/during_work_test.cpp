@@ -73,6 +73,20 @@ TEST_F(DuringWorkTest, AnIncidentEndsWhenItsServiceRunsAndNotWhenAJobStarts) {
   EXPECT_THAT(news_, ElementsAre(HasSubstr("health.raised"), HasSubstr("health.cleared")));
 }
 
+TEST_F(DuringWorkTest, AServiceThatWasDownWithItsNodeStaysInTheReportUntilALookFindsItRunning) {
+  stop_db().waits_for = {service("w1", "swarm").member_id};
+  fail_service("w1", "swarm", "not_member");
+  look_for(10);
+  EXPECT_THAT(verdict(), HasSubstr("db is down"));
+  EXPECT_THAT(rows(), ElementsAre("OutOfSwarm(ReplicasMissing)"));
+  pass(5);
+  mend("w1");
+  last_work_ = fleet::at(now_);
+  EXPECT_THAT(verdict(), HasSubstr("db runs 0 of 1"));
+  looked_.shortages.clear();
+  EXPECT_THAT(rows(), IsEmpty());
+}
+
 TEST_F(DuringWorkTest, AServiceThatGoesDownShowsAtOnceAndAlarmsAfterFiveMinutes) {
   busy_ = {fleet_["w1"].id};
   stop_db();
