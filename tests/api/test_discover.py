@@ -312,3 +312,14 @@ def test_init_sets_the_virtual_address_and_asks_before_a_rename(bare, machine):
     assert terminal.end() == 0, terminal.said
     terminal.close()
     assert bare.daemon.node("m1")["spec"]["vars"] == {"base_set_host_name": False}
+
+
+def test_fresh_machines_are_advised_as_managers_only_in_place_of_lost_ones(cluster):
+    cluster.stop()
+    fresh = Bare(cluster)
+    cluster.start()
+    fresh.put(71, 72, 73, 74)
+    assert "commission n71 --host-group=worker" in fresh.cli("discover", "ops@127.0.1.71", "--yes")
+    cluster.double.orders(down=["m1", "m2"])
+    fresh.cli("cluster", "recover", "--from", "m3", "--i-have-powered-it-off", "--skip-backup", "--yes")
+    assert "commission n72 n73 --host-group=manager" in fresh.cli("discover", "ops@127.0.1.72-74", "--yes")

@@ -61,6 +61,18 @@ void print_commission(Session& session, const std::vector<std::string>& names,
                            obstacles.contains("own_host") ? " --controller-host" : ""));
 }
 
+// Returns how many managers were removed without being reached, and are needed to have three again.
+size_t managers_to_replace(const NodesByName& nodes) {
+  size_t serving = 0, lost = 0;
+  for (const auto& [name, node] : nodes) {
+    if (placed_host_group(node) != kManagerGroup) continue;
+    serving += is_commissioned(node) ? 1 : 0;
+    for (const Json& condition : field(field(node, "status"), "conditions"))
+      lost += text(condition, "type") == "NotCleaned" ? 1 : 0;
+  }
+  return std::min(lost, serving < 3 ? 3 - serving : 0);
+}
+
 // `names` are new nodes of `group`, which may be empty. A cluster needs its managers first.
 void print_first_commission(Session& session, const NodesByName& nodes, const std::string& group,
                             std::vector<std::string> names) {
@@ -71,7 +83,11 @@ void print_first_commission(Session& session, const NodesByName& nodes, const st
     has_managers = has_managers || (placed_host_group(node) == kManagerGroup &&
                                     text(spec, "acceptance") == "accepted");
   }
-  if (has_cluster && group.empty()) return print_commission(session, names, "service-worker");
+  if (has_cluster && group.empty()) {
+    const size_t managers = managers_to_replace(nodes);
+    if (managers > 0) names.resize(std::min(managers, names.size()));
+    return print_commission(session, names, managers > 0 ? kManagerGroup : "service-worker");
+  }
   if (has_cluster) return print_commission(session, {}, group);
   if (has_managers) return print_commission(session, {}, kManagerGroup);
   if (!group.empty() && text(nodes.at(names[0]), "role") != "manager")
