@@ -82,7 +82,7 @@ TEST_F(DuringWorkTest, AServiceThatWasDownWithItsNodeStaysInTheReportUntilALookF
   pass(5);
   mend("w1");
   last_work_ = fleet::at(now_);
-  EXPECT_THAT(verdict(), HasSubstr("db runs 0 of 1"));
+  EXPECT_EQ(verdict(), "warning: services lack replicas: db");
   looked_.shortages.clear();
   EXPECT_THAT(rows(), IsEmpty());
 }
