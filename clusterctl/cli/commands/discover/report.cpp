@@ -66,9 +66,11 @@ size_t managers_to_replace(const NodesByName& nodes) {
   size_t serving = 0, lost = 0;
   for (const auto& [name, node] : nodes) {
     if (placed_host_group(node) != kManagerGroup) continue;
-    serving += is_commissioned(node) ? 1 : 0;
-    for (const Json& condition : field(field(node, "status"), "conditions"))
-      lost += text(condition, "type") == "NotCleaned" ? 1 : 0;
+    const Json& status = field(node, "status");
+    if (is_commissioned(node)) ++serving;
+    // A removal that has reached its node leaves no condition.
+    if (text(status, "lifecycle") == "Decommissioned" && !field(status, "conditions").empty())
+      ++lost;
   }
   return std::min(lost, serving < 3 ? 3 - serving : 0);
 }
