@@ -67,7 +67,7 @@ def test_a_deploy_without_the_line_arrives_and_can_be_rolled_back(life, dies):
     assert not life.swarm.reports.faults()
 
 
-def test_the_bell_rings_once_for_a_deploy_that_meets_a_guard(life):
+def test_the_bell_rings_for_a_deploy_that_meets_a_guard_and_not_for_the_retries(life):
     life.crowd("node2")
     bell, manager = DeployBell(), life.swarm.manager
     bell.services = frozenset([life.owner.service("db")["ID"]])
@@ -75,11 +75,20 @@ def test_the_bell_rings_once_for_a_deploy_that_meets_a_guard(life):
     def has_news():
         return bell.has_news(lambda path, query: manager.exchange("GET", f"{path}?{urlencode(query)}")[1])
 
+    def hits():
+        return {task["ID"] for task in life.swarm.tasks("db") if hit_guard(task)}
+
     with life.keeper.lock:
         assert not has_news() and not bell.deploys
         life.owner.deploy("db")
         until(has_news, "the bell rings")
-        assert any(map(hit_guard, life.swarm.tasks("db"))) and not has_news()
+        assert hits()
+        # Swarm's pause of the update is an event of the service too, and may ring a second time.
+        until(lambda: life.owner.service("db")["UpdateStatus"]["State"] == "paused", "the update is paused")
+        until(lambda: not has_news() and not bell.deploys, "the watch ends")
+        earlier = hits()
+        until(lambda: hits() - earlier, "db hits a guard again")
+        assert not has_news()
 
 
 def outlast_the_patience_of_swarm(life):
