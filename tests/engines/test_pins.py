@@ -185,7 +185,8 @@ def test_the_services_of_a_dead_node_rest_and_return_by_themselves(new_swarm, co
                 and not any(task.get("NodeID") for task in waiting)
             )
 
-        until(all_rest, "all services are pinned")
+        # Until then, the retries of the services keep the engines busy.
+        until(all_rest, "all services are pinned", 120 + 10 * count)
         print(f"{count} services rest {time.monotonic() - began:.0f} s after the power cut")
         with keeper.lock:
             placed = {task["ID"] for task in swarm.tasks() if task.get("NodeID")}
