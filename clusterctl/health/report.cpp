@@ -194,7 +194,8 @@ void conclude(const Facts& facts, Report& report) {
   }
   report.verdict = worst->level;
   report.summary = worst->line();
-  if (std::ranges::any_of(worst->folded, risks_majority))
+  const bool is_lost = worst->check->code == code::kMajorityLost;
+  if (!is_lost && std::ranges::any_of(worst->folded, risks_majority))
     report.summary += ", so the majority is at risk";
   if (!worst->down.empty()) report.summary += "; " + down_sentence(worst->down);
   if (const size_t more = report.rows.size() - muted - 1; more > 0)

@@ -34,6 +34,13 @@ TEST_F(HealthTest, AStoppedEngineIsOneRowWithAllThatFollowsFromIt) {
   EXPECT_EQ(verdict(), "warning: m2: the engine is down, so the majority is at risk");
 }
 
+TEST_F(HealthTest, ALostMajorityIsNotAlsoCalledAtRisk) {
+  for (const char* name : {"m2", "m3"}) fail_service(name, "swarm", "stopped");
+  fail_service("m1", "swarm", "no_majority");
+  fail_service("m2", "etcd", "stopped");
+  EXPECT_EQ(verdict(), "critical: m[2-3]: the majority is lost");
+}
+
 TEST_F(HealthTest, AFullDiskExplainsTheServicesOfItsNode) {
   fail_service("m2", "docker", "disk_full");
   fail_service("m2", "etcd", "stopped");
