@@ -100,7 +100,8 @@ def test_covered_paths_exist_and_a_part_with_nodes_covers_each_role_and_playbook
     assert not uncovered
 
 
-def test_the_engines_and_the_api_never_run_together():
+def test_the_engines_and_the_api_never_run_together(monkeypatch):
+    monkeypatch.setenv("CLUSTERCTL_TEST_JOBS", "2")
     api, storm, web = (schedule.Task(kind, kind, "rest", ()) for kind in ("api", "storm", "web"))
     assert schedule.next_task([api, web], [storm]) == web
     assert schedule.next_task([storm], [api]) is None
