@@ -82,10 +82,11 @@ def test_the_bell_rings_for_a_deploy_that_meets_a_guard_and_not_for_the_retries(
         assert not has_news() and not bell.deploys
         life.owner.deploy("db")
         until(has_news, "the bell rings")
-        assert hits()
+        assert hits() and not bell.deploys, "a ring ends the watch"
         # Swarm's pause of the update is an event of the service too, and may ring a second time.
         until(lambda: life.owner.service("db")["UpdateStatus"]["State"] == "paused", "the update is paused")
-        until(lambda: not has_news() and not bell.deploys, "the watch ends")
+        until(lambda: has_news() or not bell.deploys, "the watch ends")
+        assert not bell.deploys
         earlier = hits()
         until(lambda: hits() - earlier, "db hits a guard again")
         assert not has_news()
