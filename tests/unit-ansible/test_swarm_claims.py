@@ -127,6 +127,18 @@ def test_a_bound_file_is_data_only_if_the_nodes_differ(swarm, digests, is_data):
     assert swarm.is_pinned("db") == is_data and is_calm(swarm)
 
 
+@pytest.mark.parametrize("digests, pinned", [("xxx", (False, False)), ("yxx", (False, True)), ("xyx", (True, True))])
+def test_a_bound_file_that_two_nodes_have_alike_waits_for_the_answer_of_the_third(swarm, digests, pinned):
+    for node, digest in zip("abc", digests):
+        swarm.binds[node]["/etc/app.conf"] = dict(PLAIN, path="/etc/app.conf", digest=digest)
+    swarm.add("db", "c", bind("/etc/app.conf"), previous=None)
+    swarm.renew("on", "b c")
+    Guarding(swarm, {"storage": swarm.storage("b c"), "leave_data": ()}).lead()
+    at_first = swarm.is_pinned("db")
+    swarm.keep_guards()
+    assert (at_first, swarm.is_pinned("db")) == pinned
+
+
 def test_a_service_that_has_never_written_leaves_a_node_that_was_drained_by_hand(swarm):
     swarm.add("db", "c")
     swarm.volumes["c"]["data"].update(empty=True, filled=False)

@@ -19,6 +19,7 @@ from ansible.module_utils.swarm.base.service import (
     Service,
     changed_at,
     is_job,
+    is_scratch,
     seconds_of,
 )
 from ansible.module_utils.swarm.base.storage import STACK_LABEL
@@ -285,10 +286,17 @@ class Survey(Claims):
 
         return {**{slot: node for slot, node in homes.items() if has_data(slot, node)}, **waits_of(rule, service)}
 
+    def is_alike_so_far(self, node: str, path: str) -> bool:
+        """Returns True if each other node that has described the file, and at least one, has the same as this one."""
+        own = self.rule.seen(node, path).get("digest")
+        others = (self.rule.seen(one, path) for one in self.seen - {node})
+        return bool(own) and {seen.get("digest") for seen in others if seen} == {own}
+
     def is_described(self, service: Service, node: str, slot: int) -> bool:
-        """A folder may prove to be on shared storage, which only the answers of all nodes show."""
+        """Only the answers of all nodes show that a folder is on shared storage, or that a file is the same on each."""
         places = self.rule.places(service, node, slot)
-        if any(one.doubt for one in places):
+        paths = [name for name, mount in self.rule.claimable(service, node, slot).items() if not is_scratch(mount)]
+        if any(one.doubt for one in places) or (paths and all(self.is_alike_so_far(node, one) for one in paths)):
             return self.managed - self.down <= self.seen
         return (
             node in self.seen or not is_ready(self.rule.nodes.get(node)) or any(one.kind == "volume" for one in places)
