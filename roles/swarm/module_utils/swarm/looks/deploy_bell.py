@@ -58,7 +58,7 @@ class DeployBell:
                     ring()
 
     def has_news(self, get: Get) -> bool:
-        """Returns True once for each deploy that has met a guard."""
+        """Returns True when a deploy meets a guard, but not for each retry of its task."""
         since, now = self.heard_until, time.time()
         self.heard_until = now
         span = {"since": "%.6f" % min(since, now), "until": "%.6f" % now, "filters": '{"type": ["service"]}'}
