@@ -207,12 +207,13 @@ class Jobs:
         return notices
 
     def copy_ahead(self, source_name: str, target_name: str) -> None:
-        """tasks/copy_ahead.yml, with cp in place of the copy."""
+        """tasks/copy_ahead.yml, with cp in place of the copy. A move does without a seed that could not be noted."""
         source, target = self.swarm.nodes[source_name], self.swarm.nodes[target_name]
         for planned in self.plan_moves(source, [target], returns=True, ahead=True, move_data=self.move_data)["moves"]:
             with contextlib.suppress(NotMoved):
                 move = self.choose_target(planned, source)
-                self.ask("swarm_move", "note_seed", move=move)
+                if attempt(self.swarm.nodes["node1"], "note_seed", move=move)["problem"]:
+                    continue
                 seeds = Target(target.engine, types.SimpleNamespace(params={"move": move})).make_seeds()
                 for place, seed in zip(move["places"], seeds):
                     subprocess.run(["cp", "-aT", place["path"], seed], check=True)
