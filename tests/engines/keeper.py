@@ -13,12 +13,20 @@ from typing import Any
 from ansible.module_utils.clusterctl_engine import EngineError
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.data.pause_timer import TICK, Timer
+from ansible.module_utils.swarm.data.record import decoded
 
 import guard_runs
 from real_swarm import Item, RealSwarm
 from reports import now
 
 LOOK_PAUSE, FIRST_RETRY, LAST_RETRY = 2, 4, 32  # seconds
+
+
+def claims_in(config: Item) -> str:
+    return "; ".join(
+        f"{name}: " + ", ".join(" ".join([one.host, one.state, *one.users]) for one in source.claims.values())
+        for name, source in sorted(decoded(config).sources.items())
+    )
 
 
 class Keeper(contextlib.AbstractContextManager):
@@ -96,6 +104,10 @@ class Keeper(contextlib.AbstractContextManager):
 
     def post(self, post: Callable[..., Any], path: str, *arguments: Any, **options: Any) -> Any:
         answer = post(path, *arguments, **options)
+        if path.startswith("/services/"):
+            self.log.append((now(), f"    they write {arguments[0]['Name']}"))
+        elif path.startswith("/configs/"):
+            self.log.append((now(), "    they note " + claims_in({"Spec": arguments[0]})))
         if self.dies and path.startswith("/services/"):
             self.dies = False
             raise Problem("the controller has died between two writes")
