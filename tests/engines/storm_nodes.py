@@ -116,6 +116,7 @@ class Nodes:
         reports = (one for one in self.swarm.reports.all if has_data(one.service) and one.node == node.name)
         volumes = {one.data.partition("@")[0].partition("/")[2] for one in reports}
         self.judge.moved.update((name, volume) for name in self.swarm.nodes for volume in volumes)
+        self.judge.vacated.add(node.name)
         first = self.random.sample(sorted(self.swarm.nodes), 1)
         if before and first != [node.name] and self.random.random() < 0.5:
             self.jobs.copy_ahead(node.name, *first)

@@ -331,6 +331,7 @@ class Twins:
         name, sight = self.pick_comparable(can_grow, needs_controller=True)
         if not name:
             return False
+        self.judge.app_has_grown |= name == "app"
         with self.comparison(name):
             if name == "app" and self.random.random() < 0.7:
                 self.grow_without_controller(name, sight)

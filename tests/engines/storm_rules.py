@@ -38,6 +38,8 @@ class Judge:
         self.unprotected: set[str] = set()  # These services left their data before a guard could stand.
         self.may_share: set[str] = set()  # Docker alone puts several of their replicas on one node.
         self.moved: set[tuple[str, str]] = set()  # A job may set aside this node's copy of this volume.
+        self.vacated: set[str] = set()  # A job may have moved the data away from these nodes.
+        self.app_has_grown = False
         self.wishes: dict[str, Wish] = {}  # It lacks a service whose update swarm may roll back.
         self.steady: dict[str, tuple[float, set[str]]] = {}  # since when these tasks have no reason to stop
         self.disturbed: dict[str, float] = {}
@@ -91,6 +93,8 @@ class Judge:
                 continue
             if fault.kind == "twice" and (report.service in self.may_share or self.is_dockers_own_overlap(report)):
                 continue
+            if fault.kind != "twice" and self.is_another_replica(report):
+                continue
             if fault.kind == "twice" and overlaps[report.data]:
                 overlaps[report.data] -= 1
             elif fault.kind == "empty" and report.time < self.promised.get((report.data, report.node), now()):
@@ -98,6 +102,10 @@ class Judge:
                 self.unprotected.add(report.service)
             else:
                 yield fault
+
+    def is_another_replica(self, start: Report) -> bool:
+        """The data of app is named after its node, so after a move another replica may begin anew under that name."""
+        return start.service == "app" and start.node in self.vacated and self.app_has_grown
 
     def is_dockers_own_overlap(self, start: Report) -> bool:
         """With or without guards, swarm does not wait for the old task if its node has lost its session, or if an
