@@ -57,7 +57,8 @@ def run_guards(manager, nodes, mode="on", leave_data=(), managed=None, with_surv
         return []
     notices = renew(manager, nodes, mode, leave_data, managed, asked["paths"]) if with_survey else []
     storage = surveys(nodes, asked["paths"]) if with_survey else {}
-    return notices + Guarding(manager, {"storage": storage, "leave_data": list(leave_data)}).lead()["notices"]
+    params = {"storage": storage, "leave_data": list(leave_data), "as_of": asked["as_of"]}
+    return notices + Guarding(manager, params).lead()["notices"]
 
 
 def look(manager, storage, mode="on", leave_data=()):

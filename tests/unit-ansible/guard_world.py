@@ -147,12 +147,13 @@ class GuardSwarm(DataSwarm):
         Guarding(self, dict(params, storage=self.storage(nodes))).plan()
         return planned["notices"]
 
-    def keep_guards(self, mode="on", leave_data=(), backed_up=()):
+    def keep_guards(self, mode="on", leave_data=(), backed_up=(), after_survey=lambda: None):
         """Does what guards.yml does."""
+        params = {"storage": {}, "leave_data": leave_data, "backed_up": backed_up}
+        params["as_of"] = Guarding(self, params).ask()["as_of"]
         notices = self.renew(mode, leave_data=leave_data, backed_up=backed_up)
-        notices += Guarding(self, {"storage": self.storage(), "leave_data": leave_data, "backed_up": backed_up}).lead()[
-            "notices"
-        ]
+        after_survey()
+        notices += Guarding(self, dict(params, storage=self.storage())).lead()["notices"]
         self.settle()
         return notices
 

@@ -74,7 +74,7 @@ class Swarm:
     """
 
     def __init__(self, *nodes):
-        self.nodes, self.configs = {}, {}
+        self.nodes, self.configs, self.index = {}, {}, 0
         for name in nodes:
             self.join(name)
         self.services, self.tasks, self.clock = {}, [], Clock(self)
@@ -92,11 +92,17 @@ class Swarm:
             "Spec": {"Availability": "active", "Labels": {}, "Role": "worker"},
         }
 
+    def next_version(self):
+        """All services share one count."""
+        self.index += 1
+        return {"Index": self.index}
+
     def create(self, spec, places, previous=None):
         """`places` names the node of each task. `previous` is the image of an earlier deploy."""
         service = self.services[spec["Name"]] = {
             "ID": spec["Name"],
-            "Version": {"Index": 1},
+            "Version": self.next_version(),
+            "Writes": 1,
             "CreatedAt": self.clock.stamp(),
             "Spec": copy.deepcopy(spec),
         }
@@ -113,7 +119,8 @@ class Swarm:
         service.update(
             PreviousSpec=service["Spec"],
             Spec=copy.deepcopy(spec),
-            Version={"Index": service["Version"]["Index"] + 1},
+            Version=self.next_version(),
+            Writes=service["Writes"] + 1,
             UpdateStatus={},
             UpdatedAt=self.clock.stamp(),
         )

@@ -14,6 +14,7 @@ from test_swarm_pin_rule import one_swarm, swarms_of_three_nodes  # pylint: disa
 
 from ansible.module_utils.clusterctl_problem import Problem
 from ansible.module_utils.swarm.backup.restore_pin import RestorePin
+from ansible.module_utils.swarm.base.pin import pin_line
 from ansible.module_utils.swarm.base.storage import STACK_LABEL
 from ansible.module_utils.swarm.data import desired, risks
 from ansible.module_utils.swarm.data.guard_run import Guarding, unused_claims
@@ -71,6 +72,18 @@ def test_a_renamed_service_takes_over_only_data_that_fits_and_health_names_other
     first_deploy(swarm, "new", dict(mount, Target=target), image)
     assert (swarm.places("new"), bool(swarm.made)) == (("c", False) if takes_over else ("a", True))
     assert takes_over or swarm.risks()["split"]["message"].endswith("it is the data of db, which is gone")
+
+
+@MOUNTS
+def test_a_pinned_service_that_is_deployed_just_after_a_survey_waits_for_the_next_one(swarm, mount):
+    kept(swarm, mount=mount, **WITH_LINE)
+    swarm.remove("db")
+    container = {"Image": "v1", "Mounts": [mount]}
+    spec = definition("new", 1, ContainerSpec=container, Placement={"Constraints": [pin_line("new")]})
+    swarm.keep_guards(after_survey=lambda: swarm.create(spec, ""))
+    assert not swarm.labelled("new") and swarm.look()["guards"]["survey"]
+    swarm.keep_guards()
+    assert (swarm.places("new"), swarm.made) == ("c", [])
 
 
 def test_a_new_service_that_may_not_run_on_the_node_of_unused_data_starts_empty_and_is_not_sent_there(swarm):

@@ -87,7 +87,7 @@ def test_a_first_deploy_with_the_line_gets_a_node_and_then_keeps_it(swarm):
     swarm.keep_guards()
     swarm.keep_guards()
     assert swarm.places("db") == swarm.labelled("db") == "a" and swarm.guards() == "b c" and is_calm(swarm)
-    assert swarm.services["db"]["Version"]["Index"] == 1
+    assert swarm.services["db"]["Writes"] == 1
 
 
 @pytest.mark.parametrize("mount, kind", [(volume(), "volumes"), (bind("/srv/db"), "binds")])
@@ -210,7 +210,7 @@ def test_a_guarded_service_that_swarm_might_roll_back_is_led_and_not_pinned(swar
     kept(swarm, update={"Parallelism": 1, "FailureAction": "rollback"})
     swarm.take_out("c")
     swarm.put_back("c")
-    assert (swarm.places("db"), swarm.services["db"]["Version"]["Index"]) == ("c", 1)
+    assert (swarm.places("db"), swarm.services["db"]["Writes"]) == ("c", 1)
     assert "is rolled back if it meets a guard" in swarm.risks()["deploy"]["message"]
 
 
@@ -255,7 +255,7 @@ def test_no_pin_is_set_against_the_wish_of_the_owner(swarm, labels, mode):
     swarm.fix_folder("/srv/db")
     swarm.add("db", "c", bind("/srv/db"), None, labels=labels)
     swarm.keep_guards(mode)
-    assert swarm.services["db"]["Version"]["Index"] == 1 and not swarm.look(mode)["guards"]["due"]
+    assert swarm.services["db"]["Writes"] == 1 and not swarm.look(mode)["guards"]["due"]
 
 
 def test_a_service_whose_volumes_are_being_named_gets_no_pin(swarm):

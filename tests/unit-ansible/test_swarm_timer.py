@@ -61,7 +61,7 @@ def test_the_controller_has_the_first_turn(swarm):
     run_timer(swarm, 17)
     swarm.renew()
     run_timer(swarm)
-    assert swarm.places("db") == "a b c" and swarm.services["db"]["Version"]["Index"] == 2
+    assert swarm.places("db") == "a b c" and swarm.services["db"]["Writes"] == 2
 
 
 @pytest.mark.parametrize(
@@ -76,7 +76,7 @@ def test_the_controller_has_the_first_turn(swarm):
 def test_no_limit_is_set_without_need_or_against_the_wish_of_the_owner(swarm, settings):
     swarm.deploy(changed(kept(swarm, **settings), 3, Image="v2"))
     run_timer(swarm)
-    assert swarm.services["db"]["Version"]["Index"] == 2
+    assert swarm.services["db"]["Writes"] == 2
 
 
 def test_a_start_first_deploy_waits_for_the_controller_and_keeps_its_rollback_version(swarm):

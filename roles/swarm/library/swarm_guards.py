@@ -34,6 +34,7 @@ options:
   services: {description: The services to pin., type: list, elements: str, default: []}
   backed_up: {description: The services of which a backup exists., type: list, elements: str, default: []}
   paths: {description: The result of C(ask). A node describes these too., type: list, elements: str, default: []}
+  as_of: {description: The result of C(ask). A newer service has to wait for the next survey., type: int, default: 0}
   to: {description: "The node to pin it to, as C({name, addr, ids}).", type: list, elements: dict, default: []}
   empty: {description: The service gives up the data that it cannot reach., type: bool, default: false}
   copies: {description: The result of C(find_given_up)., type: dict, default: {}}
@@ -92,6 +93,7 @@ ARGUMENTS = {
     "services": NAMES,
     "backed_up": NAMES,
     "paths": NAMES,
+    "as_of": {"type": "int", "default": 0},
     "to": {"type": "list", "elements": "dict", "default": []},
     "wait": {"type": "int", "default": 90},
 }

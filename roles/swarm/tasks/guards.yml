@@ -22,6 +22,7 @@
         op: lead
         storage: "{{ hostvars | swarm_volumes(ansible_play_hosts, ['swarm_guarded', 'swarm_placed']) }}"
         backed_up: "{{ clusterctl_backed_up | default([]) }}"
+        as_of: "{{ swarm_guards_asked.as_of }}"
         leave_data: "{{ swarm_leave_data }}"
       delegate_to: "{{ swarm_guard_asked }}"
       register: swarm_led

@@ -332,11 +332,15 @@ def nodes_to_label(rule: DataRule, service: Service, backed_up: Optional[Set[str
 
 
 def wanted_labels(
-    rule: DataRule, backed_up: Optional[Set[str]] = None, given: Optional[Dict[str, Set[str]]] = None
+    rule: DataRule,
+    backed_up: Optional[Set[str]] = None,
+    given: Optional[Dict[str, Set[str]]] = None,
+    as_of: Optional[int] = None,
 ) -> Dict[str, Set[str]]:
     """Returns the nodes of each label that has to change. `given` overrides those of some services, by name.
 
-    A service has its label before it has the pin, so that the deploy which adds the line restarts nothing.
+    A service has its label before it has the pin, so that the deploy which adds the line restarts nothing. The survey
+    has not looked for the data of a service whose version is newer than `as_of`.
     """
     present: Dict[str, Set[str]] = collections.defaultdict(set)
     for key, node in rule.nodes.items():
@@ -348,7 +352,8 @@ def wanted_labels(
         own, labels = PIN_LABEL + service.name, needed_labels(service)
         if own in present or service.name in given or (rule.record.lasting and rule.claims.of(service)):
             labels.add(own)
-        nodes = given.get(service.name, nodes_to_label(rule, service, backed_up)) if labels else set()
+        saved = backed_up if as_of is None or service.raw["Version"]["Index"] <= as_of else None
+        nodes = given.get(service.name, nodes_to_label(rule, service, saved)) if labels else set()
         for label in labels:
             wanted.setdefault(label, set()).update(present.get(label, ()) if nodes is None else nodes)
     for name in {label[len(PIN_LABEL) :] for label in present} - {one.name for one in rule.services + rule.jobs}:

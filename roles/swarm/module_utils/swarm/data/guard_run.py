@@ -143,7 +143,11 @@ class Guarding:
 
     def ask(self) -> JsonObject:
         listed, record = self.engine.get("/services", timeout=60), read_record(self.engine)
-        return {"needed": record.exists or may_have_data(listed), "paths": bound_paths(listed, record)}
+        return {
+            "needed": record.exists or may_have_data(listed),
+            "paths": bound_paths(listed, record),
+            "as_of": max((one["Version"]["Index"] for one in listed), default=0),
+        }
 
     def plan(self) -> JsonObject:
         """Renews the claims, and returns the `orders` for the nodes that were seen."""
@@ -172,7 +176,8 @@ class Guarding:
         return {"orders": orders, "notices": [notice] * (has_notes and record.exists and not rule.record.exists)}
 
     def lead(self) -> JsonObject:
-        """Only a run that has surveyed the nodes gives a new service its first labels."""
+        """Only a run that has surveyed the nodes since its deploy gives a new service its first labels."""
+        self.pins.as_of = self.params.get("as_of", 0)
         self.pins.settle(set(self.params.get("backed_up", [])) if self.params["storage"] else None)
         for service, slots in given_up_in_outage(self.pins.read_unmoved()).items():
             revive(self.pins, service, slots)

@@ -91,6 +91,7 @@ class Pins(Changes):
         self.changes, self.storage, self.leave_data = changes, storage, leave_data
         self.moving: Set[str] = set()
         self.in_job = True  # Otherwise only health can tell the owner what a pin has cost.
+        self.as_of = 0  # the newest version of a service when the survey began
 
     def read(self, also: Collection[str] = ()) -> DataRule:
         """Returns the rule for the swarm as it is now, for the services that it may concern and `also` these."""
@@ -296,7 +297,7 @@ class Pins(Changes):
 
     def keep_labels(self, rule: DataRule, backed_up: Optional[Set[str]]) -> None:
         """Swarm stops a pinned service if its node loses the label, which only another program does without cause."""
-        wanted = wanted_labels(rule, backed_up)
+        wanted = wanted_labels(rule, backed_up, as_of=self.as_of)
         for service in (one for one in rule.services if has_own_pin(one.spec) and not one.wait):
             label = PIN_LABEL + service.name
             bare = {node for node in wanted.get(label, ()) if label not in labels_of(rule.nodes[node])}
