@@ -30,6 +30,15 @@ def test_a_failed_python_test_is_not_repeated(tree):
     assert (tree.top / "tries").read_text() == "x"
 
 
+def test_a_failure_is_in_the_log_although_the_run_breaks_off(tree):
+    tree.write(
+        "tests/unit-ansible/test_plugin.py",
+        "import os\ndef test_first():\n    assert 6 * 7 == 41\ndef test_second():\n    os._exit(1)\n",
+    )
+    assert tree.run("roles").returncode == 1
+    assert "assert (6 * 7) == 41" in (tree.top / "build/test/roles/log").read_text()
+
+
 def test_a_failed_test_program_is_not_repeated(tree):
     tree.project("echo >>tries; [ $(wc -l <tries) -gt 1 ]")
     done = tree.run("unit")

@@ -33,6 +33,7 @@ class Tree:
             "scripts/test",
             ".ci/run",
             "tests/pytest.ini",
+            "tests/common/failures_at_once.py",
             "cmake/clusterctl_sanitizer.cmake",
             "tests/unit/sanitizer_reports.cpp",
         ):
