@@ -101,6 +101,15 @@ def test_verify_waits_for_a_replica_that_has_just_started(world, tmp_path, monke
     assert wait >= 9 * 60 and verify(world.node("n1", tmp_path, start_wait=wait))["fact"]["healthy"] is engine_is_new
 
 
+@pytest.mark.parametrize("state", ["exited", "created"])
+def test_verify_does_not_wait_for_a_container_that_nothing_will_start(world, tmp_path, monkeypatch, state):
+    world.add(FIRST, "n1", state=state, healthy=False)
+    (tmp_path / "pid").touch()
+    monkeypatch.setattr("ansible.module_utils.clusterctl_starting.ENGINE_PID", str(tmp_path / "pid"))
+    monkeypatch.setattr(time, "sleep", lambda _seconds: pytest.fail("it waits"))
+    assert verify(world.node("n1", tmp_path, start_wait=600))["fact"]["cause"] == "stopped"
+
+
 def test_the_tool_gets_the_certificate_under_both_names(world, tmp_path):
     assert set(secrets_of(world.node("n1", tmp_path, certificate="PEM"))) == {
         prefix + name for prefix in ("DTR_", "MSR_") for name in ("CA", "CERT", "KEY")

@@ -36,7 +36,7 @@ def still_starting(node: Any, fact: Dict[str, Any]) -> float:
     if (
         not mine
         or mine.missing
-        or any(container.get("State") == "exited" for container in mine.parts.values())
+        or any(container.get("State") in ("exited", "created") for container in mine.parts.values())
         or "certificate_ends" in fact
     ):
         return 0
