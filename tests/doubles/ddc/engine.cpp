@@ -87,15 +87,8 @@ std::string Engine::create(const std::string& name, const Json& specification) c
   return post("/containers/create?name=" + percent_encode(name), specification).at("Id");
 }
 
-// An engine may lose the request for an overlay network that its last container has just left.
 void Engine::start(const std::string& container) const {
-  const std::string path = "/containers/" + container + "/start";
-  try {
-    post(path, nullptr);
-  } catch (const EngineError& error) {
-    if (!std::string_view(error.what()).contains("attaching to network failed")) throw;
-    post(path, nullptr);
-  }
+  post("/containers/" + container + "/start", nullptr);
 }
 
 void Engine::start_all(const std::vector<std::string>& containers) const {
