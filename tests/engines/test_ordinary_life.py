@@ -11,7 +11,7 @@ from ansible.module_utils.swarm.base.service import hit_guard
 import guard_runs
 from jobs import Jobs
 from keeper import Keeper
-from owner import Owner, definition
+from owner import Owner, definition, with_line
 from real_swarm import until
 
 
@@ -237,3 +237,25 @@ def test_files_that_an_owner_has_copied_into_a_guard_become_the_volume(life, is_
         life.owner.scale("db", 1)
         start = life.await_start("db", 2)
         assert (start.node, start.generation) == ("node3", 2)
+
+
+def test_a_pinned_service_that_is_renamed_just_after_a_survey_starts_on_its_folder(new_swarm, monkeypatch):
+    swarm, renew = new_swarm(3), guard_runs.renew
+    owner, keeper = Owner(swarm), Keeper(swarm)
+    swarm.provide_path("/srv/wiki")
+    owner.start_on(definition("wiki", "/srv/wiki"), "node2")
+    owner.update("wiki", with_line)
+    keeper.run()
+    owner.remove("wiki")
+
+    def renew_and_deploy(*arguments):
+        notices = renew(*arguments)
+        owner.create(with_line(definition("pages", "/srv/wiki")))
+        return notices
+
+    with monkeypatch.context() as patch:
+        patch.setattr(guard_runs, "renew", renew_and_deploy)
+        keeper.run()
+    assert "clusterctl.pin.pages" not in str(swarm.manager.get("/nodes"))
+    keeper.look()
+    assert owner.await_service("pages") == ["node2"]
